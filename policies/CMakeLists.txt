@@ -7,4 +7,6 @@ endforeach()
 
 add_subdirectory(documents)
 add_subdirectory(audit)
+add_subdirectory(custom_resources)
+add_subdirectory(webhooks)
 add_subdirectory(managed_fields)

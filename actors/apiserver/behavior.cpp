@@ -1,11 +1,15 @@
 #include "actors/apiserver/auditing.hpp"
 #include "actors/apiserver/authenticate.hpp"
 #include "actors/apiserver/connect.hpp"
+#include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/watch_session.hpp"
+#include "actors/apiserver/webhook_calls.hpp"
 #include "actors/apiserver/worker.hpp"
 #include "actors/base/inspect.hpp"
+#include "policies/custom_resources/custom_version.hpp"
 #include "policies/pipeline/query_options.hpp"
 #include "policies/warnings/warnings.hpp"
+#include "policies/webhooks/admission_review.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
@@ -27,10 +31,17 @@ std::int64_t number(const call& c, const char* name) {
 
 bool set(const call& c, const char* name) { return policies::pipeline::flag(c.query, name); }
 
+/// What clients of a version that is going to go are told; empty for others.
+std::string warning_on_use(const policies::schema::descriptor& type) {
+  return type.custom ? policies::custom_resources::version_of(type).deprecation_warning()
+                     : std::string(policies::warnings::on_use(type.gvk));
+}
+
 } // namespace
 
 bool worker_state::ready() const {
-  if (!store || !references.complete() || !access.complete()) return false;
+  if (!store || !references.complete() || !access.complete() || !hooks.complete()) return false;
+  if (!context->env->types()->complete()) return false;
   return std::ranges::all_of(cache_follower::always(), [this](auto& type) {
     auto cache = caches.find(type.text());
     return cache != caches.end() && cache->second;
@@ -70,11 +81,18 @@ void worker_state::answer(const http_exchange_ptr& x, user sender) {
   note_decision(x->trail, wanted, rights());
   note_request(x->trail, c->what, *context);
   if (auto ok = allow(wanted); !ok) return respond_status(x->responder, ok.error());
+  const auto types = context->env->types();
+  if (auto* remote = remote_group_of(*types, *c)) return pass_on(*this, *remote, std::move(*c), *x);
+  auto type = policies::schema::registry::hold(types, c->what.group, c->what.version, c->what.resource);
+  // Clients take a type that is missing for one that was deleted.
+  if (!types->complete() && !type && c->raw_path.starts_with("/apis"))
+    return respond_status(x->responder, types_unread());
   if (!c->path.is_resource) {
     if (!answer_static(*c, *x, *context, ready())) respond_status(x->responder, api::unknown_resource());
     return;
   }
-  auto type = type_of(*context, c->what.group, c->what.version, c->what.resource);
+  // Custom resources have no form in protobuf.
+  if (type && type->custom) c->how.form.bytes = policies::routing::representation::encoding::json;
   const auto begun = self->clock().now();
   if (auto ok = policies::pipeline::check_route(type.get(), c->path, x->request.method); !ok)
     return respond_status(x->responder, ok.error());
@@ -83,20 +101,37 @@ void worker_state::answer(const http_exchange_ptr& x, user sender) {
     return follower.when_there(type->storage, [=, this, held = std::make_shared<http_call>(std::move(*c))] {
       watch(std::move(*held), x);
     });
-  if (c->what.what == verb::connect) return open_session(self, std::move(*c), x, context, caches, directory);
+  if (c->what.what == verb::connect) return connect(std::move(*c), type, x);
   bool is_list = c->what.what == verb::list || c->what.what == verb::remove_collection;
   auto how = c->how;
   auto env = context->env;
   auto what = share(std::move(c->what));
   execute(what, [=, this](reply r) {
     meter.answered(type, *what, r.code, self->clock().now() - begun);
-    if (auto old = type ? policies::warnings::on_use(type->gvk) : std::string_view(); !old.empty())
-      r.warnings.emplace(r.warnings.begin(), old);
+    if (auto old = warning_on_use(*type); !old.empty()) r.warnings.emplace(r.warnings.begin(), old);
     auto fields = answer_headers(r.ok() ? how.form.content_type() : "application/json", r.warnings);
     if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
     x->responder.respond(r.code, std::move(fields),
                          render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, env->now()));
   }, true, x->trail);
+}
+
+void worker_state::connect(http_call c, const policies::schema::descriptor_ptr& type, const http_exchange_ptr& x) {
+  if (!hooks.complete()) return respond_status(x->responder, webhooks_unread());
+  if (hooks.empty() || c.what.subresource == "log")
+    return open_session(self, std::move(c), x, context, caches, directory);
+  auto op = std::make_shared<operation>();
+  op->what = share(c.what);
+  op->type = type;
+  op->sub = type->find_subresource(c.what.subresource);
+  op->trail = x->trail;
+  op->done = [this, x, c = std::move(c)](const reply& r) {
+    if (r.ok()) return open_session(self, c, x, context, caches, directory);
+    x->responder.respond(r.code, answer_headers("application/json"), r.object->encoded());
+  };
+  ++in_progress;
+  auto options = policies::webhooks::connect_options(*op->sub, op->what->query);
+  call_webhooks(*this, op, {policies::admission::operation::connect, options, {}}, [=, this](auto&) { finish(op, {}); });
 }
 
 void worker_state::watch(http_call c, const http_exchange_ptr& x) {
@@ -121,6 +156,7 @@ void worker_state::watch(http_call c, const http_exchange_ptr& x) {
   if (seconds <= 0) seconds = 1800 + static_cast<std::int64_t>(random() % 1800);
   w.timeout = caf::timespan{std::chrono::seconds(seconds)};
   w.cache = cache;
+  w.outside = outside;
   w.context = context;
   w.exchange = x;
   w.request = std::move(c);
@@ -157,7 +193,7 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
   s.draw = [&s] { return s.random(); };
   auto me = caf::actor_cast<caf::actor>(self);
   for (auto& role : s.members.unknown_roles(shards::shard_map{})) self->send(directory, watch_atom::value, role, me);
-  for (auto role : {shards::shards_role, extension_role, metrics::metrics_role})
+  for (auto role : {shards::shards_role, extension_role, metrics::metrics_role, outbound::outbound_role})
     self->send(directory, watch_atom::value, std::string(role), me);
   // A handle of itself in its state would keep it alive.
   s.follower = {[self](const std::string& type) {
@@ -166,7 +202,7 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
                 },
                 [&s](std::function<void()> then) { s.after(first_cache_delay, std::move(then)); }};
   for (auto& type : cache_follower::always()) s.follower.follow(type.text());
-  for (auto* types : {&admission_view::types(), &reference_view::types(), &access_view::types()})
+  for (auto* types : {&admission_view::types(), &reference_view::types(), &access_view::types(), &webhook_view::types()})
     for (auto& type : *types)
       self->send(directory, watch_atom::value, "informer/" + type.text(), me);
   tell_state(self, [self] { return describe(self->state); });
@@ -188,6 +224,7 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
       [=](changed_atom, const shared<informer::update>& update) {
         auto& state = self->state;
         if (access_view::takes(update->type)) return state.access.apply(*update);
+        if (webhook_view::takes(update->type)) return state.hooks.apply(*update);
         reference_view::takes(update->type) ? state.references.apply(*update) : state.view.apply(*update);
       },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },

@@ -1,7 +1,10 @@
 #include "actors/apiserver/commit.hpp"
 #include "actors/apiserver/type_hooks.hpp"
+#include "actors/apiserver/versions.hpp"
 #include "actors/base/error.hpp"
 #include "actors/store/error.hpp"
+#include "policies/controllers/custom_definition.hpp"
+#include "policies/custom_resources/custom_version.hpp"
 #include "policies/mutations/mutations.hpp"
 #include <caf/actor_clock.hpp>
 
@@ -146,6 +149,30 @@ void lost_namespace(worker_state& w, const operation_ptr& op) {
   });
 }
 
+/// A new object must not outlive its definition, nor miss a change of it. Elsewhere than in its shard, the finalizer
+/// of the definition has the last look.
+std::optional<mvcc::compare> same_definition(const worker_state& w, const operation& op, const write_intent& intent) {
+  using policies::controllers::definitions_type;
+  if (!op.type->custom || intent.before || w.shard_of(definitions_type) != w.shard_of(op.type->storage))
+    return std::nullopt;
+  auto& definition = policies::custom_resources::version_of(*op.type).definition();
+  return unchanged(api::storage_key(definitions_type, definition.key()), definition.revision());
+}
+
+/// The definition of a new object is not as the operation saw it.
+void lost_definition(worker_state& w, const operation_ptr& op) {
+  if (++op->attempts >= attempts_max) return w.fail(op, api::service_unavailable("the type is changing; try again"));
+  await_definitions(w, policies::custom_resources::version_of(*op->type).definition().revision() + 1, [=, &w] {
+    // Several changes may be on their way.
+    w.after(moved_delay * (op->attempts - 1), [=, &w] {
+      auto now = type_of(*w.context, op->what->group, op->what->version, op->what->resource);
+      if (!now) return w.fail(op, api::unknown_resource());
+      op->type = std::move(now);
+      w.start(op);
+    });
+  });
+}
+
 /// For an object in another shard than its namespace: takes it back if the namespace went meanwhile.
 void confirm_namespace(worker_state& w, const commitment_ptr& c, std::int64_t revision) {
   auto& op = c->op;
@@ -222,6 +249,12 @@ void attempt(worker_state& w, const commitment_ptr& c) {
   const bool housed = intent.namespace_revision > 0, together = housed && w.shard_of(namespaces_type) == shard;
   auto home = together ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();
   auto txn = transaction({w.context->cipher, w.map.pointer().get()}, op->type->storage, intent, op->also, home);
+  const auto defined = same_definition(w, *op, intent);
+  if (defined) {
+    txn.compares.push_back(*defined);
+    if (txn.failure.empty()) txn.failure.emplace_back(revision_of(api::storage_key(op->type->storage, intent.key)));
+    txn.failure.emplace_back(revision_of(defined->keys.key));
+  }
   if (op->attempts > 0 && active(bug::lost_update)) txn.compares.clear();
   op->sent = w.context->env->now();
   w.self->request(to, w.context->store_timeout, write_atom::value, share(std::move(txn)))
@@ -233,6 +266,7 @@ void attempt(worker_state& w, const commitment_ptr& c) {
               if (housed && !together) return confirm_namespace(w, c, done->header_revision);
               return c->then(done->header_revision);
             }
+            if (defined && !held(*done, together ? 2 : 1, defined->number)) return lost_definition(w, c->op);
             if (held(*done, 0, x.expected_revision)) {
               if (together && !held(*done, 1, x.namespace_revision)) return lost_namespace(w, c->op);
               return lost_side_race(w, c->op);
@@ -250,7 +284,20 @@ void attempt(worker_state& w, const commitment_ptr& c) {
 
 void commit(worker_state& w, const operation_ptr& op, write_intent intent, on_written then) {
   auto until = w.self->clock().now() + moved_patience;
-  attempt(w, std::make_shared<commitment>(commitment{op, std::move(intent), std::move(then), until}));
+  // Who has changed a definition meets it with the next request.
+  if (op->type->storage == policies::controllers::definitions_type)
+    then = [&w, next = std::move(then)](std::int64_t revision) {
+      await_definitions(w, revision, [=] { next(revision); });
+    };
+  auto c = std::make_shared<commitment>(commitment{op, std::move(intent), std::move(then), until});
+  if (!op->type->custom || !c->intent.body || op->type->storage_version) return attempt(w, c);
+  auto types = w.context->env->types();
+  const policies::schema::descriptor_ptr stored(types, types->find_stored(op->type->storage));
+  if (!stored) return w.fail(op, api::unknown_resource());
+  convert(w, op, stored, {api::object::make(*c->intent.body)}, [c, &w](const std::vector<object_handle>& one) {
+    c->intent.body = {one[0].pointer(), &one[0]->body()};
+    attempt(w, c);
+  });
 }
 
 } // namespace troupe::actors::apiserver

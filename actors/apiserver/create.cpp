@@ -15,7 +15,8 @@ api::result<api::json::object> decode_body(const server_context& context, const 
   if (!validation) return api::failure(validation.error());
   auto format = schema::parse_content_type(c.content_type);
   if (!format) return api::failure(format.error());
-  auto decoded = schema::decode(*format, c.body, kind, *validation, {}, *context.env->types());
+  auto decoded = type->custom ? schema::decode_custom(*format, c.body, *op->type, *validation)
+                              : schema::decode(*format, c.body, kind, *validation, {}, *context.env->types());
   if (!decoded) return api::failure(decoded.error());
   op->notes.warnings = std::move(decoded->warnings);
   return policies::pipeline::to_stored(*op->type, std::move(decoded->body));

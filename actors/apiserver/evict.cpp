@@ -53,6 +53,7 @@ void remove_evicted(worker_state& w, const operation_ptr& op, api::json::object 
   auto deletion = std::make_shared<operation>();
   deletion->what = shared<call>{std::move(gone)};
   deletion->type = type_of(*w.context, "", "v1", "pods");
+  deletion->evicts = true;
   ++w.in_progress;
   deletion->done = [=, &w](reply r) { w.finish(op, r.ok() ? evicted() : std::move(r)); };
   verbs::remove(w, deletion);

@@ -1,4 +1,5 @@
 #include "actors/apiserver/pool.hpp"
+#include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/verbs.hpp"
 #include "actors/base/error.hpp"
 #include "policies/managed_fields/manager_name.hpp"
@@ -11,6 +12,10 @@ namespace troupe::actors::apiserver {
 namespace {
 
 namespace pipeline = policies::pipeline;
+
+/// The first writes of a server wait until it has read the webhooks, and look so often.
+constexpr caf::timespan first_look_delay{std::chrono::milliseconds(20)};
+constexpr int first_looks_max = 50;
 
 bool is_write(verb v) { return v == verb::create || v == verb::update || v == verb::patch || v == verb::remove; }
 
@@ -67,8 +72,10 @@ void worker_state::execute(shared<call> what, std::function<void(reply)> done, b
   op->what = std::move(what);
   op->done = std::move(done);
   auto& c = *op->what;
-  op->type = type_of(*context, c.group, c.version, c.resource);
-  if (!op->type) return op->done(failed(api::unknown_resource()));
+  const auto types = context->env->types();
+  if (auto* remote = types->remote(c.group, c.version)) return read_remote(*this, *remote, c, std::move(op->done));
+  op->type = policies::schema::registry::hold(types, c.group, c.version, c.resource);
+  if (!op->type) return op->done(failed(types->complete() ? api::unknown_resource() : types_unread()));
   if (!c.subresource.empty()) {
     op->sub = op->type->find_subresource(c.subresource);
     if (!op->sub) return op->done(failed(api::unknown_resource()));
@@ -90,6 +97,10 @@ void worker_state::execute(shared<call> what, std::function<void(reply)> done, b
 }
 
 void worker_state::start(const operation_ptr& op) {
+  if (is_write(op->what->what) && op->type->stored() && !hooks.complete()) {
+    if (++op->collisions > first_looks_max) return fail(op, webhooks_unread());
+    return after(first_look_delay, [=, this] { start(op); });
+  }
   op->also.clear();
   op->notes = {};
   op->owners_noted = false;
@@ -178,6 +189,8 @@ void worker_state::peer_changed(const std::string& role, const caf::strong_actor
     // Connections stay in their process: a registrar elsewhere answers there.
     bool here = player && player->node() == self->node();
     registrar = caf::actor_cast<extension_actor>(here ? player : nullptr);
+  } else if (role == outbound::outbound_role) {
+    outside = caf::actor_cast<outbound::outbound_actor>(player);
   } else if (role == metrics::metrics_role) {
     measures = caf::actor_cast<metrics::metrics_actor>(player);
   } else if (role == shards::shards_role) {

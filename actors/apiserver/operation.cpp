@@ -1,4 +1,5 @@
 #include "actors/apiserver/operation.hpp"
+#include "policies/custom_resources/version_conversion.hpp"
 #include "policies/pipeline/write.hpp"
 
 namespace troupe::actors::apiserver {
@@ -9,8 +10,17 @@ std::string_view query(const call& c, const std::string& name) {
 }
 
 object_handle served(const policies::schema::descriptor& type, const object_handle& stored) {
+  if (type.custom && stored) return policies::custom_resources::in_version_of(type, stored.pointer());
   if (!type.convert || !stored) return stored;
   return api::object::make(policies::pipeline::to_served(type, *stored));
+}
+
+api::status types_unread() {
+  return api::service_unavailable("the server has not yet read which types there are; try again");
+}
+
+api::status webhooks_unread() {
+  return api::service_unavailable("the server has not yet read which webhooks there are; try again");
 }
 
 reply failed(const api::status& s) {

@@ -52,6 +52,8 @@ struct operation {
   bool versioned = false;                              ///< an update that names the version that it changes
   api::time_point sent{};                              ///< its transaction, to the store
   std::string manager;                                 ///< owns the fields that it changes
+  bool evicts = false;                                 ///< a deletion that is the last step of an eviction
+  bool outdated = false;                               ///< its object is stored in a version that is left behind
   bool owners_noted = false;                           ///< its body says already who owns what
   std::string order_key;                               ///< calls with the same key are worked on one after another
   api::notes notes;                                    ///< of the present attempt: warnings, audit annotations
@@ -60,9 +62,12 @@ using operation_ptr = std::shared_ptr<operation>;
 
 /// The decoded query option, or an empty text.
 [[nodiscard]] std::string_view query(const call& c, const std::string& name);
-/// A stored object in the version that the type is served in; null stays null.
+/// A stored object in the version that the type is served in; null stays null. For what needs a webhook see versions.hpp.
 [[nodiscard]] object_handle served(const policies::schema::descriptor& type, const object_handle& stored);
 using policies::pipeline::method_refused;
+/// 503 of a server that has just started.
+[[nodiscard]] api::status types_unread();
+[[nodiscard]] api::status webhooks_unread();
 /// 422 about the body of a subresource.
 [[nodiscard]] api::status invalid_payload(const operation& op, const api::field_errors& errors);
 /// `Status` failure as a reply.

@@ -1,4 +1,5 @@
 #include "actors/apiserver/verbs.hpp"
+#include "actors/apiserver/versions.hpp"
 #include "actors/base/error.hpp"
 #include "policies/pipeline/paging.hpp"
 #include <charconv>
@@ -28,6 +29,27 @@ struct page_walk {
   [[nodiscard]] bool full() const { return limit > 0 && static_cast<std::int64_t>(r.items.size()) == limit; }
 };
 
+void walk(worker_state& w, const operation_ptr& op, const std::shared_ptr<page_walk>& p);
+
+/// `items` are the objects of `found` as they are served.
+void take_chunk(worker_state& w, const operation_ptr& op, const std::shared_ptr<page_walk>& p,
+                const store::mvcc::range_response& found, std::vector<object_handle> items) {
+  if (p->r.revision == 0) p->r.revision = found.header_revision;
+  if (p->whole < 0 && p->all()) p->whole = found.count;
+  bool another = false; ///< selected object behind a full page
+  for (auto& item : items) {
+    if (!item || !p->filter.matches(*op->type, *item)) continue;
+    if ((another = p->full())) break;
+    p->r.items.push_back(std::move(item));
+  }
+  const auto following = p->whole - static_cast<std::int64_t>(p->r.items.size());
+  if (another || (p->full() && p->all() && following > 0)) end_page(p->r, p->all() ? following : -1);
+  const bool done = another || (p->full() && p->all());
+  if (done || !found.more || found.kvs.empty()) return w.finish(op, std::move(p->r));
+  p->next = found.kvs.back()->key + std::string(1, '\0');
+  walk(w, op, p);
+}
+
 void walk(worker_state& w, const operation_ptr& op, const std::shared_ptr<page_walk>& p) {
   constexpr std::int64_t chunk = 500;
   auto from = w.store_of(op->type->storage);
@@ -42,21 +64,12 @@ void walk(worker_state& w, const operation_ptr& op, const std::shared_ptr<page_w
   w.self->request(from, w.context->read_timeout, list_atom::value, share(std::move(range)))
       .then(
           [=, &w](const shared<store::mvcc::range_response>& found) {
-            if (p->r.revision == 0) p->r.revision = found->header_revision;
-            if (p->whole < 0 && p->all()) p->whole = found->count;
-            bool another = false; ///< selected object behind a full page
-            for (auto& kv : found->kvs) {
-              auto item = served(*op->type, shards::object_of(w.context->cipher, *kv));
-              if (!item || !p->filter.matches(*op->type, *item)) continue;
-              if ((another = p->full())) break;
-              p->r.items.push_back(std::move(item));
-            }
-            const auto following = p->whole - static_cast<std::int64_t>(p->r.items.size());
-            if (another || (p->full() && p->all() && following > 0)) end_page(p->r, p->all() ? following : -1);
-            const bool done = another || (p->full() && p->all());
-            if (done || !found->more || found->kvs.empty()) return w.finish(op, std::move(p->r));
-            p->next = found->kvs.back()->key + std::string(1, '\0');
-            walk(w, op, p);
+            std::vector<object_handle> stored;
+            stored.reserve(found->kvs.size());
+            for (auto& kv : found->kvs)
+              stored.emplace_back(shards::object_of(w.context->cipher, *kv));
+            convert(w, op, op->type, std::move(stored),
+                    [=, &w](std::vector<object_handle> items) { take_chunk(w, op, p, *found, std::move(items)); });
           },
           [=, &w](caf::error& e) {
             if (code_of(e) != errc::compacted || query(*op->what, "continue").empty()) return w.fail(op, e);
@@ -92,6 +105,29 @@ void list_from_store(worker_state& w, const operation_ptr& op, const policies::p
   walk(w, op, p);
 }
 
+/// `items` stand for those of `found`.
+reply page_of(const operation& op, const policies::pipeline::list_filter& filter, const watch_cache::list_result& found,
+              const std::vector<object_handle>& items) {
+  const auto limit = policies::pipeline::limit_of(op.what->query);
+  reply r;
+  r.revision = found.revision;
+  std::size_t given = 0; ///< where the last item of the page stands
+  bool more = found.beyond > 0;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    auto item = served(*op.type, items[i]);
+    if (!filter.matches(*op.type, *item)) continue;
+    if (limit > 0 && static_cast<std::int64_t>(r.items.size()) == limit) {
+      more = true;
+      break;
+    }
+    r.items.push_back(std::move(item));
+    given = i + 1;
+  }
+  if (more)
+    end_page(r, filter.selects_everything() ? static_cast<std::int64_t>(items.size() + found.beyond - given) : -1);
+  return r;
+}
+
 void list_from_cache(worker_state& w, const operation_ptr& op, std::int64_t at_least) {
   auto filter = policies::pipeline::list_filter::parse(*op->type, op->what->query);
   if (!filter) return w.fail(op, filter.error());
@@ -107,22 +143,10 @@ void list_from_cache(worker_state& w, const operation_ptr& op, std::int64_t at_l
   w.self->request(cache, w.context->read_timeout, list_atom::value, share(wanted))
       .then(
           [=, &w, filter = std::move(*filter)](const shared<watch_cache::list_result>& found) {
-            reply r;
-            r.revision = found->revision;
-            std::size_t given = 0; ///< where the last item of the page stands
-            bool more = found->beyond > 0;
-            for (std::size_t i = 0; i < found->items.size(); ++i) {
-              auto item = served(*op->type, found->items[i]);
-              if (!filter.matches(*op->type, *item)) continue;
-              if (limit > 0 && static_cast<std::int64_t>(r.items.size()) == limit) {
-                more = true;
-                break;
-              }
-              r.items.push_back(std::move(item));
-              given = i + 1;
-            }
-            if (more) end_page(r, all ? static_cast<std::int64_t>(found->items.size() + found->beyond - given) : -1);
-            w.finish(op, std::move(r));
+            if (!needs_webhook(*op->type, found->items))
+              return w.finish(op, page_of(*op, filter, *found, found->items));
+            convert(w, op, op->type, found->items,
+                    [=, &w](const auto& items) { w.finish(op, page_of(*op, filter, *found, items)); });
           },
           [=, &w](caf::error& e) { w.fail(op, e); });
 }
@@ -133,6 +157,13 @@ void worker_state::fetch(const operation_ptr& op, const api::group_resource& typ
                          std::int64_t at_least, on_object then) {
   auto& cache = caches[type.text()];
   if (!cache) return fail(op, api::service_unavailable("the cache of " + type.text() + " is not ready"));
+  if (op->type->custom && type == op->type->storage)
+    then = [=, this, next = std::move(then)](const object_handle& found) {
+      auto types = context->env->types();
+      auto* stored = types->find_stored(type);
+      op->outdated = found && stored && found->api_version() != stored->gvk.api_version();
+      convert(*this, op, op->type, {found}, [=](const std::vector<object_handle>& one) { next(one[0]); });
+    };
   self->request(cache, context->read_timeout, read_atom::value, key.ns, key.name, at_least)
       .then([=](const object_handle& found) { then(found); }, [=, this](caf::error& e) { fail(op, e); });
 }

@@ -1,5 +1,6 @@
 #include "actors/apiserver/commit.hpp"
 #include "actors/apiserver/verbs.hpp"
+#include "actors/apiserver/webhook_calls.hpp"
 #include "actors/apiserver/write.hpp"
 #include "actors/base/error.hpp"
 #include "policies/pipeline/query_options.hpp"
@@ -31,7 +32,7 @@ void merge_query(const call& c, api::json::object& options) {
 
 /// Jobs are the one kind whose dependents stay when nobody says what becomes of them.
 void warn_of_orphans(operation& op, const api::json::object& options) {
-  if (!op.advise || op.type->resource.resource != "jobs") return;
+  if (!op.advise || op.type->resource != api::group_resource{"batch", "jobs"}) return;
   if (options.contains("propagationPolicy") || options.contains("orphanDependents")) return;
   op.notes.warnings.emplace_back("child pods are preserved by default when jobs are deleted; set "
                                  "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to "
@@ -67,14 +68,10 @@ api::result<api::json::object> delete_options_of(const operation_ptr& op) {
   return options;
 }
 
-void remove_current(worker_state& w, const operation_ptr& op, const object_handle& current) {
-  auto options = delete_options_of(op);
-  if (!options) return w.fail(op, options.error());
-  warn_of_orphans(*op, *options);
-  if (auto ok = policies::pipeline::check_delete(write(w, op, current, {}).context, *current); !ok)
-    return w.fail(op, ok.error());
+void remove_admitted(worker_state& w, const operation_ptr& op, const object_handle& current,
+                     const api::json::object& options) {
   auto plan = strategy::plan_delete(op->type->storage_kind, op->type->resource, *current,
-                                    strategy::delete_options::parse(*options), w.context->env->now());
+                                    strategy::delete_options::parse(options), w.context->env->now());
   if (!plan) return w.fail(op, plan.error());
   using action = strategy::deletion_plan::action;
   auto object_reply = [type = op->type](api::json::object body, std::int64_t revision) {
@@ -89,6 +86,18 @@ void remove_current(worker_state& w, const operation_ptr& op, const object_handl
   };
   if (op->dry_run) return answer(0);
   commit(w, op, {current->key(), current->revision(), removal ? nullptr : body, current}, answer);
+}
+
+void remove_current(worker_state& w, const operation_ptr& op, const object_handle& current) {
+  auto options = delete_options_of(op);
+  if (!options) return w.fail(op, options.error());
+  warn_of_orphans(*op, *options);
+  if (auto ok = policies::pipeline::check_delete(write(w, op, current, {}).context, *current); !ok)
+    return w.fail(op, ok.error());
+  // Webhooks have seen an eviction as what it is.
+  if (w.hooks.empty() || op->evicts) return remove_admitted(w, op, current, *options);
+  call_webhooks(w, op, {policies::admission::operation::remove, {}, served(*op->type, current), *options},
+                [=, &w](auto&) { remove_admitted(w, op, current, *options); });
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "actors/apiserver/render.hpp"
 #include "policies/api/document_text.hpp"
+#include "policies/custom_resources/custom_version.hpp"
 #include "policies/kinds/kind.hpp"
 #include "policies/printing/table.hpp"
 #include "policies/schema/protobuf.hpp"
@@ -34,6 +35,11 @@ std::shared_ptr<const std::string> table_of(const reply& r, bool is_list, const 
   if (!include) return bytes(api::json::serialize(include.error().document()));
   printing::table_request request{how.form.beta ? "v1beta1" : "v1", *include, now,
                                   policies::kinds::of(type.gvk).columns};
+  if (type.custom) {
+    auto& own = policies::custom_resources::version_of(type).columns();
+    request.shown = &own.heads();
+    request.cells = [&own](const printing::row& of) { return own.cells(of); };
+  }
   if (!is_list) return bytes(api::table_text(printing::table_of_object(type.gvk, r.object->body(), request)));
   std::vector<api::object_ptr> objects(r.items.begin(), r.items.end());
   return bytes(api::table_text(printing::table_of_list(

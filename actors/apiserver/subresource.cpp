@@ -41,11 +41,14 @@ api::result<api::json::object> scaled(worker_state& w, const operation_ptr& op, 
     op->owners_noted = true;
     return std::move(done->body);
   }
-  auto scale = patches ? patched(op, *api::object::make(strategy::scale_of(current))) : decode_body(*w.context, op);
+  auto scale = patches ? patched(op, *api::object::make(strategy::scale_of(current, op->type->scale())))
+                       : decode_body(*w.context, op);
   if (!scale) return scale;
-  if (auto errors = validation::validate_scale(*scale); !errors.empty())
+  auto errors = validation::validate_scale(*scale);
+  if (!op->type->namespaced) std::erase_if(errors, [](auto& e) { return e.field == "metadata.namespace"; });
+  if (!errors.empty())
     return api::failure(invalid_payload(*op, errors));
-  return strategy::apply_scale(op->type->resource, current, *scale);
+  return strategy::apply_scale(op->type->resource, current, *scale, op->type->scale());
 }
 
 } // namespace
@@ -101,7 +104,7 @@ void verbs::scale(worker_state& w, const operation_ptr& op) {
   if (op->what->what == verb::get)
     return w.fetch(op, op->type->storage, {op->what->ns, op->what->name}, -1, [=, &w](const object_handle& found) {
       if (!found) return w.fail(op, api::not_found(missing_scale(op->type->resource), op->what->name));
-      w.finish(op, succeeded(api::object::make(strategy::scale_of(*found))));
+      w.finish(op, succeeded(api::object::make(strategy::scale_of(*found, op->type->scale()))));
     });
   w.fetch_current(op, [=, &w](const object_handle& current) {
     auto next = scaled(w, op, *current);
@@ -110,7 +113,7 @@ void verbs::scale(worker_state& w, const operation_ptr& op) {
     inner->order_key.clear();
     ++w.in_progress;
     inner->done = [=, &w](reply r) {
-      if (r.ok()) r.object = api::object::make(strategy::scale_of(*r.object));
+      if (r.ok()) r.object = api::object::make(strategy::scale_of(*r.object, op->type->scale()));
       w.finish(op, std::move(r));
     };
     write_object(w, inner, current, std::move(*next));

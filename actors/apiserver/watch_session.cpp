@@ -93,19 +93,20 @@ void watch_session_state::follow(std::int64_t after) {
 }
 
 void watch_session_state::go_on() {
-  while (!over && flush() && (initial || !batches.empty()))
+  while (!over && flush() && (initial || !batches.empty()) && (!config.type->custom || prepare_next()))
     initial ? next_initial() : next_event();
 }
 
 void watch_session_state::next_initial() {
   if (told < initial->items.size()) {
-    auto object = served(*config.type, initial->items[told++]);
+    auto object = shown(initial->items[told++]);
     if (config.filter.matches(*config.type, *object)) write_object(event_type::added, object);
     return;
   }
   auto revision = initial->revision;
   initial = {};
   told = 0;
+  prepared = false;
   if (config.send_initial && config.bookmarks) bookmark(revision, true);
 }
 
@@ -116,6 +117,7 @@ void watch_session_state::next_event() {
   if (told < batch->events.size()) return event(*batch->events[told++]);
   batches.pop_front();
   told = 0;
+  prepared = false;
   if (batch->events.empty()) return bookmark(batch->revision, false);
   if (auto credit = used.taken())
     self->send(config.cache, credit_atom::value, watch_number, caf::actor_cast<caf::actor>(self), credit);
@@ -189,13 +191,18 @@ std::shared_ptr<const std::string> watch_session_state::encode(std::string_view 
 void watch_session_state::event(const watch_cache::cached_event& e) {
   auto& type = *config.type;
   bool all = config.filter.selects_everything();
-  auto in = [&](const object_handle& o) { return o && (all || config.filter.matches(type, *served(type, o))); };
+  auto in = [&](const object_handle& o) { return o && (all || config.filter.matches(type, *shown(o))); };
   bool was = e.type != event_type::added && in(e.before);
   bool is = e.type != event_type::removed && in(e.after);
   if (!was && !is) return;
   auto seen_as = !was ? event_type::added : is ? event_type::modified : event_type::removed;
-  if (plain()) return write(e.frame(seen_as));
-  write_object(seen_as, served(type, e.shown(seen_as)));
+  if (plain() && !type.custom) return write(e.frame(seen_as));
+  // What has left the selection is shown as it was last, at the revision of the event.
+  const bool left = !is && e.type != event_type::removed;
+  const auto object =
+      left ? object_handle(api::object::make(api::json::object(shown(e.before)->body(), {}), e.revision)) : shown(e.after);
+  if (plain() && object.pointer() == e.after.pointer()) return write(e.frame(seen_as));
+  write_object(seen_as, object);
 }
 
 void watch_session_state::bookmark(std::int64_t revision, bool initial_end) {

@@ -2,6 +2,7 @@
 #include "actors/apiserver/http.hpp"
 #include "actors/base/credit.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/outbound/interface.hpp"
 #include "actors/watch_cache/interface.hpp"
 #include "net/streams/long_answer.hpp"
 #include "policies/pipeline/paging.hpp"
@@ -9,6 +10,7 @@
 #include <atomic>
 #include <chrono>
 #include <deque>
+#include <map>
 
 namespace troupe::actors::apiserver {
 
@@ -25,6 +27,7 @@ struct watch_config {
   context_ptr context;
   http_exchange_ptr exchange;
   policies::pipeline::watch_pace pace{};
+  outbound::outbound_actor outside{}; ///< for a conversion webhook
 };
 
 /// One watch of one client: filters and encodes events and passes them to the connection, at the client's pace. Of what
@@ -40,6 +43,10 @@ struct watch_session_state {
   void follow(std::int64_t after);
   /// Tells what is there to be told until the client has enough of it.
   void go_on();
+  /// Of a custom resource: whether what is told next can be shown now. If not, the watch goes on when it can, or ends.
+  [[nodiscard]] bool prepare_next();
+  /// As the client's version has it.
+  [[nodiscard]] object_handle shown(const object_handle& stored) const;
   void next_initial();
   void next_event();
   void event(const watch_cache::cached_event& e);
@@ -69,6 +76,8 @@ struct watch_session_state {
   std::size_t told = 0;                                 ///< of `initial`, then of the first of `batches`
   std::shared_ptr<const std::string> frame;             ///< waits for the client
   std::shared_ptr<std::atomic<bool>> waits = std::make_shared<std::atomic<bool>>(false); ///< to hear when it has read
+  std::map<const api::object*, object_handle> converted; ///< by a webhook, of `initial` or of the first of `batches`
+  bool converting = false, prepared = false;             ///< of these
   bool looking = false, over = false;                                                    ///< its timer runs; it ends
   std::uint64_t written = 0, taken = 0; ///< bytes; `taken`: as last seen
   std::chrono::seconds idle{0};         ///< since the client took something

@@ -10,10 +10,12 @@
 #include "actors/apiserver/references.hpp"
 #include "actors/apiserver/request_meter.hpp"
 #include "actors/apiserver/view.hpp"
+#include "actors/apiserver/webhook_view.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/directory/interface.hpp"
 #include "actors/informer/interface.hpp"
 #include "actors/metrics/interface.hpp"
+#include "actors/outbound/interface.hpp"
 #include "actors/shards/stores.hpp"
 #include "actors/watch_cache/interface.hpp"
 #include "policies/queueing/serial_queues.hpp"
@@ -47,6 +49,7 @@ struct worker_state {
   void handle(const http_exchange_ptr& x);
   void answer(const http_exchange_ptr& x, user who);
   void watch(http_call c, const http_exchange_ptr& x);
+  void connect(http_call c, const policies::schema::descriptor_ptr& type, const http_exchange_ptr& x);
   /// The store and what every request may need are there, and it is known who may do what.
   [[nodiscard]] bool ready() const;
 
@@ -74,6 +77,9 @@ struct worker_state {
   /// The current version of the operation's object; answers 404 by itself where there is none.
   void fetch_current(const operation_ptr& op, on_object then);
 
+  // remote.cpp
+  void call_out(outbound::call what, std::function<void(const outbound::answer&)> then);
+
   // shards.cpp
   void map_changed(const shared<shards::shard_map>& map);
   [[nodiscard]] std::uint32_t shard_of(const api::group_resource& type) const;
@@ -91,7 +97,9 @@ struct worker_state {
   metrics::metrics_actor measures; ///< null while there is none in this process
   std::map<std::string, watch_cache::watch_cache_actor> caches; ///< by type.text()
   cache_follower follower;
+  outbound::outbound_actor outside; ///< null while there is none
   admission_view view;
+  webhook_view hooks;
   reference_view references;
   access_view access;
   address_table addresses;

@@ -59,8 +59,13 @@ void check(worker_state& w, const write_ptr& x) {
   auto outcome = pipeline::check(x->context, *x->body, x->current.pointer().get());
   if (!outcome) return w.fail(x->op, outcome.error());
   x->outcome = *outcome;
-  if (*outcome == update_outcome::unchanged) return w.finish(x->op, succeeded(served(*x->op->type, x->current)));
   proceed(w, x);
+}
+
+/// Objects come into a new storage version by being written as they are.
+void skip_unchanged(worker_state& w, const write_ptr& x) {
+  if (x->outcome != update_outcome::unchanged || x->op->outdated) return proceed(w, x);
+  w.finish(x->op, succeeded(served(*x->op->type, x->current)));
 }
 
 /// What the type does with a valid object.
@@ -88,8 +93,9 @@ void store(worker_state& w, const write_ptr& x) {
 
 void admit(worker_state& w, const write_ptr& x) { conclude(w, x, pipeline::admit(x->context, *x->body)); }
 
-constexpr stage of_objects[] = {begin, look_up, mutate, prepare, prepare_type, check, finish_type, charge_quota, store};
-constexpr stage of_posted[] = {look_up, admit};
+constexpr stage of_objects[] = {begin, look_up, mutate, ask_mutating_webhooks, prepare, prepare_type, check,
+                                ask_validating_webhooks, skip_unchanged, finish_type, charge_quota, store};
+constexpr stage of_posted[] = {look_up, admit, ask_about_posted};
 
 pipeline::write_context context_of(worker_state& w, operation& op, const looked_up& found) {
   auto& c = *op.what;

@@ -58,5 +58,8 @@ void charge_quota(worker_state& w, const write_ptr& x); ///< quota.cpp
 void allocate(worker_state& w, const write_ptr& x);     ///< services.cpp
 void check_grant(worker_state& w, const write_ptr& x);  ///< grants.cpp
 void warn_of_pods(worker_state& w, const write_ptr& x); ///< pod_security.cpp
+void ask_mutating_webhooks(worker_state& w, const write_ptr& x); ///< webhook_stages.cpp, as the next two
+void ask_validating_webhooks(worker_state& w, const write_ptr& x);
+void ask_about_posted(worker_state& w, const write_ptr& x);
 
 } // namespace troupe::actors::apiserver

@@ -63,12 +63,24 @@ json::object service_range(const cluster_config& c) {
           {"spec", {{"cidrs", json::array{c.service_cidr}}}}};
 }
 
+/// From which the servers of API services learn whom to believe.
+json::object extension_authentication(const trusted_authorities& trusted) {
+  return {{"apiVersion", "v1"}, {"kind", "ConfigMap"},
+          {"metadata", meta("extension-apiserver-authentication", "kube-system")},
+          {"data", {{"client-ca-file", trusted.clients}, {"requestheader-client-ca-file", trusted.front_proxy},
+                    {"requestheader-allowed-names", R"(["front-proxy-client"])"},
+                    {"requestheader-username-headers", R"(["X-Remote-User"])"},
+                    {"requestheader-uid-headers", R"(["X-Remote-Uid"])"},
+                    {"requestheader-group-headers", R"(["X-Remote-Group"])"},
+                    {"requestheader-extra-headers-prefix", R"(["X-Remote-Extra-"])"}}}};
+}
+
 const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", "v1", "services"},
   endpoint_type{"", "v1", "endpoints"}, slice_type{"discovery.k8s.io", "v1", "endpointslices"},
   priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
   service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"};
 
-std::deque<shared<apiserver::call>> calls_of(const cluster_config& c) {
+std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trusted_authorities& trusted) {
   using apiserver::create;
   auto who = apiserver::admin();
   std::deque<shared<apiserver::call>> out;
@@ -82,6 +94,8 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c) {
   out.push_back(create(who, storage_classes, local_class()));
   out.push_back(create(who, services, kubernetes_service(c)));
   out.push_back(create(who, services, dns_service(c)));
+  if (!trusted.front_proxy.empty())
+    out.push_back(create(who, {"", "v1", "configmaps"}, extension_authentication(trusted)));
   // The first ones; `api_endpoints` keeps them.
   std::vector<policies::cluster::api_server> servers{{c.node_ip, c.api_port}};
   out.push_back(create(who, endpoint_type, policies::cluster::api_endpoints(servers)));
@@ -173,8 +187,8 @@ json::object describe(const bootstrap_state& s) {
 } // namespace
 
 caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
-                        std::function<void()> done, environment_ptr env) {
-  self->state.calls = calls_of(config);
+                        std::function<void()> done, environment_ptr env, trusted_authorities trusted) {
+  self->state.calls = calls_of(config, trusted);
   self->state.done = std::move(done);
   self->send(directory, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
   self->state.started = !env;

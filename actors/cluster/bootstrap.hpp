@@ -9,6 +9,11 @@
 
 namespace troupe::actors::cluster {
 
+/// As PEM: who signs the certificates of users, and who that of the API server as a front proxy; the latter may be empty.
+struct trusted_authorities {
+  std::string clients, front_proxy;
+};
+
 /// The service `kubernetes` in the namespace `default`, by which pods reach the API.
 [[nodiscard]] api::json::object kubernetes_service(const cluster_config& c);
 
@@ -34,6 +39,6 @@ struct bootstrap_state {
 
 /// With an environment it first decides on encryption, if the cluster is new.
 caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
-                        std::function<void()> done, environment_ptr env);
+                        std::function<void()> done, environment_ptr env, trusted_authorities trusted);
 
 } // namespace troupe::actors::cluster

@@ -5,6 +5,7 @@
 #include "actors/cluster/bootstrap.hpp"
 #include "actors/cluster/membership.hpp"
 #include "actors/cluster/role_label.hpp"
+#include "actors/cluster/runtime.hpp"
 #include "actors/controller/autoscaler.hpp"
 #include "actors/controller/bindings.hpp"
 #include "actors/controller/garbage.hpp"
@@ -13,6 +14,7 @@
 #include "actors/informer/state.hpp"
 #include "actors/metrics/collector.hpp"
 #include "actors/node_api/references.hpp"
+#include "actors/outbound/outbound.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/shards/mover.hpp"
 #include "actors/shards/shards.hpp"
@@ -80,8 +82,14 @@ std::vector<child_spec> data_path(const cluster_config& c, const control_plane_p
   out.push_back({.name = "mover", .make = [p](caf::event_based_actor* parent) {
                    return caf::actor(parent->spawn(shards::mover, p.directory, shards::mover_config{}));
                  }});
+  // Until the definitions are read, a type that is not there may still exist.
+  p.env->serve(policies::schema::registry::extended({.complete = false}));
   out.push_back({.name = "types", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor_cast<caf::actor>(parent->spawn(types::types, p.env, p.directory));
+                   return caf::actor(parent->spawn(types::types, p.env, p.directory));
+                 }});
+  out.push_back({.name = "outbound", .make = [p, routed = runs_containers(c)](caf::event_based_actor* parent) {
+                   outbound::outbound_config config{p.front_proxy.certificate, p.front_proxy.key, routed};
+                   return caf::actor(parent->spawn(outbound::outbound, p.env, p.directory, std::move(config)));
                  }});
   out.push_back({.name = "caches", .make = [p](caf::event_based_actor* parent) {
                    supervisor::supervisor_config all{.name = "caches", .children = {}};
@@ -118,7 +126,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
         controller::disruption, controller::stateful_set, controller::daemon_set, controller::job, controller::cron_job,
         controller::claim_protection, controller::volume_protection, controller::persistent_volumes,
         controller::ephemeral_volumes, controller::volume_attachments, controller::node_ttl, controller::unused_tokens,
-        controller::bootstrap_tokens})
+        controller::bootstrap_tokens, controller::definition_names, controller::definition_removal})
     add(make);
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
@@ -215,7 +223,8 @@ std::vector<child_spec> control_plane(const cluster_config& config, const contro
   out.push_back(event_recorder(p.env, p.directory, p.recorder));
   out.push_back({.name = "bootstrap", .make = [p, config](caf::event_based_actor* parent) {
                    return caf::actor(parent->spawn(bootstrap, config, p.directory, p.bootstrapped,
-                                                   p.context->cipher ? p.env : nullptr));
+                                                   p.context->cipher ? p.env : nullptr,
+                                                   trusted_authorities{p.authority_pem, p.front_proxy.authority}));
                  },
                  .restart = {.rule = policies::supervision::restart_rule::on_failure}});
   out.push_back({.name = "access_defaults", .make = [p](caf::event_based_actor* parent) {

@@ -25,6 +25,10 @@ struct control_plane_parts {
   policies::controllers::certificate_maker certificates; ///< for signing requests; empty: nobody signs any
   std::function<caf::actor(caf::event_based_actor*)> make_registrar; ///< lets nodes in; null: nobody joins
   std::shared_ptr<events::recorder_actor> recorder = std::make_shared<events::recorder_actor>(); ///< filled at start
+  /// As PEM: by which servers of API services know the API server. Empty: they do not.
+  struct {
+    std::string authority, certificate, key;
+  } front_proxy{};
 };
 
 /// The process's event recorder, which `recorder` then holds.

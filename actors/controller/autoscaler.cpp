@@ -5,6 +5,7 @@
 #include "actors/events/recorder.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/controllers/condition.hpp"
+#include "policies/controllers/horizontal_sources.hpp"
 #include "policies/schema/registry.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
@@ -29,7 +30,8 @@ std::optional<apiserver::resource_path> place_of_target(const policies::schema::
                                                         const api::json::object& spec) {
   auto group = group_of_target(spec);
   for (auto& type : types.all())
-    if (type.gvk.group == group && type.gvk.kind == api::string_at(spec, {"scaleTargetRef", "kind"}))
+    if (type.served && type.gvk.group == group &&
+        type.gvk.kind == api::string_at(spec, {"scaleTargetRef", "kind"}))
       return apiserver::resource_path{type.gvk.group, type.gvk.version, type.resource.resource};
   return std::nullopt;
 }
@@ -133,8 +135,27 @@ void autoscaler_state::read_pods(const look_ptr& l) {
   ask(selected({"", "v1", "pods"}, l->key.ns, selector), [=, this](auto& r) {
     if (!r) return end(l->key); // The API server is away: the next look finds it again.
     l->pods = (*r)->items;
-    read_metrics(l);
+    ask_adapters(l);
   });
+}
+
+void autoscaler_state::ask_adapters(const look_ptr& l) {
+  auto* metrics = api::array_at(l->autoscaler->spec(), {"metrics"});
+  if (!metrics || l->answers.size() == metrics->size()) return read_metrics(l);
+  auto& metric = (*metrics)[l->answers.size()];
+  auto take = [=, this](controllers::adapter_answer answer) {
+    l->answers.push_back(std::move(answer));
+    ask_adapters(l);
+  };
+  if (!controllers::needs_adapter(metric)) return take(nullptr);
+  auto question = controllers::question_for(metric, l->key.ns, selector_of(*l->scale), *env->types());
+  if (!question) return take(tl::unexpected(question.error()));
+  auto wanted = *apiserver::list(who(), {question->group, question->version, question->resource}, question->ns);
+  if (!question->name.empty()) wanted.what = apiserver::verb::get;
+  wanted.name = question->name;
+  wanted.subresource = question->metric;
+  wanted.query = question->query;
+  ask(share(std::move(wanted)), [=](auto& r) { take(r.map([](auto& reply) { return reply->object.pointer(); })); });
 }
 
 void autoscaler_state::read_metrics(const look_ptr& l) {
@@ -162,6 +183,7 @@ void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<
   if (!e) return;
   std::vector<api::object_ptr> pods(l->pods.begin(), l->pods.end()), figures;
   controllers::scaled_pods target{.replicas = api::int_at(l->scale->spec(), {"replicas"}), .pods = pods, .metrics = {}};
+  target.answers = l->answers;
   if (metrics) {
     figures.assign(metrics->begin(), metrics->end());
     target.metrics = std::span<const api::object_ptr>(figures);

@@ -34,6 +34,7 @@ struct autoscaler_state {
     apiserver::resource_path target;
     object_handle scale;
     std::vector<object_handle> pods;
+    std::vector<controllers::adapter_answer> answers{}; ///< one for each metric that was asked for so far
   };
   using look_ptr = std::shared_ptr<look>;
 
@@ -41,6 +42,7 @@ struct autoscaler_state {
   void begin(const api::object_key& key);
   void read_scale(const look_ptr& l);
   void read_pods(const look_ptr& l);
+  void ask_adapters(const look_ptr& l);
   void read_metrics(const look_ptr& l);
   void decide(const look_ptr& l, const tl::expected<std::vector<object_handle>, std::string>& metrics);
   void write_scale(const look_ptr& l, std::shared_ptr<controllers::autoscaler_plan> plan);

@@ -34,6 +34,9 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding service_account();
 [[nodiscard]] binding root_certificate(std::string certificate);
 [[nodiscard]] binding resource_quota();
+// Custom resources
+[[nodiscard]] binding definition_names();
+[[nodiscard]] binding definition_removal();
 // Storage
 [[nodiscard]] binding claim_protection();
 [[nodiscard]] binding volume_protection();

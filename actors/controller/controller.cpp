@@ -23,6 +23,7 @@ void controller_state::follow(const api::group_resource& type) {
 
 /// Of types that went, the informers tell no more; what they had is gone before.
 void controller_state::types_changed(const policies::schema::registry& types) {
+  types_known = types.complete();
   auto now = what.more_types(types);
   for (auto& type : view.more)
     if (std::ranges::find(now, type) == now.end()) {
@@ -46,7 +47,7 @@ void controller_state::changed(const informer::update& u) {
   informer::apply(table, u);
   for (auto& c : u.changes)
     if (c.after) add_keys(u.type, c);
-  seen[u.type] = u.revision;
+  if (std::ranges::find(what.types, u.type) != what.types.end()) seen[u.type] = u.revision;
   check_echoes();
   pump();
 }

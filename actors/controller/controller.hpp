@@ -88,7 +88,7 @@ struct controller_state {
   void pump();
   void arm_timer();
   void begin(const api::object_key& key);
-  [[nodiscard]] bool synced() const noexcept { return seen.size() == what.types.size(); }
+  [[nodiscard]] bool synced() const noexcept { return types_known && seen.size() == what.types.size(); }
 
   // steps.cpp
   void run_next_batch(const api::object_key& key);
@@ -113,6 +113,7 @@ struct controller_state {
   apiserver::apiserver_actor api;
   events::recorder_actor recorder;
   tables view;
+  bool types_known = true; ///< false: `more_types` may name more when the server has read all of its types
   std::map<api::group_resource, std::int64_t> seen; ///< revision that each type's informer has told everything up to
   policies::queueing::retry_queue<api::object_key> queue;
   std::map<api::object_key, policies::queueing::instant> added; ///< since when keys of changed objects wait

@@ -33,7 +33,8 @@ std::optional<std::pair<apiserver::resource_path, api::object_key>> place_of(con
 void garbage_state::types_changed(const policies::schema::registry& types) {
   std::set<api::group_resource> now;
   for (auto& type : types.all())
-    if (type.stored() && type.storage.resource != "events") now.insert(type.storage);
+    if (type.stored() && type.storage != api::group_resource{"", "events"}) now.insert(type.storage);
+  types_known = types.complete();
   for (auto& type : now)
     if (!expected.contains(type))
       self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
@@ -63,7 +64,7 @@ void garbage_state::changed(const informer::update& u) {
 void garbage_state::pump() {
   // With a type missing, owners would look gone that are only not known yet. Where nothing is to be done, `work` ends
   // at once and comes back here: the loop below takes the next one.
-  if (pumping || seen.size() < expected.size() || !api) return;
+  if (pumping || !types_known || seen.size() < expected.size() || !api) return;
   pumping = true;
   auto now = self->clock().now();
   std::size_t begun = 0;

@@ -30,6 +30,7 @@ struct garbage_state {
   policies::queueing::retry_queue<std::string> queue;
   std::size_t in_work = 0;
   bool armed = false;
+  bool types_known = true; ///< false: more are expected when the server has read all of its types
   bool pumping = false;    ///< uids are being taken from the queue
   bool continuing = false; ///< a message to go on with the queue is under way
 };

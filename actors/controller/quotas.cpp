@@ -12,7 +12,8 @@ const api::group_resource quota_type{"", "resourcequotas"};
 std::vector<api::group_resource> countable_types(const policies::schema::registry& types) {
   std::set<api::group_resource> out;
   for (auto& type : types.all())
-    if (type.stored() && type.namespaced && type.storage.resource != "events") out.insert(type.storage);
+    if (type.stored() && type.namespaced && type.storage != api::group_resource{"", "events"})
+      out.insert(type.storage);
   return {out.begin(), out.end()};
 }
 

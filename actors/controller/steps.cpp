@@ -37,6 +37,17 @@ api::json::object delete_options(const controllers::step& s) {
   return out;
 }
 
+/// Of a custom resource controllers change metadata alone. They see it in the version that it was stored in, which may
+/// be none that the server takes now.
+api::json::object metadata_patch(const api::json::object& body) {
+  api::json::object out;
+  for (auto name : {"uid", "resourceVersion", "ownerReferences", "finalizers"}) {
+    auto* value = api::find(body, {"metadata", name});
+    api::set_at(out, {"metadata", name}, value ? *value : api::json::value());
+  }
+  return out;
+}
+
 /// What a kubelet says to users, without the sentence of the error's code.
 std::string told_by_node(const caf::error& e) {
   auto& context = e.context();
@@ -55,6 +66,8 @@ void replace_all(std::string& text, std::string_view what, std::string_view by) 
 apiserver::call_ptr call_of(const policies::schema::registry& types, const controllers::step& s) {
   auto who = identity();
   auto path = path_of(types, s.type);
+  if (auto* type = types.find_stored(s.type); type && type->custom && s.what == controllers::action::update)
+    return apiserver::merge_patch(who, path, s.key, metadata_patch(s.body));
   switch (s.what) {
     case controllers::action::create: return apiserver::create(who, path, s.body);
     case controllers::action::update: return apiserver::update(who, path, s.body, s.subresource);
@@ -63,6 +76,10 @@ apiserver::call_ptr call_of(const policies::schema::registry& types, const contr
     default: break;
   }
   auto c = *apiserver::list(who, path, s.key.ns);
+  if (s.what == controllers::action::confirm_empty) {
+    c.query["limit"] = "1";
+    return share(std::move(c));
+  }
   c.what = apiserver::verb::remove_collection;
   if (auto options = delete_options(s); !options.empty()) {
     c.content_type = "application/json";
@@ -77,7 +94,7 @@ std::string intent_of(const controllers::plan& p) {
   if (p.idle() || !p.reason.empty()) return p.idle() ? std::string() : p.reason;
   if (p.batches.empty()) return "reports events";
   constexpr std::string_view verbs[] = {"create",      "update",        "remove",    "remove all",
-                                        "make volume", "remove volume", "look for the"};
+                                        "make volume", "remove volume", "look for the", "look for any"};
   constexpr std::size_t batches_told = 3;
   std::string out;
   for (std::size_t i = 0; i < std::min(p.batches.size(), batches_told); ++i) {
@@ -93,6 +110,7 @@ std::string intent_of(const controllers::plan& p) {
 bool is_success(const controllers::step& s, const apiserver::reply& r) {
   if (s.what == controllers::action::confirm_gone)
     return r.ok() ? r.object && !s.uid.empty() && r.object->uid() != s.uid : r.code == 404;
+  if (s.what == controllers::action::confirm_empty) return r.ok() && r.items.empty();
   if (r.ok()) return true;
   if (s.what == controllers::action::create) return s.exists_is_success && r.reason() == "AlreadyExists";
   if (s.what == controllers::action::remove)

@@ -12,10 +12,15 @@ struct type_set {
   policies::schema::registry_ptr types;
 };
 
+/// The groups that other servers answer for; stays in the process.
+struct remote_set {
+  std::vector<policies::schema::remote_group> groups;
+};
+
 /// Tells who has something to do when types come and go. Directory role: "types".
 using types_actor = caf::typed_actor<
-    /// From who defines types: the process serves these from now on.
-    caf::reacts_to<changed_atom, type_set>,
+    /// From the aggregator.
+    caf::reacts_to<changed_atom, remote_set>,
     /// Sends the subscriber (changed_atom, type_set) now and at each change.
     caf::reacts_to<watch_atom, caf::actor>>;
 
@@ -24,3 +29,4 @@ inline constexpr const char* types_role = "types";
 } // namespace troupe::actors::types
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::types::type_set)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::types::remote_set)

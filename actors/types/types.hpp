@@ -2,25 +2,34 @@
 #include "actors/base/environment.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/directory/interface.hpp"
+#include "actors/informer/interface.hpp"
 #include "actors/types/interface.hpp"
-#include <caf/typed_event_based_actor.hpp>
+#include <map>
+#include <optional>
 #include <vector>
 
 namespace troupe::actors::types {
 
 struct types_state {
   static inline const char* name = "types";
-  using self_pointer = stateful<types_state, types_actor::base>*;
+  using self_pointer = stateful<types_state>*;
   explicit types_state(self_pointer s) : self(s) {}
+
+  void definitions_changed(const informer::update& u);
+  /// Replaces the types of the process, once both kinds of additions are known.
+  void serve();
 
   self_pointer self;
   environment_ptr env;
   std::vector<caf::actor> subscribers;
+  std::map<std::string, std::vector<policies::schema::descriptor>, std::less<>> custom; ///< by definition
+  std::optional<std::int64_t> revision;                                                 ///< of the definitions
+  std::optional<remote_set> remote;
+  bool due = false; ///< a message to serve them is under way
 };
 
-/// `types(self, environment, directory)`: brings the types that it is told into the environment, where everybody looks
-/// them up.
-types_actor::behavior_type types(types_state::self_pointer self, environment_ptr env,
-                                 directory::directory_actor directory);
+/// Plays `types_actor`: follows the definitions of custom resources, and brings them and the groups of API services
+/// into the environment, where everybody looks them up.
+caf::behavior types(types_state::self_pointer self, environment_ptr env, directory::directory_actor directory);
 
 } // namespace troupe::actors::types

@@ -72,19 +72,22 @@ void read_alternative_names(X509* certificate, certificate_facts& facts) {
 } // namespace
 
 result<credential> make_authority(const std::string& common_name, const validity& when, const random_source& random) {
-  auto made = key::make_ec();
-  if (!made) return failure(made.error());
+  return key::make_ec().and_then([&](const key& made) { return make_authority(common_name, made, when, random); });
+}
+
+result<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
+                                  const random_source& random) {
   const x509_ptr certificate(X509_new());
   auto* subject = X509_get_subject_name(certificate.get());
-  if (!prepare(certificate.get(), *made, when, random) || !add_name(subject, NID_commonName, common_name) ||
+  if (!prepare(certificate.get(), own, when, random) || !add_name(subject, NID_commonName, common_name) ||
       X509_set_issuer_name(certificate.get(), subject) != 1 ||
       !add_extension(certificate.get(), certificate.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
       !add_extension(certificate.get(), certificate.get(), NID_key_usage,
                      "critical,digitalSignature,keyCertSign,cRLSign") ||
       !add_extension(certificate.get(), certificate.get(), NID_subject_key_identifier, "hash") ||
-      X509_sign(certificate.get(), made->native(), EVP_sha256()) <= 0)
+      X509_sign(certificate.get(), own.native(), EVP_sha256()) <= 0)
     return crypto_failure("make an authority");
-  return credential{to_pem(certificate.get()), *made};
+  return credential{to_pem(certificate.get()), own};
 }
 
 result<std::string> issue_for(const credential& authority, const key& subject, const certificate_request& what,

@@ -24,6 +24,9 @@ struct validity {
 /// A self-signed authority, allowed to sign certificates, with no intermediate authorities below.
 [[nodiscard]] result<credential> make_authority(const std::string& common_name, const validity& when,
                                                 const random_source& random);
+/// The same with a key that is there. What it signs counts for every such certificate of that name and key.
+[[nodiscard]] result<credential> make_authority(const std::string& common_name, const key& own, const validity& when,
+                                                const random_source& random);
 
 struct certificate_request {
   std::string common_name;

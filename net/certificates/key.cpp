@@ -3,6 +3,7 @@
 #include "net/certificates/openssl.hpp"
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
+#include <openssl/hmac.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 #include <openssl/sha.h>
@@ -43,6 +44,22 @@ result<key> key::from_pem(std::string_view pem) {
   ERR_clear_error();
   if (auto* raw = PEM_read_bio_PUBKEY(reader(pem).get(), nullptr, nullptr, nullptr)) return adopt(raw, false);
   return crypto_failure("read a key", errc::malformed);
+}
+
+result<key> key::derived(std::string_view purpose) const {
+  // An ECPrivateKey of RFC 5915 without its public part, which OpenSSL computes.
+  constexpr std::string_view before("\x30\x31\x02\x01\x01\x04\x20", 7),
+      curve("\xa0\x0a\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", 12);
+  const auto secret = secret_number();
+  unsigned char number[SHA256_DIGEST_LENGTH];
+  if (secret.empty() || !HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
+                              reinterpret_cast<const unsigned char*>(purpose.data()), purpose.size(), number, nullptr))
+    return crypto_failure("derive a key");
+  number[0] &= 0x7f; // Below the order of the curve.
+  const auto der = std::string(before).append(reinterpret_cast<char*>(number), sizeof number).append(curve);
+  auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+  auto* raw = d2i_PrivateKey(EVP_PKEY_EC, nullptr, &bytes, static_cast<long>(der.size()));
+  return raw ? adopt(raw, true) : crypto_failure("derive a key");
 }
 
 std::string key::private_pem() const {

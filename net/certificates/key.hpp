@@ -20,6 +20,9 @@ public:
   /// PKCS#8, SEC 1 or PKCS#1 private keys, or a public key (SubjectPublicKeyInfo), in PEM.
   [[nodiscard]] static result<key> from_pem(std::string_view pem);
 
+  /// Another P-256 key that follows from this private one and the purpose, and tells nothing of it.
+  [[nodiscard]] result<key> derived(std::string_view purpose) const;
+
   /// SEC 1 or PKCS#1, which all clients read. To be written to files of mode 0600 only, see `save_private`.
   [[nodiscard]] std::string private_pem() const;
   /// The secret number of a private key, the same whatever form it was read from; empty of a public one.

@@ -8,11 +8,15 @@
 
 namespace troupe::net::tls {
 
-carried::carried(const context& settings) : ssl_(SSL_new(settings.native())) {
+carried::carried(const context& settings, const std::string& server_name) : ssl_(SSL_new(settings.native())) {
   auto *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
   if (ssl_ == nullptr || in == nullptr || out == nullptr) throw std::bad_alloc();
   SSL_set_bio(ssl_, in, out);
   SSL_set_connect_state(ssl_);
+  if (!server_name.empty()) {
+    SSL_set_tlsext_host_name(ssl_, server_name.c_str());
+    if (settings.verifies_name()) SSL_set1_host(ssl_, server_name.c_str());
+  }
   (void)advance(); // The first words are the client's.
 }
 

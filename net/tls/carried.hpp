@@ -11,7 +11,8 @@ namespace troupe::net::tls {
 /// after each call is to be sent to the peer.
 class carried {
 public:
-  explicit carried(const context& settings);
+  /// With settings that verify, the peer must have a certificate for `server_name`.
+  explicit carried(const context& settings, const std::string& server_name = {});
   ~carried();
   carried(const carried&) = delete;
 

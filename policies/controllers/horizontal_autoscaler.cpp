@@ -1,6 +1,6 @@
 #include "policies/controllers/horizontal_autoscaler.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/api/selector.hpp"
+#include "policies/controllers/horizontal_sources.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::controllers {
@@ -39,24 +39,6 @@ autoscaler_plan begin_plan(const api::object_ptr& autoscaler) {
 void set_replicas(json::object& status, std::int64_t current, std::int64_t desired) {
   status["currentReplicas"] = current;
   status["desiredReplicas"] = desired;
-}
-
-/// One metric of an autoscaler: what it proposes, or why it cannot.
-struct judged_metric {
-  std::int64_t replicas = 0;
-  std::string name;
-  json::object status{{"type", ""}};
-  std::string failure;            ///< with its kind in front; empty: it was judged
-  std::string_view failed_reason; ///< "FailedGetResourceMetric"
-  std::string why;                ///< for condition and event
-};
-
-judged_metric failed_metric(std::string_view reason, std::string why, std::string failure) {
-  judged_metric out;
-  out.failed_reason = reason;
-  out.failure = failure + why;
-  out.why = std::move(why);
-  return out;
 }
 
 judged_metric judge_resource(const json::value& metric, bool of_container, const scaled_pods& target,
@@ -98,36 +80,6 @@ judged_metric judge_resource(const json::value& metric, bool of_container, const
   if (of_container) source["container"] = t.container;
   out.status = {{"type", of_container ? "ContainerResource" : "Resource"}, {member, std::move(source)}};
   return out;
-}
-
-/// No API has such metrics: the words are those of clusters without an adapter.
-judged_metric judge_foreign(const json::value& metric, std::string_view type, const api::object& autoscaler) {
-  constexpr std::string_view no_custom = "unable to fetch metrics from custom metrics API: no custom metrics API "
-                                         "(custom.metrics.k8s.io) registered";
-  if (type == "Pods")
-    return failed_metric(
-        "FailedGetPodsMetric",
-        fmt::format("unable to get metric {}: {}", api::string_at(metric, {"pods", "metric", "name"}), no_custom),
-        "failed to get pods metric value: ");
-  if (type == "Object")
-    return failed_metric("FailedGetObjectMetric",
-                         fmt::format("unable to get metric {}: {} on {} {}/{}",
-                                     api::string_at(metric, {"object", "metric", "name"}),
-                                     api::string_at(metric, {"object", "describedObject", "kind"}), autoscaler.ns(),
-                                     api::string_at(metric, {"object", "describedObject", "name"}), no_custom),
-                         "failed to get object metric value: ");
-  if (type == "External") {
-    auto name = api::string_at(metric, {"external", "metric", "name"});
-    auto* selector = api::object_at(metric, {"external", "metric", "selector"});
-    auto chosen = api::label_selector::from_document(selector);
-    return failed_metric("FailedGetExternalMetric",
-                         fmt::format("unable to get external metric {}/{}/{}: unable to fetch metrics from external "
-                                     "metrics API: the server could not find the requested resource (get "
-                                     "{}.external.metrics.k8s.io)",
-                                     autoscaler.ns(), name, selector && chosen ? chosen->text() : "nil", name),
-                         fmt::format("failed to get {} external metric value: ", name));
-  }
-  return failed_metric("InvalidMetricSourceType", fmt::format("unknown metric source type \"{}\"", type), "");
 }
 
 tolerances tolerances_of(const json::object& spec, const autoscaler_config& config) {
@@ -174,11 +126,13 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   auto tolerated = tolerances_of(autoscaler->spec(), config);
   if (auto* metrics = api::array_at(autoscaler->spec(), {"metrics"}))
     for (auto& metric : *metrics) {
-      ++count;
       auto type = api::string_at(metric, {"type"});
-      auto judged = type == "Resource" || type == "ContainerResource"
-                        ? judge_resource(metric, type == "ContainerResource", target, tolerated, config, now)
-                        : judge_foreign(metric, type, *autoscaler);
+      const auto answer = count < target.answers.size() ? target.answers[count] : tl::unexpected<std::string>("nobody was asked");
+      ++count;
+      auto judged = needs_adapter(metric)
+                        ? judge_answer(metric, answer, autoscaler->ns(), target,
+                                       api::int_at(scale, {"status", "replicas"}), tolerated)
+                        : judge_resource(metric, type == "ContainerResource", target, tolerated, config, now);
       statuses.push_back(judged.status);
       if (!judged.failure.empty()) {
         out.events.push_back(note(autoscaler, true, judged.failed_reason, judged.why));

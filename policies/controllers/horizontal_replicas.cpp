@@ -186,16 +186,12 @@ tl::expected<usage_ratio, std::string> ratio_of(const resource_target& target, c
 
 std::int64_t rounded_up(double replicas) { return static_cast<std::int64_t>(std::ceil(replicas)); }
 
-} // namespace
-
-tl::expected<replica_proposal, std::string> propose_replicas(const resource_target& target, const scaled_pods& of,
-                                                             const tolerances& tolerated,
-                                                             const autoscaler_config& config, api::time_point now) {
-  auto figures = measure(target, of);
-  if (!figures) return text_error(figures.error());
+tl::expected<replica_proposal, std::string> propose_from(measured_pods figures, const resource_target& target,
+                                                         const scaled_pods& of, const tolerances& tolerated,
+                                                         const autoscaler_config& config, api::time_point now) {
   if (of.pods.empty()) return text_error("no pods returned by selector while calculating replica count");
-  auto groups = group(target, of, *figures, config, now);
-  if (figures->empty()) return text_error("did not receive metrics for targeted pods (pods might be unready)");
+  auto groups = group(target, of, figures, config, now);
+  if (figures.empty()) return text_error("did not receive metrics for targeted pods (pods might be unready)");
   pod_requests requests;
   if (target.utilization > 0)
     for (auto& pod : of.pods) {
@@ -203,7 +199,7 @@ tl::expected<replica_proposal, std::string> propose_replicas(const resource_targ
       if (!request) return text_error(request.error());
       requests.emplace(pod->name(), *request);
     }
-  auto now_used = ratio_of(target, *figures, requests);
+  auto now_used = ratio_of(target, figures, requests);
   if (!now_used) return text_error(now_used.error());
   const double ratio = now_used->ratio;
   replica_proposal out{of.replicas, now_used->utilization, now_used->average_milli};
@@ -221,19 +217,39 @@ tl::expected<replica_proposal, std::string> propose_replicas(const resource_targ
     auto assumed = ratio > 1                ? 0
                    : target.utilization > 0 ? request->second * std::max(whole, target.utilization) / whole
                                             : target.average_milli;
-    (*figures)[name] = {.milli = assumed};
+    figures[name] = {.milli = assumed};
   }
   if (more_with_unready)
     for (auto& name : groups.unready)
-      (*figures)[name] = {};
-  auto assumed = ratio_of(target, *figures, requests);
+      figures[name] = {};
+  auto assumed = ratio_of(target, figures, requests);
   if (!assumed) return text_error(assumed.error());
   const double again = assumed->ratio;
   if (tolerated.covers(again) || (ratio < 1 && again > 1) || (ratio > 1 && again < 1)) return out;
-  auto wanted = rounded_up(again * static_cast<double>(figures->size()));
+  auto wanted = rounded_up(again * static_cast<double>(figures.size()));
   if ((again < 1 && wanted > of.replicas) || (again > 1 && wanted < of.replicas)) return out;
   out.replicas = wanted;
   return out;
+}
+
+} // namespace
+
+tl::expected<replica_proposal, std::string> propose_replicas(const resource_target& target, const scaled_pods& of,
+                                                             const tolerances& tolerated,
+                                                             const autoscaler_config& config, api::time_point now) {
+  auto figures = measure(target, of);
+  if (!figures) return text_error(figures.error());
+  return propose_from(std::move(*figures), target, of, tolerated, config, now);
+}
+
+tl::expected<replica_proposal, std::string>
+propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
+                 const scaled_pods& of, const tolerances& tolerated) {
+  measured_pods by_pod;
+  for (auto& [name, milli] : figures)
+    by_pod[name].milli = milli;
+  // Only figures of the processor depend on the time since a pod's start.
+  return propose_from(std::move(by_pod), {.average_milli = average_milli}, of, tolerated, {}, {});
 }
 
 } // namespace troupe::policies::controllers

@@ -23,12 +23,16 @@ struct tolerances {
   [[nodiscard]] bool covers(double ratio) const noexcept { return 1 - down <= ratio && ratio <= 1 + up; }
 };
 
+/// The list of figures that an adapter has for one metric, or why there is none.
+using adapter_answer = tl::expected<api::object_ptr, std::string>;
+
 /// What the autoscaler's target has.
 struct scaled_pods {
   std::int64_t replicas = 0;             ///< `spec.replicas` of its scale
   std::span<const api::object_ptr> pods; ///< those that its selector chooses
   /// Their PodMetrics, or why there are none.
   tl::expected<std::span<const api::object_ptr>, std::string> metrics;
+  std::span<const adapter_answer> answers{}; ///< by the places of the autoscaler's metrics
 };
 
 /// What one resource metric asks for: a share of what pods request, or an amount for each.
@@ -50,5 +54,9 @@ struct replica_proposal {
 [[nodiscard]] tl::expected<replica_proposal, std::string>
 propose_replicas(const resource_target& target, const scaled_pods& of, const tolerances& tolerated,
                  const autoscaler_config& config, api::time_point now);
+/// The same for figures of another kind: thousandths by the names of pods, and what each should have.
+[[nodiscard]] tl::expected<replica_proposal, std::string>
+propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
+                 const scaled_pods& of, const tolerances& tolerated);
 
 } // namespace troupe::policies::controllers

@@ -11,7 +11,7 @@
 namespace troupe::policies::kinds {
 
 // Kinds with a file of their own in this folder.
-kind ip_address(), service_cidr();
+kind api_service(), custom_resource_definition(), ip_address(), service_cidr(), webhook_configuration();
 
 namespace {
 
@@ -120,9 +120,10 @@ const entry table[] = {
       .warn = says::service_account,
       .columns = &shows::service_account}},
     {"", "Status", {.columns = &shows::status}},
-    {"admissionregistration.k8s.io", "MutatingWebhookConfiguration", {.columns = &shows::webhook_configuration}},
-    {"admissionregistration.k8s.io", "ValidatingWebhookConfiguration", {.columns = &shows::webhook_configuration}},
-    {"apiregistration.k8s.io", "APIService", {.columns = &shows::api_service}},
+    {"admissionregistration.k8s.io", "MutatingWebhookConfiguration", webhook_configuration()},
+    {"admissionregistration.k8s.io", "ValidatingWebhookConfiguration", webhook_configuration()},
+    {"apiextensions.k8s.io", "CustomResourceDefinition", custom_resource_definition()},
+    {"apiregistration.k8s.io", "APIService", api_service()},
     {"apps",
      "ControllerRevision",
      {.valid = {.always = check_controller_revision, .update = check_controller_revision_update},

@@ -32,7 +32,7 @@ public:
       if (!value.is_object()) return mismatch("map", value, path);
       for (auto& member : value.get_object()) {
         auto at = path + "." + std::string(member.key());
-        if (type.is == shape::form::record && !type.declares(member.key()))
+        if (type.is == shape::form::record && !type.type->open && !type.declares(member.key()))
           return complain(at, "field not declared in schema");
         check(member.value(), type.member(member.key()), at);
       }

@@ -38,6 +38,7 @@ void keep_only(field_set& from, std::span<const path> wanted) {
   });
 }
 
+constexpr std::array<std::string_view, 1> status_alone{"f:status"};
 constexpr std::array<std::string_view, 2> debugging{"f:spec", "f:ephemeralContainers"};
 constexpr std::array<std::string_view, 4> sizes{"f:spec", "f:containers", "*", "f:resources"},
     policies_of_sizes{"f:spec", "f:containers", "*", "f:resizePolicy"},
@@ -56,6 +57,7 @@ void keep_settable_in_status(field_set& all, std::string_view kind) {
 
 void keep_settable(field_set& all, const schema::descriptor& type, std::string_view subresource) {
   if (all.empty()) return;
+  if (subresource == "status" && type.custom) return keep_only(all, std::array<path, 1>{status_alone});
   if (subresource == "status") return keep_settable_in_status(all, type.gvk.kind);
   if (subresource == "approval") return drop_all(all, {{"f:spec"}, {"f:status", "f:certificate"}});
   if (subresource == "ephemeralcontainers") return keep_only(all, std::array<path, 1>{debugging});

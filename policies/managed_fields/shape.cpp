@@ -1,13 +1,16 @@
 #include "policies/managed_fields/shape.hpp"
 #include "policies/managed_fields/path_element.hpp"
+#include "policies/schema/custom_schema.hpp"
 
 namespace troupe::policies::managed_fields {
 
 using schema::value_kind;
 
 shape shape::of_value(const schema::value_info& value) noexcept {
+  if (value.marks) return of(*value.marks);
   switch (value.kind) {
   case value_kind::object:
+    if (value.type->choice) return {};
     return {form::record, value.type->atomic, value.type};
   case value_kind::map:
     return {form::map, false, nullptr, value.element};
@@ -20,7 +23,9 @@ shape shape::of_value(const schema::value_info& value) noexcept {
   }
 }
 
-shape shape::of(const schema::type_info& type) noexcept { return {form::record, type.atomic, &type}; }
+shape shape::of(const schema::type_info& type) noexcept {
+  return type.custom ? of(type.custom->fields()) : shape{form::record, type.atomic, &type};
+}
 
 shape shape::of(const schema::field_info& field) noexcept {
   auto out = of_value(field.value);

@@ -6,7 +6,8 @@
 namespace troupe::policies::managed_fields {
 
 const schema::descriptor* in_version(const schema::descriptor& type, std::string_view version) {
-  if (type.gvk.api_version() == version) return &type;
+  // Versions of a custom resource count as one: what a webhook makes of a field is not known here.
+  if (type.custom || type.gvk.api_version() == version) return &type;
   auto* other = schema::registry::builtin().find(api::group_version_kind::parse(version, type.gvk.kind));
   return other && other->storage == type.storage ? other : nullptr;
 }

@@ -72,10 +72,10 @@ api::result<patched> apply_scale(const apply_request& request, const schema::des
   if (kind != api::group_version_kind{"autoscaling", "v1", "Scale"})
     return api::failure(
         api::bad_request(fmt::format("invalid object type: {}/{}, Kind={}", kind.group, kind.version, kind.kind)));
-  // The count is the one field that a scale has in common with its object, and it lies at the same place.
+  // The count is the one field that a scale has in common with its object.
   json::object own{{"apiVersion", type.gvk.api_version()}, {"kind", type.gvk.kind}, {"metadata", json::object()}};
   if (auto* metadata = api::find(config->document, {"metadata"})) own["metadata"] = *metadata;
-  if (auto* count = api::find(config->document, {"spec", "replicas"})) api::set_at(own, {"spec", "replicas"}, *count);
+  if (auto* count = api::find(config->document, {"spec", "replicas"})) schema::put_at(own, type.scale().wanted, *count);
   return finish(managed_fields::apply_configuration(request.by, type, &live.body(), own, request.force),
                 std::move(config->duplicates), request.field_validation);
 }

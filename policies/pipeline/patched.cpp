@@ -116,6 +116,10 @@ api::result<patched> apply_patch(std::string_view content_type, std::string_view
                                  std::string_view field_validation) {
   if (auto ok = check_patch_type(content_type); !ok) return api::failure(ok.error());
   auto media_type = media_type_of(content_type);
+  if (type.custom && media_type == strategic_patch_type)
+    return api::failure(api::unsupported_media_type(
+        "the body of the request was in an unknown format - accepted media types include: application/json-patch+json, "
+        "application/merge-patch+json, application/apply-patch+yaml"));
   auto validation = schema::parse_field_validation(field_validation);
   if (!validation) return api::failure(validation.error());
   auto document = read_patch(media_type, patch, *validation);

@@ -27,7 +27,7 @@ bool takes(const schema::subresource& sub, std::string_view method) {
 api::result<void> check_route(const schema::descriptor* type, const routing::request_path& path,
                               std::string_view method) {
   using mutations::bug;
-  if (!type || !in_its_place(*type, path)) return api::failure(api::unknown_resource());
+  if (!type || !type->served || !in_its_place(*type, path)) return api::failure(api::unknown_resource());
   if (type->namespaced && path.ns.empty() && method == "POST") return api::failure(method_refused());
   if (path.subresource.empty() || mutations::active(bug::unchecked_route)) return {};
   auto* sub = type->find_subresource(path.subresource);

@@ -1,6 +1,7 @@
 #include "policies/pipeline/write.hpp"
 #include "policies/admission/chain.hpp"
 #include "policies/coverage/missing.hpp"
+#include "policies/custom_resources/custom_version.hpp"
 #include "policies/managed_fields/track.hpp"
 #include "policies/strategy/deletion.hpp"
 #include "policies/warnings/warnings.hpp"
@@ -69,6 +70,12 @@ api::status missing_resource_version(const write_context& ctx) {
       {{api::field_error_type::invalid, "metadata.resourceVersion", "0", "must be specified for an update"}});
 }
 
+/// A custom resource has none of the rules of a built-in kind that may have its name.
+const kinds::kind& kind_of(const write_context& ctx) {
+  static const kinds::kind plain;
+  return ctx.type.custom ? plain : kinds::of(ctx.type.storage_kind);
+}
+
 /// The rules of the type in the form that they are for, and documents in that form.
 struct judgement {
   const write_context& ctx;
@@ -87,6 +94,7 @@ struct judgement {
 };
 
 api::field_errors errors_in(const write_context& ctx, const json::object& body, const json::object* old) {
+  if (ctx.type.custom) return custom_resources::version_of(ctx.type).validate(body, old);
   const judgement by{ctx};
   if (!old) return by.of_new(body);
   if (ctx.subresource == "status") return validation::validate_status_update(by.rules, body, *old);
@@ -109,7 +117,7 @@ void drop_double_owners(const write_context& ctx, json::object& body) {
 
 /// What the sender should know of a valid object.
 void advise(const write_context& ctx, const json::object& body, const json::object* old) {
-  if (!ctx.advise || !ctx.notes) return;
+  if (!ctx.advise || !ctx.notes || ctx.type.custom) return;
   auto& type = ctx.type.storage_kind;
   auto& kind = kinds::of(type);
   auto add = [&](std::vector<std::string> texts) {
@@ -127,6 +135,8 @@ void advise(const write_context& ctx, const json::object& body, const json::obje
 }
 
 api::result<void> begin_create(const write_context& ctx, json::object& body, json::object& metadata) {
+  if (ctx.type.custom && custom_resources::version_of(ctx.type).definition().deleting())
+    return api::failure(api::forbidden(ctx.type.resource, ctx.name, "create not allowed while custom resource definition is terminating"));
   if (auto ok = settle_namespace(ctx, metadata); !ok) return ok;
   // By PUT the URL names the object.
   if (!ctx.name.empty())
@@ -154,7 +164,7 @@ api::result<void> begin_update(const write_context& ctx, json::object& metadata,
 }
 
 void set_defaults(const write_context& ctx, json::object& body) {
-  if (auto fill = kinds::of(ctx.type.storage_kind).defaults) fill(body);
+  if (auto fill = kind_of(ctx).defaults) fill(body);
 }
 
 /// Who asks and for what stays the same through all steps: only the object is another one at each.
@@ -195,8 +205,14 @@ api::result<void> mutate(const write_context& ctx, json::object& body, const api
   return admission::mutate(req, ctx.view);
 }
 
+api::result<void> mutate_again(const write_context& ctx, json::object& body, const api::object* old) {
+  if (auto ok = settle_namespace(ctx, api::ensure_object(body, {"metadata"})); !ok) return ok;
+  set_defaults(ctx, body);
+  return mutate(ctx, body, old);
+}
+
 void prepare(const write_context& ctx, json::object& body, const api::object* old) {
-  auto& kind = kinds::of(ctx.type.storage_kind);
+  auto& kind = kind_of(ctx);
   const strategy::context drawn{ctx.now, ctx.random};
   if (old) return strategy::prepare_for_update(ctx.type, kind.prepare, ctx.subresource, body, old->body(), drawn);
   // Admission may have added parts that have defaults of their own, as the token volume.
@@ -206,7 +222,7 @@ void prepare(const write_context& ctx, json::object& body, const api::object* ol
 }
 
 api::result<update_outcome> check(const write_context& ctx, json::object& body, const api::object* old) {
-  auto& kind = kinds::of(ctx.type.storage_kind);
+  auto& kind = kind_of(ctx);
   auto* before = old ? &old->body() : nullptr;
   auto errors = errors_in(ctx, body, before);
   if (errors.empty() && kind.ask_host && ctx.subresource.empty()) kind.ask_host(ctx.host, body, errors);
@@ -219,7 +235,8 @@ api::result<update_outcome> check(const write_context& ctx, json::object& body, 
   advise(ctx, body, before);
   if (!old) return update_outcome::store;
   if (strategy::finished(ctx.type.storage_kind, body)) return update_outcome::remove;
-  return strategy::unchanged(body, *before) ? update_outcome::unchanged : update_outcome::store;
+  const bool differs = ctx.type.generation == schema::generation_rule::exact && ctx.type.raises_generation(*before, body);
+  return !differs && strategy::unchanged(body, *before) ? update_outcome::unchanged : update_outcome::store;
 }
 
 api::result<std::vector<admission::quota_charge>> charge(const write_context& ctx, json::object& body,

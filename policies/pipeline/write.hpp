@@ -46,6 +46,8 @@ struct write_context {
                                                                   const api::object* old);
 /// The mutating half of admission.
 [[nodiscard]] api::result<void> mutate(const write_context& ctx, api::json::object& body, const api::object* old);
+/// The same once more for what a webhook has changed, which gets its defaults again and stays in its namespace.
+[[nodiscard]] api::result<void> mutate_again(const write_context& ctx, api::json::object& body, const api::object* old);
 /// System fields, and what the kind fills in by itself. Services get their addresses after this.
 void prepare(const write_context& ctx, api::json::object& body, const api::object* old);
 

@@ -29,9 +29,10 @@ void add_conditions(const json::object& body, json::object& row_document) {
 
 json::object one_row(columns shown, bool is_pod, const json::object& body, const table_request& request) {
   row context{body, request.now};
-  json::array cells;
+  json::array cells = request.cells ? request.cells(context) : json::array();
   cells.reserve(shown.size());
-  for (auto& c : shown) cells.push_back(c.cell(context));
+  if (!request.cells)
+    for (auto& c : shown) cells.push_back(c.cell(context));
   json::object out{{"cells", std::move(cells)}};
   if (is_pod) add_conditions(body, out);
   switch (request.include) {

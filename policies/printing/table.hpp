@@ -5,6 +5,7 @@
 #include "policies/api/time.hpp"
 #include "policies/printing/printer.hpp"
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,6 +25,7 @@ struct table_request {
   include_object include = include_object::metadata;
   api::time_point now;
   const columns* shown = nullptr; ///< of the kind; null: those of all kinds
+  std::function<json::array(const row&)> cells{}; ///< where the columns have no functions for them
 };
 
 /// `metadata` of a list, as far as it goes into a table.

@@ -1,4 +1,5 @@
 #include "policies/schema/conformer.hpp"
+#include "policies/schema/custom_schema.hpp"
 #include "policies/schema/decode.hpp"
 #include "policies/schema/json_reader.hpp"
 #include "policies/schema/yaml_reader.hpp"
@@ -8,6 +9,10 @@ namespace troupe::policies::schema {
 
 tl::expected<conformed, std::string> conform(const json::value& document, const type_info& type,
                                              const decode_limits& limits) {
+  if (type.custom) {
+    if (!document.is_object()) return tl::unexpected(std::string("the document is not an object"));
+    return type.custom->conform(document.get_object());
+  }
   document_tree tree;
   read_value(document, tree);
   if (tree.count() > limits.values_max) return tl::unexpected(std::string("the document has too many values"));
@@ -20,6 +25,10 @@ tl::expected<conformed, std::string> conform(const json::value& document, const 
 }
 
 json::object to_wire(const json::object& body, const type_info& type) {
+  if (type.custom) {
+    auto done = type.custom->conform(body);
+    return done ? std::move(done->body) : body;
+  }
   document_tree tree;
   read_object(body, tree);
   return conformer(conformer::mode::lenient).run(*tree.root, type);

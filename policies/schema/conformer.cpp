@@ -33,6 +33,13 @@ std::string_view word_of(const node& from) {
   return {};
 }
 
+value_kind kind_of(const node& from) {
+  return from.is == node::shape::object  ? value_kind::object
+         : from.is == node::shape::array ? value_kind::array
+         : from.is == node::shape::truth ? value_kind::boolean
+                                         : value_kind::any;
+}
+
 /// A number as a whole one within bounds; Go refuses "1.0" and "1e3" for integers.
 bool whole_number(std::string_view text, std::int64_t low, std::int64_t high, std::int64_t& out) {
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
@@ -169,6 +176,10 @@ bool conformer::convert(const node& from, const value_info& to, json::value& out
   case value_kind::int_or_string:
     return convert_text_form(from, to, out);
   case value_kind::object:
+    if (to.type->choice) {
+      auto* chosen = to.type->alternative(kind_of(from));
+      return chosen ? convert(from, chosen->value, out) : mismatch(from, word_of(from), to.go_type, out);
+    }
     if (from.is != node::shape::object) return mismatch(from, word_of(from), to.go_type, out);
     out = convert_struct(from, *to.type);
     return true;

@@ -1,11 +1,13 @@
 #include "policies/schema/decode.hpp"
 #include "policies/schema/conformer.hpp"
+#include "policies/schema/custom_schema.hpp"
 #include "policies/schema/go_text.hpp"
 #include "policies/schema/json_reader.hpp"
 #include "policies/schema/protobuf.hpp"
 #include "policies/schema/yaml_reader.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 namespace troupe::policies::schema {
 
@@ -25,6 +27,7 @@ struct request {
   field_validation validation;
   const decode_limits& limits;
   const registry& types;
+  const type_info* custom = nullptr; ///< the type that is expected, if it is not built in
 };
 
 /// 400 for a body that did not even say what it is.
@@ -121,6 +124,37 @@ api::result<void> apply_validation(const request& r, decoded& out, std::vector<s
   return {};
 }
 
+/// The tree in the form of its type; `warnings` has what strict decoding refuses.
+api::result<decoded> conform_builtin(const request& r, const node& root, const self_description& self) {
+  auto gvk = complete(r, self);
+  if (!gvk) return unrecognized(r, gvk.error());
+  auto type = find_type(r, *gvk);
+  if (!type) return api::failure(std::move(type.error()));
+  decoded out{.gvk = std::move(*gvk), .type = *type};
+  conformer work(conformer::mode::checked);
+  out.body = work.run(root, **type, out.gvk.api_version(), out.gvk.kind);
+  if (!work.error().empty()) return unfit(r, out.gvk, work.error());
+  if (auto fits = check_expected(r, out.gvk, **type); !fits) return api::failure(std::move(fits.error()));
+  out.warnings = work.strict_errors();
+  return out;
+}
+
+/// The same for a custom resource, which has to say itself what it is.
+api::result<decoded> conform_custom(const request& r, const node& root, const self_description& self) {
+  if (self.kind.empty()) return unrecognized(r, fmt::format("Object 'Kind' is missing in '{}'", r.bytes));
+  if (self.api_version != r.expected->api_version())
+    return api::failure(
+        api::bad_request(fmt::format("the API version in the data ({}) does not match the expected API version ({})",
+                                     self.api_version, r.expected->api_version())));
+  decoded out{.gvk = api::group_version_kind::parse(self.api_version, self.kind), .type = r.custom};
+  auto done = r.custom->custom->conform(std::move(to_json(root).get_object()));
+  if (!done) return unfit(r, out.gvk, done.error());
+  out.body = std::move(done->body);
+  out.warnings = duplicate_members(root);
+  out.warnings.insert(out.warnings.end(), done->strict_errors.begin(), done->strict_errors.end());
+  return out;
+}
+
 api::result<decoded> decode_text(const request& r) {
   document_tree tree;
   std::vector<std::string> duplicate_keys;
@@ -135,22 +169,16 @@ api::result<decoded> decode_text(const request& r) {
   }
   auto self = describe(*tree.root);
   if (!self) return unrecognized(r, "couldn't get version/kind; json parse error: " + self.error());
-  auto gvk = complete(r, *self);
-  if (!gvk) return unrecognized(r, gvk.error());
-  auto type = find_type(r, *gvk);
-  if (!type) return api::failure(std::move(type.error()));
-  decoded out{.gvk = std::move(*gvk), .type = *type};
-  conformer work(conformer::mode::checked);
-  out.body = work.run(*tree.root, **type, out.gvk.api_version(), out.gvk.kind);
-  if (!work.error().empty()) return unfit(r, out.gvk, work.error());
-  if (auto fits = check_expected(r, out.gvk, **type); !fits) return api::failure(std::move(fits.error()));
-  auto strict = work.strict_errors();
+  auto found = r.custom ? conform_custom(r, *tree.root, *self) : conform_builtin(r, *tree.root, *self);
+  if (!found) return found;
+  auto& out = *found;
+  auto strict = std::exchange(out.warnings, {});
   // A refusal has them in one text; each is a warning of its own.
   if (!duplicate_keys.empty() && r.validation == field_validation::strict)
     duplicate_keys = {fmt::format("yaml: unmarshal errors:\n  {}", fmt::join(duplicate_keys, "\n  "))};
   strict.insert(strict.begin(), duplicate_keys.begin(), duplicate_keys.end());
   if (auto valid = apply_validation(r, out, std::move(strict)); !valid) return api::failure(std::move(valid.error()));
-  return out;
+  return found;
 }
 
 api::result<decoded> decode_binary(const request& r) {
@@ -183,6 +211,14 @@ api::result<decoded> decode_request(const request& r) {
 api::result<decoded> decode(body_format format, std::string_view bytes, const api::group_version_kind& expected,
                             field_validation validation, const decode_limits& limits, const registry& types) {
   return decode_request({format, bytes, &expected, validation, limits, types});
+}
+
+api::result<decoded> decode_custom(body_format format, std::string_view bytes, const descriptor& expected,
+                                   field_validation validation) {
+  if (format == body_format::protobuf)
+    return api::failure(api::unsupported_media_type("the body of the request was in an unknown format - accepted media "
+                                                    "types include: application/json, application/yaml"));
+  return decode_request({format, bytes, &expected.gvk, validation, {}, registry::builtin(), expected.type});
 }
 
 api::result<decoded> decode_any(body_format format, std::string_view bytes, field_validation validation,

@@ -1,4 +1,5 @@
 #include "policies/schema/descriptor.hpp"
+#include "policies/schema/custom_schema.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -8,26 +9,6 @@ namespace {
 
 constexpr std::string_view verb_names[] = {"create", "delete", "deletecollection", "get",
                                            "list",   "patch",  "update",           "watch"};
-
-/// The value at a path whose parts are member names, or an index in a list.
-const json::value* walk(const json::object& body, const std::vector<std::string>& path) noexcept {
-  const json::object* object = &body;
-  const json::array* list = nullptr;
-  const json::value* value = nullptr;
-  for (auto& part : path) {
-    if (object) {
-      value = object->if_contains(part);
-    } else {
-      std::size_t at = 0;
-      std::from_chars(part.data(), part.data() + part.size(), at);
-      value = list && at < list->size() ? &(*list)[at] : nullptr;
-    }
-    if (!value) return nullptr;
-    object = value->if_object();
-    list = value->if_array();
-  }
-  return value;
-}
 
 /// Text of a scalar; booleans and numbers go through `buffer`.
 struct scalar_text {
@@ -53,8 +34,8 @@ const selectable_field* find_field(const descriptor& of, std::string_view name) 
 }
 
 std::string_view read(const json::object& body, const selectable_field& field, scalar_text& buffer) noexcept {
-  auto text = buffer.of(walk(body, field.path));
-  if (text.empty() && !field.otherwise.empty()) text = buffer.of(walk(body, field.otherwise));
+  auto text = buffer.of(value_at(body, field.path));
+  if (text.empty() && !field.otherwise.empty()) text = buffer.of(value_at(body, field.otherwise));
   return text.empty() ? std::string_view(field.missing) : text;
 }
 
@@ -83,7 +64,46 @@ bool other_changed(const json::object& before, const json::object& after, std::s
   return false;
 }
 
+/// Whether `after` has all members of `before` but metadata, exactly as they were.
+bool has_content_of(const json::object& before, const json::object& after) {
+  return std::ranges::all_of(before, [&](auto& member) {
+    auto* now = after.if_contains(member.key());
+    return member.key() == "metadata" || (now && *now == member.value());
+  });
+}
+
 } // namespace
+
+const json::value* value_at(const json::object& body, const value_path& path) noexcept {
+  const json::object* object = &body;
+  const json::array* list = nullptr;
+  const json::value* value = nullptr;
+  for (auto& part : path) {
+    if (object) {
+      value = object->if_contains(part);
+    } else {
+      std::size_t at = 0;
+      std::from_chars(part.data(), part.data() + part.size(), at);
+      value = list && at < list->size() ? &(*list)[at] : nullptr;
+    }
+    if (!value) return nullptr;
+    object = value->if_object();
+    list = value->if_array();
+  }
+  return value;
+}
+
+void put_at(json::object& body, const value_path& path, json::value value) {
+  auto* parent = &body;
+  for (std::size_t i = 0; i + 1 < path.size(); ++i)
+    parent = &api::ensure_object(*parent, {path[i]});
+  (*parent)[path.back()] = std::move(value);
+}
+
+const scale_paths& descriptor::scale() const noexcept {
+  static const scale_paths usual;
+  return custom ? custom->scale : usual;
+}
 
 std::string_view text(verb v) noexcept { return verb_names[static_cast<unsigned>(v)]; }
 
@@ -131,6 +151,8 @@ bool descriptor::raises_generation(const json::object& before, const json::objec
     return other_changed(before, after, {}) || metadata_changed(before, after, "labels");
   case generation_rule::body:
     return other_changed(before, after, "status");
+  case generation_rule::exact:
+    return before.size() != after.size() || !has_content_of(before, after);
   }
   return false;
 }

@@ -5,6 +5,7 @@
 #include "policies/api/status.hpp"
 #include "policies/schema/type.hpp"
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,7 +36,8 @@ enum class generation_rule : std::uint8_t {
   spec,                ///< `spec` changed
   spec_or_annotations, ///< `spec` or `metadata.annotations` changed
   not_metadata,        ///< anything but metadata, or the labels, changed (EndpointSlice)
-  body,                ///< anything but metadata and status changed (PodTemplate's template, custom resources)
+  body,                ///< anything but metadata and status changed (PodTemplate's template)
+  exact,               ///< anything but metadata changed, also from nothing to an empty object (custom resources)
   fixed,               ///< set at creation, never raised
 };
 
@@ -49,13 +51,25 @@ struct subresource {
   const type_info* type = nullptr;
 };
 
+/// Member names and list indices down to a value.
+using value_path = std::vector<std::string>;
+/// Null pointer where there is none.
+[[nodiscard]] const json::value* value_at(const json::object& body, const value_path& path) noexcept;
+/// Sets a member, making its parents.
+void put_at(json::object& body, const value_path& path, json::value value);
+
+/// Where the subresource `scale` finds what it shows.
+struct scale_paths {
+  value_path wanted{"spec", "replicas"}, present{"status", "replicas"}, selector{"spec", "selector"};
+};
+
 /// One field that list and watch can select on.
 struct selectable_field {
-  std::string name;                   ///< as in the query: "spec.nodeName"
-  std::vector<std::string> path;      ///< member names and list indices down to the value; empty: never has a value
-  std::vector<std::string> otherwise; ///< a second path for objects that have nothing at the first
-  std::string missing;                ///< the value of an object that has none: "false" for booleans, "0" for counts
-  bool indexed = false;               ///< worth an index in a watch cache
+  std::string name;     ///< as in the query: "spec.nodeName"
+  value_path path;      ///< empty: never has a value
+  value_path otherwise; ///< a second path for objects that have nothing at the first
+  std::string missing;  ///< the value of an object that has none: "false" for booleans, "0" for counts
+  bool indexed = false; ///< worth an index in a watch cache
 };
 
 /// How objects of a served version differ from those in the store. Both take and give whole documents.
@@ -76,12 +90,16 @@ struct descriptor {
   verb_set verbs;
   std::vector<subresource> subresources; ///< sorted by name
   const type_info* type = nullptr;
+  std::shared_ptr<const custom_schema> custom; ///< of a custom resource; has `type`
+  bool served = true;                          ///< false: for the cluster's own components only
 
   /// Type and version under which objects are stored. Differs from `resource` and `gvk` for events.k8s.io (stored as
-  /// core events) and autoscaling/v1 (stored as v2); then `convert` is set.
+  /// core events) and autoscaling/v1 (stored as v2); then `convert` is set. A custom resource is worked on in the
+  /// version that was asked for, and converted where it enters and leaves the store.
   api::group_resource storage;
   api::group_version_kind storage_kind;
   const conversion* convert = nullptr;
+  bool storage_version = true;      ///< new objects are stored in this version
   std::string storage_version_hash; ///< as in discovery; empty for types that are not stored
 
   std::vector<selectable_field> fields;
@@ -101,6 +119,7 @@ struct descriptor {
   [[nodiscard]] bool stored() const noexcept { return verbs.has(verb::watch); }
   [[nodiscard]] bool has_status() const noexcept { return find_subresource("status") != nullptr; }
   [[nodiscard]] const subresource* find_subresource(std::string_view name) const noexcept;
+  [[nodiscard]] const scale_paths& scale() const noexcept;
   /// 400 with Kubernetes' text if the selector names a field that the type does not have.
   [[nodiscard]] api::result<void> check(const api::field_selector& selector) const;
   /// The value of a supported field (or alias) as the selector sees it: booleans and numbers as text, missing as "".

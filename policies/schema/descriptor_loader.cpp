@@ -98,6 +98,7 @@ generation_rule parse_generation(std::string_view text) {
   if (text == "spec_or_annotations") return generation_rule::spec_or_annotations;
   if (text == "not_metadata") return generation_rule::not_metadata;
   if (text == "body") return generation_rule::body;
+  if (text == "exact") return generation_rule::exact;
   return text == "fixed" ? generation_rule::fixed : generation_rule::none;
 }
 
@@ -143,6 +144,7 @@ descriptor load(const json::object& from, const type_tables_loaded& types) {
   d.storage_kind = stored.empty() ? d.gvk : parse_kind(stored);
   d.storage = {d.storage_kind.group, d.resource.resource};
   d.convert = find_conversion(d.gvk);
+  d.storage_version = !d.convert;
   fill_fields(d, from);
   fill_rules(d, from);
   return d;

@@ -40,7 +40,7 @@ json::object response_kind(const api::group_version_kind& k) {
 /// Calls `each` for the resources of one group version, which are sorted by plural.
 template <class Each> void for_each_resource(const registry& types, registry::group_version gv, Each each) {
   for (auto& d : types.all())
-    if (d.gvk.group == gv.group && d.gvk.version == gv.version) each(d);
+    if (d.served && d.gvk.group == gv.group && d.gvk.version == gv.version) each(d);
 }
 
 json::object legacy_resource(const descriptor& d, const subresource* sub) {
@@ -91,6 +91,37 @@ json::object aggregated_resource(const descriptor& d) {
   return out;
 }
 
+/// The same from the list of another server, which names subresources as resources with a slash.
+json::array aggregated_resources(const remote_group& remote) {
+  json::array out;
+  auto* listed = remote.resources ? api::array_at(*remote.resources, {"resources"}) : nullptr;
+  if (!listed) return out;
+  std::map<std::string_view, std::size_t> places;
+  for (auto& one : *listed) {
+    auto name = api::string_at(one, {"name"}), parent = name.substr(0, name.find('/'));
+    auto [place, fresh] = places.emplace(parent, out.size());
+    if (fresh)
+      out.push_back(json::object{{"resource", parent},
+                                 {"scope", api::bool_at(one, {"namespaced"}) ? "Namespaced" : "Cluster"},
+                                 {"singularResource", ""},
+                                 {"verbs", json::array()}});
+    auto* entry = &out[place->second].get_object();
+    if (name != parent) {
+      auto& below = (*entry)["subresources"];
+      if (!below.is_array()) below.emplace_array();
+      entry = &below.get_array().emplace_back(json::object{{"subresource", name.substr(parent.size() + 1)}}).get_object();
+    } else {
+      (*entry)["singularResource"] = api::string_at(one, {"singularName"});
+    }
+    (*entry)["responseKind"] = json::object{{"group", api::string_at(one, {"group"}, remote.group())},
+                                            {"version", api::string_at(one, {"version"}, remote.version())},
+                                            {"kind", api::string_at(one, {"kind"})}};
+    for (auto* member : {"verbs", "shortNames", "categories"})
+      if (auto* list = api::array_at(one, {member})) (*entry)[member] = *list;
+  }
+  return out;
+}
+
 /// The aggregated document of the core group (`/api`) or of all others (`/apis`).
 json::object aggregated(const registry& types, bool core, std::string_view version) {
   json::object out{{"kind", "APIGroupDiscoveryList"},
@@ -107,10 +138,13 @@ json::object aggregated(const registry& types, bool core, std::string_view versi
       items.push_back(json::object{{"metadata", std::move(metadata)}, {"versions", json::array()}});
       group = gv.group;
     }
-    json::array resources;
+    auto* remote = types.remote(gv.group, gv.version);
+    auto resources = remote ? aggregated_resources(*remote) : json::array();
     for_each_resource(types, gv, [&](auto& d) { resources.push_back(aggregated_resource(d)); });
     items.back().get_object()["versions"].get_array().push_back(
-        json::object{{"version", gv.version}, {"resources", std::move(resources)}, {"freshness", "Current"}});
+        json::object{{"version", gv.version},
+                     {"resources", std::move(resources)},
+                     {"freshness", remote && !remote->resources ? "Stale" : "Current"}});
   }
   return out;
 }

@@ -14,6 +14,9 @@
 
 TROUPE_EMBED(meta)
 TROUPE_EMBED(core)
+TROUPE_EMBED(admissionregistration)
+TROUPE_EMBED(apiextensions)
+TROUPE_EMBED(apiregistration)
 TROUPE_EMBED(apps)
 TROUPE_EMBED(authentication)
 TROUPE_EMBED(authorization)
@@ -39,9 +42,12 @@ TROUPE_EMBED(descriptions)
 namespace troupe::policies::schema {
 
 std::span<const embedded_table> type_tables() noexcept {
-  static const std::array<embedded_table, 20> all{{
+  static const std::array<embedded_table, 23> all{{
       {"meta", TROUPE_EMBEDDED(meta)},
       {"core", TROUPE_EMBEDDED(core)},
+      {"admissionregistration", TROUPE_EMBEDDED(admissionregistration)},
+      {"apiextensions", TROUPE_EMBEDDED(apiextensions)},
+      {"apiregistration", TROUPE_EMBEDDED(apiregistration)},
       {"apps", TROUPE_EMBEDDED(apps)},
       {"authentication", TROUPE_EMBEDDED(authentication)},
       {"authorization", TROUPE_EMBEDDED(authorization)},

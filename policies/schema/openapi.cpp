@@ -1,5 +1,6 @@
 #include "policies/schema/openapi.hpp"
 #include "policies/api/release.hpp"
+#include "policies/schema/custom_schema.hpp"
 #include "policies/schema/fingerprint.hpp"
 #include "policies/schema/openapi_paths.hpp"
 #include "policies/schema/openapi_protobuf.hpp"
@@ -71,15 +72,28 @@ constexpr std::string_view common_types[] = {"DeleteOptions", "Status", "WatchEv
 std::vector<const type_info*> types_of(const registry& types, std::string_view group, std::string_view version) {
   std::vector<const type_info*> out;
   for (auto& d : types.all()) {
-    if (d.gvk.group != group || d.gvk.version != version) continue;
-    out.push_back(d.type);
+    if (!d.served || d.gvk.group != group || d.gvk.version != version) continue;
+    if (d.custom) {
+      for (auto name : {"ObjectMeta", "ListMeta"})
+        out.push_back(types.type(std::string(meta) + name));
+    } else {
+      out.push_back(d.type);
+    }
     if (auto* list = types.type(api::group_version_kind{d.gvk.group, d.gvk.version, d.list_kind})) out.push_back(list);
     for (auto& sub : d.subresources)
-      out.push_back(sub.type);
+      if (!sub.type->custom) out.push_back(sub.type);
   }
   for (auto name : common_types)
     out.push_back(types.type(std::string(meta) + std::string(name)));
   return out;
+}
+
+/// Its paths, and the schemas that the tables do not have.
+void add_resource(const descriptor& d, const registry& types, openapi_version version, json::object& paths,
+                  json::object& schemas) {
+  if (!d.served) return;
+  add_openapi_paths(d, types, version, paths);
+  if (d.custom) d.custom->publish(version, schemas);
 }
 
 std::string build_v3(const registry& types, const registry::group_version& gv) {
@@ -88,12 +102,14 @@ std::string build_v3(const registry& types, const registry::group_version& gv) {
   auto& out = document.get_object();
   out["openapi"] = "3.0.0";
   out["info"] = document_info();
-  auto& paths = out["paths"].emplace_object();
-  for (auto& d : types.all())
-    if (d.gvk.group == gv.group && d.gvk.version == gv.version) add_openapi_paths(d, types, openapi_version::v3, paths);
+  json::object paths(&scratch), schemas(&scratch);
   auto names = reachable(types, types_of(types, gv.group, gv.version));
   names.insert("io.k8s.apimachinery.pkg.apis.meta.v1.Patch");
-  add_schemas(types, names, openapi_version::v3, out["components"].emplace_object()["schemas"].emplace_object());
+  add_schemas(types, names, openapi_version::v3, schemas);
+  for (auto& d : types.all())
+    if (d.gvk.group == gv.group && d.gvk.version == gv.version) add_resource(d, types, openapi_version::v3, paths, schemas);
+  out["paths"] = std::move(paths);
+  out["components"].emplace_object()["schemas"] = std::move(schemas);
   return json::serialize(document);
 }
 
@@ -102,14 +118,16 @@ json::value build_v2(const registry& types, json::storage_ptr storage) {
   auto& out = document.get_object();
   out["swagger"] = "2.0";
   out["info"] = document_info();
-  auto& paths = out["paths"].emplace_object();
+  json::object paths(out.storage()), schemas(out.storage());
   std::set<std::string_view> names;
-  for (auto& d : types.all())
-    add_openapi_paths(d, types, openapi_version::v2, paths);
   for (auto& gv : types.group_versions())
     names.merge(reachable(types, types_of(types, gv.group, gv.version)));
   names.insert("io.k8s.apimachinery.pkg.apis.meta.v1.Patch");
-  add_schemas(types, names, openapi_version::v2, out["definitions"].emplace_object());
+  add_schemas(types, names, openapi_version::v2, schemas);
+  for (auto& d : types.all())
+    add_resource(d, types, openapi_version::v2, paths, schemas);
+  out["paths"] = std::move(paths);
+  out["definitions"] = std::move(schemas);
   return document;
 }
 
@@ -125,7 +143,9 @@ openapi::openapi(const registry& types) : types_(types) {
   for (auto& gv : types.group_versions()) {
     auto name = name_of(gv);
     auto path = fmt::format("{}/{}", v3_path, name);
-    paths[name] = json::object{{"serverRelativeURL", fmt::format("{}?hash={}", path, hash_of(types, name))}};
+    // What another server has changes without a word: clients must not keep it.
+    auto address = types.remote(gv.group, gv.version) ? path : fmt::format("{}?hash={}", path, hash_of(types, name));
+    paths[name] = json::object{{"serverRelativeURL", address}};
     documents_.try_emplace(path);
   }
   documents_.try_emplace(std::string(v2_path));

@@ -1,7 +1,8 @@
 #include "policies/schema/openapi_paths.hpp"
+#include "policies/schema/custom_schema.hpp"
 #include <fmt/format.h>
-#include <initializer_list>
 #include <tuple>
+#include <vector>
 
 namespace troupe::policies::schema {
 
@@ -94,7 +95,7 @@ private:
     return out;
   }
 
-  void add_body(json::object& operation, std::string_view type_name, std::initializer_list<std::string_view> media,
+  void add_body(json::object& operation, std::string_view type_name, const std::vector<std::string_view>& media,
                 bool required) const {
     json::object schema{{"$ref", openapi_reference(version_, type_name)}};
     if (v2_) {
@@ -137,6 +138,7 @@ private:
 
   std::string tag() const {
     auto group = of_.gvk.group.empty() ? std::string("core") : of_.gvk.group.substr(0, of_.gvk.group.find('.'));
+    if (of_.custom) group = of_.gvk.group;
     return fmt::format("{}_{}", group, of_.gvk.version);
   }
 
@@ -149,7 +151,8 @@ private:
     for (auto& p : list_parameters)
       parameters.push_back(query(p));
     auto* list = types_.type(api::group_version_kind{of_.gvk.group, of_.gvk.version, of_.list_kind});
-    return operation("list", id("list", tail), of_.gvk, std::move(parameters), list ? list->name : of_.type->name);
+    auto answer = of_.custom ? of_.custom->list_name() : std::string(list ? list->name : of_.type->name);
+    return operation("list", id("list", tail), of_.gvk, std::move(parameters), answer);
   }
 
   void write_collection(json::object& out) const {
@@ -182,11 +185,11 @@ private:
     }
     if (verbs.has(verb::patch)) {
       auto patch = operation("patch", id("patch", tail), kind, write_parameters("patch"), type->name);
-      add_body(
-          patch, std::string(meta) + "Patch",
-          {"application/json-patch+json", "application/merge-patch+json", "application/strategic-merge-patch+json",
-           "application/apply-patch+yaml"},
-          true);
+      std::vector<std::string_view> media{"application/json-patch+json", "application/merge-patch+json",
+                                          "application/strategic-merge-patch+json", "application/apply-patch+yaml"};
+      // By this kubectl learns which kind of patch to make.
+      if (of_.custom) std::erase(media, "application/strategic-merge-patch+json");
+      add_body(patch, std::string(meta) + "Patch", media, true);
       out["patch"] = std::move(patch);
     }
     if (verbs.has(verb::remove)) {

@@ -67,7 +67,11 @@ std::string schema(const json::object& from) {
   if (auto* values = from.if_contains("enum"))
     for (auto& value : values->get_array())
       to.bytes(20, any(value));
-  if (auto* values = from.if_contains("additionalProperties")) to.bytes(21, wrapped(1, schema(values->get_object())));
+  if (auto* values = from.if_contains("additionalProperties")) {
+    std::string allowed;
+    if (values->is_bool()) wire_writer(allowed).number(2, values->get_bool());
+    to.bytes(21, values->is_object() ? wrapped(1, schema(values->get_object())) : allowed);
+  }
   if (auto type = text_of(from, "type"); !type.empty()) to.bytes(22, wrapped(1, type));
   if (auto* items = from.if_contains("items")) to.bytes(23, wrapped(1, schema(items->get_object())));
   if (auto* members = from.if_contains("properties")) {

@@ -23,6 +23,7 @@ std::string_view scalar_name(const value_info& v) {
     return "io.k8s.apimachinery.pkg.util.intstr.IntOrString";
   case value_kind::any:
     if (v.raw == "FieldsV1") return "io.k8s.apimachinery.pkg.apis.meta.v1.FieldsV1";
+    if (v.raw == "JSON") return "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSON";
     if (v.raw == "Patch") return "io.k8s.apimachinery.pkg.apis.meta.v1.Patch";
     return "io.k8s.apimachinery.pkg.runtime.RawExtension";
   default:
@@ -127,6 +128,7 @@ std::string openapi_reference(openapi_version version, std::string_view name) {
 json::object openapi_schema(const type_info& type, openapi_version version, const group_versions& versions) {
   json::object out;
   if (!type.description.empty()) out["description"] = type.description;
+  if (type.choice) return out;
   out["type"] = "object";
   json::array required;
   auto& properties = out["properties"].emplace_object();
@@ -170,6 +172,7 @@ json::object openapi_scalar(std::string_view name, openapi_version version) {
     return either("string", "number", "", "A number with a decimal or binary suffix, such as 500m, 2 or 64Mi.");
   if (last == "IntOrString")
     return either("integer", "string", "int-or-string", "A number, or a text such as a port name or a percentage.");
+  if (last == "JSON") return described({}, "Any value.");
   if (last == "RawExtension" || last == "FieldsV1" || last == "Patch")
     return described(plain("object"), "Free-form data that the server keeps as it is.");
   return {};

@@ -210,6 +210,10 @@ private:
       return true;
     case value_kind::object:
       out = message(bytes, *to.type, depth + 1);
+      if (!to.type->choice) return true;
+      // What is set comes last; a flag before it only says that it is.
+      if (out.get_object().empty()) return false;
+      out = json::value(std::move((out.get_object().end() - 1)->value()));
       return true;
     case value_kind::any:
       return read_raw(bytes, out);

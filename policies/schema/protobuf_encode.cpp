@@ -52,6 +52,15 @@ std::string scalar_message(const value_info& kind, const json::value* value) {
   return out;
 }
 
+/// The message for what is one of several shapes in JSON. A flag says that a schema beside it is allowed.
+json::object choice_message(const type_info& type, const json::value& value) {
+  json::object out;
+  if (auto* flag = type.alternative(value_kind::boolean)) out[flag->name] = !value.is_bool() || value.get_bool();
+  if (auto* field = type.alternative(value.is_array() ? value_kind::array : value_kind::object))
+    if (value.is_structured()) out[field->name] = value;
+  return out;
+}
+
 /// Writes one value under a field number. Null pointer: the zero value, which Go writes for fields that are no
 /// pointers.
 void write_value(std::string& out, std::uint32_t number, const value_info& kind, const json::value* value) {
@@ -80,6 +89,8 @@ void write_value(std::string& out, std::uint32_t number, const value_info& kind,
   case value_kind::object: {
     static const json::object none;
     auto* body = value ? value->if_object() : nullptr;
+    json::object chosen;
+    if (value && kind.type->choice) body = &(chosen = choice_message(*kind.type, *value));
     std::string inner;
     write_message(inner, body ? *body : none, *kind.type, *kind.type);
     to.bytes(number, inner);

@@ -1,8 +1,10 @@
 #include "policies/schema/registry.hpp"
+#include "policies/schema/custom_schema.hpp"
 #include "policies/schema/descriptor_loader.hpp"
 #include "policies/schema/embedded_tables.hpp"
 #include "policies/schema/fingerprint.hpp"
 #include "policies/schema/type_loader.hpp"
+#include "policies/schema/version_order.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <iterator>
@@ -12,11 +14,19 @@ namespace troupe::policies::schema {
 
 namespace {
 
-std::string make_fingerprint(std::string_view base, std::span<const embedded_table> types, std::string_view resources) {
-  auto hash = fingerprint(resources, fingerprint(base));
-  for (auto& table : types)
-    hash = fingerprint(table.text, hash);
-  return fmt::format("{:016x}", hash);
+std::uint64_t builtin_fingerprint() {
+  static const auto hash = [] {
+    auto out = fingerprint(resource_table(), fingerprint(description_table()));
+    for (auto& table : type_tables())
+      out = fingerprint(table.text, out);
+    return out;
+  }();
+  return hash;
+}
+
+const type_tables_loaded& builtin_types() {
+  static const type_tables_loaded all;
+  return all;
 }
 
 std::string key(std::string_view group, std::string_view version, std::string_view name) {
@@ -32,34 +42,39 @@ constexpr std::string_view common_kinds[] = {"DeleteOptions", "CreateOptions", "
 } // namespace
 
 struct registry::tables {
-  registry_ptr base; ///< null for the built-in types
-  type_tables_loaded types;
+  const type_tables_loaded& types = builtin_types();
   std::vector<descriptor> descriptors;
+  std::vector<remote_group> remote;
+  std::int64_t revision;
+  bool complete;
   std::unordered_map<std::string, const descriptor*> by_plural;
   std::unordered_map<std::string, const descriptor*> by_kind;
+  std::unordered_map<api::group_resource, const descriptor*> by_storage;
   std::vector<group_version> versions;
   std::string print;
 
-  tables()
-      : descriptors(load_descriptors(resource_table(), types)),
-        print(make_fingerprint(description_table(), type_tables(), resource_table())) {
-    index();
-  }
-  tables(registry_ptr from, std::span<const embedded_table> more, std::string_view resources)
-      : base(std::move(from)), types(more, &base->tables_->types), descriptors(base->tables_->descriptors),
-        print(make_fingerprint(base->fingerprint(), more, resources)) {
-    auto added = load_descriptors(resources, types);
-    descriptors.insert(descriptors.end(), std::make_move_iterator(added.begin()), std::make_move_iterator(added.end()));
-    index();
-  }
-
-  void index() {
+  tables(std::vector<descriptor> builtin, extensions more)
+      : descriptors(std::move(builtin)), remote(std::move(more.remote)), revision(more.revision),
+        complete(more.complete) {
+    std::ranges::sort(more.custom, {}, [](auto& d) { return std::tie(d.resource.resource, d.gvk); });
+    std::ranges::move(more.custom, std::back_inserter(descriptors));
+    auto hash = builtin_fingerprint();
     for (auto& d : descriptors) {
+      if (d.custom) hash = schema::fingerprint(d.custom->identity(), hash);
+      if (find_remote(d.gvk.group, d.gvk.version)) d.served = false;
       by_plural.emplace(key(d.gvk.group, d.gvk.version, d.resource.resource), &d);
       by_kind.emplace(key(d.gvk.group, d.gvk.version, d.gvk.kind), &d);
-      if (versions.empty() || versions.back().group != d.gvk.group || versions.back().version != d.gvk.version)
-        versions.push_back({d.gvk.group, d.gvk.version});
+      if (d.storage_version) by_storage.emplace(d.resource, &d);
     }
+    for (auto& r : remote)
+      hash = schema::fingerprint(r.service->name(), hash);
+    print = fmt::format("{:016x}", hash);
+    versions = in_discovery_order(descriptors, remote);
+  }
+
+  [[nodiscard]] const remote_group* find_remote(std::string_view group, std::string_view version) const noexcept {
+    auto found = std::ranges::find_if(remote, [&](auto& r) { return r.group() == group && r.version() == version; });
+    return found == remote.end() ? nullptr : &*found;
   }
 };
 
@@ -67,12 +82,13 @@ registry::registry(std::unique_ptr<tables> t) : tables_(std::move(t)) {}
 registry::~registry() = default;
 
 const registry_ptr& registry::shared_builtin() {
-  static const registry_ptr all(new registry(std::make_unique<tables>()));
+  static const registry_ptr all(
+      new registry(std::make_unique<tables>(load_descriptors(resource_table(), builtin_types()), extensions{})));
   return all;
 }
 
-registry_ptr registry::extended(registry_ptr base, std::span<const embedded_table> types, std::string_view resources) {
-  return registry_ptr(new registry(std::make_unique<tables>(std::move(base), types, resources)));
+registry_ptr registry::extended(extensions more) {
+  return registry_ptr(new registry(std::make_unique<tables>(builtin().tables_->descriptors, std::move(more))));
 }
 
 const descriptor* registry::find(std::string_view group, std::string_view version,
@@ -87,11 +103,16 @@ const descriptor* registry::find(const api::group_version_kind& gvk) const noexc
 }
 
 const descriptor* registry::find_stored(const api::group_resource& storage) const noexcept {
-  for (auto& d : tables_->descriptors)
-    if (d.resource == storage && !d.convert) return &d;
-  return nullptr;
+  auto found = tables_->by_storage.find(storage);
+  return found == tables_->by_storage.end() ? nullptr : found->second;
 }
 
+const remote_group* registry::remote(std::string_view group, std::string_view version) const noexcept {
+  return tables_->find_remote(group, version);
+}
+
+std::int64_t registry::revision() const noexcept { return tables_->revision; }
+bool registry::complete() const noexcept { return tables_->complete; }
 std::span<const descriptor> registry::all() const noexcept { return tables_->descriptors; }
 std::span<const registry::group_version> registry::group_versions() const noexcept { return tables_->versions; }
 std::span<const type_info> registry::types() const noexcept { return tables_->types.all(); }

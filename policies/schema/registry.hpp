@@ -1,6 +1,6 @@
 #pragma once
+#include "policies/api/object.hpp"
 #include "policies/schema/descriptor.hpp"
-#include "policies/schema/embedded_tables.hpp"
 #include <memory>
 #include <span>
 #include <string_view>
@@ -12,16 +12,31 @@ using registry_ptr = std::shared_ptr<const registry>;
 /// A descriptor with the registry that has it.
 using descriptor_ptr = std::shared_ptr<const descriptor>;
 
+/// A version of a group that another server answers for.
+struct remote_group {
+  api::object_ptr service; ///< the APIService
+  /// Its APIResourceList; null while the server does not answer.
+  std::shared_ptr<const json::object> resources;
+  [[nodiscard]] std::string_view group() const noexcept { return api::string_at(service->spec(), {"group"}); }
+  [[nodiscard]] std::string_view version() const noexcept { return api::string_at(service->spec(), {"version"}); }
+};
+
+/// What a cluster has added to the built-in types.
+struct extensions {
+  std::vector<descriptor> custom;
+  std::vector<remote_group> remote; ///< these go before all types of the same group and version
+  std::int64_t revision = 0;        ///< up to which the definitions of custom resources are in it
+  bool complete = true;             ///< false: the server has just started, and has not read them yet
+};
+
 /// All resource types and API types that a server has at one time. Immutable; read from all threads.
 class registry {
 public:
   /// The types that every server has. Built from the embedded tables at the first call, in a few milliseconds.
   [[nodiscard]] static const registry& builtin() { return *shared_builtin(); }
   [[nodiscard]] static const registry_ptr& shared_builtin();
-  /// The types of `base` and behind them others, from tables in the form of the embedded ones: types, which may use
-  /// those of `base`, and resources.
-  [[nodiscard]] static registry_ptr extended(registry_ptr base, std::span<const embedded_table> types,
-                                             std::string_view resources);
+  /// The built-in types and behind them others.
+  [[nodiscard]] static registry_ptr extended(extensions more);
 
   /// Null pointer if not served. `group` is empty for the core group.
   [[nodiscard]] const descriptor* find(std::string_view group, std::string_view version,
@@ -34,8 +49,13 @@ public:
                                            std::string_view plural) {
     return {types, types->find(group, version, plural)};
   }
-  /// In discovery order: groups by priority, versions by priority, then plural.
+  /// The built-in ones in discovery order, then the others by plural.
   [[nodiscard]] std::span<const descriptor> all() const noexcept;
+  /// Null pointer for what this server answers itself.
+  [[nodiscard]] const remote_group* remote(std::string_view group, std::string_view version) const noexcept;
+  /// See `extensions`.
+  [[nodiscard]] std::int64_t revision() const noexcept;
+  [[nodiscard]] bool complete() const noexcept;
 
   struct group_version {
     std::string_view group, version;
@@ -43,14 +63,14 @@ public:
   /// Served group versions in discovery order; the first of a group is the preferred one.
   [[nodiscard]] std::span<const group_version> group_versions() const noexcept;
 
-  /// Type of a kind, also of those that are no resource (Scale, Eviction, DeleteOptions, Status); null if unknown.
+  /// Type of a built-in kind, also of those that are no resource (Scale, Eviction, DeleteOptions, Status); null if unknown.
   /// DeleteOptions and its siblings are known in every served group version.
   [[nodiscard]] const type_info* type(const api::group_version_kind& gvk) const noexcept;
   /// By full name: "io.k8s.api.core.v1.PodSpec".
   [[nodiscard]] const type_info* type(std::string_view name) const noexcept;
-  /// All types, or those that it has beyond its base.
+  /// All built-in types.
   [[nodiscard]] std::span<const type_info> types() const noexcept;
-  /// Changes whenever the tables change: base of ETags and of OpenAPI hashes. 16 hexadecimal digits.
+  /// Changes whenever the types change: base of ETags and of OpenAPI hashes. 16 hexadecimal digits.
   [[nodiscard]] std::string_view fingerprint() const noexcept;
 
   /// Heap bytes of the type tables.

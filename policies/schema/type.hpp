@@ -6,6 +6,8 @@
 
 namespace troupe::policies::schema {
 
+class custom_schema;
+struct field_info;
 struct type_info;
 
 /// How a value looks in JSON and what decoding makes of it.
@@ -34,6 +36,7 @@ struct value_info {
   const value_info* element = nullptr; ///< set for `array` and `map`
   std::string_view go_type;            ///< Go's name as in decoding errors: "int32", "v1.PodSpec", "[]v1.Container"
   std::string_view raw;                ///< for `any`: name of the free-form type, "RawExtension", "FieldsV1", …
+  const field_info* marks = nullptr;   ///< of an item or a map's value that says itself how it is merged
 };
 
 /// What Go's encoder writes for a field that is not set.
@@ -74,7 +77,7 @@ struct embedded_message {
 };
 
 /// One type of the API: the single source for decoding, pruning, emission, patching, protobuf and OpenAPI.
-/// Immutable; lives as long as the program.
+/// Immutable; lives as long as the program, or as its `custom_schema`.
 struct type_info {
   std::string_view name;              ///< "io.k8s.api.apps.v1.Deployment"
   std::string_view go_type;           ///< "v1.Deployment"
@@ -84,14 +87,21 @@ struct type_info {
   /// Group, version and kind where the type is a kind of its own; else empty.
   std::string_view group, version, kind;
   bool atomic = false;          ///< `mapType: atomic` of the whole type
+  bool open = false;            ///< it may have other members than its fields
+  bool choice = false;          ///< in JSON it is the one of its fields that has the value's shape
   std::string_view description; ///< one sentence; may be empty
+  /// Of a custom resource, which has no fields here: its schema says what they are.
+  const custom_schema* custom = nullptr;
 
   /// The field, or null pointer. Names are case-sensitive as in sigs.k8s.io/json.
   [[nodiscard]] const field_info* find(std::string_view field_name) const noexcept;
+  /// Of a `choice`: the field for values of that kind, or null pointer.
+  [[nodiscard]] const field_info* alternative(value_kind of) const noexcept;
 
   /// Fields of the type's own message and embedded messages by protobuf number; embedded ones as fields.size() + index.
   std::span<const std::uint8_t> wire_order;
-  std::span<const std::uint8_t> index; ///< open-addressed table of field numbers + 1 behind `find`
+  /// Open-addressed table of field numbers + 1 behind `find`; without one, the fields are sorted by name.
+  std::span<const std::uint8_t> index;
 };
 
 } // namespace troupe::policies::schema

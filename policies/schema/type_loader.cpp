@@ -38,6 +38,8 @@ constexpr scalar_name scalars[] = {
 std::string full_name(std::string_view name) {
   if (name.starts_with("meta.")) return "io.k8s.apimachinery.pkg.apis." + std::string(name);
   if (name.starts_with("metrics.")) return "io.k8s.metrics.pkg.apis." + std::string(name);
+  if (name.starts_with("apiextensions.")) return "io.k8s.apiextensions-apiserver.pkg.apis." + std::string(name);
+  if (name.starts_with("apiregistration.")) return "io.k8s.kube-aggregator.pkg.apis." + std::string(name);
   return "io.k8s.api." + std::string(name);
 }
 
@@ -56,7 +58,6 @@ zero_form zero_of(const json::value& v) {
 
 struct type_tables_loaded::loader {
   std::pmr::monotonic_buffer_resource& arena;
-  const type_tables_loaded* base = nullptr;
   std::unordered_map<std::string_view, type_info*> by_short_name{};
   std::unordered_map<std::string_view, const value_info*> elements{};
   std::unordered_map<std::string, std::string_view> interned{};
@@ -128,10 +129,9 @@ struct type_tables_loaded::loader {
   }
 
   const type_info* named(std::string_view short_form) const {
-    if (auto found = by_short_name.find(short_form); found != by_short_name.end()) return found->second;
-    auto* known = base ? base->by_name(full_name(short_form)) : nullptr;
-    if (!known) std::abort();
-    return known;
+    auto found = by_short_name.find(short_form);
+    if (found == by_short_name.end()) std::abort();
+    return found->second;
   }
 
   void fill_patch(field_info& field, const json::object& from) {
@@ -211,6 +211,7 @@ struct type_tables_loaded::loader {
 
   void fill(type_info& type, const json::object& from) {
     type.atomic = api::bool_at(from, {"atomic"});
+    type.choice = api::bool_at(from, {"choice"});
     auto kind = api::string_at(from, {"kind"});
     if (!kind.empty()) {
       auto a = kind.find('/'), b = kind.find('/', a + 1);
@@ -246,18 +247,15 @@ void type_tables_loaded::counting_resource::do_deallocate(void* at, std::size_t 
   std::pmr::new_delete_resource()->deallocate(at, bytes, align);
 }
 
-type_tables_loaded::type_tables_loaded() : type_tables_loaded(type_tables(), nullptr) {}
-
-type_tables_loaded::type_tables_loaded(std::span<const embedded_table> tables, const type_tables_loaded* base)
-    : base_(base), arena_(64 * 1024, &counter_) {
+type_tables_loaded::type_tables_loaded() : arena_(64 * 1024, &counter_) {
   json::monotonic_resource scratch(512 * 1024);
   auto descriptions = json::parse(description_table(), &scratch);
-  loader load{.arena = arena_, .base = base};
+  loader load{.arena = arena_};
   load.type_descriptions = &descriptions.at("types").get_object();
   load.field_descriptions = &descriptions.at("fields").get_object();
   std::vector<json::value> documents;
   std::size_t count = 0;
-  for (auto& table : tables) {
+  for (auto& table : type_tables()) {
     documents.push_back(json::parse(table.text, &scratch));
     count += documents.back().get_object().size();
   }
@@ -280,14 +278,12 @@ type_tables_loaded::type_tables_loaded(std::span<const embedded_table> tables, c
 
 const type_info* type_tables_loaded::by_name(std::string_view name) const noexcept {
   auto found = names_.find(name);
-  if (found != names_.end()) return found->second;
-  return base_ ? base_->by_name(name) : nullptr;
+  return found == names_.end() ? nullptr : found->second;
 }
 
 const type_info* type_tables_loaded::by_kind(std::string_view gvk) const noexcept {
   auto found = kinds_.find(gvk);
-  if (found != kinds_.end()) return found->second;
-  return base_ ? base_->by_kind(gvk) : nullptr;
+  return found == kinds_.end() ? nullptr : found->second;
 }
 
 } // namespace troupe::policies::schema

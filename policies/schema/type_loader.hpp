@@ -1,5 +1,4 @@
 #pragma once
-#include "policies/schema/embedded_tables.hpp"
 #include "policies/schema/type.hpp"
 #include <memory>
 #include <memory_resource>
@@ -9,20 +8,18 @@
 
 namespace troupe::policies::schema {
 
-/// All types of some tables, linked to each other. Everything lives in one arena.
+/// All types of the tables, linked to each other. Everything lives in one arena.
 class type_tables_loaded {
 public:
   /// The embedded tables. Ends the program if one is malformed: they are part of the program, and a test loads them.
   type_tables_loaded();
-  /// Tables whose types may use those of `base`, which has to live as long.
-  type_tables_loaded(std::span<const embedded_table> tables, const type_tables_loaded* base);
   type_tables_loaded(const type_tables_loaded&) = delete;
   type_tables_loaded& operator=(const type_tables_loaded&) = delete;
 
   [[nodiscard]] std::span<const type_info> all() const noexcept { return types_; }
-  /// By full name, "io.k8s.api.core.v1.Pod"; also of the base.
+  /// By full name, "io.k8s.api.core.v1.Pod".
   [[nodiscard]] const type_info* by_name(std::string_view name) const noexcept;
-  /// By "group/version/Kind", also of the base; the core group is empty: "/v1/Pod".
+  /// By "group/version/Kind"; the core group is empty: "/v1/Pod".
   [[nodiscard]] const type_info* by_kind(std::string_view gvk) const noexcept;
   /// Bytes of the arena.
   [[nodiscard]] std::size_t bytes() const noexcept { return counter_.total; }
@@ -36,7 +33,6 @@ private:
     void do_deallocate(void* at, std::size_t bytes, std::size_t align) override;
     [[nodiscard]] bool do_is_equal(const memory_resource& other) const noexcept override { return this == &other; }
   };
-  const type_tables_loaded* base_;
   counting_resource counter_;
   std::pmr::monotonic_buffer_resource arena_;
   std::span<type_info> types_;

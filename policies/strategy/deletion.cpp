@@ -13,6 +13,8 @@ namespace {
 
 using mutations::bug;
 constexpr std::string_view orphan_finalizer = "orphan", foreground_finalizer = "foregroundDeletion";
+/// Holds a CustomResourceDefinition until its objects are gone.
+constexpr std::string_view cleanup_finalizer = "customresourcecleanup.apiextensions.k8s.io";
 
 /// Kubernetes has two texts: only namespaces compare before the deletion is prepared, and with their resource's name.
 std::optional<api::status> failed_precondition(const api::group_version_kind& kind, const api::group_resource& type,
@@ -183,6 +185,10 @@ api::result<deletion_plan> plan_delete(const api::group_version_kind& kind, cons
   deletion_plan plan{deletion_plan::action::remove, current.body()};
   auto& metadata = plan.body["metadata"].get_object();
   set_finalizers(metadata, fate);
+  if (!current.deleting() && kind.group == "apiextensions.k8s.io" && !has_finalizer(metadata, cleanup_finalizer)) {
+    auto& finalizers = metadata["finalizers"];
+    (finalizers.is_array() ? finalizers.get_array() : finalizers.emplace_array()).emplace_back(cleanup_finalizer);
+  }
   if (!has_finalizers(metadata)) return plan;
   if (!current.deleting()) {
     set_deadline(metadata, now, 0);

@@ -6,30 +6,34 @@ namespace troupe::policies::strategy {
 
 namespace json = api::json;
 
-json::object scale_of(const api::object& target) {
+json::object scale_of(const api::object& target, const schema::scale_paths& where) {
   json::object metadata;
   for (auto name : {"name", "namespace", "uid", "resourceVersion", "creationTimestamp"})
     if (auto* value = target.metadata().if_contains(name)) metadata[name] = *value;
-  auto* selector = api::object_at(target.spec(), {"selector"});
-  std::string text;
-  if (selector) {
+  auto count = [&](const schema::value_path& path) {
+    auto* value = schema::value_at(target.body(), path);
+    return value && value->is_int64() ? value->get_int64() : 0;
+  };
+  auto* said = schema::value_at(target.body(), where.selector);
+  std::string text(said && said->is_string() ? std::string_view(said->get_string()) : "");
+  if (auto* selector = said ? said->if_object() : nullptr) {
     // Only replication controllers have a plain map of labels.
     bool plain = target.kind() == "ReplicationController";
     auto parsed = plain ? api::result<api::label_selector>(api::label_selector::from_map(*selector))
                         : api::label_selector::from_document(selector);
     if (parsed) text = parsed->text();
   }
-  json::object status{{"replicas", api::int_at(target.status(), {"replicas"})}};
+  json::object status{{"replicas", count(where.present)}};
   if (!text.empty()) status["selector"] = text;
   return {{"kind", "Scale"},
           {"apiVersion", "autoscaling/v1"},
           {"metadata", std::move(metadata)},
-          {"spec", json::object{{"replicas", api::int_at(target.spec(), {"replicas"})}}},
+          {"spec", json::object{{"replicas", count(where.wanted)}}},
           {"status", std::move(status)}};
 }
 
 api::result<json::object> apply_scale(const api::group_resource& type, const api::object& target,
-                                      const json::object& scale) {
+                                      const json::object& scale, const schema::scale_paths& where) {
   auto name = api::string_at(scale, {"metadata", "name"});
   if (!name.empty() && name != target.name())
     return api::failure(api::bad_request(
@@ -43,7 +47,7 @@ api::result<json::object> apply_scale(const api::group_resource& type, const api
   if (!revision.empty() && revision != api::string_at(target.metadata(), {"resourceVersion"}))
     return api::failure(api::conflict(type, target.name()));
   auto body = target.body();
-  api::set_at(body, {"spec", "replicas"}, api::int_at(scale, {"spec", "replicas"}));
+  schema::put_at(body, where.wanted, api::int_at(scale, {"spec", "replicas"}));
   return body;
 }
 

@@ -2,6 +2,7 @@
 #include "policies/schema/disabled.hpp"
 #include "policies/strategy/kinds.hpp"
 #include <algorithm>
+#include <utility>
 
 namespace troupe::policies::strategy {
 
@@ -59,9 +60,12 @@ void prepare_for_create(const schema::descriptor& type, const hooks& kind, json:
   if (api::string_at(metadata, {"name"}).empty())
     if (auto base = std::string(api::string_at(metadata, {"generateName"})); !base.empty())
       metadata["name"] = generate_name(base, ctx.random);
-  schema::drop_disabled(type.storage_kind, body, nullptr);
+  if (!type.custom) schema::drop_disabled(type.storage_kind, body, nullptr);
   if (type.first_generation > 0) metadata["generation"] = type.first_generation;
-  if (type.status_cleared_on_create) body["status"] = type.new_status;
+  if (type.status_cleared_on_create && type.custom)
+    body.erase("status");
+  else if (type.status_cleared_on_create)
+    body["status"] = type.new_status;
   if (kind.create) kind.create(body, ctx);
 }
 
@@ -69,8 +73,13 @@ void prepare_for_update(const schema::descriptor& type, const hooks& kind, std::
                         json::object& body, const json::object& old, const context& ctx) {
   auto& metadata = api::ensure_object(body, {"metadata"});
   keep_system_fields(metadata, metadata_of(old));
-  schema::drop_disabled(type.storage_kind, body, &old);
-  if (subresource == "status" || subresource == "approval") {
+  if (!type.custom) schema::drop_disabled(type.storage_kind, body, &old);
+  if (subresource == "status" && type.custom) {
+    // The status and its owners, and nothing else.
+    const auto sent = std::exchange(body, json::object(old, json::storage_ptr()));
+    take(body, sent, "status");
+    take(api::ensure_object(body, {"metadata"}), metadata_of(sent), "managedFields");
+  } else if (subresource == "status" || subresource == "approval") {
     // The status, and nothing else but metadata.
     auto status = body.contains("status") ? body["status"] : json::value(json::object{});
     auto kept = metadata;

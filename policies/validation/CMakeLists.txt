@@ -6,6 +6,6 @@ troupe_library(NAME policies_validation
           network_policy.cpp node.cpp object_class.cpp options.cpp persistent_volume.cpp persistent_volume_claim.cpp
           placement.cpp pod.cpp pod_resize.cpp pod_resources.cpp pod_spec.cpp pod_status.cpp pod_update.cpp probe.cpp replica_rules.cpp report.cpp
           resource_quota.cpp resources.cpp role.cpp security_context.cpp selector.cpp service.cpp service_address.cpp signing_request.cpp
-          stateful_set.cpp template.cpp validate.cpp volume.cpp volume_files.cpp volume_source.cpp
+          stateful_set.cpp template.cpp validate.cpp volume.cpp volume_files.cpp volume_source.cpp webhook_client.cpp
   LINKS policies_api
   PRIVATE_LINKS policies_defaulting policies_schema policies_strategy)

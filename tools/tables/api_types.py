@@ -11,6 +11,9 @@ Table = dict[str, Any]
 
 DEPRECATED = re.compile(r"(?<!\()\b(Deprecated|DEPRECATED|is deprecated|will be deprecated)\b")
 META = "k8s.io/apimachinery/pkg/apis/meta/v1"
+EXTENSIONS = "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+# Groups that are not in the module `api`.
+HOMES = {"meta": META, "apiextensions": EXTENSIONS, "apiregistration": "k8s.io/kube-aggregator/pkg/apis/apiregistration/v1"}
 SCALARS = {
     "string": "string",
     "bool": "boolean",
@@ -25,6 +28,7 @@ SPECIAL = {
     f"{META}.MicroTime": "microtime",
     f"{META}.Duration": "duration",
     f"{META}.FieldsV1": "any FieldsV1",
+    f"{EXTENSIONS}.JSON": "any JSON",
     "k8s.io/apimachinery/pkg/api/resource.Quantity": "quantity",
     "k8s.io/apimachinery/pkg/util/intstr.IntOrString": "intorstring",
     "k8s.io/apimachinery/pkg/runtime.RawExtension": "any RawExtension",
@@ -49,7 +53,7 @@ ZEROS: dict[str, Any] = {
 
 
 class Release:
-    """The types below a folder that holds the modules `api` and `apimachinery`."""
+    """The types below a folder that holds the modules `api`, `apimachinery` and the others of `HOMES`."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -63,7 +67,7 @@ class Release:
     @staticmethod
     def path_of(table_name: str) -> tuple[str, str]:
         group, version, name = table_name.split(".")
-        return (META if group == "meta" else f"k8s.io/api/{group}/{version}"), name
+        return HOMES.get(group, f"k8s.io/api/{group}/{version}"), name
 
     @staticmethod
     def name_of(path: str, name: str) -> str:

@@ -2,7 +2,7 @@
 
   python3 tools/tables/update.py --types DIR [--discovery DIR] [--write]
 
-DIR of --types holds the modules `api` and `apimachinery` (`staging/src/k8s.io` of a Kubernetes checkout), that of
+DIR of --types holds the published modules (`staging/src/k8s.io` of a Kubernetes checkout), that of
 --discovery the files of `api/discovery` there. Without --write it only says what would change. What people add to the
 tables by hand (selectors, rules, descriptions, `off.json`) stays. docs/kubernetes-release.md says what comes next.
 """
@@ -50,7 +50,9 @@ def update_types(release: Release, old: dict[str, Table]) -> dict[str, Table]:
         name = waiting.pop()
         if name in out or not release.has(name):
             continue
-        out[name] = merged_type(old.get(name, {"fields": {}}), release.type(name))
+        known = old.get(name, {"fields": {}})
+        # What is one of several shapes in JSON has no names for them in the source.
+        out[name] = known if known.get("choice") else merged_type(known, release.type(name))
         waiting.extend(references(out[name]))
     return out
 
@@ -94,7 +96,7 @@ def write_types(types: dict[str, Table]) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--types", type=Path, required=True, help="folder with the modules api and apimachinery")
+    parser.add_argument("--types", type=Path, required=True, help="folder with the modules api, apimachinery and their like")
     parser.add_argument("--discovery", type=Path, help="folder with the release's discovery documents")
     parser.add_argument("--write", action="store_true", help="write the tables")
     options = parser.parse_args()

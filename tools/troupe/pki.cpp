@@ -148,6 +148,19 @@ storage::encryption::cipher_ptr cipher_of(const pki& keys) {
   return std::make_shared<const storage::encryption::cipher>(keys.authority.key.secret_number());
 }
 
+tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys) {
+  const certificates::validity when{std::chrono::system_clock::now(), authority_life};
+  const auto random = certificates::system_random();
+  auto authority = keys.authority.key.derived("front-proxy-ca").and_then([&](const certificates::key& own) {
+    return certificates::make_authority("front-proxy-ca", own, when, random);
+  });
+  auto client = authority.and_then([&](const certificates::credential& signer) {
+    return certificates::issue(signer, {.common_name = "front-proxy-client", .client = true}, when, random);
+  });
+  if (!client) return tl::make_unexpected(client.error().message);
+  return front_proxy{std::move(authority->certificate_pem), std::move(*client)};
+}
+
 policies::joining::cluster_settings settings_of(const cluster_config& c) {
   return {c.cluster_id, c.cluster_cidr, c.service_cidr, c.dns_address, c.domain};
 }

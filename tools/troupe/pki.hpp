@@ -30,6 +30,15 @@ struct pki {
 /// For values of the store: all control-plane nodes of a cluster have the key of its CA, and nobody else has.
 [[nodiscard]] storage::encryption::cipher_ptr cipher_of(const pki& keys);
 
+/// By which the servers of API services know the API servers of this cluster, which tell them who a user is.
+struct front_proxy {
+  std::string authority_pem;
+  net::certificates::credential client;
+};
+/// Made at each start. The authority's key follows from that of the cluster's CA, so all control-plane nodes have the
+/// same one, and no certificate that the cluster signs for others can pass for this.
+[[nodiscard]] tl::expected<front_proxy, std::string> front_proxy_of(const pki& keys);
+
 /// What the certificate of this node's API server says: its names and addresses, also those inside of the cluster.
 [[nodiscard]] net::certificates::certificate_request server_request(const actors::cluster::cluster_config& config);
 

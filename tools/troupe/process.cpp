@@ -262,6 +262,10 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
     parts.authority_pem = keys.authority_pem;
     parts.certificates = actors::controller::certificates_of(keys.authority, env);
     parts.make_registrar = registrar(keys);
+    if (auto proxy = front_proxy_of(keys))
+      parts.front_proxy = {proxy->authority_pem, proxy->client.certificate_pem, proxy->client.key.private_pem()};
+    else
+      spdlog::error("apiserver: no_front_proxy error=\"{}\"", proxy.error());
     top.children = actors::cluster::control_plane(config, parts);
     // In front, so that it ends last.
     if (audit.journal) top.children.insert(top.children.begin(), audit_writer(audit, env));

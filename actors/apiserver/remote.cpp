@@ -1,0 +1,104 @@
+#include "actors/apiserver/remote.hpp"
+#include "actors/apiserver/proxy_fields.hpp"
+#include "actors/base/error.hpp"
+#include "net/http/target.hpp"
+#include "policies/schema/decode.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+using policies::schema::remote_group;
+
+/// The server believes these of who has the front proxy's certificate.
+void name_sender(net::http::headers& fields, const user& who) {
+  fields.add("X-Remote-User", who.name);
+  if (!who.uid.empty()) fields.add("X-Remote-Uid", who.uid);
+  for (auto& group : who.groups)
+    fields.add("X-Remote-Group", group);
+  for (auto& [key, values] : who.extra)
+    for (auto& value : values)
+      fields.add("X-Remote-Extra-" + net::http::percent_encode(key), value);
+}
+
+api::status remote_unavailable() {
+  return api::service_unavailable("the server is currently unable to handle the request");
+}
+
+std::string target_of(const call& c) {
+  auto out = fmt::format("/apis/{}/{}{}{}", c.group, c.version, c.ns.empty() ? "" : "/namespaces/", c.ns);
+  for (auto& part : {c.resource, c.name, c.subresource})
+    if (!part.empty()) out += "/" + (part == "*" ? part : net::http::percent_encode(part));
+  char separator = '?';
+  for (auto& [name, value] : c.query)
+    if (!value.empty())
+      out += fmt::format("{}{}={}", std::exchange(separator, '&'), name, net::http::percent_encode(value));
+  return out;
+}
+
+reply reply_of(const outbound::answer& got) {
+  auto document =
+      policies::schema::parse_document(policies::schema::body_format::json, got.body, {.bytes_max = got.body.size()});
+  const bool whole = got.status != 0 && document && document->is_object();
+  if (!whole || (got.status >= 400 && api::string_at(*document, {"kind"}) != "Status"))
+    return failed(api::service_unavailable(got.success() ? "the server's answer is no object" : got.success().error()));
+  auto out = succeeded(api::object::make(document->get_object()), got.status);
+  if (auto* items = api::array_at(*document, {"items"}))
+    for (auto& item : *items)
+      if (item.is_object()) out.items.emplace_back(api::object::make(item.get_object()));
+  return out;
+}
+
+} // namespace
+
+void worker_state::call_out(outbound::call what, std::function<void(const outbound::answer&)> then) {
+  if (!outside) return then({0, "the server is starting"});
+  const auto patience = outbound::patience_for(what);
+  self->request(outside, patience, call_atom::value, std::move(what))
+      .then([then](const outbound::answer& got) { then(got); },
+            [then](caf::error& e) {
+              then({0, text_of(e)});
+            });
+}
+
+const remote_group* remote_group_of(const policies::schema::registry& types, const http_call& c) {
+  if (c.path.is_resource) return types.remote(c.path.group, c.path.version);
+  std::string_view rest = c.raw_path;
+  constexpr std::string_view openapi = "/openapi/v3", groups = "/apis/";
+  if (rest.starts_with(openapi)) rest.remove_prefix(openapi.size());
+  if (!rest.starts_with(groups)) return nullptr;
+  rest.remove_prefix(groups.size());
+  const auto slash = rest.find('/');
+  return slash == rest.npos ? nullptr : types.remote(rest.substr(0, slash), rest.substr(slash + 1));
+}
+
+void pass_on(worker_state& w, const remote_group& to, http_call c, const http_exchange& x) {
+  if (!to.resources || !w.outside) {
+    // Without Retry-After, at which clients would ask ten times.
+    x.responder.respond(503, answer_headers("application/json"), api::json::serialize(remote_unavailable().document()));
+    return;
+  }
+  outbound::call out{policies::routing::destination_of(*to.service),
+                     {.method = x.request.method,
+                      .target = x.request.path + (x.request.query.empty() ? "" : "?" + x.request.query),
+                      .fields = request_fields_behind(x.request, x.request.path, false),
+                      .timeout = std::chrono::minutes(1)}};
+  for (auto name : {"connection", "host"})
+    out.request.fields.remove(name);
+  name_sender(out.request.fields, c.what.who);
+  if (!c.what.body.empty()) out.request.body = std::make_shared<const std::string>(std::move(c.what.body));
+  w.self->send(w.outside, http_atom::value, std::move(out), x.responder);
+}
+
+void read_remote(worker_state& w, const remote_group& to, const call& c, std::function<void(reply)> done) {
+  if (c.what != verb::get && c.what != verb::list) return done(failed(method_refused()));
+  if (!to.resources) return done(failed(remote_unavailable()));
+  outbound::call out{
+      policies::routing::destination_of(*to.service),
+      {.target = target_of(c), .fields = {{"Accept", "application/json"}}, .timeout = std::chrono::seconds(10)}};
+  name_sender(out.request.fields, c.who);
+  w.call_out(std::move(out), [done = std::move(done)](const outbound::answer& got) { done(reply_of(got)); });
+}
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,47 @@
+#pragma once
+#include "actors/base/spawn.hpp"
+#include "actors/directory/interface.hpp"
+#include "actors/outbound/interface.hpp"
+#include "actors/streams/outgoing.hpp"
+#include "net/http/h1_body.hpp"
+#include "net/tls/carried.hpp"
+#include <optional>
+
+namespace troupe::actors::outbound {
+
+struct tunnel_config {
+  std::string ns;
+  policies::routing::service_end end;
+  net::tls::context tls;
+  std::string server_name;
+  net::http::client_request request;
+  net::http::stream_callbacks back;
+};
+
+/// One request to a pod by way of its kubelet, as the bytes of a port-forward go.
+struct tunnel_state {
+  static inline const char* name = "tunnel";
+  using self_pointer = stateful<tunnel_state>*;
+  explicit tunnel_state(self_pointer s) : self(s) {}
+
+  void open(const caf::strong_actor_ptr& kubelet);
+  void push();
+  void received(const std::string& bytes);
+  void read(std::string_view plain);
+  void peer_ended();
+  /// Without a failure the answer is whole.
+  void finish(std::optional<std::string> failure);
+
+  self_pointer self;
+  std::optional<tunnel_config> config; ///< gone when it is over
+  std::unique_ptr<net::tls::carried> tls;
+  caf::actor peer; ///< the kubelet's end
+  streams::outgoing input;
+  std::string complaint; ///< the kubelet's
+  net::http::h1::head_reader heads{1 << 20};
+  std::optional<net::http::h1::body_reader> body; ///< from the head on
+};
+
+caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor directory, tunnel_config config);
+
+} // namespace troupe::actors::outbound

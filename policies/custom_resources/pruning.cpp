@@ -1,0 +1,121 @@
+#include "policies/custom_resources/pruning.hpp"
+#include "policies/schema/go_text.hpp"
+#include "policies/validation/field_path.hpp"
+#include <algorithm>
+
+namespace troupe::policies::custom_resources {
+
+namespace {
+
+using validation::field_path;
+
+constexpr std::size_t unknown_fields_max = 100;
+
+bool is_common_member(const structural& of, std::string_view key) {
+  return of.is_resource && (key == "apiVersion" || key == "kind" || key == "metadata");
+}
+
+/// Such a null stands for a member that is not there.
+bool is_void(const json::value& value, const structural& of) { return value.is_null() && !of.nullable; }
+
+class pruner {
+public:
+  std::vector<std::string> unknown;
+  std::string error;
+
+  void prune_value(json::value& value, const structural& of, const field_path& at, bool keeps) {
+    if (auto* members = value.if_object()) prune_members(*members, of, at, keeps);
+    auto* items = of.items ? value.if_array() : nullptr;
+    for (std::size_t i = 0; items && i < items->size(); ++i)
+      prune_value((*items)[i], *of.items, at[i], keeps || of.keeps_unknown);
+  }
+
+  /// `keeps`: a list around it keeps unknown fields.
+  void prune_members(json::object& members, const structural& of, const field_path& at, bool keeps) {
+    for (auto member = members.begin(); member != members.end();) {
+      const std::string_view key = member->key();
+      auto* known = of.member(key);
+      bool stays = true;
+      if (is_common_member(of, key)) {
+        stays = !member->value().is_null();
+        if (stays && key == "metadata") read_metadata(member->value(), at / key);
+      } else if (known) {
+        stays = !is_void(member->value(), *known) || known->default_value;
+        prune_value(member->value(), *known, at / key, false);
+      } else if (!keeps && !of.keeps_unknown) {
+        stays = false;
+        if (unknown.size() < unknown_fields_max)
+          unknown.push_back("unknown field " + schema::go_quote((at / key).text()));
+      }
+      member = stays ? member + 1 : members.erase(member);
+    }
+  }
+
+private:
+  void read_metadata(json::value& metadata, const field_path& at) {
+    static const auto& type = *schema::registry::builtin().type("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
+    auto read = schema::conform(metadata, type);
+    if (!read) {
+      error = std::move(read.error());
+      return;
+    }
+    metadata = std::move(read->body);
+    for (auto& text : read->strict_errors)
+      unknown.push_back(text.insert(text.find('"') + 1, at.text() + "."));
+  }
+};
+
+void set_defaults_below(json::value& value, const structural& of) {
+  if (is_void(value, of) && of.default_value) value = *of.default_value;
+  if (auto* members = value.if_object()) set_defaults(*members, of);
+  if (auto* items = of.items ? value.if_array() : nullptr)
+    for (auto& item : *items)
+      set_defaults_below(item, *of.items);
+}
+
+bool are_members_settled(const json::object& members, const structural& of, bool keeps);
+
+bool is_value_settled(const json::value& value, const structural& of, bool keeps) {
+  if (auto* members = value.if_object()) return are_members_settled(*members, of, keeps);
+  auto* items = of.items ? value.if_array() : nullptr;
+  return !items || std::ranges::all_of(*items, [&](auto& item) {
+    return is_value_settled(item, *of.items, keeps || of.keeps_unknown);
+  });
+}
+
+bool are_members_settled(const json::object& members, const structural& of, bool keeps) {
+  auto lacks_default = [&](auto& property) { return property.default_value && !members.contains(property.name); };
+  return std::ranges::none_of(of.properties, lacks_default) && std::ranges::all_of(members, [&](auto& member) {
+           if (is_common_member(of, member.key())) return true;
+           auto* known = of.member(member.key());
+           if (!known) return keeps || of.keeps_unknown;
+           return !is_void(member.value(), *known) && is_value_settled(member.value(), *known, false);
+         });
+}
+
+} // namespace
+
+tl::expected<schema::conformed, std::string> prune(json::object body, const structural& root) {
+  pruner work;
+  work.prune_members(body, root, field_path(), false);
+  if (!work.error.empty()) return tl::unexpected(std::move(work.error));
+  std::ranges::sort(work.unknown);
+  return schema::conformed{std::move(body), std::move(work.unknown)};
+}
+
+bool has_unknown_fields(json::value value, const structural& of) {
+  pruner work;
+  work.prune_value(value, of, field_path(), false);
+  return !work.unknown.empty();
+}
+
+void set_defaults(json::object& body, const structural& root) {
+  for (auto& property : root.properties)
+    if (property.default_value) body.emplace(property.name, *property.default_value);
+  for (auto& member : body)
+    if (auto* known = root.member(member.key())) set_defaults_below(member.value(), *known);
+}
+
+bool is_settled(const json::object& body, const structural& root) { return are_members_settled(body, root, false); }
+
+} // namespace troupe::policies::custom_resources

@@ -1,0 +1,20 @@
+#pragma once
+#include "policies/custom_resources/structural.hpp"
+#include "policies/schema/decode.hpp"
+
+namespace troupe::policies::custom_resources {
+
+/// Takes out what the schema does not have, and nulls where there may be none, and reads all metadata as built-in
+/// types do. `strict_errors` name the fields that were unknown. Fails where metadata has the wrong shape.
+[[nodiscard]] tl::expected<schema::conformed, std::string> prune(json::object body, const structural& root);
+/// Whether a value that is no whole object would lose a field.
+[[nodiscard]] bool has_unknown_fields(json::value value, const structural& of);
+
+/// Fills in the defaults of what is missing, or null where it may not be.
+void set_defaults(json::object& body, const structural& root);
+
+/// Whether an object from the store is as `prune` and `set_defaults` would leave it. It is, unless the schema has
+/// changed since it was written.
+[[nodiscard]] bool is_settled(const json::object& body, const structural& root);
+
+} // namespace troupe::policies::custom_resources
