@@ -1,0 +1,78 @@
+#pragma once
+#include "policies/cel/type.hpp"
+#include <boost/json/value.hpp>
+#include <span>
+#include <tl/expected.hpp>
+
+/// The Common Expression Language as Kubernetes has it; docs/coverage/cel.md tells what is in it.
+namespace troupe::policies::cel {
+
+/// Kubernetes' limits on costs at run time: of one expression, and of all that one object meets.
+inline constexpr std::uint64_t call_cost_limit = 1'000'000;
+inline constexpr std::uint64_t request_cost_budget = 10'000'000;
+
+struct variable {
+  std::string name; ///< may have dots: `variables.replicas`
+  type_ptr type;
+};
+
+struct options {
+  /// What `Name{field: value}` may construct. Below a name in `open_types` (`Object`, and so `Object.spec`) any type
+  /// may be constructed, with any fields.
+  std::vector<type_ptr> object_types;
+  std::vector<std::string> open_types;
+  bool homogeneous_literals = true; ///< `[1, 'a']` is refused
+  bool check_literals = true;       ///< `duration('x')` and `s.matches('(')` are refused
+  bool check_types = true;          ///< without it, what does not fit is an error at run time
+};
+
+/// A checked expression. Immutable: copies share it, and any number of threads may evaluate it at once.
+class program {
+public:
+  struct body;
+  explicit program(std::shared_ptr<const body> compiled) : body_(std::move(compiled)) {}
+
+  [[nodiscard]] const type& result_type() const noexcept;
+  /// The most that one evaluation can cost, by the declared sizes; `unbounded` at most.
+  [[nodiscard]] std::uint64_t max_cost() const noexcept;
+  [[nodiscard]] bool uses(std::string_view variable_name) const noexcept;
+  [[nodiscard]] const body& compiled() const noexcept { return *body_; }
+
+private:
+  std::shared_ptr<const body> body_;
+};
+
+/// The error is in cel-go's words: "ERROR: <input>:1:5: undefined field 'x'\n | self.x\n | ....^".
+[[nodiscard]] tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
+                                                         const options& how = {});
+/// What is wrong with the syntax alone, in the same words; empty if nothing is.
+[[nodiscard]] std::string syntax_errors(std::string_view source);
+
+/// The value of a variable, read through its declared type as far as the expression looks; nothing is copied.
+struct binding {
+  std::string_view name;
+  /// Null is `optional.none()` for a variable of an optional type, and `null` for any other.
+  const boost::json::value* value = nullptr;
+};
+
+struct result {
+  /// As JSON has it: bytes in base64, timestamps and durations as strings, an optional as its value or null.
+  boost::json::value value;
+  cel::kind kind = kind::error; ///< of the value before it became JSON
+  std::string error;            ///< "no such key: x"; empty if there is a value
+  bool over_limit = false;      ///< the error is "operation cancelled: actual cost limit exceeded"
+  std::uint64_t cost = 0;
+
+  [[nodiscard]] bool ok() const noexcept { return kind != kind::error; }
+  [[nodiscard]] bool is_true() const noexcept { return value.is_bool() && value.get_bool(); }
+  /// Empty unless the value is a string.
+  [[nodiscard]] std::optional<std::string_view> text() const noexcept {
+    if (kind != kind::string) return std::nullopt;
+    return std::string_view(value.get_string());
+  }
+};
+
+[[nodiscard]] result evaluate(const program& expression, std::span<const binding> bindings,
+                              std::uint64_t cost_limit = call_cost_limit);
+
+} // namespace troupe::policies::cel

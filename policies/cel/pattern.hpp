@@ -1,0 +1,35 @@
+#pragma once
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace re2 {
+class RE2;
+}
+
+namespace troupe::policies::cel {
+
+/// A regular expression in the syntax of Go and RE2; matching takes time linear in the text. Copies share it, and any
+/// number of threads may use it at once.
+class pattern {
+public:
+  /// The error is in Go's words: "error parsing regexp: missing closing ): `(`".
+  [[nodiscard]] static tl::expected<pattern, std::string> compile(std::string_view source);
+
+  /// Whether some part of the text matches.
+  [[nodiscard]] bool matches(std::string_view text) const;
+  /// The first `limit` matches that do not overlap.
+  [[nodiscard]] std::vector<std::string_view> find_all(std::string_view text, std::size_t limit) const;
+  [[nodiscard]] const std::string& source() const noexcept;
+  /// The number of instructions: the work for each byte of a text, at worst.
+  [[nodiscard]] std::size_t size() const noexcept;
+
+private:
+  explicit pattern(std::shared_ptr<const re2::RE2> compiled) : compiled_(std::move(compiled)) {}
+  std::shared_ptr<const re2::RE2> compiled_;
+};
+
+} // namespace troupe::policies::cel
