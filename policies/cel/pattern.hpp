@@ -1,10 +1,10 @@
 #pragma once
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
-#include <vector>
 
 namespace re2 {
 class RE2;
@@ -21,8 +21,8 @@ public:
 
   /// Whether some part of the text matches.
   [[nodiscard]] bool matches(std::string_view text) const;
-  /// The first `limit` matches that do not overlap.
-  [[nodiscard]] std::vector<std::string_view> find_all(std::string_view text, std::size_t limit) const;
+  /// The first match that begins at the byte `from` or later.
+  [[nodiscard]] std::optional<std::string_view> find(std::string_view text, std::size_t from = 0) const;
   [[nodiscard]] const std::string& source() const noexcept;
   /// The number of instructions: the work for each byte of a text, at worst.
   [[nodiscard]] std::size_t size() const noexcept;

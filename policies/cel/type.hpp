@@ -54,6 +54,7 @@ struct type {
   list_type order = list_type::atomic;
   std::vector<std::string> keys; ///< of a list of type map, as in JSON
   bool date_only = false;        ///< a timestamp that JSON has as "2006-01-02"
+  bool open = false;             ///< an object that has any field, of type dyn
 };
 
 /// Also for `x-kubernetes-int-or-string`, with the size that the string may have.
@@ -80,6 +81,8 @@ struct type {
 
 /// The name by which an expression reaches a property: `a__dash__b`, `__namespace__`. Empty if there is none.
 [[nodiscard]] std::optional<std::string> escape_name(std::string_view property);
+/// By its escaped name; a reserved word, as `namespace`, does without escaping. Null if there is none.
+[[nodiscard]] const field* find_field(const type& object, std::string_view name);
 /// As error messages show it: `list(string)`, `map(string, dyn)`, `optional_type(int)`.
 [[nodiscard]] std::string to_text(const type& t);
 

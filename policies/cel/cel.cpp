@@ -1,0 +1,43 @@
+#include "policies/cel/cel.hpp"
+#include "policies/cel/checker.hpp"
+#include "policies/cel/estimate.hpp"
+#include "policies/cel/literals.hpp"
+#include "policies/cel/parser.hpp"
+
+namespace troupe::policies::cel {
+
+const type& program::result_type() const noexcept { return *body_->root->type; }
+std::uint64_t program::max_cost() const noexcept { return body_->max_cost; }
+
+bool program::uses(std::string_view variable_name) const noexcept {
+  for (const auto& used : body_->globals)
+    if (used.name == variable_name) return true;
+  return false;
+}
+
+tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
+                                           const options& how) {
+  std::vector<diagnostic> errors;
+  auto body = std::make_shared<program::body>();
+  try {
+    body->root = parse(source);
+    errors = check(*body, variables, how);
+    if (errors.empty()) errors = prepare_literals(*body->root, how);
+  } catch (diagnostic& fatal) {
+    errors.push_back(std::move(fatal));
+  }
+  if (!errors.empty()) return tl::unexpected(describe(source, std::move(errors)));
+  body->max_cost = estimate_cost(*body);
+  return program(std::move(body));
+}
+
+std::string syntax_errors(std::string_view source) {
+  try {
+    std::ignore = parse(source);
+    return "";
+  } catch (const diagnostic& fatal) {
+    return describe(source, {fatal});
+  }
+}
+
+} // namespace troupe::policies::cel

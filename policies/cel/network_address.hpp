@@ -1,0 +1,27 @@
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+namespace troupe::policies::cel {
+
+/// The 4 or 16 bytes of an address. Numbers of IPv4 may have leading zeros only if `lenient`.
+[[nodiscard]] std::optional<std::string> parse_address(std::string_view text, bool lenient = false);
+/// The bytes of the address as it is written, and one more for the length of the prefix.
+[[nodiscard]] std::optional<std::string> parse_prefix(std::string_view text, bool lenient = false);
+/// As RFC 5952 has it.
+[[nodiscard]] std::string address_text(std::string_view bytes);
+[[nodiscard]] std::string prefix_text(std::string_view bytes);
+
+/// Views of the text, still escaped.
+struct url {
+  std::string_view scheme, host, hostname, port, path, query;
+};
+
+/// An absolute URL or an absolute path, as Go's `url.ParseRequestURI`, whose words the error is in.
+[[nodiscard]] tl::expected<url, std::string> parse_url(std::string_view text);
+/// Empty if a percent sign has no two digits behind it.
+[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
+
+} // namespace troupe::policies::cel
