@@ -33,7 +33,7 @@ public:
   explicit program(std::shared_ptr<const body> compiled) : body_(std::move(compiled)) {}
 
   [[nodiscard]] const type& result_type() const noexcept;
-  /// The most that one evaluation can cost, by the declared sizes; `unbounded` at most.
+  /// Kubernetes' estimate of the most that one evaluation costs, by the declared sizes; `unbounded` at most.
   [[nodiscard]] std::uint64_t max_cost() const noexcept;
   [[nodiscard]] bool uses(std::string_view variable_name) const noexcept;
   [[nodiscard]] const body& compiled() const noexcept { return *body_; }

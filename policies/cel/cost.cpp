@@ -8,6 +8,7 @@ std::uint64_t call_cost(pricing price, std::uint64_t first, std::uint64_t second
   switch (price) {
   case pricing::scan:
   case pricing::encode:
+  case pricing::quote:
   case pricing::format:
   case pricing::traversal:
     return scan_cost(first);

@@ -13,6 +13,7 @@ enum class pricing : std::uint8_t {
   scan,        ///< reads its first argument
   scan_twice,
   encode, ///< as `scan`; the result is up to four times as large
+  quote,  ///< as `scan`; the result is up to twice as large
   format,
   affix,
   comparison,

@@ -88,7 +88,9 @@ extent result_extent(const node& n, pricing price, std::span<const extent> sizes
   case pricing::alternative:
     return either(first, sizes[1]);
   case pricing::encode:
-    return {plus(times(first.most, 4), 2)};
+    return {times(first.most, 4)};
+  case pricing::quote:
+    return {plus(times(first.most, 2), 2)};
   case pricing::join_texts:
     return {plus(first.most, sizes[1].most)};
   case pricing::join_lists: {
@@ -135,7 +137,8 @@ public:
   /// Adds the cost of the node to `cost`.
   extent visit(const node& n, std::uint64_t& cost) {
     auto found = measure(n, cost);
-    if (!found.declared && !is_sized(*n.type) && n.type->kind != kind::object) found = {1};
+    const bool has_parts_or_size = is_sized(*n.type) || n.type->kind == kind::object || n.type == library_type("URL");
+    if (!found.declared && !has_parts_or_size) found = {1};
     return found;
   }
 

@@ -9,6 +9,8 @@ namespace troupe::policies::cel {
 namespace {
 
 constexpr std::size_t arguments_max = 4;
+/// Kubernetes prices a named format as a pattern; this is the shortest of them.
+constexpr std::uint64_t label_pattern_size = 30;
 
 bool accepts(const overload& candidate, std::span<const value> arguments) {
   // An index may be any number at run time.
@@ -46,6 +48,8 @@ std::uint64_t actual_cost(const call& c, const value& made) {
     return traversal_cost(c.run, c[0]);
   case pricing::affix:
     return scan_cost(size_of(c.run, c[0]));
+  case pricing::validate:
+    return call_cost(pricing::regex, size_of(c.run, c[1]), label_pattern_size, 0);
   case pricing::join:
     return scan_cost(2 * size_of(c.run, made));
   case pricing::comparison:

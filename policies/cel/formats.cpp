@@ -91,8 +91,9 @@ bool is_isbn13(std::string_view text) {
 
 /// The number of a known issuer, with Luhn's check digit.
 bool is_credit_card(std::string_view text) {
-  static const auto issuers = *pattern::compile(
-      R"(^(4\d{12}(\d{3})?|5[1-5]\d{14}|6(011|5\d\d)\d{12}|3[47]\d{13}|3(0[0-5]|[68]\d)\d{11}|(2131|1800|35\d{3})\d{11})$)");
+  static const auto issuers =
+      *pattern::compile(R"(^(4\d{12}(\d{3})?|5[1-5]\d{14}|6(011|5\d\d)\d{12}|3[47]\d{13}|3(0[0-5]|[68]\d)\d{11}|)"
+                        R"((2131|1800|35\d{3})\d{11})$)");
   std::string digits;
   std::copy_if(text.rbegin(), text.rend(), std::back_inserter(digits), is_digit);
   if (!issuers.matches(std::string(digits.rbegin(), digits.rend()))) return false;

@@ -35,7 +35,7 @@ struct literal_pass {
   void prepare_pattern(node& n) {
     if (!is_string_literal(*n.children[1]) || instructions_left <= 0) return;
     auto compiled = pattern::compile(n.children[1]->name);
-    instructions_left -= compiled ? std::int64_t(compiled->size()) : 50'000;
+    instructions_left -= compiled ? std::int64_t(compiled->size() + compiled->source().size()) : 50'000;
     if (compiled)
       n.regex = std::move(*compiled);
     else if (how.check_literals)

@@ -41,11 +41,19 @@ std::string_view complaint_of(RE2::ErrorCode code) {
   }
 }
 
+/// RE2's limit on memory does not hold while it parses, when each of them takes up to 30 KB.
+std::size_t count_unicode_classes(std::string_view source) {
+  std::size_t count = 0;
+  for (auto at = source.find('\\'); at < source.size() - 1 && at != source.npos; at = source.find('\\', at + 2))
+    count += source[at + 1] == 'p' || source[at + 1] == 'P';
+  return count;
+}
+
 } // namespace
 
 tl::expected<pattern, std::string> pattern::compile(std::string_view source) {
-  constexpr std::size_t pattern_bytes_max = 100'000;
-  if (source.size() > pattern_bytes_max)
+  constexpr std::size_t pattern_bytes_max = 100'000, unicode_classes_max = 500;
+  if (source.size() > pattern_bytes_max || count_unicode_classes(source) > unicode_classes_max)
     return tl::unexpected<std::string>("error parsing regexp: expression too large");
   RE2::Options how;
   how.set_log_errors(false);

@@ -22,6 +22,8 @@ api::quantity amount_of(const value& v) {
 
 value quantity_from(const call& c) {
   if (const auto amount = api::quantity::parse(c[0].text())) return quantity_value(c.run, *amount);
+  static const auto form = *pattern::compile("^[+-]?[0-9.]+[eEinumkKMGTP]+[-+]?[0-9]*$");
+  if (form.matches(c[0].text())) return error_value("unable to parse quantity's suffix");
   return error_value("quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'");
 }
 

@@ -153,10 +153,16 @@ value escaped_pointer_key(const call& c) {
 
 /// The pattern of a call, with the work of compiling it and of one search counted.
 tl::expected<pattern, std::string> pattern_of(const call& c) {
-  auto compiled = c.regex ? *c.regex : pattern::compile(c[1].text());
-  if (!c.regex) c.run.work(compiled ? 500 + 50 * compiled->size() : 1'000'000);
-  if (compiled) c.run.work(c[0].size * compiled->size() / 16);
-  return compiled;
+  auto& recent = c.run.recent_pattern;
+  if (!c.regex && (!recent || recent->source() != c[1].text())) {
+    auto compiled = pattern::compile(c[1].text());
+    c.run.work(100 * c[1].size + (compiled ? 500 + 50 * compiled->size() : 4'000'000));
+    if (!compiled) return compiled;
+    recent = std::move(*compiled);
+  }
+  const auto& found = c.regex ? *c.regex : *recent;
+  c.run.work(c[0].size * found.size() / 16);
+  return found;
 }
 
 value regex_matches(const call& c) {
@@ -176,7 +182,7 @@ value regex_find_all(const call& c) {
   std::vector<value> all;
   for (std::size_t from = 0, previous_end = text.npos; from <= text.size() && all.size() < count_limit(c, 2);) {
     // Each search may read to the end of the text.
-    c.run.work(8 + (text.size() - from) / 64);
+    c.run.work(8 + (text.size() - from) / 32);
     const auto found = regex->find(text, from);
     if (!found) break;
     const auto end = std::size_t(found->data() - text.data()) + found->size();
@@ -217,7 +223,7 @@ constexpr declaration string_table[] = {
     {"string::format(list<dyn>) -> string", format_string, pricing::format},
     {"list<string>::join() -> string", joined_strings, pricing::join},
     {"list<string>::join(string) -> string", joined_strings, pricing::join},
-    {"strings.quote(string) -> string", quoted_string, pricing::encode},
+    {"strings.quote(string) -> string", quoted_string, pricing::quote},
     {"jsonpatch.escapeKey(string) -> string", escaped_pointer_key, pricing::scan},
 };
 

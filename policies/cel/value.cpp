@@ -122,8 +122,11 @@ value content_at(context& run, const value& map, std::size_t index) {
   return view(run, member.value(), member_type(map.declared, member.key()));
 }
 
-std::optional<value> look_up(context& run, const value& map, const value& key) {
-  if (map.viewed) return key.kind == kind::string ? view_member(run, map, key.text()) : std::nullopt;
+std::optional<value> look_up(context& run, const value& map, const value& wanted) {
+  if (map.viewed) return wanted.kind == kind::string ? view_member(run, map, wanted.text()) : std::nullopt;
+  // A constructed object has its fields by their names in JSON.
+  const auto* declared = map.declared && wanted.is_text() ? find_field(*map.declared, wanted.text()) : nullptr;
+  const auto key = declared ? text_value(declared->name) : wanted;
   std::size_t low = 0, high = map.size;
   while (low < high) {
     const auto middle = (low + high) / 2;

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/cel/pattern.hpp"
 #include "policies/cel/type.hpp"
 #include <boost/json/value.hpp>
 #include <compare>
@@ -76,6 +77,9 @@ public:
   [[nodiscard]] value list(std::span<const value> elements);
   /// An error if a key repeats or is of no type for keys.
   [[nodiscard]] value map(std::vector<entry> entries);
+
+  /// The last one that was compiled at run time: a loop tends to ask for it again.
+  std::optional<pattern> recent_pattern;
 
 private:
   void* allocate(std::size_t bytes);

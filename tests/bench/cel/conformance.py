@@ -18,7 +18,7 @@ from evaluation import Document, evaluate
 
 Message = dict[str, list[Any]]
 TOKEN = re.compile(rb"""#[^\n]*|("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\[[\w./]+\]|[\w.+-]+|[{}<>\[\]])""")
-PROTOBUF = r"TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|protobuf\.\w+\{|Enum|proto[23]|object_value"
+PROTOBUF = r"TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|protobuf\.\w+\{|Value\{|Enum|proto[23]|object_value"
 # Each is looked for in "file/section/name", the expression and the test's text.
 REASONS = {
     "library that Kubernetes lacks": r"^(bindings|block|encoders|math|proto2)_ext/|^string_ext/reverse|cel\.bind",
@@ -26,6 +26,8 @@ REASONS = {
     "containers, custom functions": r"'container'|'function'|abstract_type",
     "names in backquotes": r"^fields/quoted_map_fields",
     "time zones by name": r"^timestamps/timestamp_selectors_tz",
+    "Kubernetes differs": r"^string_ext/(format/|value_errors/\w*indexof)|ipv4_\w*equals_ipv6|is_ip_cidr_compile_error"
+    r"|^optionals/optionals/map_(null_entry_no_such_key|present_key_invalid_field)",
 }
 PRIMITIVES = {"BOOL": "bool", "INT64": "int", "UINT64": "uint", "DOUBLE": "double", "STRING": "string", "BYTES": "bytes"}
 KINDS = {name.lower() + "_value": kind for name, kind in PRIMITIVES.items()}
@@ -117,9 +119,9 @@ def question_of(test: Message) -> Document:
 
 
 def holds(test: Message, answer: Document) -> bool:
-    """As in the reference runners, the words of an error do not count."""
+    """As in the reference runners, the words of an error do not count. Nothing holds by the lack of a message."""
     if "eval_error" in test or "any_eval_errors" in test:
-        return "error" in answer
+        return "error" in answer and not answer["error"].startswith("unknown type")
     expected = test.get("value", [{"bool_value": ["true"]}])[0]
     if "typed_result" in test:
         typed = test["typed_result"][0]
@@ -128,7 +130,7 @@ def holds(test: Message, answer: Document) -> bool:
         if "check_only" in test:
             return True
         expected = typed["result"][0]
-    if "kind" not in answer or answer["kind"] != KINDS.get(only(expected)[0]):
+    if "object_value" in str(test) or "kind" not in answer or answer["kind"] != KINDS.get(only(expected)[0]):
         return False
     if answer["kind"] == "double":
         return repr(float(answer["value"]) + 0.0) == repr(as_json(expected) + 0.0)

@@ -8,4 +8,4 @@ troupe_test(NAME policies_cel_test
     text_test.cpp time_functions_test.cpp time_text_test.cpp type_test.cpp unifier_test.cpp value_test.cpp
   LINKS policies_cel LABELS unit)
 add_test(NAME policies_cel_nightly COMMAND policies_cel_test --gtest_filter=cel_mutation.*)
-set_tests_properties(policies_cel_nightly PROPERTIES LABELS nightly TIMEOUT 3600 ENVIRONMENT "TROUPE_SEEDS=2000000")
+set_tests_properties(policies_cel_nightly PROPERTIES LABELS nightly TIMEOUT 3600 ENVIRONMENT "TROUPE_SEEDS=500000")

@@ -20,9 +20,11 @@ TEST(cel_checker, tells_what_does_not_fit) {
 }
 
 TEST(cel_checker, constructs_declared_and_open_objects) {
-  const options how{.object_types = {object_type("Patch", {{"op", string_type()}})}, .open_types = {"Object"}};
+  const options how{.object_types = {object_type("Patch", {{"op", string_type()}, {"a-b", int_type()}})},
+                    .open_types = {"Object"}};
   expect_outcomes({{"Patch{op: 'add'}.op", R"("add")"},
                    {"Object{spec: Object.spec{n: 1, ?m: absent}}", R"({"spec":{"n":1}})"},
+                   {"Patch{a__dash__b: 1}.a__dash__b", "1"},
                    {"Patch{op: 1}", "1:9: expected type of field 'op' is 'string' but provided type is 'int'"},
                    {"Patch{to: 1}", "1:9: undefined field 'to'"},
                    {"Other{}", "1:6: undeclared reference to 'Other' (in container '')"}},

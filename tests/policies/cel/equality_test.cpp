@@ -6,7 +6,8 @@ namespace troupe::policies::cel::examples {
 TEST(cel_equality, goes_by_list_types) {
   expect_true({
       "self.tags == oldSelf.tags && self.ports == oldSelf.ports && self.labels == oldSelf.labels",
-      "self.numbers != oldSelf.numbers && self != oldSelf && self == self && self.tags != ['a', 'c']",
+      "self.numbers != oldSelf.numbers && self != oldSelf && self.ports[0] == oldSelf.ports[1]",
+      "self.tags != ['a', 'c']",
       "self.tags + ['c'] == ['c', 'b', 'a']",
   });
   expect_outcomes({
