@@ -33,7 +33,7 @@ using outbound_actor = caf::typed_actor<
     /// Passes the answer on to a client as it comes, however long it is.
     caf::reacts_to<http_atom, call, net::http::responder>>;
 
-inline constexpr const char* outbound_role = "outbound";
+inline constexpr std::string_view outbound_role = "outbound";
 
 /// How long to wait for the answer to a call.
 [[nodiscard]] inline caf::timespan patience_for(const call& c) { return c.request.timeout + std::chrono::seconds(1); }

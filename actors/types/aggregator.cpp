@@ -99,7 +99,7 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
                          types_actor types) {
   self->state.env = std::move(env);
   self->state.types = std::move(types);
-  for (auto role : {"apiserver", outbound::outbound_role, "informer/apiservices.apiregistration.k8s.io"})
+  for (auto role : {"apiserver", outbound::outbound_role.data(), "informer/apiservices.apiregistration.k8s.io"})
     self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
   tell_state(self, [self] {
     return api::json::object{{"services", listed(self->state.all, [](auto& each) {
