@@ -1,0 +1,30 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include <optional>
+
+namespace troupe::policies::ingress {
+
+inline const api::group_resource ingresses_type{"networking.k8s.io", "ingresses"},
+    classes_type{"networking.k8s.io", "ingressclasses"};
+/// The type under which nodes follow `served_copy` of all ingresses. The API does not serve it.
+inline const api::group_resource served_type{"troupe.dev", "servedingresses"};
+
+/// Of the classes whose ingresses are served here.
+inline constexpr std::string_view controller_name = "troupe.dev/ingress";
+inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-default-class";
+
+[[nodiscard]] bool is_default(const api::object& ingress_class);
+/// The class that every cluster has.
+[[nodiscard]] api::json::object own_class(bool as_default);
+
+/// Whether it names a class of ours, or none while the default class is ours.
+[[nodiscard]] bool is_served(const api::object& ingress, const api::object_table& classes);
+
+[[nodiscard]] bool uses_secret(const api::object& ingress, std::string_view name);
+
+/// What a node needs of an ingress: identity, `spec`, and below `secrets` the members "tls.crt" and "tls.key" of each
+/// Secret that it names and that exists. Nothing if it is not served.
+[[nodiscard]] std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
+                                                           const api::object_table& secrets);
+
+} // namespace troupe::policies::ingress

@@ -1,0 +1,63 @@
+#include "policies/ingress/status_addresses.hpp"
+#include "policies/ingress/served.hpp"
+#include "policies/services/address.hpp"
+#include <algorithm>
+#include <charconv>
+
+namespace troupe::policies::ingress {
+
+namespace {
+
+/// `member` of the entry with this `type` in a list of a node's status.
+std::string_view typed_entry(const api::object& node, std::string_view list, std::string_view type,
+                             std::string_view member) {
+  if (auto* entries = api::array_at(node.status(), {list}))
+    for (auto& entry : *entries)
+      if (api::string_at(entry, {"type"}) == type) return api::string_at(entry, {member});
+  return {};
+}
+
+} // namespace
+
+std::string ports_text(std::uint16_t http, std::uint16_t https) {
+  std::string out;
+  for (auto port : {http, https})
+    if (port != 0) out += (out.empty() ? "" : ",") + std::to_string(port);
+  return out;
+}
+
+api::json::value status_entry(const api::object& node) {
+  auto text = api::string_at(node.annotations(), {ports_annotation});
+  if (text.empty() || typed_entry(node, "conditions", "Ready", "status") != "True") return nullptr;
+  auto address = typed_entry(node, "addresses", "ExternalIP", "address");
+  if (address.empty()) address = typed_entry(node, "addresses", "InternalIP", "address");
+  api::json::array ports;
+  while (!text.empty() && ports.size() < 2) {
+    std::uint16_t port = 0;
+    auto word = text.substr(0, text.find(','));
+    std::from_chars(word.data(), word.data() + word.size(), port);
+    if (port == 0) return nullptr;
+    ports.push_back(api::json::object{{"port", std::int64_t{port}}, {"protocol", "TCP"}});
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+  }
+  // One node must not make the whole list invalid.
+  if (!services::parse_ipv4(address)) return nullptr;
+  return api::json::object{{"ip", address}, {"ports", std::move(ports)}};
+}
+
+std::optional<api::json::array> next_addresses(const api::object& ingress, const api::object_table& classes,
+                                               const api::object_table& nodes) {
+  const api::json::array none;
+  auto* found = api::array_at(ingress.status(), {"loadBalancer", "ingress"});
+  auto& present = found ? *found : none;
+  if (std::ranges::any_of(present, [](auto& entry) { return !api::array_at(entry, {"ports"}); })) return std::nullopt;
+  bool served = is_served(ingress, classes);
+  if (!served && present.empty()) return std::nullopt;
+  api::json::array ours;
+  for (auto& node : nodes)
+    if (auto entry = status_entry(*node); !entry.is_null()) ours.push_back(std::move(entry));
+  if (served == (present == ours)) return std::nullopt;
+  return served ? ours : none;
+}
+
+} // namespace troupe::policies::ingress

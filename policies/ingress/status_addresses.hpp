@@ -1,0 +1,21 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include <optional>
+
+namespace troupe::policies::ingress {
+
+/// A node has it while its proxy runs: the ports, with a comma between.
+inline constexpr std::string_view ports_annotation = "troupe.dev/ingress-ports";
+
+/// Its value; ports that are 0 are left out.
+[[nodiscard]] std::string ports_text(std::uint16_t http, std::uint16_t https);
+
+/// The node as an entry of `status.loadBalancer.ingress`; null unless it is ready and its proxy runs.
+[[nodiscard]] api::json::value status_entry(const api::object& node);
+
+/// The list that the ingress's status should get; nothing if it stays as it is. It also stays where somebody else has
+/// written an entry, which is told from ours by having no ports. An ingress that is not served only loses our list.
+[[nodiscard]] std::optional<api::json::array>
+next_addresses(const api::object& ingress, const api::object_table& classes, const api::object_table& nodes);
+
+} // namespace troupe::policies::ingress

@@ -1,0 +1,31 @@
+#include "objects.hpp"
+#include "policies/network_policy/peer.hpp"
+
+namespace troupe::policies::network_policy {
+namespace {
+
+TEST(peer, has_nothing_but_labels_address_and_named_ports) {
+  auto whole = api::object::parse(R"({"metadata": {"name": "a", "namespace": "n", "labels": {"app": "web"},
+    "annotations": {"x": "private"}}, "spec": {"serviceAccountName": "private", "nodeName": "private",
+    "containers": [{"image": "private", "env": [{"name": "private"}],
+      "ports": [{"containerPort": 1}, {"name": "dns", "containerPort": 53, "protocol": "UDP"}]}],
+    "initContainers": [{"ports": [{"name": "private", "containerPort": 2}]},
+      {"restartPolicy": "Always", "ports": [{"name": "side", "containerPort": 3}]}]},
+    "status": {"podIP": "10.0.0.1", "message": "private"}})");
+  auto peer = api::object::make(peer_of(*whole).value());
+  EXPECT_EQ(peer->encoded()->find("private"), std::string::npos) << *peer->encoded();
+  EXPECT_EQ(peer->labels(), whole->labels());
+  EXPECT_EQ(address_of(*peer), ip("10.0.0.1"));
+  EXPECT_EQ(ports_named(*peer, "dns", protocol::udp), std::vector<std::uint16_t>{53});
+  EXPECT_EQ(ports_named(*peer, "side", protocol::tcp), std::vector<std::uint16_t>{3});
+  EXPECT_TRUE(ports_named(*peer, "dns", protocol::tcp).empty());
+}
+
+TEST(peer, a_pod_without_an_address_of_its_own_is_none) {
+  for (auto* text : {R"({"status": {}})", R"({"status": {"podIP": "10.0.0.1", "phase": "Succeeded"}})",
+                     R"({"spec": {"hostNetwork": true}, "status": {"podIP": "10.0.0.1"}})"})
+    EXPECT_FALSE(peer_of(*api::object::parse(text))) << text;
+}
+
+} // namespace
+} // namespace troupe::policies::network_policy
