@@ -1,0 +1,34 @@
+#pragma once
+#include "policies/http_routes/routing_table.hpp"
+
+/// HAProxy's files for a routing table. No text of users is in them but the names of hosts, which are checked, and
+/// certificates, each in a file of its own: paths are hexadecimal, and other names are digests.
+namespace troupe::net::haproxy {
+
+using policies::http_routes::routing_table;
+
+struct settings {
+  std::string directory;                          ///< absolute, and the proxy's alone
+  std::uint16_t http_port = 80, https_port = 443; ///< 0: it does not listen
+  std::string user = "haproxy";                   ///< who it is once it has its ports and files
+};
+
+inline constexpr std::string_view main_file = "haproxy.cfg", socket_file = "admin.sock",
+                                  fallback_certificate_file = "fallback.pem", empty_directory = "empty";
+
+struct configuration {
+  std::map<std::string, std::string> files; ///< by name in the directory
+  /// Of all but the endpoints, which a running proxy can be told. It answers with it as its description.
+  std::string digest;
+};
+
+/// Hosts whose certificate is not in the table get the one for other hosts.
+[[nodiscard]] configuration configure(const settings& how, const routing_table& table);
+
+[[nodiscard]] std::string backend_name(std::string_view name_in_table);
+[[nodiscard]] std::string server_name(const policies::services::endpoint& endpoint);
+/// The name with what follows it where a server is declared.
+[[nodiscard]] std::string server_line(const policies::services::endpoint& endpoint, bool http2);
+[[nodiscard]] std::string pem_of(const policies::http_routes::certificate& certificate);
+
+} // namespace troupe::net::haproxy

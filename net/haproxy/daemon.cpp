@@ -1,0 +1,235 @@
+#include "net/haproxy/daemon.hpp"
+#include "net/certificates/digest.hpp"
+#include "net/certificates/files.hpp"
+#include "net/certificates/key_pair.hpp"
+#include "net/haproxy/servers.hpp"
+#include "net/process/process.hpp"
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <poll.h>
+#include <pwd.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+
+namespace troupe::net::haproxy {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string path_in(const std::string& directory, std::string_view file) {
+  return fmt::format("{}/{}", directory, file);
+}
+
+/// The answer to one line of the runtime API; nothing if no proxy gives one.
+std::optional<std::string> ask_proxy(const std::string& directory, std::string line) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  path_in(directory, socket_file).copy(address.sun_path, sizeof address.sun_path - 1);
+  process::fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const timeval limit{5, 0};
+  for (int option : {SO_RCVTIMEO, SO_SNDTIMEO})
+    ::setsockopt(socket.number(), SOL_SOCKET, option, &limit, sizeof limit);
+  line += '\n';
+  if (::connect(socket.number(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
+      ::send(socket.number(), line.data(), line.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(line.size()))
+    return std::nullopt;
+  std::string out;
+  char buffer[16 * 1024];
+  for (;;) {
+    auto size = ::recv(socket.number(), buffer, sizeof buffer, 0);
+    if (size == 0) return out;
+    if (size < 0 && errno != EINTR) return std::nullopt;
+    if (size > 0) out.append(buffer, static_cast<std::size_t>(size));
+  }
+}
+
+/// The present process and those that still finish their connections, told by how they were started.
+std::vector<int> processes_of(const std::string& directory) {
+  using namespace std::string_literals;
+  const auto mark = "\0-D\0-f\0"s + path_in(directory, main_file) + '\0';
+  std::vector<int> out;
+  std::error_code error;
+  for (fs::directory_iterator at("/proc", error), end; !error && at != end; at.increment(error)) {
+    int pid = std::atoi(at->path().filename().c_str());
+    std::string arguments;
+    if (pid > 0) std::getline(std::ifstream(at->path() / "cmdline"), arguments, '\n');
+    if (auto found = arguments.find(mark); found != arguments.npos && found == arguments.find('\0')) out.push_back(pid);
+  }
+  return out;
+}
+
+/// The first alert, without the prefix of its line.
+std::string first_alert(const process::outcome& ended) {
+  if (ended.timed_out) return "it did not answer in time";
+  std::string_view text = ended.err;
+  if (auto alert = text.find("[ALERT]"); alert != text.npos) text.remove_prefix(alert);
+  text = text.substr(0, text.find('\n'));
+  if (auto colon = text.rfind(" : "); colon != text.npos) text.remove_prefix(colon + 3);
+  return text.empty() ? fmt::format("it ended with {}", ended.code) : std::string(text);
+}
+
+std::string first_look(const policies::http_routes::certificate& certificate) {
+  // For such a block, wherever it stands, the program would wait for a password at the terminal.
+  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos) return "it has a PEM block that needs a password";
+  return certificates::pair_complaint(certificate.chain_pem, certificate.key_pem);
+}
+
+/// Keys that are not used any more go.
+tl::expected<void, std::string> write_files(const std::string& directory, const configuration& wanted) {
+  for (auto& [name, text] : wanted.files) {
+    auto path = path_in(directory, name);
+    if (name.ends_with(".pem") && ::access(path.c_str(), F_OK) == 0) continue;
+    if (auto done = certificates::save_private(path, text); !done) return tl::unexpected(done.error().message);
+  }
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    auto name = at->path().filename().string();
+    if (name.ends_with(".pem") && name != fallback_certificate_file && !wanted.files.contains(name))
+      ::unlink(at->path().c_str());
+  }
+  return {};
+}
+
+} // namespace
+
+tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_point now) {
+  if (how_.directory.find_first_of("'\n") != std::string::npos)
+    return tl::unexpected(fmt::format("{} cannot be named in its configuration", how_.directory));
+  passwd entry{}, *found = nullptr;
+  char room[4096];
+  if (::getpwnam_r(how_.user.c_str(), &entry, room, sizeof room, &found) != 0 || !found) how_.user = "nobody";
+  std::error_code error;
+  fs::create_directories(path_in(how_.directory, empty_directory), error);
+  if (!error) fs::permissions(how_.directory, fs::perms::owner_all, error);
+  if (error) return tl::unexpected(fmt::format("{}: {}", how_.directory, error.message()));
+  auto fallback = path_in(how_.directory, fallback_certificate_file);
+  if (fs::exists(fallback, error)) return {};
+  auto made = certificates::make_authority("Troupe ingress fallback", {now}, certificates::system_random());
+  if (!made) return tl::unexpected(made.error().message);
+  auto saved = certificates::save_private(fallback, made->certificate_pem + made->key.private_pem());
+  if (!saved) return tl::unexpected(saved.error().message);
+  return {};
+}
+
+std::optional<std::string> daemon::running_digest() const {
+  constexpr std::string_view label = "\ndescription: ";
+  auto info = ask_proxy(how_.directory, "show info");
+  auto begin = info ? info->find(label) : std::string::npos;
+  if (begin == std::string::npos) return std::nullopt;
+  begin += label.size();
+  return info->substr(begin, info->find('\n', begin) - begin);
+}
+
+bool daemon::is_serving() const { return running_digest() == digest_; }
+
+bool daemon::update_servers(const routing_table& table) const {
+  auto look = [&] { return commands_for_servers(table, ask_proxy(how_.directory, "show servers state").value_or("")); };
+  auto commands = look();
+  if (!commands) return false;
+  for (auto* list : {&commands->needed, &commands->clean_up})
+    for (auto& command : *list)
+      if (!ask_proxy(how_.directory, command)) return false;
+  // Answers are prose that differs between releases; the state tells whether they were obeyed.
+  if (!commands->needed.empty()) commands = look();
+  return commands && commands->needed.empty();
+}
+
+tl::expected<void, std::string> daemon::bring_to(const routing_table& table) {
+  auto wanted = configure(how_, table);
+  digest_ = wanted.digest;
+  auto present = running_digest();
+  if (present == wanted.digest && update_servers(table)) return {};
+  if (auto written = write_files(how_.directory, wanted); !written) return written;
+  std::vector<std::string> argv{program_, "-D", "-f", path_in(how_.directory, main_file)};
+  if (present) argv.insert(argv.end(), {"-x", path_in(how_.directory, socket_file)});
+  if (auto old = processes_of(how_.directory); !old.empty()) {
+    argv.emplace_back("-sf");
+    for (int pid : old)
+      argv.push_back(std::to_string(pid));
+  }
+  auto ended = process::run({.argv = std::move(argv)});
+  if (!ended.ok()) return tl::unexpected(first_alert(ended));
+  return {};
+}
+
+/// The program refuses more than a look at the pair finds, as keys that are too short.
+std::string daemon::judge(const policies::http_routes::certificate& certificate) const {
+  auto pem = path_in(how_.directory, "trial.pem"), file = path_in(how_.directory, "trial.cfg");
+  if (!certificates::save_private(pem, pem_of(certificate)) ||
+      !certificates::save_private(file,
+                                  "global\n  default-path config\n  ssl-load-extra-files none\n"
+                                  "frontend trial\n  timeout client 1s\n  bind 127.0.0.1:443 ssl crt trial.pem\n"))
+    return {};
+  auto ended = process::run({.argv = {program_, "-c", "-f", file}});
+  ::unlink(pem.c_str());
+  return ended.code > 0 && !ended.timed_out
+             ? "HAProxy cannot use it; the key may be too short, or the chain damaged or weakly signed"
+             : "";
+}
+
+void daemon::leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program) {
+  std::map<std::string, verdict> kept;
+  for (auto& [name, certificate] : table.certificates) {
+    auto digest = certificates::sha256(pem_of(certificate));
+    auto [known, fresh] = verdicts_.try_emplace(digest);
+    auto& judged = known->second;
+    if (fresh) judged.complaint = first_look(certificate);
+    if (ask_program && !judged.final && judged.complaint.empty()) judged = {judge(certificate), true};
+    if (!judged.complaint.empty()) to.refused[name] = judged.complaint;
+    kept[digest] = judged;
+  }
+  if (!ask_program) verdicts_ = std::move(kept);
+  for (auto& [name, why] : to.refused)
+    table.certificates.erase(name);
+}
+
+outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point now) {
+  outcome out;
+  auto failed = [&](std::string reason, std::string error) {
+    return outcome{running_digest().has_value(), std::move(reason), std::move(error), std::move(out.refused)};
+  };
+  if (!program_.starts_with('/') && process::find_program(program_).empty())
+    return failed("ProxyNotInstalled",
+                  fmt::format("the program {} is not installed; run 'apt-get install haproxy'", program_));
+  if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error());
+  leave_out_bad_certificates(table, out, false);
+  auto done = bring_to(table);
+  if (!done) {
+    auto refused = out.refused.size();
+    leave_out_bad_certificates(table, out, true);
+    if (out.refused.size() > refused) done = bring_to(table);
+  }
+  if (!done && done.error().find("Address already in use") != std::string::npos) {
+    bool https = done.error().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
+    return failed("PortInUse", fmt::format("port {} is taken by another program; end that, or choose another port with "
+                                           "--ingress-{}-port",
+                                           https ? how_.https_port : how_.http_port, https ? "https" : "http"));
+  }
+  if (!done) return failed("ProxyFailed", "HAProxy does not start: " + done.error());
+  for (auto& [digest, judged] : verdicts_)
+    judged.final = true;
+  out.running = true;
+  return out;
+}
+
+tl::expected<void, std::string> stop(const std::string& directory) {
+  std::error_code error;
+  for (int pid : processes_of(directory)) {
+    process::fd handle(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
+    if (!handle) continue;
+    ::syscall(SYS_pidfd_send_signal, handle.number(), SIGKILL, nullptr, 0);
+    pollfd ended{handle.number(), POLLIN, 0};
+    if (::poll(&ended, 1, 10'000) == 0) return tl::unexpected(fmt::format("process {} does not end", pid));
+  }
+  fs::remove_all(directory, error);
+  if (error) return tl::unexpected(fmt::format("{}: {}", directory, error.message()));
+  return {};
+}
+
+} // namespace troupe::net::haproxy

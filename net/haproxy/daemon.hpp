@@ -1,0 +1,48 @@
+#pragma once
+#include "net/haproxy/configuration.hpp"
+#include <chrono>
+#include <optional>
+#include <tl/expected.hpp>
+
+namespace troupe::net::haproxy {
+
+struct outcome {
+  bool running = false;                       ///< with this table or, after a failure, with an earlier one
+  std::string reason, error;                  ///< of a failure: one word, and a sentence
+  std::map<std::string, std::string> refused; ///< why certificates were left out, by their names in the table
+};
+
+/// The HAProxy of one directory. It is no child of ours and outlives this process: the next one finds it by the
+/// directory. Everything here blocks.
+class daemon {
+public:
+  /// `program` is a path, or a name to look for.
+  explicit daemon(settings how, std::string program = "haproxy") : how_(std::move(how)), program_(std::move(program)) {}
+
+  /// Starts the proxy, or tells it other endpoints, or has a new process take over its listening sockets while the old
+  /// one finishes its connections. `now` dates the certificate for hosts that have none.
+  [[nodiscard]] outcome serve(routing_table table, std::chrono::system_clock::time_point now);
+  /// Whether a proxy answers that has what the last `serve` gave it.
+  [[nodiscard]] bool is_serving() const;
+
+private:
+  [[nodiscard]] tl::expected<void, std::string> prepare(std::chrono::system_clock::time_point now);
+  [[nodiscard]] tl::expected<void, std::string> bring_to(const routing_table& table);
+  [[nodiscard]] bool update_servers(const routing_table& table) const;
+  [[nodiscard]] std::string judge(const policies::http_routes::certificate& certificate) const;
+  [[nodiscard]] std::optional<std::string> running_digest() const;
+  void leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program);
+
+  struct verdict {
+    std::string complaint; ///< empty: none
+    bool final = false;    ///< the program has loaded the certificate, or refused it
+  };
+  settings how_;
+  std::string program_, digest_;
+  std::map<std::string, verdict> verdicts_; ///< by the digest of a certificate with its key
+};
+
+/// Ends all processes of the proxy, with their connections, and removes the directory. Fine if there is none.
+[[nodiscard]] tl::expected<void, std::string> stop(const std::string& directory);
+
+} // namespace troupe::net::haproxy

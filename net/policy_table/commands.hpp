@@ -1,0 +1,34 @@
+#pragma once
+#include "policies/network_policy/ruleset.hpp"
+#include <string>
+#include <string_view>
+
+/// The table of nftables that enforces network policies.
+///
+///   hook forward → map `egress` (source) → chain out_<pod> → chains p<n>: accept or drop
+///   hook forward → map `ingress` (destination) → chain in_<pod> → the same
+///   hook input → as the first, for what pods send to their own node
+///
+/// These hooks come after the translation of a service's address, so they see the pods. What the node itself sends, as
+/// probes, passes neither.
+namespace troupe::net::policy_table {
+
+struct table_config {
+  std::string instance;
+  std::string bridge;      ///< of the node's pods
+  std::string pod_cidr;    ///< of the node's pods
+  std::string dns_address; ///< the node answers there, to every pod
+};
+
+[[nodiscard]] std::string table_name(std::string_view instance);
+
+/// Commands that carry out a change, to be run as one transaction.
+[[nodiscard]] std::string commands(const table_config& config, const policies::network_policy::change& what);
+/// Commands that remove the table; fine if there is none.
+[[nodiscard]] std::string no_table(std::string_view instance);
+
+/// Whether the table has as many rules as the layout needs, by `nftables::client::list_rules`.
+[[nodiscard]] bool is_complete(const table_config& config, const policies::network_policy::layout& wanted,
+                               std::string_view listing);
+
+} // namespace troupe::net::policy_table

@@ -1,0 +1,45 @@
+#include "net/haproxy/configuration.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::net::haproxy {
+namespace {
+
+using policies::http_routes::path_match;
+
+TEST(configuration, no_text_of_users_is_in_it) {
+  const std::string text = "users\n  bind :1 # '\"";
+  routing_table table;
+  table.routes = {{{"a.example", text, path_match::exact}, text}, {{text, "/", path_match::exact}, text}};
+  table.backends[text];
+  table.tls_hosts = {{"a.example", text}, {text, text}};
+  table.certificates[text] = {text, text};
+  for (auto& [name, content] : configure({.directory = "/run/x"}, table).files) {
+    EXPECT_EQ(name.find("users"), std::string::npos);
+    EXPECT_EQ(content.find("users") != std::string::npos, name.ends_with(".pem")) << name;
+  }
+}
+
+TEST(configuration, all_but_endpoints_needs_a_new_process) {
+  routing_table table;
+  table.backends["b"];
+  table.tls_hosts["a.example"] = "c";
+  auto last = configure({}, table).digest;
+  auto differs = [&] {
+    auto before = last;
+    return (last = configure({}, table).digest) != before;
+  };
+  table.backends["b"].endpoints = {{1, 80}};
+  EXPECT_FALSE(differs());
+  table.backends["b"].http2 = true;
+  EXPECT_TRUE(differs());
+  table.routes[{}] = "b";
+  EXPECT_TRUE(differs());
+  table.certificates["c"] = {"1", "1"};
+  EXPECT_TRUE(differs());
+  table.certificates["c"] = {"2", "2"};
+  EXPECT_TRUE(differs());
+  EXPECT_NE(configure({.http_port = 81}, table).digest, last);
+}
+
+} // namespace
+} // namespace troupe::net::haproxy
