@@ -4,4 +4,5 @@ troupe_library(NAME actors_cluster PCH glue
   LINKS actors_apiserver actors_base actors_controller actors_cri actors_csi actors_devices actors_directory actors_dns actors_election actors_events actors_node_api actors_kubelet
         actors_informer actors_metrics actors_mounts actors_network actors_proxy actors_runtime actors_scheduler actors_shards actors_store
         actors_supervisor actors_types actors_watch_cache policies_authorization policies_cluster policies_volumes
+        actors_ingress actors_network_policy
   PRIVATE_LINKS net_logind)

@@ -4,7 +4,9 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "policies/cluster/api_servers.hpp"
+#include "policies/ingress/served.hpp"
 #include "policies/volumes/storage.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -66,7 +68,8 @@ json::object service_range(const cluster_config& c) {
 const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", "v1", "services"},
   endpoint_type{"", "v1", "endpoints"}, slice_type{"discovery.k8s.io", "v1", "endpointslices"},
   priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
-  service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"};
+  service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"},
+  ingress_classes{"networking.k8s.io", "v1", "ingressclasses"};
 
 std::deque<shared<apiserver::call>> calls_of(const cluster_config& c) {
   using apiserver::create;
@@ -80,6 +83,7 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c) {
     "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.")));
   out.push_back(create(who, service_ranges, service_range(c)));
   out.push_back(create(who, storage_classes, local_class()));
+  out.push_back(create(who, ingress_classes, policies::ingress::own_class(true)));
   out.push_back(create(who, services, kubernetes_service(c)));
   out.push_back(create(who, services, dns_service(c)));
   // The first ones; `api_endpoints` keeps them.
@@ -113,7 +117,8 @@ void bootstrap_state::look() {
     .then(
       [this](const shared<apiserver::reply>& r) {
         bool storage_class = calls.front()->type() == policies::volumes::classes_type;
-        if (r->code == 404) return storage_class ? look_for_default() : make();
+        bool ingress_class = calls.front()->type() == policies::ingress::classes_type;
+        if (r->code == 404) return storage_class || ingress_class ? look_for_default(ingress_class) : make();
         if (!r->ok()) return again();
         calls.pop_front();
         next();
@@ -121,12 +126,19 @@ void bootstrap_state::look() {
       [this](caf::error&) { again(); });
 }
 
-/// Where somebody has chosen another default class, there is none to be made.
-void bootstrap_state::look_for_default() {
-  self->request(api, call_timeout, call_atom::value, apiserver::list(apiserver::admin(), storage_classes))
+/// Where somebody has chosen another default class, there is none to be made; that of ingresses is made without the
+/// mark.
+void bootstrap_state::look_for_default(bool of_ingresses) {
+  auto all = apiserver::list(apiserver::admin(), of_ingresses ? ingress_classes : storage_classes);
+  self->request(api, call_timeout, call_atom::value, all)
     .then(
-      [this](const shared<apiserver::reply>& r) {
+      [this, of_ingresses](const shared<apiserver::reply>& r) {
         if (!r->ok()) return again();
+        if (of_ingresses) {
+          bool first = std::ranges::none_of(r->items, [](auto& each) { return policies::ingress::is_default(*each); });
+          calls.front() = apiserver::create(apiserver::admin(), ingress_classes, policies::ingress::own_class(first));
+          return make();
+        }
         api::object_table present;
         for (auto& each : r->items) present.put(each.pointer());
         if (!policies::volumes::default_class(present)) return make();

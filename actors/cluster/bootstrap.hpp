@@ -13,8 +13,8 @@ namespace troupe::actors::cluster {
 [[nodiscard]] api::json::object kubernetes_service(const cluster_config& c);
 
 /// Makes the objects that every cluster has: the system namespaces, the `kubernetes` service with its endpoints, the
-/// `kube-dns` service, the system priority classes, and a default storage class unless there is another
-/// one. Existing ones stay as they are. Ends when all are there.
+/// `kube-dns` service, the system priority classes, the ingress class, and a default storage class unless there is
+/// another one. Existing ones stay as they are. Ends when all are there.
 struct bootstrap_state {
   static inline const char* name = "bootstrap";
   using self_pointer = stateful<bootstrap_state>*;
@@ -22,7 +22,7 @@ struct bootstrap_state {
   void next();
   void look();
   void make();
-  void look_for_default();
+  void look_for_default(bool of_ingresses);
   void again();
 
   self_pointer self;

@@ -40,6 +40,7 @@ struct cluster_config {
   std::uint16_t link_port = 6440;            ///< 0: any free port
   std::uint32_t link_silence_ms = 2'000;     ///< a node that was silent so long is gone; 1,500 to 60,000
   std::uint16_t kubelet_port = 0;            ///< where the kubelet answers by HTTPS; 0: nowhere
+  std::uint16_t ingress_http_port = 80, ingress_https_port = 443; ///< of the proxy of ingresses; 0: not there
   std::string etcd_listen;                   ///< HOST:PORT where the store's etcd API is served; empty: nowhere
   std::string etcd_url;                      ///< by which clients reach it, once it is served
   std::string audit_policy_file;             ///< what of the API's requests is logged; empty: nothing

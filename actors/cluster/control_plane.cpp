@@ -11,7 +11,9 @@
 #include "actors/election/election.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/state.hpp"
+#include "actors/ingress/status.hpp"
 #include "actors/metrics/collector.hpp"
+#include "actors/node_api/excerpts.hpp"
 #include "actors/node_api/references.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/shards/mover.hpp"
@@ -120,6 +122,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
         controller::ephemeral_volumes, controller::volume_attachments, controller::node_ttl, controller::unused_tokens,
         controller::bootstrap_tokens})
     add(make);
+  add(ingress::status_controller);
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
   add([pem = p.authority_pem] { return controller::root_certificate(pem); });
@@ -203,6 +206,10 @@ std::vector<child_spec> control_plane(const cluster_config& config, const contro
   out.push_back({.name = "references", .make = [p](caf::event_based_actor* parent) {
                    return caf::actor_cast<caf::actor>(parent->spawn(node_api::references, p.directory));
                  }});
+  for (auto& type : node_api::excerpt_types())
+    out.push_back({.name = "excerpts/" + type.text(), .make = [p, type](caf::event_based_actor* parent) {
+                     return node_api::spawn_excerpts(*parent, p.directory, type);
+                   }});
   out.push_back({.name = "metrics", .make = [p](caf::event_based_actor* parent) {
                    return caf::actor_cast<caf::actor>(
                        parent->spawn(metrics::collector, p.directory, metrics::collector_config{}));

@@ -4,12 +4,16 @@
 #include "actors/csi/drivers.hpp"
 #include "actors/devices/devices.hpp"
 #include "actors/dns/dns.hpp"
+#include "actors/ingress/driver.hpp"
+#include "actors/ingress/router.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/volume_plugins.hpp"
 #include "actors/mounts/mounter.hpp"
 #include "actors/network/machine.hpp"
 #include "actors/network/routes.hpp"
+#include "actors/network_policy/enforcer.hpp"
+#include "actors/network_policy/kernel.hpp"
 #include "actors/proxy/proxy.hpp"
 #include "actors/runtime/hollow.hpp"
 #include "policies/api/release.hpp"
@@ -215,6 +219,21 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
           }};
 }
 
+child_spec network_policies_of(const cluster_config& c, const node_parts& p) {
+  return {.name = "network_policy", .make = [c, p](caf::event_based_actor* parent) {
+            auto kernel = network_policy::real_kernel(p.env, c.instance, c.pod_cidr, c.dns_address);
+            return network_policy::spawn_enforcer(*parent, p.directory, {c.node_name, kernel});
+          }};
+}
+
+child_spec ingress_of(const cluster_config& c, const node_parts& p) {
+  return {.name = "ingress", .make = [c, p](caf::event_based_actor* parent) {
+            auto driver = ingress::haproxy_driver(p.env, c.run_dir, c.ingress_http_port, c.ingress_https_port);
+            return ingress::spawn_router(*parent, p.directory,
+                                         {c.node_name, c.ingress_http_port, c.ingress_https_port, driver});
+          }};
+}
+
 } // namespace
 
 void node_services::own(caf::actor a) {
@@ -256,7 +275,9 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
   std::vector<child_spec> out;
   if (runs_containers(c)) {
     out.push_back(routes_of(c, p)); // Pods are told what packets the way to other nodes takes.
+    out.push_back(network_policies_of(c, p));
     out.push_back(real_node(c, p));
+    out.push_back(ingress_of(c, p));
     out.push_back({.name = "proxy", .make = [c, p](caf::event_based_actor* parent) {
                      return proxy::spawn_proxy(*parent, p.env, p.directory,
                                                {.instance = c.instance,

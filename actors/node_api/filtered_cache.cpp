@@ -3,6 +3,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
+#include "actors/node_api/excerpts.hpp"
 #include "actors/node_api/references.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -62,8 +63,17 @@ void filtered_cache_state::changed(const informer::update& u) {
   if (u.replace) synced = true;
   // References date an update by the type's own revision, which may be behind what has been told.
   newest = std::max(newest, u.revision);
-  for (auto& s : subscriptions)
-    send_events(s);
+  // One update may be longer than the history. Who has credit left then would wait for ever, as it grants no more.
+  for (auto at = subscriptions.begin(); at != subscriptions.end();) {
+    if (at->credit == 0 || at->sent >= oldest) {
+      send_events(*at++);
+      continue;
+    }
+    auto late = std::move(*at);
+    at = subscriptions.erase(at);
+    expire(late);
+    leave(late.subscriber);
+  }
 }
 
 void filtered_cache_state::record(const informer::change& c) {
@@ -158,7 +168,8 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
   s.config = std::move(config);
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   auto me = caf::actor_cast<caf::actor>(self);
-  self->send(directory, watch_atom::value, "watch_cache/" + s.config.type.text(), me);
+  s.cache_is_there = is_excerpt(s.config.type); // These have none that could go away.
+  if (!s.cache_is_there) self->send(directory, watch_atom::value, "watch_cache/" + s.config.type.text(), me);
   self->send(directory, watch_atom::value, s.source_role(), me);
   tell_state(self, [self] { return describe(self->state); });
   return {

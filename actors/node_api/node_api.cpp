@@ -1,5 +1,7 @@
 #include "actors/node_api/node_api.hpp"
 #include "actors/node_api/proxies.hpp"
+#include "policies/ingress/served.hpp"
+#include "policies/network_policy/peer.hpp"
 #include <algorithm>
 #include <array>
 #include <caf/actor_cast.hpp>
@@ -27,7 +29,10 @@ const std::vector<api::group_resource>& worker_types() {
                                                     {"", "services"},
                                                     {"", "nodes"},
                                                     {"", "namespaces"},
-                                                    {"discovery.k8s.io", "endpointslices"}};
+                                                    {"discovery.k8s.io", "endpointslices"},
+                                                    policies::network_policy::policies_type,
+                                                    policies::network_policy::peers_type,
+                                                    policies::ingress::served_type};
   return all;
 }
 

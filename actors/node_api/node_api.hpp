@@ -27,12 +27,12 @@ using role_players = std::vector<std::pair<std::string, caf::strong_actor_ptr>>;
 /// Spawns the actors that a worker node reaches of a control-plane process, and nothing else of it: "apiserver", whose
 /// calls carry the identity system:node:<node> whatever they bring, and "watch_cache/<type>" for the types below, which
 /// show what that node may see. They find their sources in `directory` and last until they get an exit message; each
-/// one also ends what it has spawned. Needs the role "references" (references.hpp) in the process.
+/// one also ends what it has spawned. Needs the references (references.hpp) and the excerpts in the process.
 [[nodiscard]] role_players make_node_api(caf::actor_system& system, const directory::directory_actor& directory,
                                          const std::string& node, const node_api_config& config = {});
 
 /// The types that a worker follows: its own pods; secrets, config maps, claims and volumes that these use; all
-/// services, endpoint slices, nodes and namespaces.
+/// services, endpoint slices, nodes, namespaces and network policies; and those of excerpts.hpp.
 [[nodiscard]] const std::vector<api::group_resource>& worker_types();
 
 } // namespace troupe::actors::node_api

@@ -1,6 +1,8 @@
 #include "actors/simulation/node_network.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/dns/dns.hpp"
+#include "actors/ingress/router.hpp"
+#include "actors/network_policy/enforcer.hpp"
 #include "actors/proxy/proxy.hpp"
 #include <caf/typed_event_based_actor.hpp>
 
@@ -24,6 +26,28 @@ proxy::kernel_actor::behavior_type kernel(stateful<view_state, proxy::kernel_act
           [](status_atom) { return true; }};
 }
 
+caf::behavior policy_kernel(stateful<view_state>*, std::shared_ptr<network_view> view) {
+  return {[=](write_atom, const network_policy::kernel_job& job) {
+            auto& what = *job.what;
+            auto& sets = view->policy_sets;
+            std::erase_if(sets, [&](auto& each) { return !what.before || !what.after->sets.contains(each.first); });
+            for (auto& [id, elements] : what.removed)
+              for (auto& each : elements) sets[id].erase(each);
+            for (auto& [id, elements] : what.added) sets[id].insert(elements.begin(), elements.end());
+            view->policy_layout = what.after->idle() ? nullptr : what.after;
+            return !what.after->idle();
+          },
+          [=](status_atom) { return view->policy_layout != nullptr; }};
+}
+
+caf::behavior http_proxy(stateful<view_state>*, std::shared_ptr<network_view> view) {
+  return {[=](write_atom, const ingress::proxy_job& job) {
+            view->http_routes = job.table;
+            return ingress::proxy_report{{.running = job.table != nullptr}};
+          },
+          [=](status_atom) { return view->http_routes != nullptr; }};
+}
+
 } // namespace
 
 std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
@@ -43,12 +67,24 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
     return dns::publisher(
         [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); });
   };
+  network_policy::enforcer_config e{c.node_name, [view](caf::local_actor& parent) {
+    return caf::actor_cast<network_policy::kernel_actor>(parent.spawn(policy_kernel, view));
+  }};
+  ingress::router_config r{.node_name = c.node_name, .make_driver = [view](caf::local_actor& parent) {
+    return caf::actor_cast<ingress::driver_actor>(parent.spawn(http_proxy, view));
+  }};
   return {{.name = "proxy", .make = [=](caf::event_based_actor* parent) {
              auto k = parent->spawn(kernel, view);
              return caf::actor(parent->spawn(proxy::proxy, env, directory, p, k));
            }},
           {.name = "dns", .make = [=](caf::event_based_actor* parent) {
              return caf::actor(parent->spawn(dns::dns, directory, d, start));
+           }},
+          {.name = "network_policy", .make = [=](caf::event_based_actor* parent) {
+             return network_policy::spawn_enforcer(*parent, directory, e);
+           }},
+          {.name = "ingress", .make = [=](caf::event_based_actor* parent) {
+             return ingress::spawn_router(*parent, directory, r);
            }}};
 }
 

@@ -4,9 +4,12 @@
 #include "actors/directory/interface.hpp"
 #include "actors/supervisor/supervisor.hpp"
 #include "net/nftables/ruleset.hpp"
+#include "policies/http_routes/routing_table.hpp"
+#include "policies/network_policy/ruleset.hpp"
 #include "policies/services/dns_index.hpp"
 #include <map>
 #include <memory>
+#include <set>
 
 namespace troupe::actors::simulation {
 
@@ -14,9 +17,12 @@ namespace troupe::actors::simulation {
 struct network_view {
   std::map<net::nftables::frontend, net::nftables::balance> rules;
   std::shared_ptr<const policies::services::dns_index> names; ///< null before the first
+  std::shared_ptr<const policies::network_policy::layout> policy_layout; ///< null: there is no table
+  std::map<policies::network_policy::set_id, std::set<policies::network_policy::element>> policy_sets;
+  std::shared_ptr<const policies::http_routes::routing_table> http_routes; ///< null: no proxy runs
 };
 
-/// Proxy and DNS of a simulated node: the real actors, whose kernel and server is the view.
+/// Proxy, DNS, network policies and ingress of a simulated node: the real actors, which write to the view.
 [[nodiscard]] std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
                                                                const directory::directory_actor& directory,
                                                                const cluster::cluster_config& config,

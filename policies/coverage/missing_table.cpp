@@ -60,7 +60,6 @@ constexpr missing table[] = {
     {"Service", "spec.healthCheckNodePort", nullptr, "nothing listens there",
      "answers with the number of endpoints on the node", ""},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
-    {"NetworkPolicy", "", nullptr, "is not enforced; all pods reach each other", "leaves it to the network plugin", ""},
     {"IPAddress", "", nullptr, "is only stored; the addresses of services are not among these objects",
      "has one for each address of a service", ""},
     {"ServiceCIDR", "", nullptr, "is only stored; services get addresses from the first range alone",

@@ -1,7 +1,9 @@
 #include "actors/cluster/runtime.hpp"
+#include "actors/ingress/driver.hpp"
 #include "actors/kubelet/pod_files.hpp"
 #include "actors/kubelet/pod_mounts.hpp"
 #include "actors/network/purge.hpp"
+#include "actors/network_policy/kernel.hpp"
 #include "actors/proxy/purge.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/instance.hpp"
@@ -51,7 +53,8 @@ std::string folder_of(const std::string& data_dir) {
 
 std::vector<std::string> clear_machine(const cluster_config& config, bool purge) {
   if (config.runtime == actors::cluster::runtime_kind::hollow || geteuid() != 0) return {};
-  auto left = actors::cluster::purge_runtime(config, purge);
+  auto left = actors::ingress::purge(config.run_dir);
+  for (auto& more : actors::cluster::purge_runtime(config, purge)) left.push_back(std::move(more));
   // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
   // pods. What drivers have mounted for the node lies below the other.
   for (std::string_view name : {"pods", "plugins"}) {
@@ -64,6 +67,7 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
     }
   }
   for (auto& more : actors::proxy::purge(config.instance, config.dns_address)) left.push_back(std::move(more));
+  for (auto& more : actors::network_policy::purge(config.instance)) left.push_back(std::move(more));
   for (auto& more : actors::network::purge(config.instance)) left.push_back(std::move(more));
   return left;
 }

@@ -170,6 +170,8 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   c.runtime = wanted.runtime;
   c.runtime_endpoint = wanted.runtime_endpoint;
   c.unsafe_sysctls = wanted.unsafe_sysctls;
+  c.ingress_http_port = wanted.ingress_http_port;
+  c.ingress_https_port = wanted.ingress_https_port;
   c.limited_swap = wanted.limited_swap;
   c.pod_manifest_path = wanted.pod_manifest_path;
   c.eviction_hard = wanted.eviction_hard;

@@ -190,6 +190,16 @@ void declare_pod_limits(CLI::App& app, actors::cluster::cluster_config& cluster)
       ->needs(file);
 }
 
+void declare_ingress(CLI::App& app, actors::cluster::cluster_config& cluster) {
+  app.add_option("--ingress-http-port", cluster.ingress_http_port,
+                 "where this node serves Ingresses by HTTP, while there are any; 0: nowhere")
+      ->envname("TROUPE_INGRESS_HTTP_PORT")
+      ->capture_default_str();
+  app.add_option("--ingress-https-port", cluster.ingress_https_port, "the same for HTTPS")
+      ->envname("TROUPE_INGRESS_HTTPS_PORT")
+      ->capture_default_str();
+}
+
 void declare_common(CLI::App& app, start_settings& s) {
   s.cluster.data_dir = default_data_dir();
   app.add_option("--config", s.config_file, "YAML file with settings: names of flags and their values")
@@ -231,6 +241,7 @@ void declare_common(CLI::App& app, start_settings& s) {
       ->transform(CLI::Validator(settle_runtime, "TEXT"))
       ->capture_default_str();
   declare_pod_limits(app, s.cluster);
+  declare_ingress(app, s.cluster);
   app.add_option("--hollow-nodes", s.cluster.hollow_nodes, "number of simulated nodes to add")
       ->envname("TROUPE_HOLLOW_NODES")
       ->check(CLI::Range(0, 5000));

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/informer/apply.hpp"
 #include "actors/informer/state.hpp"
+#include "actors/node_api/excerpts.hpp"
 #include "actors/node_api/node_api.hpp"
 #include "actors/node_api/references.hpp"
 #include "actors/watch_cache/state.hpp"
@@ -15,7 +16,13 @@ public:
 
   void start() {
     start_store();
-    for (auto& type : worker_types()) {
+    auto types = worker_types();
+    types.insert(types.end(), {{"networking.k8s.io", "ingresses"}, {"networking.k8s.io", "ingressclasses"}});
+    for (auto& type : types) {
+      if (is_excerpt(type)) {
+        own(spawn_excerpts(*self.ptr(), dir, type));
+        continue;
+      }
       start_cache(type);
       informer::informer_config followed;
       followed.type = type;

@@ -45,7 +45,7 @@ TEST(missing, a_thing_is_told_once_at_its_first_place) {
 }
 
 TEST(missing, whole_kinds_have_no_path) {
-  EXPECT_THAT(told("NetworkPolicy", R"({"spec": {}})"), ElementsAre(HasSubstr("NetworkPolicy: is not enforced")));
+  EXPECT_THAT(told("IPAddress", R"({"spec": {}})"), ElementsAre(HasSubstr("IPAddress: is only stored")));
 }
 
 TEST(missing, what_was_there_before_is_not_told_again) {
@@ -55,9 +55,9 @@ TEST(missing, what_was_there_before_is_not_told_again) {
   api::json::array disks{api::json::object{{"name", "d"}, {"cephfs", api::json::object{}}}};
   api::set_at(other, {"spec", "template", "spec", "volumes"}, disks);
   EXPECT_EQ(told_on_write("Deployment", other, &old).size(), 1u);
-  auto policy = parsed(R"({"spec": {"podSelector": {}}})");
+  auto address = parsed(R"({"spec": {"parentRef": {}}})");
   auto empty = parsed("{}");
-  EXPECT_EQ(told_on_write("NetworkPolicy", policy, &empty), texts{});
+  EXPECT_EQ(told_on_write("IPAddress", address, &empty), texts{});
 }
 
 } // namespace

@@ -55,7 +55,7 @@ TEST(why, an_object_that_asks_for_what_nobody_does) {
      {"NotSupported"}, "spec.resourceClaims: is not looked at"},
     {"what blocks it comes last", R"({"kind": "Pod", )" + with_claim + R"(, "status": {"conditions": [{"type": "PodScheduled",
       "status": "False", "reason": "Unschedulable", "message": "no room"}]}})", {"NotSupported", "Unschedulable"}, "no room"},
-    {"a whole kind", R"({"kind": "NetworkPolicy"})", {"NotSupported"}, "is not enforced"},
+    {"a whole kind", R"({"kind": "IPAddress"})", {"NotSupported"}, "is only stored"},
   });
 }
 

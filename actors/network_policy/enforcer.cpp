@@ -1,0 +1,182 @@
+#include "actors/network_policy/enforcer.hpp"
+#include "actors/apiserver/client.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/inspect.hpp"
+#include "actors/base/spawn.hpp"
+#include "actors/events/recorder.hpp"
+#include "actors/informer/apply.hpp"
+#include "policies/network_policy/peer.hpp"
+#include "policies/network_policy/planner.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <set>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::network_policy {
+
+namespace {
+
+namespace model = policies::network_policy;
+
+/// So many policies get an event when the kernel refuses the table.
+constexpr std::size_t warned_max = 20;
+
+const std::map<api::group_resource, model::input>& followed_types() {
+  static const std::map<api::group_resource, model::input> all{{model::policies_type, model::input::policies},
+                                                               {{"", "namespaces"}, model::input::namespaces},
+                                                               {model::peers_type, model::input::peers},
+                                                               {{"", "pods"}, model::input::own_pods}};
+  return all;
+}
+
+struct enforcer_state {
+  static inline const char* name = "network_policy";
+  using self_pointer = stateful<enforcer_state>*;
+  explicit enforcer_state(self_pointer s) : self(s) {}
+
+  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void changed(const informer::update& u);
+  void settle();
+  void write();
+  void check();
+  void answered(bool was_write, bool there);
+  void failed(const caf::error& e);
+  template <class... Ts> void ask_kernel(bool is_write, Ts&&... xs);
+
+  self_pointer self;
+  enforcer_config config;
+  events::recorder_actor recorder;
+  kernel_actor kernel; ///< null while there is no table
+  model::planner plan;
+  std::set<model::input> synced;
+  bool known = false;    ///< the kernel holds what was taken from the plan
+  bool dirty = false;    ///< the plan may have something new
+  bool asking = false;   ///< the kernel actor has a request: the next one waits
+  bool armed = false;    ///< a timer for `write` runs
+  bool watching = false; ///< one for `check` does
+  caf::timespan retry_after{0};
+};
+
+void enforcer_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
+  if (role == "events") {
+    recorder = caf::actor_cast<events::recorder_actor>(player);
+  } else if (player) { // Without an informer the rules stay as they are.
+    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
+                   role == "informer/pods" ? config.node_name : std::string{});
+  }
+}
+
+void enforcer_state::changed(const informer::update& u) {
+  auto what = followed_types().at(u.type);
+  if (u.replace) {
+    api::object_table before = plan.objects(what), now;
+    informer::apply(now, u);
+    for (auto& object : before)
+      if (!now.find(object->key())) plan.put(what, object->key(), nullptr);
+  }
+  for (auto& c : u.changes)
+    plan.put(what, (c.after ? c.after : c.before)->key(), c.after);
+  synced.insert(what);
+  if (known && !kernel && plan.objects(model::input::policies).empty()) return;
+  dirty = true;
+  settle();
+}
+
+void enforcer_state::settle() {
+  if (armed || asking || (known && !dirty) || synced.size() < followed_types().size()) return;
+  armed = true;
+  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+}
+
+template <class... Ts> void enforcer_state::ask_kernel(bool is_write, Ts&&... xs) {
+  asking = true;
+  self->request(kernel, config.kernel_timeout, std::forward<Ts>(xs)...)
+      .then([this, is_write](bool there) { answered(is_write, there); }, [this](caf::error& e) { failed(e); });
+}
+
+/// The first job also removes a table that an earlier process has left.
+void enforcer_state::write() {
+  armed = dirty = false;
+  auto change = std::make_shared<const model::change>(plan.take(!known));
+  if (change->empty()) return;
+  if (!kernel) {
+    kernel = config.make_kernel(*self);
+    self->link_to(kernel);
+  }
+  ask_kernel(true, write_atom::value, kernel_job{std::move(change)});
+}
+
+/// Somebody may have flushed the packet filter, as a restart of nftables.service does.
+void enforcer_state::check() {
+  watching = static_cast<bool>(kernel);
+  if (!watching) return;
+  self->delayed_send(self, config.check, status_atom::value);
+  if (known && !asking && !armed) ask_kernel(false, status_atom::value);
+}
+
+void enforcer_state::answered(bool was_write, bool there) {
+  asking = false;
+  known = was_write || there;
+  retry_after = caf::timespan{0};
+  if (!known) spdlog::warn("network_policy: table_lost");
+  if (was_write && !there) {
+    self->unlink_from(kernel);
+    caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
+  }
+  if (kernel && !std::exchange(watching, true)) self->delayed_send(self, config.check, status_atom::value);
+  settle();
+}
+
+void enforcer_state::failed(const caf::error& e) {
+  // A change fails where the table has just been flushed; only a whole table that is refused is worth telling.
+  if (!known && recorder) {
+    std::size_t told = 0;
+    for (auto& policy : plan.objects(model::input::policies)) {
+      if (++told > warned_max) break;
+      events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, *policy, true,
+                     "NotEnforced", "node " + config.node_name + " cannot write its rules: " + text_of(e));
+    }
+  }
+  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  spdlog::error("network_policy: table_failed error=\"{}\"", text_of(e));
+  asking = known = false;
+  settle();
+}
+
+api::json::object describe(const enforcer_state& s) {
+  return {{"synced", s.synced.size() == followed_types().size()},
+          {"policies", s.plan.objects(model::input::policies).size()},
+          {"peers", s.plan.objects(model::input::peers).size()},
+          {"ownPods", s.plan.objects(model::input::own_pods).size()},
+          {"table", static_cast<bool>(s.kernel)},
+          {"kernelKnown", s.known},
+          {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};
+}
+
+caf::behavior enforcer(enforcer_state::self_pointer self, directory::directory_actor directory,
+                       enforcer_config config) {
+  self->state.config = std::move(config);
+  auto me = caf::actor_cast<caf::actor>(self);
+  self->send(directory, watch_atom::value, std::string("events"), me);
+  for (auto& [type, what] : followed_types())
+    self->send(directory, watch_atom::value, "informer/" + type.text(), me);
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
+        self->state.peer_changed(role, player);
+      },
+      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](tick_atom) { self->state.write(); },
+      [self](status_atom) { self->state.check(); },
+  };
+}
+
+} // namespace
+
+caf::actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
+                          enforcer_config config) {
+  return parent.spawn(enforcer, directory, std::move(config));
+}
+
+} // namespace troupe::actors::network_policy

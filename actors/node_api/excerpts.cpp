@@ -1,0 +1,212 @@
+#include "actors/node_api/excerpts.hpp"
+#include "actors/base/error.hpp"
+#include "actors/base/inspect.hpp"
+#include "actors/base/spawn.hpp"
+#include "actors/informer/apply.hpp"
+#include "actors/informer/dated.hpp"
+#include "policies/ingress/served.hpp"
+#include "policies/network_policy/peer.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <caf/typed_response_promise.hpp>
+#include <set>
+
+namespace troupe::actors::node_api {
+
+namespace {
+
+using source_tables = std::vector<api::object_table>;
+
+/// How the objects of a type are made: each from the object with its key in the first source.
+struct recipe {
+  api::group_resource type;
+  std::vector<api::group_resource> sources;
+  /// False: there are no objects.
+  bool (*wanted)(const source_tables&);
+  /// The objects of the first source that a change in another one concerns.
+  std::vector<api::object_ptr> (*concerned)(const source_tables&, std::size_t source, const api::object&);
+  std::optional<api::json::object> (*make)(const source_tables&, const api::object&);
+};
+
+std::vector<api::object_ptr> concerned_ingresses(const source_tables& from, std::size_t source,
+                                                 const api::object& changed) {
+  std::vector<api::object_ptr> out;
+  if (source == 1) {
+    for (auto& each : from[0])
+      out.push_back(each);
+  } else {
+    out = from[0].in_namespace(changed.ns());
+    std::erase_if(out, [&](auto& each) { return !policies::ingress::uses_secret(*each, changed.name()); });
+  }
+  return out;
+}
+
+const std::vector<recipe>& recipes() {
+  static const std::vector<recipe> all{
+      {policies::network_policy::peers_type,
+       {{"", "pods"}, policies::network_policy::policies_type},
+       [](const source_tables& from) { return !from[1].empty(); },
+       [](const source_tables&, std::size_t, const api::object&) { return std::vector<api::object_ptr>{}; },
+       [](const source_tables&, const api::object& pod) { return policies::network_policy::peer_of(pod); }},
+      {policies::ingress::served_type,
+       {policies::ingress::ingresses_type, policies::ingress::classes_type, {"", "secrets"}},
+       [](const source_tables& from) { return !from[0].empty(); },
+       concerned_ingresses,
+       [](const source_tables& from, const api::object& ingress) {
+         return policies::ingress::served_copy(ingress, from[1], from[2]);
+       }}};
+  return all;
+}
+
+struct excerpts_state {
+  static inline const char* name = "excerpts";
+  using self_pointer = stateful<excerpts_state>*;
+  explicit excerpts_state(self_pointer s) : self(s) {}
+
+  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void changed(const informer::update& u);
+  void remake(const api::object_key& key, std::vector<informer::change>& changes);
+  void greet(const caf::actor& subscriber) const;
+  void read(std::size_t source, caf::typed_response_promise<std::int64_t> answer);
+  [[nodiscard]] bool synced() const { return seen.size() == from.size(); }
+
+  self_pointer self;
+  const recipe* how = nullptr;
+  std::vector<informer::dated_informer_actor> informers; ///< of the sources
+  source_tables from;
+  std::set<std::size_t> seen; ///< sources whose first update is in
+  bool wanted = false;
+  api::object_table objects;
+  std::int64_t revision = 1; ///< counts the updates
+  std::vector<caf::actor> subscribers;
+};
+
+void excerpts_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
+  for (std::size_t i = 0; i < informers.size(); ++i)
+    if (role == "informer/" + how->sources[i].text())
+      informers[i] = caf::actor_cast<informer::dated_informer_actor>(player);
+  if (player)
+    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
+                   std::string{});
+}
+
+void excerpts_state::remake(const api::object_key& key, std::vector<informer::change>& changes) {
+  auto original = wanted ? from[0].find(key) : nullptr;
+  auto before = objects.find(key);
+  auto body = original ? how->make(from, *original) : std::nullopt;
+  if (!body) {
+    if (before) changes.push_back({before, {}});
+    return objects.erase(key);
+  }
+  // Filtered caches count on from the highest revision, and need room for that.
+  auto sum = static_cast<std::int64_t>(std::hash<std::string>{}(api::json::serialize(*body)) >> 2) + 1;
+  if (before && before->revision() == sum) return;
+  auto after = api::object::make(std::move(*body), sum);
+  objects.put(after);
+  changes.push_back({before, after});
+}
+
+void excerpts_state::changed(const informer::update& u) {
+  auto source = static_cast<std::size_t>(std::ranges::find(how->sources, u.type) - how->sources.begin());
+  informer::apply(from.at(source), u);
+  bool first = seen.insert(source).second;
+  if (!synced()) return;
+  bool was_wanted = std::exchange(wanted, how->wanted(from));
+  std::vector<informer::change> changes;
+  if (u.replace || wanted != was_wanted) {
+    for (auto& table : {api::object_table(objects), wanted ? from[0] : api::object_table{}})
+      for (auto& each : table)
+        remake(each->key(), changes);
+  } else if (wanted) {
+    for (auto& c : u.changes) {
+      auto& any = c.after ? c.after : c.before;
+      for (auto& each : source == 0 ? std::vector{any.pointer()} : how->concerned(from, source, *any))
+        remake(each->key(), changes);
+    }
+  }
+  if (first) {
+    for (auto& each : subscribers)
+      greet(each);
+  } else if (!changes.empty()) {
+    auto message = share(informer::update{how->type, false, ++revision, std::move(changes), objects});
+    for (auto& each : subscribers)
+      caf::anon_send(each, changed_atom::value, message);
+  }
+}
+
+void excerpts_state::greet(const caf::actor& subscriber) const {
+  informer::update first{how->type, true, revision, {}, objects};
+  for (auto& each : objects)
+    first.changes.push_back({{}, each});
+  caf::anon_send(subscriber, changed_atom::value, share(std::move(first)));
+}
+
+/// Answers when every source has told what was committed before the question.
+void excerpts_state::read(std::size_t source, caf::typed_response_promise<std::int64_t> answer) {
+  if (source == informers.size()) {
+    answer.deliver(revision);
+  } else if (!synced() || !informers[source]) {
+    answer.deliver(make_error(errc::unavailable, how->type.text()));
+  } else {
+    self->request(informers[source], caf::timespan{std::chrono::seconds(4)}, read_atom::value, std::int64_t{-1})
+        .then([=, this](std::int64_t) { read(source + 1, answer); },
+              [=](caf::error& e) mutable { answer.deliver(std::move(e)); });
+  }
+}
+
+caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_actor directory,
+                       api::group_resource type) {
+  auto& s = self->state;
+  s.how = &*std::ranges::find(recipes(), type, &recipe::type);
+  s.from.resize(s.how->sources.size());
+  s.informers.resize(s.how->sources.size());
+  self->set_down_handler([self](caf::down_msg& down) {
+    std::erase_if(self->state.subscribers, [&](auto& each) { return each.address() == down.source; });
+  });
+  for (auto& source : s.how->sources)
+    self->send(directory, watch_atom::value, "informer/" + source.text(), caf::actor_cast<caf::actor>(self));
+  self->send(directory, offer_atom::value, "informer/" + type.text(), caf::actor_cast<caf::strong_actor_ptr>(self));
+  tell_state(self, [self] {
+    auto& state = self->state;
+    return api::json::object{{"type", state.how->type.text()},
+                             {"synced", state.synced()},
+                             {"objects", state.objects.size()},
+                             {"subscribers", state.subscribers.size()}};
+  });
+  return {
+      [self](watch_atom, const caf::actor& subscriber, const std::string&) {
+        self->monitor(subscriber);
+        self->state.subscribers.push_back(subscriber);
+        if (self->state.synced()) self->state.greet(subscriber);
+      },
+      [self](read_atom, std::int64_t) {
+        auto answer = self->make_response_promise<std::int64_t>();
+        self->state.read(0, answer);
+        return answer;
+      },
+      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
+        self->state.peer_changed(role, player);
+      },
+  };
+}
+
+} // namespace
+
+const std::vector<api::group_resource>& excerpt_types() {
+  static const std::vector<api::group_resource> all{policies::network_policy::peers_type,
+                                                    policies::ingress::served_type};
+  return all;
+}
+
+bool is_excerpt(const api::group_resource& type) {
+  return std::ranges::find(excerpt_types(), type) != excerpt_types().end();
+}
+
+caf::actor spawn_excerpts(caf::local_actor& parent, const directory::directory_actor& directory,
+                          const api::group_resource& type) {
+  return parent.spawn(excerpts, directory, type);
+}
+
+} // namespace troupe::actors::node_api
