@@ -2,6 +2,7 @@
 #include <caf/timespan.hpp>
 #include <chrono>
 #include <string>
+#include <vector>
 
 namespace troupe::actors::proxy {
 
@@ -12,6 +13,9 @@ struct proxy_config {
   std::string cluster_cidr;
   std::string pod_cidr;     ///< of this node's pods, whose masquerading is kept; empty: nobody's is
   std::string dns_address;  ///< the node answers it itself while its service has no endpoints
+  std::string node_ip{};
+  std::vector<std::uint16_t> own_ports{}; ///< TCP ports of the cluster itself at that address, which no service gets
+  bool answers_health_checks = false;     ///< it listens at the `healthCheckNodePort`s of services
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
   caf::timespan check = std::chrono::seconds(5);        ///< how often it looks whether the tables are still there

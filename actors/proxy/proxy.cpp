@@ -12,6 +12,7 @@ api::json::object describe(const proxy_state& s) {
           {"services", s.services.size()},
           {"endpointSlices", s.slices.size()},
           {"changed", listed(s.dirty, [](auto& key) { return key.text(); })},
+          {"healthCheckPorts", s.health.size()},
           {"kernelKnown", s.known},
           {"writing", s.writing},
           {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};

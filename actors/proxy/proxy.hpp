@@ -4,6 +4,7 @@
 #include "actors/directory/interface.hpp"
 #include "actors/informer/interface.hpp"
 #include "actors/proxy/config.hpp"
+#include "actors/proxy/health_ports.hpp"
 #include "actors/proxy/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/services/route_table.hpp"
@@ -31,6 +32,7 @@ struct proxy_state {
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; exactly the labelled ones of `slices`
   std::set<api::object_key> dirty; ///< services whose rules may have changed
   policies::services::route_table routes;
+  health_ports health;
   bool known = false;   ///< the kernel holds what `routes` says was taken
   bool writing = false; ///< a job is with the kernel: the next one waits for its answer
   bool armed = false;   ///< a timer for `flush` runs

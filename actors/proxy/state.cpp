@@ -20,7 +20,8 @@ std::map<nft::frontend, nft::balance>
 to_kernel(const std::map<services_policy::frontend, services_policy::route_ptr>& routes) {
   std::map<nft::frontend, nft::balance> out;
   for (auto& [f, r] : routes) {
-    nft::balance b{{}, r->sticky_seconds, r->masquerade, r->otherwise == services_policy::when_empty::drop};
+    nft::balance b{{}, r->sticky_seconds, r->masquerade, r->otherwise == services_policy::when_empty::drop,
+                   r->sources};
     b.endpoints.reserve(r->endpoints.size());
     for (auto& e : r->endpoints)
       b.endpoints.push_back({e.address, e.port});
@@ -75,16 +76,20 @@ void proxy_state::settle() {
 
 void proxy_state::flush() {
   armed = false;
-  services_policy::routes_view view{config.node_name, services_policy::parse_ipv4(config.dns_address).value_or(0)};
+  services_policy::routes_view view{config.node_name, services_policy::parse_ipv4(config.dns_address).value_or(0),
+                                    services_policy::parse_ipv4(config.node_ip).value_or(0), config.own_ports};
   for (auto& key : dirty) {
     services_policy::service_routes next;
+    std::optional<services_policy::health_check> check;
     if (auto service = services.find(key)) {
       std::vector<api::object_ptr> of_service;
       if (auto all = slices_of.find(key); all != slices_of.end())
         for (auto& slice : all->second)
           of_service.push_back(slices.find(slice));
       next = services_policy::routes_of(*service, of_service, view);
+      if (config.answers_health_checks) check = services_policy::health_check_of(*service, of_service, view.node);
     }
+    health.set(key, std::move(check));
     routes.replace(key, std::move(next));
   }
   dirty.clear();
@@ -112,6 +117,7 @@ void proxy_state::write(bool replace) {
 
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void proxy_state::check() {
+  health.open_missing();
   if (!known || writing) return;
   self->request(kernel, config.kernel_timeout, status_atom::value)
       .then(

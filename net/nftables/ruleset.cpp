@@ -18,6 +18,8 @@ constexpr std::string_view maps_of_protocol = R"(
   map nst_{0} {{ type inet_service : verdict; }}
   map aff_{0} {{ type ipv4_addr . ipv4_addr . inet_service : ipv4_addr . inet_service; size 262144;
     flags dynamic, timeout; }}
+  set guarded_{0} {{ type ipv4_addr . inet_service; }}
+  set allowed_{0} {{ type ipv4_addr . inet_service . ipv4_addr; flags interval; }}
   map ep_{0} {{ typeof ip daddr . {0} dport . numgen random mod 65536 : ip daddr . {0} dport; }}
   map npep_{0} {{ typeof {0} dport . numgen random mod 65536 : ip daddr . {0} dport; }})";
 
@@ -26,6 +28,9 @@ constexpr std::string_view inside_of_protocol = R"(
     ip daddr . {0} dport vmap @in_{0}
     fib daddr type local {0} dport vmap @inp_{0}
   }})";
+
+constexpr std::string_view guard_of_protocol = R"(
+    ip daddr . {0} dport @guarded_{0} ip daddr . {0} dport . ip saddr != @allowed_{0} drop)";
 
 constexpr std::string_view learn_of_protocol = R"(
     meta l4proto {0} ct original ip daddr . ct original proto-dst vmap @st_{0}
@@ -73,7 +78,8 @@ std::string fresh_table(const table_config& c) {
                      c.cluster_cidr, c.service_cidr);
   out += for_both(inside_of_protocol);
   out += "\n  chain inside {\n    meta l4proto tcp goto inside_tcp\n    meta l4proto udp goto inside_udp\n  }";
-  out += "\n  chain services {\n    ip saddr != @inside ip daddr @vips meta mark set meta mark or 0x4000"
+  out += "\n  chain services {" + for_both(guard_of_protocol);
+  out += "\n    ip saddr != @inside ip daddr @vips meta mark set meta mark or 0x4000"
          "\n    ip saddr @inside jump inside\n    fib saddr type local jump inside";
   for (auto proto : {"tcp", "udp"})
     out +=

@@ -2,6 +2,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,8 @@
 ///
 /// A sticky frontend looks into the map aff_* first: client, address and port lead to the endpoint that the client had
 /// last. After the translation the chain `learn` writes there what the new connection got; entries end by themselves.
+///
+/// Before all that, packets to a frontend in the set guarded_* are dropped unless allowed_* has their sender.
 ///
 /// Addresses are IPv4 in host byte order.
 namespace troupe::net::nftables {
@@ -46,6 +49,9 @@ struct balance {
   std::uint32_t sticky_seconds = 0; ///< a client keeps its endpoint until it was silent for so long; 0: not at all
   bool masquerade = false;
   bool drop_when_empty = false; ///< else refuse
+  /// First and last addresses of the clients that are let in, apart from each other; nothing: all are. Not of node
+  /// ports, and not of frontends for clients inside, whom that of the same address guards.
+  std::optional<std::vector<std::pair<std::uint32_t, std::uint32_t>>> sources{};
 };
 
 /// A frontend that changes is in both maps.

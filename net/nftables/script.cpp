@@ -18,6 +18,12 @@ void add_elements(elements& out, const frontend& f, const balance& b) {
   if (b.sticky_seconds > 0 && !f.inside)
     out[{fmt::format("{}_{}", node_port ? "nst" : "st", proto), key}] =
         "goto " + learn_chain_name(f.udp, b.sticky_seconds);
+  if (b.sources) {
+    out[{fmt::format("guarded_{}", proto), key}] = "";
+    for (auto [first, last] : *b.sources)
+      out[{fmt::format("allowed_{}", proto),
+           fmt::format("{} . {}", key, first == last ? text(first) : text(first) + "-" + text(last))}] = "";
+  }
   if (b.endpoints.empty()) {
     if (!f.inside)
       out[{fmt::format("{}_{}", node_port ? "nonp" : "no", proto), key}] = b.drop_when_empty ? "drop" : "goto refuse";

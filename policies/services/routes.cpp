@@ -1,4 +1,5 @@
 #include "policies/services/routes.hpp"
+#include "policies/services/balanced_service.hpp"
 #include <algorithm>
 
 namespace troupe::policies::services {
@@ -32,16 +33,30 @@ std::vector<ipv4> strings_to_addresses(const api::json::array* all) {
   return out;
 }
 
-/// External IPs, and load balancer addresses that are not served by the balancer itself (ipMode Proxy).
-std::vector<ipv4> outside_addresses(const api::object& service) {
-  auto out = strings_to_addresses(api::array_at(service.spec(), {"externalIPs"}));
-  if (api::string_at(service.spec(), {"type"}) != "LoadBalancer") return out;
-  auto* ingress = api::array_at(service.status(), {"loadBalancer", "ingress"});
-  if (!ingress) return out;
-  for (auto& i : *ingress)
-    if (api::string_at(i, {"ipMode"}, "VIP") != "Proxy")
-      if (auto a = parse_ipv4(api::string_at(i, {"ip"}))) out.push_back(*a);
+/// The load balancer's addresses for a port that are not served by the balancer itself (ipMode Proxy).
+std::vector<ipv4> balancer_addresses(const api::object& service, const port_rules& p) {
+  std::vector<ipv4> out;
+  if (!is_balanced(service)) return out;
+  for (auto& entry : ingress_of(service))
+    if (api::string_at(entry, {"ipMode"}, "VIP") != "Proxy" &&
+        ingress_serves(entry, p.proto == protocol::tcp ? "TCP" : "UDP", p.port))
+      if (auto a = parse_ipv4(api::string_at(entry, {"ip"}))) out.push_back(*a);
   return out;
+}
+
+std::optional<std::vector<std::pair<ipv4, ipv4>>> ipv4_sources(const api::object& service) {
+  auto spans = source_ranges(service);
+  if (!spans) return std::nullopt;
+  std::vector<std::pair<ipv4, ipv4>> out;
+  for (auto& span : *spans)
+    if (auto first = as_ipv4(span.first)) out.emplace_back(*first, *as_ipv4(span.last));
+  if (out.size() == 1 && out.front() == std::pair(ipv4{0}, ~ipv4{0})) return std::nullopt;
+  return out;
+}
+
+bool is_port_of_cluster(const routes_view& view, ipv4 address, const port_rules& p) {
+  return address == view.node_address && p.proto == protocol::tcp &&
+         std::ranges::find(view.node_ports, p.port) != view.node_ports.end();
 }
 
 route to(std::vector<endpoint> endpoints, std::uint32_t sticky, bool masquerade,
@@ -95,13 +110,19 @@ service_routes routes_of(const api::object& service, const std::vector<api::obje
   auto sticky = affinity_seconds(spec);
   bool inside_local = api::string_at(spec, {"internalTrafficPolicy"}) == "Local";
   bool outside_local = api::string_at(spec, {"externalTrafficPolicy"}) == "Local";
-  auto outside = outside_addresses(service);
+  auto external = strings_to_addresses(api::array_at(spec, {"externalIPs"}));
+  auto sources = ipv4_sources(service);
   for (auto& p : ports_of(service, slices, view.node)) {
     auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
     if (*vip != view.dns_address || !inner.endpoints.empty())
       out.routes.emplace(frontend{p.proto, client::any, *vip, p.port}, std::move(inner));
-    for (auto address : outside)
+    for (auto address : external)
+      if (!is_port_of_cluster(view, address, p)) add_outside(out, p, address, p.port, outside_local, sticky);
+    for (auto address : balancer_addresses(service, p)) {
+      if (address == 0 || is_port_of_cluster(view, address, p)) continue;
       add_outside(out, p, address, p.port, outside_local, sticky);
+      out.routes.at({p.proto, client::any, address, p.port}).sources = sources;
+    }
     if (p.node_port != 0) add_outside(out, p, 0, p.node_port, outside_local, sticky);
     for (auto& e : p.to.local)
       out.hairpins.insert(e.address);

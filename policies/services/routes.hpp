@@ -30,6 +30,8 @@ struct route {
   std::uint32_t sticky_seconds = 0;
   bool masquerade = false;         ///< endpoints see the node's address, so that answers come back through it
   when_empty otherwise = when_empty::reject;
+  /// First and last addresses of the clients that are let in, sorted and apart; nothing: all are.
+  std::optional<std::vector<std::pair<ipv4, ipv4>>> sources{};
   bool operator==(const route&) const = default;
 };
 
@@ -42,6 +44,8 @@ struct service_routes {
 struct routes_view {
   std::string_view node; ///< this one's name
   ipv4 dns_address = 0;  ///< the node answers it itself: without endpoints there is no rule for it
+  ipv4 node_address = 0;
+  std::vector<std::uint16_t> node_ports{}; ///< TCP ports of the cluster itself at that address: no service gets them
 };
 
 /// The rules of one service. Empty for headless ones, for ExternalName, and for those with the label

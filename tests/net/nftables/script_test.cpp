@@ -70,6 +70,19 @@ TEST_F(script_test, a_sticky_frontend_says_who_remembers_its_clients) {
   EXPECT_NE(gone.find("delete element ip t st_tcp { 10.96.0.9 . 80 }\n"), std::string::npos) << gone;
 }
 
+TEST_F(script_test, a_change_of_the_clients_that_are_let_in_leaves_the_guard_standing) {
+  auto before = to({}), after = to({});
+  before.sources.emplace().emplace_back(0x0a050000, 0x0a05ffff);
+  after.sources.emplace().emplace_back(0x0a060001, 0x0a060001);
+  EXPECT_EQ(w.apply({{}, {{web, before}}, {}, {}}),
+            "add element ip t allowed_tcp { 10.96.0.9 . 80 . 10.5.0.0-10.5.255.255 }\n"
+            "add element ip t guarded_tcp { 10.96.0.9 . 80 }\n"
+            "add element ip t no_tcp { 10.96.0.9 . 80 : goto refuse }\n");
+  EXPECT_EQ(w.apply({{{web, before}}, {{web, after}}, {}, {}}),
+            "delete element ip t allowed_tcp { 10.96.0.9 . 80 . 10.5.0.0-10.5.255.255 }\n"
+            "add element ip t allowed_tcp { 10.96.0.9 . 80 . 10.6.0.1 }\n");
+}
+
 TEST_F(script_test, nothing_is_said_about_nothing) { EXPECT_EQ(w.apply({}), ""); }
 
 TEST_F(script_test, a_new_table_comes_in_pieces) {

@@ -14,6 +14,10 @@ std::string text_of(const service_routes& all) {
         " -> " + (r.endpoints.empty() ? (r.otherwise == when_empty::drop ? "drop" : "reject") : text_of(r.endpoints));
     if (r.sticky_seconds > 0) out += " sticky:" + std::to_string(r.sticky_seconds);
     if (r.masquerade) out += " masquerade";
+    if (r.sources) {
+      out += " from";
+      for (auto [first, last] : *r.sources) out += " " + to_text(first) + "-" + to_text(last);
+    }
     out += "\n";
   }
   return out;
@@ -70,6 +74,19 @@ TEST(routes_test, each_kind_of_service_has_its_rules) {
        .expected = "tcp 10.96.0.9:80 -> 10.1.0.1:8080 10.1.1.1:8080\n"
                    "tcp 192.0.2.7:80 -> 10.1.0.1:8080 10.1.1.1:8080 masquerade\n"
                    "tcp 192.0.2.8:80 -> 10.1.0.1:8080 10.1.1.1:8080 masquerade\n"},
+      {.name = "source ranges guard the balancer's address alone",
+       .spec = R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","externalIPs":["192.0.2.7"],"ports":[{"port":80}],
+                   "loadBalancerSourceRanges":["10.5.1.0/24"," 10.5.0.0/16","fd00::/8"]})",
+       .status = R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.8"}]}})",
+       .endpoints = far_away,
+       .expected = "tcp 10.96.0.9:80 -> 10.1.1.1:8080\n"
+                   "tcp 192.0.2.7:80 -> 10.1.1.1:8080 masquerade\n"
+                   "tcp 192.0.2.8:80 -> 10.1.1.1:8080 masquerade from 10.5.0.0-10.5.255.255\n"},
+      {.name = "a port that the balancer has not agreed to is not served at its address",
+       .spec = R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","ports":[{"port":80}]})",
+       .status = R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.8","ports":[{"port":81,"protocol":"TCP"}]}]}})",
+       .endpoints = far_away,
+       .expected = "tcp 10.96.0.9:80 -> 10.1.1.1:8080\n"},
       {.name = "a headless service has none", .spec = R"({"clusterIP":"None","ports":[{"port":80}]})", .expected = ""},
       {.name = "nor has an external name",
        .spec = R"({"type":"ExternalName","externalName":"example.org"})",
@@ -89,6 +106,14 @@ TEST(routes_test, each_kind_of_service_has_its_rules) {
     auto found = routes_of(*service_of(r.spec, r.status), {slice_of(r.endpoints)}, {"n1", *parse_ipv4("10.96.0.10")});
     EXPECT_EQ(text_of(found), r.expected) << r.name;
   }
+}
+
+TEST(routes_test, ports_of_the_cluster_itself_are_nobodys) {
+  auto service = service_of(
+      R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","externalIPs":["192.0.2.1"],"ports":[{"port":6443}]})",
+      R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.1"},{"ip":"192.0.2.8"}]}})");
+  EXPECT_EQ(text_of(routes_of(*service, {}, {"n1", 0, *parse_ipv4("192.0.2.1"), {6443}})),
+            "tcp 10.96.0.9:6443 -> reject\ntcp 192.0.2.8:6443 -> reject masquerade\n");
 }
 
 TEST(routes_test, endpoints_of_the_node_may_reach_themselves) {
