@@ -1,5 +1,5 @@
 # One folder a component. Order matters only to readers: a folder may link those above it.
-foreach(dir base directory metrics types supervisor streams store shards etcd watch_cache audit apiserver backup informer events election controller scheduler runtime cri kubelet csi mounts devices kubelet_port proxy dns network node_api link chaos inspector join cluster simulation)
+foreach(dir base directory metrics types supervisor streams store shards etcd watch_cache audit apiserver backup informer events election controller cloud load_balancer scheduler runtime cri kubelet csi mounts devices kubelet_port proxy dns network node_api link chaos inspector join cluster simulation)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
     add_subdirectory(${dir})
   endif()

@@ -6,5 +6,7 @@ foreach(dir mutations api routing schema strategy defaulting validation coverage
 endforeach()
 
 add_subdirectory(documents)
+add_subdirectory(cloud)
+add_subdirectory(load_balancer)
 add_subdirectory(audit)
 add_subdirectory(managed_fields)

@@ -22,6 +22,13 @@ struct node_loss_config {
   std::uint32_t large_cluster_size_threshold = 50;
 };
 
+/// Who knows about load balancers, instances and routes.
+struct cloud_config {
+  std::string provider = "builtin"; ///< "builtin", "none", "external", or the URL of one
+  std::string ca_file, token_file;  ///< of one behind a URL; empty: the system's authorities, no token
+  std::string pool;                 ///< addresses of the built-in load balancer; empty: those of the nodes
+};
+
 struct cluster_config {
   std::uint64_t node_id = 1;                 ///< given by the cluster and never again to another
   bool founder = true;                       ///< the cluster began here, or began anew here from a backup
@@ -67,6 +74,7 @@ struct cluster_config {
   std::uint32_t hollow_nodes = 0;            ///< simulated nodes beside the real one
   std::uint32_t hollow_delay_ms = 0;         ///< from the binding of a hollow pod to its start
   node_loss_config node_loss{};
+  cloud_config cloud{};
   std::uint32_t workers = 2;                 ///< API server workers
   bool sync = true;                          ///< false: the store stays in memory, for tests
 };

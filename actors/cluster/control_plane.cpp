@@ -3,6 +3,7 @@
 #include "actors/cluster/access_defaults.hpp"
 #include "actors/cluster/api_endpoints.hpp"
 #include "actors/cluster/bootstrap.hpp"
+#include "actors/cluster/cloud_parts.hpp"
 #include "actors/cluster/membership.hpp"
 #include "actors/cluster/role_label.hpp"
 #include "actors/controller/autoscaler.hpp"
@@ -141,6 +142,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
                    return caf::actor(parent->spawn(controller::horizontal_autoscaler, p.env, p.directory,
                                                    controller::autoscaler_settings{}));
                  }});
+  for (auto& part : cloud_controllers(config, p.env, p.directory)) out.push_back(std::move(part));
   return out;
 }
 

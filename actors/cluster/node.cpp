@@ -1,4 +1,5 @@
 #include "actors/cluster/node.hpp"
+#include "actors/cluster/cloud_parts.hpp"
 #include "actors/cluster/machine_shutdown.hpp"
 #include "actors/cluster/runtime.hpp"
 #include "actors/csi/drivers.hpp"
@@ -74,6 +75,7 @@ kubelet::kubelet_config hollow_config(const cluster_config& c, const std::string
   k.facts.runtime = "hollow://1";
   k.facts.version = kubelet_version(c);
   k.facts.pod_cidr = pod_cidr;
+  k.facts.taints = cloud_taints(c);
   k.facts.labels["troupe.dev/hollow"] = "true";
   k.dns.domain = c.domain;
   // No recorder: three events a pod would be most of a simulation's writes. Thousands of leases every ten seconds would
@@ -119,6 +121,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   if (c.kubelet_port != 0) k.facts.port = c.kubelet_port;
   k.facts.version = kubelet_version(c);
   k.facts.pod_cidr = c.pod_cidr;
+  k.facts.taints = cloud_taints(c);
   k.facts.limited_swap = c.limited_swap;
   k.dns.servers = {c.dns_address};
   k.dns.domain = c.domain;
@@ -264,8 +267,13 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
                                                 .service_cidr = c.service_cidr,
                                                 .cluster_cidr = c.cluster_cidr,
                                                 .pod_cidr = c.pod_cidr,
-                                                .dns_address = c.dns_address});
+                                                .dns_address = c.dns_address,
+                                                .node_ip = c.node_ip,
+                                                .own_ports = {c.control_plane ? c.api_port : std::uint16_t{0},
+                                                              c.link_port, c.kubelet_port},
+                                                .answers_health_checks = true});
                    }});
+    out.push_back(address_speaker(c, p.directory));
     out.push_back({.name = "dns", .make = [c, p](caf::event_based_actor* parent) {
                      dns::dns_config d{.domain = c.domain, .address = c.dns_address};
                      d.resolv_conf = [] { return kubelet::host_resolv_conf(); };

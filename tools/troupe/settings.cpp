@@ -1,7 +1,9 @@
 #include "tools/troupe/settings.hpp"
 #include "policies/chaos/scenario.hpp"
+#include "policies/cloud/provider_url.hpp"
 #include "policies/documents/document.hpp"
 #include "policies/documents/words.hpp"
+#include "policies/load_balancer/address_pool.hpp"
 #include "policies/node/pressure.hpp"
 #include "policies/node/sysctl.hpp"
 #include "tools/options/log_level.hpp"
@@ -102,6 +104,35 @@ void declare_node_loss(CLI::App& app, actors::cluster::node_loss_config& c) {
         {"--unhealthy-zone-threshold", "TROUPE_UNHEALTHY_ZONE_THRESHOLD"},
         {"--large-cluster-size-threshold", "TROUPE_LARGE_CLUSTER_SIZE_THRESHOLD"}})
     app.get_option(name)->group("Lost nodes (say the same on all control-plane nodes)")->envname(variable);
+}
+
+void declare_cloud(CLI::App& app, actors::cluster::cloud_config& c) {
+  namespace cloud = policies::cloud;
+  auto declare = [&app](const char* name, const char* variable, std::string& to, const char* help) {
+    return app.add_option(name, to, help)
+        ->envname(variable)
+        ->group("Load balancers and clouds (say the same on all control-plane nodes)");
+  };
+  declare("--load-balancer-pool", "TROUPE_LOAD_BALANCER_POOL", c.pool,
+          "addresses for Services of the type LoadBalancer, as 192.168.1.240-192.168.1.250 (default: the nodes' own)")
+      ->check([](const std::string& list) {
+        auto pool = policies::load_balancer::parse_pool(list);
+        return pool ? std::string() : pool.error();
+      });
+  declare("--cloud-provider", "TROUPE_CLOUD_PROVIDER", c.provider,
+          "builtin, none, or the URL of a provider; external for a node that waits until one has initialized it")
+      ->check([](const std::string& text) {
+        auto url = cloud::parse_provider_url(text);
+        bool word = text == cloud::builtin_provider || text == cloud::no_provider || text == cloud::external_provider;
+        return word || url ? std::string() : url.error();
+      })
+      ->capture_default_str();
+  declare("--cloud-provider-ca-file", "TROUPE_CLOUD_PROVIDER_CA_FILE", c.ca_file,
+          "who has signed the provider's certificate (default: the system's authorities)")
+      ->check(CLI::ExistingFile);
+  declare("--cloud-provider-token-file", "TROUPE_CLOUD_PROVIDER_TOKEN_FILE", c.token_file,
+          "file with a bearer token for the provider")
+      ->check(CLI::ExistingFile);
 }
 
 /// Paths have upper and lower case, words need not.
@@ -240,6 +271,7 @@ void declare_common(CLI::App& app, start_settings& s) {
                "administrators may break this node for a while with 'troupe chaos inject'; never where it matters")
       ->envname("TROUPE_ALLOW_CHAOS");
   declare_node_loss(app, s.cluster.node_loss);
+  declare_cloud(app, s.cluster.cloud);
   declare_log_level(app, s.log_level)->envname("TROUPE_LOG_LEVEL");
   app.add_flag("--detach", s.detach, "return when the node is ready, and leave it running");
   app.add_option("--ready-fd", s.ready_fd)->configurable(false)->group("");

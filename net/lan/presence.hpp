@@ -1,0 +1,42 @@
+#pragma once
+#include "net/lan/frames.hpp"
+#include <functional>
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+
+namespace troupe::net::lan {
+
+/// A port of an IPv6 address whose connections are passed on to the same port of an IPv4 address.
+struct relay_rule {
+  address at{};
+  bool udp = false;
+  std::uint16_t port = 0;
+  std::uint32_t target = 0; ///< in host byte order
+  /// First and last addresses of the clients that are let in; nothing: all are.
+  std::optional<std::vector<std::pair<address, address>>> sources;
+};
+
+/// A node on its networks: it answers for addresses, and talks to the other nodes there. No call blocks.
+class presence {
+public:
+  /// Gets what other nodes say on the network of the addresses in it; called on any thread.
+  using listener = std::function<void(advertisement)>;
+
+  virtual ~presence() = default;
+  /// From now on it answers for exactly these, and relays by these rules.
+  virtual void hold(std::vector<address> addresses, std::vector<relay_rule> rules) = 0;
+  /// Tells all neighbours that these are here now.
+  virtual void announce(std::vector<address> addresses) = 0;
+  /// Tells the other nodes. IPv6 addresses are held for three seconds after that.
+  virtual void advertise(advertisement message) = 0;
+};
+
+/// On the Ethernet interfaces of the calling thread's network namespace, with a thread of its own; needs CAP_NET_RAW.
+///
+/// IPv4 addresses are on no interface, so that they reach nothing of the host: it answers ARP, and the packet filter
+/// does the rest. IPv6 addresses are leased to the kernel, which answers NDP.
+[[nodiscard]] tl::expected<std::unique_ptr<presence>, std::string> open_presence(const address& of_node,
+                                                                                 presence::listener heard);
+
+} // namespace troupe::net::lan
