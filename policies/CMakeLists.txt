@@ -6,6 +6,8 @@ foreach(dir mutations api cel routing schema strategy defaulting validation cove
 endforeach()
 
 add_subdirectory(documents)
+add_subdirectory(cloud)
+add_subdirectory(load_balancer)
 add_subdirectory(audit)
 add_subdirectory(custom_resources)
 add_subdirectory(webhooks)
