@@ -51,7 +51,6 @@ string(TOUPPER "${CMAKE_BUILD_TYPE}" TROUPE_CONFIG)
 # Flags common to all targets. A precompiled header is only used by targets with the same flags.
 add_library(troupe_flags INTERFACE)
 target_link_options(troupe_flags INTERFACE -Wl,--as-needed)
-target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers -Werror)
 target_compile_definitions(troupe_flags INTERFACE
   BOOST_ALL_NO_LIB BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION
   $<TARGET_PROPERTY:spdlog::spdlog,INTERFACE_COMPILE_DEFINITIONS>
@@ -59,16 +58,21 @@ target_compile_definitions(troupe_flags INTERFACE
   $<TARGET_PROPERTY:Boost::json,INTERFACE_COMPILE_DEFINITIONS>
   $<TARGET_PROPERTY:Boost::system,INTERFACE_COMPILE_DEFINITIONS>
   BOOST_CONTAINER_DYN_LINK BOOST_CONTAINER_NO_LIB)
-# GCC 12 sees errors in inlined standard strings and optionals that are not there (its bugs 105329 and 105562).
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR TROUPE_SANITIZE)
-  target_compile_options(troupe_flags INTERFACE -Wno-maybe-uninitialized -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)
-endif()
-if(CCACHE_PROGRAM)
-  target_compile_options(troupe_flags INTERFACE -fpch-preprocess)
-endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers -Werror)
+  # GCC 12 sees errors in inlined standard strings and optionals that are not there (its bugs 105329 and 105562).
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR TROUPE_SANITIZE)
+    target_compile_options(troupe_flags INTERFACE -Wno-maybe-uninitialized -Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)
+  endif()
+  if(CCACHE_PROGRAM)
+    target_compile_options(troupe_flags INTERFACE -fpch-preprocess)
+  endif()
   # Units are large: the compiler looks for what it can free first at 1 GiB, which saves a twentieth of its time.
   target_compile_options(troupe_flags INTERFACE --param=ggc-min-heapsize=1048576)
+else()
+  # Clang builds what runs under sanitizers, in half the time. The warnings that count are those of the release's compiler.
+  # Later versions name the templates of Debian's fmt otherwise than the library does.
+  target_compile_options(troupe_flags INTERFACE -w -Wno-narrowing -fclang-abi-compat=17)
 endif()
 if(TROUPE_SANITIZE)
   target_compile_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
@@ -95,7 +99,7 @@ function(_troupe_sum_of_pch target header)
                   OUTPUT_VARIABLE text ERROR_VARIABLE errors RESULT_VARIABLE result)
   if(result EQUAL 0)
     string(SHA256 sum "${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${TROUPE_CONFIG}} ${TROUPE_SANITIZE} ${text}")
-    file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.gch.sum CONTENT "${sum}")
+    file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx${CMAKE_PCH_EXTENSION}.sum CONTENT "${sum}")
   endif()
 endfunction()
 if(TROUPE_PCH)
