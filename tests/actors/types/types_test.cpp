@@ -6,25 +6,20 @@ namespace {
 
 using namespace std::chrono_literals;
 using cluster::simulated_cluster;
-using policies::schema::registry;
 
-constexpr policies::schema::embedded_table tables[] = {{"backup", R"({
-"example.v1.Backup":{"kind":"example.com/v1/Backup","fields":{
-  "kind":{"type":"string"},"apiVersion":{"type":"string"},
-  "metadata":{"type":"meta.v1.ObjectMeta","pb":1},"spec":{"type":"map string","pb":2}}}})"}};
-constexpr std::string_view resources = R"([{"group":"example.com","version":"v1","kind":"Backup","plural":"backups",
-  "singular":"backup","namespaced":true,"verbs":"*","hash":"x"}])";
+constexpr auto definition = R"({"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition",
+  "metadata":{"name":"backups.example.com"},"spec":{"group":"example.com","scope":"Namespaced",
+  "names":{"plural":"backups","kind":"Backup"},"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":
+  {"type":"object","properties":{"spec":{"type":"object","additionalProperties":{"type":"string"}}}}}}]}})";
 
 const apiserver::resource_path backups{"example.com", "v1", "backups"}, config_maps{"", "v1", "configmaps"},
-    namespaces{"", "v1", "namespaces"};
+    namespaces{"", "v1", "namespaces"}, definitions{"apiextensions.k8s.io", "v1", "customresourcedefinitions"};
 
 struct types_test : simulated_cluster {
   types_test() {
     start(1);
-    auto found = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string(types_role));
-    caf::anon_send(caf::actor_cast<types_actor>(*found), changed_atom::value,
-                   type_set{registry::extended(env->types(), tables, resources)});
-    pass(1s);
+    EXPECT_EQ(create(definitions, definition).code, 201);
+    pass(100ms);
   }
   ~types_test() override { stop(); }
 
@@ -67,6 +62,41 @@ TEST_F(types_test, the_controllers_of_all_types_take_it_in) {
   ASSERT_EQ(owned.code, 201) << owned.message();
   call(apiserver::remove(apiserver::admin(), config_maps, {"default", "owner"}));
   EXPECT_TRUE(is_gone(backups, {"default", "owned"}));
+}
+
+TEST_F(types_test, no_object_outlives_its_definition) {
+  ASSERT_EQ(backup(R"("name":"held","namespace":"default","finalizers":["example.com/keep"])").code, 201);
+  // These are on their way while the definition is deleted.
+  auto late = [&](int i) {
+    api::json::object body{{"metadata", {{"name", "late-" + std::to_string(i)}, {"namespace", "default"}}},
+                           {"apiVersion", "example.com/v1"}, {"kind", "Backup"}};
+    caf::anon_send(api, call_atom::value, apiserver::create(apiserver::admin(), backups, std::move(body)));
+    sched.try_run_once();
+  };
+  caf::anon_send(api, call_atom::value, apiserver::remove(apiserver::admin(), definitions, {"", "backups.example.com"}));
+  for (int i = 0; i < 100; ++i)
+    late(i);
+  pass(1s);
+  EXPECT_EQ(list(backups).size(), 1U);
+  EXPECT_EQ(backup(R"("name":"new","namespace":"default")").code, 403);
+  call(apiserver::merge_patch(apiserver::admin(), backups, {"default", "held"}, {{"metadata", {{"finalizers", nullptr}}}}));
+  EXPECT_TRUE(is_gone(definitions, {"", "backups.example.com"}));
+  EXPECT_EQ(call(apiserver::list(apiserver::admin(), backups)).code, 404);
+  EXPECT_EQ(create(definitions, definition).code, 201);
+  pass(100ms);
+  EXPECT_EQ(backup(R"("name":"new","namespace":"default")").code, 201);
+  EXPECT_EQ(list(backups).size(), 1U);
+}
+
+TEST_F(types_test, a_webhook_that_does_not_answer_holds_up_only_what_it_matches) {
+  const apiserver::resource_path hooks{"admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"};
+  ASSERT_EQ(create(hooks, R"({"kind":"ValidatingWebhookConfiguration","metadata":{"name":"c"},"webhooks":[{"name":"a.b.c",
+    "sideEffects":"None","admissionReviewVersions":["v1"],"clientConfig":{"service":{"namespace":"default","name":"gone"}},
+    "rules":[{"operations":["*"],"apiGroups":["example.com"],"apiVersions":["*"],"resources":["*"]}]}]})").code, 201);
+  pass(100ms);
+  EXPECT_EQ(backup(R"("name":"b","namespace":"default")").message(),
+            R"(Internal error occurred: failed calling webhook "a.b.c": failed to call webhook: service/gone in "default" is not present)");
+  EXPECT_EQ(create(config_maps, R"({"kind":"ConfigMap","metadata":{"name":"m","namespace":"default"}})").code, 201);
 }
 
 } // namespace

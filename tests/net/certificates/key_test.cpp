@@ -59,5 +59,14 @@ TEST(key, refuses_what_we_do_not_use) {
   EXPECT_TRUE(key::from_pem(run("openssl ecparam -name prime256v1 -genkey -noout 2>/dev/null")).has_value());
 }
 
+TEST(key, a_derived_one_is_the_same_for_the_same_purpose_and_whole) {
+  const auto own = key::make_ec().value(), derived = own.derived("a").value();
+  EXPECT_EQ(key::from_pem(own.private_pem())->derived("a")->id(), derived.id());
+  EXPECT_NE(own.derived("b")->id(), derived.id());
+  EXPECT_NE(own.id(), derived.id());
+  EXPECT_EQ(key::from_pem(derived.private_pem())->id(), derived.id());
+  EXPECT_FALSE(key::from_pem(own.public_pem())->derived("a"));
+}
+
 } // namespace
 } // namespace troupe::net::certificates

@@ -20,6 +20,7 @@ struct scene {
              "{'cpu':'1'}}}]},'status':{'phase':'Running','startTime':'2020-01-01T00:00:00Z','conditions':[{'type':"
              "'Ready','status':'True','lastTransitionTime':'2020-01-01T00:00:00Z'}]}}")};
   std::vector<api::object_ptr> metrics;
+  std::vector<adapter_answer> answers{nullptr, tl::unexpected<std::string>("no custom metrics API (custom.metrics.k8s.io) registered")};
   std::vector<std::string> rivals;
   autoscaler_memory memory;
   look_time when{noon(), noon()};
@@ -31,8 +32,8 @@ struct scene {
   }
   autoscaler_plan look(std::int64_t replicas = 1) {
     api::set_at(scale, {"spec", "replicas"}, replicas);
-    return plan_autoscaler(hpa, scale, {replicas, pods, std::span<const api::object_ptr>(metrics)}, rivals, memory, {},
-                           when);
+    return plan_autoscaler(hpa, scale, {replicas, pods, std::span<const api::object_ptr>(metrics), answers}, rivals,
+                           memory, {}, when);
   }
 };
 

@@ -1,19 +1,14 @@
 #include "policies/schema/description.hpp"
+#include "tests/policies/custom_resources/definitions.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {
 namespace {
 
-constexpr embedded_table backup_tables[] = {
-    {"backup", R"({"example.v1.Backup":{"kind":"example.com/v1/Backup","fields":{
-  "kind":{"type":"string"},"apiVersion":{"type":"string"},"metadata":{"type":"meta.v1.ObjectMeta","pb":1}}}})"}};
-constexpr std::string_view backup_resource = R"([{"group":"example.com","version":"v1","kind":"Backup",
-  "plural":"backups","singular":"backup","namespaced":true,"verbs":"*","hash":"x"}])";
-
 TEST(description, follows_the_types_that_it_is_asked_with) {
   const description d("here:6443");
   auto few = registry::shared_builtin();
-  auto more = registry::extended(few, backup_tables, backup_resource);
+  auto more = registry::extended({{custom_resources::backups_with("{type: object}")}});
   for (auto path : {"/apis/example.com/v1", "/openapi/v3/apis/example.com/v1"}) {
     EXPECT_FALSE(d.answer(few, path, "application/json")) << path;
     auto found = d.answer(more, path, "application/json");

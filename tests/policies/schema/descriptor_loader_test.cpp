@@ -1,4 +1,5 @@
 #include "policies/schema/descriptor_loader.hpp"
+#include "policies/schema/embedded_tables.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {

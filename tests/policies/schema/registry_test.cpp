@@ -1,4 +1,5 @@
 #include "policies/schema/registry.hpp"
+#include "tests/policies/custom_resources/definitions.hpp"
 #include <gtest/gtest.h>
 #include <set>
 
@@ -56,7 +57,8 @@ TEST(registry, knows_the_order_of_groups_and_versions) {
   auto versions = all().group_versions();
   ASSERT_GE(versions.size(), 16u);
   EXPECT_EQ(versions[0].group, "");
-  EXPECT_EQ(versions[1].group, "apps");
+  EXPECT_EQ(versions[1].group, "apiregistration.k8s.io");
+  EXPECT_EQ(versions[2].group, "apps");
   std::vector<std::string_view> autoscaling;
   for (auto& v : versions)
     if (v.group == "autoscaling") autoscaling.push_back(v.version);
@@ -76,21 +78,12 @@ TEST(registry, is_small) {
   EXPECT_EQ(all().fingerprint().size(), 16u);
 }
 
-constexpr embedded_table backup_types[] = {{"backup", R"({
-"example.v1.Backup":{"kind":"example.com/v1/Backup","fields":{
-  "kind":{"type":"string"},"apiVersion":{"type":"string"},
-  "metadata":{"type":"meta.v1.ObjectMeta","pb":1},"spec":{"type":"example.v1.BackupSpec","pb":2}}},
-"example.v1.BackupSpec":{"fields":{"schedule":{"type":"string","pb":1,"required":true,"zero":""}}}})"}};
-constexpr std::string_view backup_resources = R"([{"group":"example.com","version":"v1","kind":"Backup","plural":"backups",
-  "singular":"backup","short":["bk"],"namespaced":true,"verbs":"*","hash":"x"}])";
-
 TEST(registry, takes_more_types_and_leaves_the_former_ones_as_they_were) {
   auto before = registry::shared_builtin();
-  auto after = registry::extended(before, backup_types, backup_resources);
+  auto after = registry::extended({{custom_resources::backups_with("{type: object}")}});
   auto* d = after->find("example.com", "v1", "backups");
   ASSERT_TRUE(d);
   EXPECT_EQ(d, after->find_stored({"example.com", "backups"}));
-  EXPECT_EQ(d->type->find("metadata")->value.type, before->type("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"));
   EXPECT_FALSE(before->find("example.com", "v1", "backups"));
   EXPECT_EQ(after->all().size(), before->all().size() + 1);
   EXPECT_EQ(after->group_versions().back().group, "example.com");

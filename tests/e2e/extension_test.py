@@ -1,0 +1,146 @@
+"""Servers that the API server calls: conversion and admission webhooks, API services, adapters for metrics."""
+
+import base64
+import contextlib
+import json
+import threading
+from collections.abc import Iterator
+
+from cluster import Cluster
+from cluster_test import beside
+from extensions import Document, Request, Server, backup, configuration, define, definition, reviewed, version, webhook
+from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, wait_for
+
+RUNS = "clusters"
+
+
+@contextlib.contextmanager
+def own_cluster(k: Kubectl) -> Iterator[tuple[Cluster, Kubectl, str]]:
+    with k.folder() as folder:
+        other, client = beside(k, folder, "extended", runtime="hollow")
+        try:
+            yield other, client, folder
+        finally:
+            other.stop()
+
+
+def convert(request: Request) -> Document:
+    """v1 has `address`, v2 `host` and `port`."""
+    asked = request.body["request"]
+    for one in asked["objects"]:
+        spec, one["apiVersion"] = one["spec"], asked["desiredAPIVersion"]
+        if "address" in spec:
+            one["spec"] = dict(zip(("host", "port"), spec["address"].split(":"), strict=True))
+        else:
+            one["spec"] = {"address": f"{spec['host']}:{spec['port']}"}
+    return reviewed(request, result={"status": "Success"}, convertedObjects=asked["objects"])
+
+
+def test_versions_by_webhook_and_after_a_restart(outer: Kubectl) -> None:
+    text = {"type": "string"}
+    with own_cluster(outer) as (cluster, k, folder), Server(folder, "localhost", convert) as server:
+
+        def stored_as(name: str) -> Document:
+            hook = {"clientConfig": server.client_config("/"), "conversionReviewVersions": ["v1"]}
+            versions = [
+                version("v1", {"properties": {"address": text}}, storage=name == "v1"),
+                version("v2", {"properties": {"host": text, "port": text}}, storage=name == "v2"),
+            ]
+            return definition("example.com", versions, conversion={"strategy": "Webhook", "webhook": hook})
+
+        def specs(name: str, *flags: str) -> list[Document]:
+            return [each["spec"] for each in k.json("get", f"backups.{name}.example.com", *flags)["items"]]
+
+        define(k, stored_as("v1"))
+        k.apply(backup("example.com/v1", "old", address="a:1"))
+        with k.stream("get", "backups.v2.example.com", "--watch", "-o", "jsonpath={.spec.host}-{.spec.port};") as watch:
+            watch.until("a-1;")
+            k.apply(backup("example.com/v2", "new", host="b", port="2"))
+            watch.until("b-2;")
+        k.apply(stored_as("v2"))
+        cluster.kill()
+        cluster.start()
+        k.run("patch", "backups.v2.example.com", "new", "--type=merge", "-p", '{"spec":{"port":"3"}}')
+        expect_equal(specs("v1", "--chunk-size=1"), [{"address": "b:3"}, {"address": "a:1"}])
+        # An object that is written as it is comes into the new storage version, and needs no webhook there.
+        k.run("replace", "-f", "-", stdin=k.json("get", "backups.v2.example.com", "old"))
+        calls = len(server.seen)
+        expect_equal(specs("v2"), [{"host": "b", "port": "3"}, {"host": "a", "port": "1"}])
+        expect_equal(len(server.seen), calls)
+
+
+def test_admission(outer: Kubectl) -> None:
+    released = threading.Event()
+
+    def judge(request: Request) -> Document:
+        asked, path = request.body["request"], request.path.split("?")[0]
+        data = (asked["object"] or asked["oldObject"]).get("data", {})
+        if path == "/slow":
+            released.wait(60)
+        if path == "/check":
+            why = {"message": f"no {asked['operation']} of {asked['kind']['kind']}"}
+            return reviewed(request, allowed="red" not in data.values() and bool(data), status=why, warnings=["looked at"])
+        patch = [{"op": "add", "path": f"/data{path}", "value": ",".join(sorted(data))}]
+        return reviewed(request, allowed=True, patchType="JSONPatch", patch=base64.b64encode(json.dumps(patch).encode()).decode())
+
+    with own_cluster(outer) as (_, k, folder), Server(folder, "localhost", judge) as server:
+        ours = {"objectSelector": {"matchLabels": {"ours": "yes"}}}
+        k.apply(config_map("red", {"ours": "yes"}, a="red"), deployment("web"))
+        first = webhook("first", server.client_config("/first"), ["configmaps"], reinvocationPolicy="IfNeeded", **ours)
+        second = webhook("second", server.client_config("/second"), ["configmaps"], **ours)
+        check = webhook("check", server.client_config("/check"), ["configmaps"], **ours)
+        others = webhook("others", server.client_config("/check"), ["*/scale", "pods/exec"])
+        only_slow = [{"name": "slow", "expression": "request.name.startsWith('slow')"}]
+        slow = webhook("slow", server.client_config("/slow"), ["secrets"], matchConditions=only_slow, timeoutSeconds=1)
+        for hook in (first, second):
+            hook["rules"][0]["operations"] = ["CREATE"]
+        k.apply(configuration("Mutating", first, second), configuration("Validating", check, others, slow))
+        wait_for("the webhooks", lambda: "no DELETE of ConfigMap" in k.call("delete", "cm", "red", "--dry-run=server").stderr)
+        made = k.done("create", "-o", "json", "-f", "-", stdin=config_map("m", {"ours": "yes"}, a="b"))
+        expect_equal(json.loads(made.stdout)["data"], {"a": "b", "first": "a,first,second", "second": "a,first"})
+        expect_in("Warning: looked at", made.stderr)
+        denied = k.fails("patch", "cm", "m", "-p", '{"data":{"a":"red"}}')
+        expect_in('admission webhook "check.example.com" denied the request: no UPDATE of ConfigMap', denied)
+        expect_in("no UPDATE of Scale", k.fails("scale", "deployment", "web", "--replicas=2"))
+        pod = wait_for("a pod", lambda: k.names("pods"))[0]
+        expect_in("no CONNECT of PodExecOptions", k.fails("exec", pod, "--", "true"))
+        expect_in("/slow?timeout=1s\": context deadline exceeded", k.fails("create", "secret", "generic", "slow"))
+        k.run("create", "secret", "generic", "quick")
+        released.set()
+
+
+def adapter(request: Request) -> Document:
+    path = request.path.split("?")[0]
+    if path.endswith("/v1beta1"):
+        queue = {"name": "queue", "namespaced": True, "kind": "ExternalMetricValueList", "verbs": ["get"]}
+        return {"kind": "APIResourceList", "groupVersion": path.removeprefix("/apis/"), "resources": [queue]}
+    return {"kind": "ExternalMetricValueList", "items": [{"metricName": "queue", "value": "30"}]}
+
+
+def test_api_service_and_external_metrics(outer: Kubectl) -> None:
+    with own_cluster(outer) as (_, k, folder):
+        trusted = k.within("kube-system").json("get", "cm", "extension-apiserver-authentication")["data"]
+        with Server(folder, "adapter.default.svc", adapter, trusted["requestheader-client-ca-file"]) as server:
+            group, metadata = "external.metrics.k8s.io", {"name": "adapter"}
+            where = {"name": "adapter", "namespace": "default", "port": server.server_port}
+            spec = {"group": group, "version": "v1beta1", "groupPriorityMinimum": 100, "versionPriority": 1, "service": where}
+            service = {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": {"name": f"v1beta1.{group}"}}
+            k.apply({**service, "spec": {**spec, "caBundle": server.authority}})
+            wait_for("the reason", lambda: "False (ServiceNotFound)" in k.run("get", "apiservices"))
+            expect_in("ServiceUnavailable", k.fails("get", "--raw", f"/apis/{group}/v1beta1"))
+            k.apply({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"type": "ExternalName", "externalName": "localhost"}})
+            k.run("wait", "--for=condition=Available", "apiservice", f"v1beta1.{group}")
+            wait_for("its discovery", lambda: "ExternalMetricValueList" in k.call("api-resources", "--cached=false").stdout)
+
+            path = f"/apis/{group}/v1beta1/namespaces/default/queue"
+            expect_in("Forbidden", k.fails("get", "--raw", path, "--as=nobody"))
+            expect_in('"value": "30"', k.run("get", "--raw", path, "--as=ann", "--as-group=system:masters"))
+            heard = next(r.headers for r in server.seen if r.headers["X-Remote-User"] == "ann")
+            expect("system:masters" in heard.get_all("X-Remote-Group", []), heard)
+            expect_not_in("impersonate", str(heard).lower())
+
+            metric = {"type": "External", "external": {"metric": {"name": "queue"}, "target": {"type": "AverageValue", "averageValue": "10"}}}
+            target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
+            scaler = {"scaleTargetRef": target, "maxReplicas": 9, "metrics": [metric]}
+            k.apply(deployment("web"), {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": scaler})
+            wait_for("three replicas", lambda: k.json("get", "deployment", "web")["spec"]["replicas"] == 3)
