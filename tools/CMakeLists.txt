@@ -1,4 +1,4 @@
-foreach(dir options image bench store chaos inspect backup dashboard troupe package)
+foreach(dir options image bench store chaos inspect kubectl import backup dashboard troupe package)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
     add_subdirectory(${dir})
   endif()

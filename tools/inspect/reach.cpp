@@ -106,7 +106,7 @@ tl::expected<std::unique_ptr<bench::api_client>, std::string> open_inspector(con
 
 tl::expected<std::unique_ptr<bench::api_client>, std::string> open_api(const inspect_settings& s,
                                                                        std::chrono::milliseconds patience) {
-  auto cluster = open_cluster(s.where, patience);
+  auto cluster = s.server ? bench::api_client::open(*s.server, patience) : open_cluster(s.where, patience);
   if (!cluster && cluster.error().find("cannot be reached") != std::string::npos)
     return failure(in_words({0, cluster.error()}, s));
   return cluster;

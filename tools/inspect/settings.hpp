@@ -9,6 +9,7 @@ namespace troupe::tools::inspect {
 /// What the user has asked for. Every subcommand fills its part.
 struct inspect_settings {
   cluster_choice where;
+  std::optional<bench::endpoint> server; ///< in place of the kubeconfig of `where`
   std::string direct;              ///< HOST:PORT of a node that is asked past all API servers; empty: none
   std::string node;                ///< only this one; empty: all
   bool all = false;                ///< also the inspectors

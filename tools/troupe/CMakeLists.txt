@@ -10,7 +10,7 @@ troupe_library(NAME tools_troupe PCH glue
 target_compile_definitions(tools_troupe PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
 
 add_executable(troupe main.cpp)
-target_link_libraries(troupe PRIVATE troupe_flags troupe_allocator tools_backup tools_bench tools_chaos tools_image tools_inspect tools_store tools_troupe)
+target_link_libraries(troupe PRIVATE troupe_flags troupe_allocator tools_backup tools_bench tools_chaos tools_image tools_inspect tools_kubectl_program tools_store tools_troupe)
 if(TROUPE_PCH AND CMAKE_BUILD_TYPE STREQUAL "Release")
   target_compile_options(troupe PRIVATE -O1)
   target_precompile_headers(troupe REUSE_FROM troupe_pch_glue)

@@ -5,6 +5,7 @@
 #include "tools/chaos/command.hpp"
 #include "tools/image/command.hpp"
 #include "tools/inspect/command.hpp"
+#include "tools/kubectl/program/program.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unknown_command.hpp"
 #include "tools/store/store.hpp"
@@ -53,6 +54,11 @@ std::vector<part> declare_parts(CLI::App& app, CLI::App& node_command) {
   parts.push_back(chaos::declare(app));
   parts.push_back(inspect::declare(app));
   parts.push_back(declare_dashboard(app));
+  // These two read their lines themselves; they are here for the help and the manual.
+  app.add_subcommand("kubectl", "Work with the objects of a cluster, as kubectl does")
+      ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");
+  app.add_subcommand("import", "Bring manifests, or the objects of another cluster, into this one")
+      ->footer("Examples:\n  troupe import -f manifests/ --check\n  troupe import --help");
   parts.push_back(declare_references(app));
   auto run_store = store::declare(app);
   parts.push_back(declare_store_members(*app.get_subcommand("store")));
@@ -68,10 +74,11 @@ std::vector<part> declare_parts(CLI::App& app, CLI::App& node_command) {
 } // namespace
 
 int main(int argc, char** argv) {
-  keep_files_private();
-  prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   std::vector<std::string> arguments(argv, argv + argc);
   hide_secrets(argc, argv);
+  if (auto code = kubectl::run_if_called(arguments)) return *code;
+  keep_files_private();
+  prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one program."};
   app.require_subcommand(1);
   app.footer("Examples:\n  troupe up --detach                    a cluster on this machine\n"

@@ -1,0 +1,68 @@
+"""`troupe import`: from files, and from one cluster to another."""
+
+import pathlib
+import subprocess
+
+from harness import Kubectl, config_map, expect, expect_equal, expect_in, expect_not_in, manifest, pod, run_command
+from own_client import own_cluster
+
+RUNS = "clusters"
+OBJECTS = str(pathlib.Path(__file__).with_name("client_objects.yaml"))
+
+
+def imported(into: Kubectl, *args: str, status: int = 0, stdin: str = "") -> subprocess.CompletedProcess[str]:
+    done: subprocess.CompletedProcess[str] = run_command([into.cluster.troupe, "import", *args], stdin, env=into.env)
+    expect(done.returncode == status, done)
+    return done
+
+
+def test_from_a_cluster(k: Kubectl) -> None:
+    with own_cluster(k, "shop") as source, own_cluster(k) as target:
+        source.run("apply", "-f", OBJECTS)
+        source.run("wait", "deploy/web", "--for=condition=Available")
+        source.within("kube-system").apply(config_map("of-the-distribution"))
+        line = ("--from-kubeconfig", source.cluster.kubeconfig)
+        report = imported(target, *line, "--check").stdout
+        expect_in('there is no storage class "none"', report)
+        expect_in("0 refused", report)
+        expect_not_in("shop", target.names("namespaces"))
+
+        created = imported(target, *line).stdout
+        for own in (
+            "replicaset",
+            "pod/web-",
+            "endpoints",
+            "kube-root-ca.crt",
+            "node/",
+            "event",
+            "of-the-distribution",
+            "system:",
+        ):
+            expect_not_in(own, created)
+        shop = target.within("shop")
+        shop.run("wait", "deploy/web", "--for=condition=Available")
+        shop.ready("solo")
+        kinds = "deploy,sts,ds,job,cronjob,svc,cm,secret,ingress,netpol,hpa,pdb,pvc,pv,limits,quota,role,rolebinding"
+        expect_equal(shop.run("get", kinds, "-o", "name"), source.run("get", kinds, "-o", "name"))
+        expect_equal(shop.json("get", "cm", "notes")["data"], source.json("get", "cm", "notes")["data"])
+        expect_in("\n0 to create", imported(target, *line, "--from-namespace", "shop").stdout)
+        expect_in("the same cluster", imported(source, *line, status=1).stderr)
+
+
+def test_nothing_is_created_before_all_is_checked(k: Kubectl) -> None:
+    unknown = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "unknown"}}
+    objects = manifest([config_map("good"), unknown, pod("Wrong_"), config_map("typo") | {"dta": {}}])
+    line = ("-n", k.namespace, "-f", "-")
+    done = imported(k, *line, stdin=objects, status=1)
+    for reason in (
+        "this cluster has no type Widget in example.com/v1",
+        "metadata.name: Invalid value",
+        'unknown field "dta"',
+        "1 to create",
+    ):
+        expect_in(reason, done.stdout)
+    expect_in("Nothing was created", done.stderr)
+    expect_not_in("good", k.names("configmaps"))
+    imported(k, *line, "--force", stdin=objects)
+    expect_in("good", k.names("configmaps"))
+    expect_in("name either files", imported(k, status=1).stderr)

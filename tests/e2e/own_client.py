@@ -1,0 +1,79 @@
+"""Troupe's own client beside the real one: the same command line must give the same bytes and exit status."""
+
+import contextlib
+import difflib
+import pathlib
+import re
+import shlex
+import tempfile
+from collections.abc import Iterator
+
+from cluster import Cluster
+from harness import Failure, Kubectl
+
+# What two objects that were made alike do not share.
+UNIQUE = re.compile(
+    r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b10\.\d+\.\d+\.\d+"
+    r'|(?<=resourceVersion: ")\d+|(?<="resourceVersion": ")\d+|(?<=nodePort: )\d+'
+)
+
+
+def own_client(k: Kubectl) -> Kubectl:
+    """The program under the name `kubectl`, for the cluster and namespace of the real client."""
+    link = pathlib.Path(tempfile.mkdtemp(dir=k.env["HOME"]), "kubectl")
+    link.symlink_to(k.cluster.troupe)
+    return Kubectl(str(link), k.minor, k.cluster, k.env["HOME"], k.namespace)
+
+
+@contextlib.contextmanager
+def own_cluster(k: Kubectl, namespace: str = "default") -> Iterator[Kubectl]:
+    """The real client on a cluster of hollow nodes in which nothing else happens."""
+    with k.folder() as home:
+        cluster = Cluster(k.cluster.troupe, home, "client", "hollow", "--hollow-nodes", "2")
+        try:
+            cluster.start()
+            real = Kubectl(k.binary, k.minor, cluster, home, None)
+            if namespace != "default":
+                real.run("create", "namespace", namespace)
+            yield real.within(namespace)
+        finally:
+            cluster.stop()
+
+
+def answer(k: Kubectl, line: str, stdin: str | None = None) -> str:
+    done = k.call(*shlex.split(line), stdin=stdin or "")
+    return f"{done.stdout}\n-- standard error\n{done.stderr}\n-- exit status {done.returncode}\n"
+
+
+def difference(line: str, real: str, ours: str) -> str:
+    changed = difflib.unified_diff(real.split("\n"), ours.split("\n"), "kubectl", "ours", lineterm="", n=1)
+    return f"$ kubectl {line}\n" + "\n".join(f"{each}$" for each in list(changed)[:40])
+
+
+def rows(table: str) -> list[str]:
+    return [line.strip() for line in table.strip().split("\n")]
+
+
+def expect_same_answers(real: Kubectl, table: str, stdin: str | None = None) -> None:
+    """For commands that change nothing. Ages and heartbeats move on, so that a difference must last to count."""
+    ours, found = own_client(real), []
+    for line in rows(table):
+        for _ in range(20):
+            wanted, got = answer(real, line, stdin), answer(ours, line, stdin)
+            if wanted == got:
+                break
+        else:
+            found.append(difference(line, wanted, got))
+    if found:
+        raise Failure("\n".join(found))
+
+
+def expect_same_changes(real: Kubectl, ours: Kubectl, table: str, stdin: str | None = None) -> None:
+    """Each client runs each line once, on a cluster of its own that is like the other."""
+    found = []
+    for line in rows(table):
+        wanted, got = (UNIQUE.sub("*", answer(k, line, stdin)) for k in (real, ours))
+        if wanted != got:
+            found.append(difference(line, wanted, got))
+    if found:
+        raise Failure("\n".join(found))

@@ -1,0 +1,216 @@
+#include "tools/kubectl/client/connection.hpp"
+#include "net/http/loop.hpp"
+#include "net/http/target.hpp"
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <thread>
+#include <unistd.h>
+
+namespace troupe::tools::kubectl {
+
+namespace http = net::http;
+
+namespace {
+
+constexpr std::chrono::milliseconds no_limit = 24h * 365;
+
+http::client_config config_for(const http::url& where, const server_access& how) {
+  http::client_config out{.host = where.host, .port = where.port, .server_name = how.server_name};
+  out.connections_max = 1024;
+  out.body_bytes_max = std::size_t{2} << 30;
+  if (!where.tls) return out;
+  auto tls = net::tls::context::client(how.tls);
+  if (!tls) throw failure(tls.error());
+  out.tls = std::move(*tls);
+  return out;
+}
+
+/// What the I/O thread has read and the command has not yet taken.
+struct stream_inbox {
+  struct piece {
+    std::size_t index;
+    std::string bytes;
+    int status = 0; ///< of the last piece
+    std::optional<http::client_error> error{};
+  };
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::deque<piece> pieces;
+  bool abandoned = false;
+
+  void put(piece next) {
+    constexpr std::size_t pieces_max = 1024; // Then the server waits for whoever reads our output.
+    std::unique_lock lock(mutex);
+    changed.wait(lock, [&] { return abandoned || pieces.size() < pieces_max; });
+    if (!abandoned) pieces.push_back(std::move(next));
+    changed.notify_all();
+  }
+};
+
+http::stream_callbacks callbacks_for(const std::shared_ptr<stream_inbox>& inbox, std::size_t index) {
+  auto last = std::make_shared<stream_inbox::piece>(stream_inbox::piece{index, {}});
+  return {[=](int status, const http::headers&) { last->status = status; },
+          [=](std::string_view bytes) {
+            if (last->status >= 300)
+              last->bytes += bytes;
+            else if (!bytes.empty())
+              inbox->put({index, std::string(bytes)});
+          },
+          [=](std::optional<http::client_error> error) {
+            last->error = std::move(error);
+            inbox->put(*last);
+          }};
+}
+
+} // namespace
+
+std::string with_query(const std::string& path, std::string_view name, std::string_view value) {
+  return value.empty() ? path
+                       : fmt::format("{}{}{}={}", path, has(path, "?") ? '&' : '?', name, http::percent_encode(value));
+}
+
+connection::connection(std::function<server_access()> access, std::chrono::milliseconds patience)
+    : renew_(std::move(access)), patience_(patience > 0ms ? std::min(patience, no_limit) : no_limit) {
+  open();
+}
+
+connection::~connection() { close(); }
+
+void connection::open() {
+  access_ = renew_();
+  const auto where = http::parse_url(access_.url);
+  if (!where) fail("host must be a URL or a host:port pair: {}", quote(access_.url));
+  authority_ = fmt::format("{}:{}", has(where->host, ":") ? "[" + where->host + "]" : where->host, where->port);
+  prefix_ = where->target.substr(0, where->target.find_last_not_of('/') + 1);
+  auto config = config_for(*where, access_);
+  if (!loop_) loop_ = http::loop::start("kubectl");
+  client_ = http::client::make(loop_, std::move(config));
+}
+
+void connection::close() {
+  client_->close();
+  loop_->stop();
+}
+
+http::client_request connection::prepared(const api_request& what) const {
+  http::client_request out{what.method, prefix_ + what.path, access_.fields, nullptr, patience_};
+  if (!what.path.starts_with('/') || what.path.find_first_of(" \r\n") != std::string::npos)
+    fail("{} is not the path of a URL", quote(what.path));
+  out.fields.add("Accept", what.accept);
+  out.fields.add("User-Agent", "kubectl/troupe"); // The server makes the name of the field manager of it.
+  if (!what.body.empty()) out.fields.add("Content-Type", what.content_type);
+  if (what.method != "GET") out.body = std::make_shared<const std::string>(what.body);
+  return out;
+}
+
+failure connection::unreachable(const http::client_error& why) const {
+  if (!has(why.message, "refused")) return failure::verbatim("Unable to connect to the server: " + why.message);
+  return failure::verbatim(
+      fmt::format("The connection to the server {} was refused - did you specify the right host or port?", authority_));
+}
+
+void connection::tell_warnings(const http::headers& fields) {
+  for (const auto [name, value] : fields) {
+    if (!http::iequals(name, "Warning") || !value.starts_with("299 ")) continue;
+    std::string text;
+    for (auto i = value.find('"') + 1; i < value.size() && value[i] != '"'; ++i)
+      text += value[value[i] == '\\' && i + 1 < value.size() ? ++i : i];
+    if (on_warning)
+      on_warning(text);
+    else if (warnings_.insert(text).second)
+      remark("{} {}\n", shows_colours(STDERR_FILENO) ? "\x1b[33;1mWarning:\x1b[0m" : "Warning:", printable(text));
+  }
+}
+
+std::string connection::call(const api_request& what) {
+  constexpr int retries_max = 10;
+  for (int retries = 0;; ++retries) {
+    auto answer = client_->call(prepared(what));
+    if (!answer) throw unreachable(answer.error());
+    tell_warnings(answer->fields);
+    if (answer->status < 300) {
+      accepted_ = true;
+      return std::move(answer->body);
+    }
+    const auto pause = parse_integer(answer->fields.find("Retry-After"));
+    // An eviction that a budget refuses has that answer, too; who drains tells the user and waits.
+    const bool busy = (answer->status == 429 && !has(what.path, "/eviction")) || answer->status >= 500;
+    if (answer->status == 401 && std::exchange(accepted_, false))
+      open();
+    else if (busy && pause && retries < retries_max)
+      std::this_thread::sleep_for(std::chrono::seconds(*pause));
+    else
+      throw failure::of_answer(answer->status, answer->body);
+  }
+}
+
+json::value connection::find(const std::string& path) {
+  try {
+    return get(path);
+  } catch (const failure& why) {
+    if (!why.not_found()) throw;
+    return nullptr;
+  }
+}
+
+bool connection::stream(const std::vector<api_request>& what, deadline until,
+                        const std::function<bool(std::size_t, std::string_view)>& take) {
+  const auto inbox = std::make_shared<stream_inbox>();
+  std::vector<http::canceller> cancellers;
+  const std::shared_ptr<void> leave(nullptr, [&](void*) {
+    const std::lock_guard lock(inbox->mutex);
+    inbox->abandoned = true;
+    inbox->changed.notify_all();
+    for (const auto& cancel : cancellers)
+      cancel();
+  });
+  for (std::size_t i = 0; i < what.size(); ++i)
+    cancellers.push_back(client_->stream(prepared(what[i]), callbacks_for(inbox, i)));
+  for (auto unfinished = what.size(); unfinished > 0;) {
+    std::unique_lock lock(inbox->mutex);
+    if (!inbox->changed.wait_until(lock, until, [&] { return !inbox->pieces.empty(); })) return false;
+    const auto next = std::move(inbox->pieces.front());
+    inbox->pieces.pop_front();
+    inbox->changed.notify_all();
+    lock.unlock();
+    if (next.status >= 300) throw failure::of_answer(next.status, next.bytes);
+    if (next.error && next.status == 0) throw unreachable(*next.error);
+    // A watch goes on from where it was; any other answer that breaks off is incomplete.
+    if (next.error && !has(what[next.index].path, "watch=true")) fail("unexpected EOF");
+    if (next.bytes.empty()) --unfinished;
+    if (!take(next.index, next.bytes)) break;
+  }
+  return true;
+}
+
+http::upgrade_result connection::upgrade(const std::string& method, const std::string& path,
+                                         const http::headers& fields) {
+  auto request = prepared({method, path});
+  for (const auto [name, value] : fields)
+    request.fields.add(name, value);
+  auto answer = client_->call_upgrade(std::move(request));
+  if (!answer) throw unreachable(answer.error());
+  if (!answer->stream) throw failure::of_answer(answer->response.status, answer->response.body);
+  return std::move(*answer);
+}
+
+std::string download(std::string url) {
+  constexpr int redirections_max = 10;
+  const auto loop = http::loop::start("download");
+  const std::shared_ptr<void> stop(nullptr, [&](void*) { loop->stop(); });
+  for (int i = 0; i <= redirections_max; ++i) {
+    const auto where = http::parse_url(url);
+    if (!where) fail("the URL passed to filename {} is not valid", quote(url));
+    auto answer = http::client::make(loop, config_for(*where, {}))->call({.target = where->target, .timeout = 2min});
+    if (!answer) fail("unable to read URL {}: {}", quote(url), answer.error().message);
+    if (answer->status == 200) return std::move(answer->body);
+    const std::string next(answer->fields.find("Location"));
+    if (answer->status / 100 != 3 || next.empty())
+      fail("unable to read URL {}, server reported status code={}", quote(url), answer->status);
+    url = next[0] == '/' ? url.substr(0, url.find('/', url.find("://") + 3)) + next : next;
+  }
+  fail("unable to read URL {}: stopped after {} redirects", quote(url), redirections_max);
+}
+
+} // namespace troupe::tools::kubectl

@@ -1,0 +1,68 @@
+#pragma once
+#include "net/http/client.hpp"
+#include "tools/kubectl/client/access.hpp"
+#include <functional>
+#include <set>
+
+namespace troupe::tools::kubectl {
+
+/// The path with one more parameter, unless its value is empty.
+[[nodiscard]] std::string with_query(const std::string& path, std::string_view name, std::string_view value);
+
+struct api_request {
+  std::string method, path;
+  std::string body{}, content_type = "application/json";
+  std::string accept = "application/json, */*";
+};
+
+/// Requests of one API server, which block. An answer that is no success is thrown; warnings go to standard error.
+class connection {
+public:
+  /// `access` is asked again when credentials that were good are refused. `patience`: for each answer; 0: no limit.
+  connection(std::function<server_access()> access, std::chrono::milliseconds patience);
+  ~connection();
+  connection(const connection&) = delete;
+
+  [[nodiscard]] const server_access& access() const { return access_; }
+  [[nodiscard]] bool warned() const { return !warnings_.empty(); }
+  /// Takes the warnings instead of standard error.
+  std::function<void(const std::string&)> on_warning;
+
+  std::string call(const api_request& what);
+  json::value ask(const api_request& what) { return parse_json(call(what)); }
+  json::value get(const std::string& path) { return ask({"GET", path}); }
+  /// Null for what is not found.
+  json::value find(const std::string& path);
+  json::value send(const std::string& method, const std::string& path, const json::value& body) {
+    return ask({method, path, go_json(body)});
+  }
+
+  /// Reads several answers side by side, on the caller's thread. `take` gets the index of the request and a piece,
+  /// which is empty at the end of that answer, and says whether to go on. False if the time was up before.
+  bool stream(const std::vector<api_request>& what, deadline until,
+              const std::function<bool(std::size_t, std::string_view)>& take);
+  [[nodiscard]] net::http::upgrade_result upgrade(const std::string& method, const std::string& path,
+                                                  const net::http::headers& fields);
+  /// Ends the I/O thread: no callback of an upgraded connection runs afterwards.
+  void close();
+
+private:
+  void open();
+  [[nodiscard]] net::http::client_request prepared(const api_request& what) const;
+  [[nodiscard]] failure unreachable(const net::http::client_error& why) const;
+  void tell_warnings(const net::http::headers& fields);
+
+  std::function<server_access()> renew_;
+  server_access access_;
+  std::chrono::milliseconds patience_;
+  std::string authority_, prefix_;
+  bool accepted_ = false;
+  std::set<std::string> warnings_;
+  std::shared_ptr<net::http::loop> loop_;
+  std::shared_ptr<net::http::client> client_;
+};
+
+/// The body behind an http or https URL, after redirections.
+[[nodiscard]] std::string download(std::string url);
+
+} // namespace troupe::tools::kubectl

@@ -1,0 +1,138 @@
+#include "tools/kubectl/client/session.hpp"
+#include <algorithm>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe::tools::kubectl {
+
+namespace {
+
+bool is_recent(const std::string& path) {
+  constexpr auto cache_life = 6h;
+  struct stat file {};
+  return ::stat(path.c_str(), &file) == 0 &&
+         now().time_since_epoch() - std::chrono::seconds(file.st_mtime) < cache_life;
+}
+
+/// For servers without aggregated discovery: the lists to ask for, each group's preferred version first.
+words version_paths(view root) {
+  words out;
+  for (const auto& version : root["versions"].texts())
+    out.push_back("/api/" + version);
+  for (const auto group : root["groups"].items()) {
+    out.push_back("/apis/" + group["preferredVersion.groupVersion"].text());
+    for (const auto version : group["versions"].items())
+      if (auto path = "/apis/" + version["groupVersion"].text(); !contains(out, path)) out.push_back(path);
+  }
+  return out;
+}
+
+} // namespace
+
+const chosen_context& session::context() {
+  if (context_) return *context_;
+  if (const auto named = flags.text("kubeconfig"); !named.empty() && !path_exists(named))
+    fail("stat {}: no such file or directory", named);
+  auto chosen = choose_context(merge_configs(read_configs(flags, last_resort), true), flags);
+  complete_from_pod(chosen);
+  if (has(chosen.ns, "/") || has(chosen.ns, "%") || has(chosen.ns, "?") || chosen.ns == "." || chosen.ns == "..")
+    fail("invalid namespace {}", quote(chosen.ns));
+  return context_.emplace(std::move(chosen));
+}
+
+connection& session::server() {
+  if (server_) return *server_;
+  const auto limit = flags.text("request-timeout", "0");
+  const auto patience = parse_duration(parse_integer(limit) ? limit + "s" : limit);
+  if (!patience) fail("invalid timeout value {}: it is a number of seconds, or has a unit (1s, 2m, 3h)", quote(limit));
+  server_ = std::make_unique<connection>([this] { return access_of(context()); }, *patience);
+  return *server_;
+}
+
+resource_types session::discover() {
+  resource_types out;
+  for (const auto* root : {"/api", "/apis"}) {
+    const auto answer = server().ask(
+        {.method = "GET",
+         .path = root,
+         .accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,"
+                   "application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json"});
+    read_discovery(answer, out);
+    for (const auto& path : version_paths(answer)) {
+      try {
+        read_discovery(server().get(path), out);
+      } catch (const failure& why) { // An extension that is down must not take the others along.
+        remark("Warning: couldn't get resource list for {}: {}\n", path, why.message);
+      }
+    }
+  }
+  return out;
+}
+
+const resource_types& session::types(bool fresh) {
+  if (types_fresh_ || (!fresh && !types_.empty())) return types_;
+  auto name = cut(view(context().cluster)["server"].text(), "://").second;
+  std::replace_if(
+      name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '_');
+  const auto folder =
+      flags.text("cache-dir", or_else(environment("KUBECACHEDIR"), environment("HOME") + "/.kube/cache"));
+  const auto file = folder + "/troupe/" + name;
+  const bool cached = !folder.empty() && !name.empty();
+  if (!fresh && cached && is_recent(file) && ::access(file.c_str(), R_OK) == 0) types_ = read_types(read_file(file));
+  if (!fresh && !types_.empty()) return types_;
+  types_ = discover();
+  types_fresh_ = true;
+  try {
+    if (cached) write_file(file, types_text(types_));
+  } catch (const failure&) { // NOLINT(bugprone-empty-catch): without a home, each run asks the server.
+  }
+  return types_;
+}
+
+resource_type session::type_named(std::string_view word) {
+  for (const bool fresh : {false, true})
+    if (const auto* found = find_resource(types(fresh), word)) return *found;
+  fail("the server doesn't have a resource type {}", quote(cut(word, ".").first));
+}
+
+std::optional<resource_type> session::type_of(std::string_view api_version, std::string_view kind) {
+  for (const bool fresh : {false, true})
+    if (const auto* found = find_kind(types(fresh), api_version, kind)) return *found;
+  return std::nullopt;
+}
+
+dry_run session::dry() const {
+  const auto value = flags.text("dry-run", "none");
+  if (value == "none" || value == "false") return dry_run::none;
+  if (value == "client" || value == "true") return dry_run::client;
+  if (value != "server") fail(R"(Invalid dry-run value ({}). Must be "none", "server", or "client".)", value);
+  return dry_run::server;
+}
+
+std::string session::write_path(const std::string& path, std::string_view manager, bool validated) const {
+  auto out = with_query(with_query(path, "dryRun", dry() == dry_run::server ? "All" : ""), "fieldManager",
+                        flags.text("field-manager", manager));
+  if (!validated) return out;
+  const auto level = flags.text("validate", "strict");
+  if (!contains({"true", "strict", "warn", "false", "ignore"}, level))
+    fail("invalid - validate option {}; must be one of: strict (or true), warn, ignore (or false)", quote(level));
+  return with_query(out, "fieldValidation",
+                    level == "warn"                        ? "Warn"
+                    : level == "true" || level == "strict" ? "Strict"
+                                                           : "Ignore");
+}
+
+void session::attempt(const std::function<void()>& step) {
+  try {
+    step();
+  } catch (const failure& why) {
+    if (why.bare) throw; // The server is out of reach, for the next object as well.
+    failures.push_back(why);
+  }
+}
+
+void session::misuse(const std::string& what) const {
+  fail("{}\nSee 'kubectl {} -h' for help and examples", what, command);
+}
+
+} // namespace troupe::tools::kubectl

@@ -1,0 +1,145 @@
+#include "tools/kubectl/client/system.hpp"
+#include "net/process/process.hpp"
+#include "policies/kubectl/tab_writer.hpp"
+#include <algorithm>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <poll.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+namespace troupe::tools::kubectl {
+
+namespace fs = std::filesystem;
+
+bool write_all(int descriptor, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const auto written = ::write(descriptor, bytes.data(), bytes.size());
+    pollfd room{descriptor, POLLOUT, 0};
+    if (written >= 0)
+      bytes.remove_prefix(static_cast<std::size_t>(written));
+    else if (errno == EAGAIN)
+      ::poll(&room, 1, -1);
+    else if (errno != EINTR)
+      return false;
+  }
+  return true;
+}
+
+void write_out(std::string_view text) {
+  if (!write_all(STDOUT_FILENO, text)) fail("write /dev/stdout: {}", lower(std::strerror(errno)));
+}
+
+void write_err(std::string_view text) { write_all(STDERR_FILENO, text); }
+
+bool shows_colours(int descriptor) {
+  return isatty(descriptor) != 0 && environment("NO_COLOR").empty() && environment("TERM") != "dumb";
+}
+
+void write_table(const std::string& aligned) {
+  write_out(shows_colours(STDOUT_FILENO) ? coloured_table(aligned) : aligned);
+}
+
+std::string environment(const char* name) {
+  const auto* value = std::getenv(name);
+  return value != nullptr ? value : "";
+}
+
+api::time_point now() { return std::chrono::time_point_cast<api::duration>(std::chrono::system_clock::now()); }
+
+deadline in(std::chrono::milliseconds time) {
+  return time <= 0ms || time > 24h * 3650 ? never : std::chrono::steady_clock::now() + time;
+}
+
+std::string random_bytes(std::size_t count) {
+  std::string out(count, '\0');
+  if (getrandom(out.data(), count, 0) != static_cast<ssize_t>(count)) fail("getrandom: {}", std::strerror(errno));
+  return out;
+}
+
+std::string random_suffix() {
+  constexpr std::string_view letters = "bcdfghjklmnpqrstvwxz2456789";
+  auto out = random_bytes(5);
+  for (auto& c : out)
+    c = letters[static_cast<unsigned char>(c) % letters.size()];
+  return out;
+}
+
+std::string read_all(int descriptor) {
+  std::string out;
+  for (char buffer[65536];;) {
+    const auto got = ::read(descriptor, buffer, sizeof buffer);
+    if (got == 0) return out;
+    if (got > 0)
+      out.append(buffer, static_cast<std::size_t>(got));
+    else if (errno != EINTR)
+      fail("read: {}", lower(std::strerror(errno)));
+  }
+}
+
+std::string read_file(const std::string& path) {
+  const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.number() < 0) fail("open {}: {}", path, lower(std::strerror(errno)));
+  return read_all(file.number());
+}
+
+bool path_exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+
+bool is_folder(const std::string& path) {
+  std::error_code error;
+  return fs::is_directory(path, error);
+}
+
+words folder_entries(const std::string& path) {
+  words out;
+  for (const auto& each : fs::directory_iterator(path))
+    out.push_back(each.path().lexically_normal());
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+void write_file(const std::string& path, std::string_view bytes) {
+  std::error_code error;
+  const auto target = fs::weakly_canonical(fs::absolute(path), error); // A link stays one.
+  if (fs::exists(target, error) && !fs::is_regular_file(target, error)) fail("{} is not a regular file", path);
+  fs::create_directories(target.parent_path(), error);
+  auto draft = target.string() + ".XXXXXX";
+  const net::process::fd file(mkostemp(draft.data(), O_CLOEXEC));
+  if (file.number() >= 0 && write_all(file.number(), bytes) && ::rename(draft.c_str(), target.c_str()) == 0) return;
+  const auto why = lower(std::strerror(errno));
+  if (file.number() >= 0) ::unlink(draft.c_str());
+  fail("write {}: {}", path, why);
+}
+
+scratch_folder::scratch_folder(const std::string& prefix) : path(fs::temp_directory_path() / (prefix + "XXXXXX")) {
+  if (mkdtemp(path.data()) == nullptr) fail("mkdir {}: {}", path, lower(std::strerror(errno)));
+}
+
+scratch_folder::~scratch_folder() {
+  std::error_code ignored;
+  if (!keep) fs::remove_all(path, ignored);
+}
+
+int run_program(const words& line, const words& more_environment, std::string* output, bool with_input) {
+  net::process::launch what{.argv = line, .env = more_environment};
+  for (char** each = environ; *each != nullptr; ++each) {
+    const auto name = cut(*each, "=").first + "=";
+    if (std::none_of(more_environment.begin(), more_environment.end(),
+                     [&](auto& own) { return own.starts_with(name); }))
+      what.env.emplace_back(*each);
+  }
+  int ends[2] = {-1, -1};
+  if (output != nullptr && pipe2(ends, O_CLOEXEC) != 0) fail("pipe: {}", std::strerror(errno));
+  const net::process::fd reading(ends[0]);
+  net::process::fd writing(ends[1]);
+  what.files = {{output != nullptr ? ends[1] : STDOUT_FILENO, STDOUT_FILENO}, {STDERR_FILENO, STDERR_FILENO}};
+  if (with_input) what.files.push_back({STDIN_FILENO, STDIN_FILENO});
+  const auto child = net::process::start(what);
+  if (!child) fail("cannot run {}: {}", line.front(), child.error());
+  writing = net::process::fd();
+  if (output != nullptr) *output = read_all(reading.number());
+  return net::process::reap(*child);
+}
+
+} // namespace troupe::tools::kubectl

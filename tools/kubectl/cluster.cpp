@@ -1,0 +1,70 @@
+#include "policies/kubectl/yaml_output.hpp"
+#include "tools/kubectl/verbs.hpp"
+#include <algorithm>
+
+// What a server is and has.
+namespace troupe::tools::kubectl {
+
+namespace {
+
+void print_version(session& s, const json::value& own) {
+  const auto format = s.flags.text("output");
+  if (!contains({"", "json", "yaml"}, format)) fail("--output must be 'yaml' or 'json'");
+  json::value both = json::object{{"clientVersion", own}};
+  if (format.empty()) say("Client Version: {}\n", view(own)["gitVersion"]);
+  if (!s.flags.on("client")) place(both, "serverVersion") = s.server().get("/version");
+  if (!format.empty())
+    write_out(format == "yaml" ? go_yaml(both) + "\n" : go_json(both, {.indent = 2, .sorted = false}) + "\n");
+  else if (!s.flags.on("client"))
+    say("Server Version: {}\n", view(both)["serverVersion.gitVersion"]);
+}
+
+void api_resources(session& s) {
+  const auto format = s.flags.text("output"), order = s.flags.text("sort-by");
+  if (!contains({"", "wide", "name"}, format)) fail("--output {} is not available", format);
+  if (!contains({"", "name", "kind"}, order)) fail("--sort-by accepts only name or kind");
+  auto types = preferred_versions(s.types(true));
+  std::erase_if(types, [&](const resource_type& each) {
+    const auto lacks = [&](const words& own, const char* name) {
+      return std::ranges::any_of(s.flags.all(name), [&](auto& wanted) { return !contains(own, wanted); });
+    };
+    return each.verbs.empty() || s.flags.text("api-group", each.group) != each.group || lacks(each.verbs, "verbs") ||
+           s.flags.on("namespaced", each.namespaced) != each.namespaced || lacks(each.categories, "categories");
+  });
+  const auto key = [&](const resource_type& each) {
+    return std::pair(order.empty() ? each.group : order == "kind" ? each.kind : "", each.plural);
+  };
+  std::stable_sort(types.begin(), types.end(), [&](auto& a, auto& b) { return key(a) < key(b); });
+  std::string lines;
+  if (format != "name" && !s.flags.on("no-headers"))
+    lines = fmt::format("NAME\tSHORTNAMES\tAPIVERSION\tNAMESPACED\tKIND{}\n",
+                        format == "wide" ? "\tVERBS\tCATEGORIES" : "");
+  for (const auto& each : types) {
+    lines += format == "name" ? each.resource_name()
+                              : fmt::format("{}\t{}\t{}\t{}\t{}", each.plural, join(each.short_names, ","),
+                                            each.api_version(), each.namespaced, each.kind);
+    lines += format == "wide" ? "\t" + join(each.verbs, ",") + "\t" + join(each.categories, ",") + "\n" : "\n";
+  }
+  print_table(lines);
+}
+
+void api_versions(session& s) {
+  std::set<std::string> all;
+  for (const auto& each : s.types(true))
+    all.insert(each.api_version());
+  for (const auto& each : all)
+    say("{}\n", each);
+}
+
+} // namespace
+
+void add_cluster(commands& to, std::function<json::value()> version) {
+  to.push_back({"version", "", "Print the versions of client and server", "--client\n-o json", "client output#plain",
+                [version = std::move(version)](session& s) { print_version(s, version()); }});
+  to.push_back({"api-resources", "", "List the types that the server has",
+                "-o wide\n--namespaced=false --sort-by=name -o name",
+                "api-group categories namespaced no-headers output#plain sort-by verbs", api_resources});
+  to.push_back({"api-versions", "", "List the server's groups and versions", " ", "", api_versions});
+}
+
+} // namespace troupe::tools::kubectl

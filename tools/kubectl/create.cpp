@@ -1,0 +1,144 @@
+#include "policies/kubectl/three_way.hpp"
+#include "tools/kubectl/verbs.hpp"
+#include <unistd.h>
+
+namespace troupe::tools::kubectl {
+
+namespace {
+
+/// With --raw: the one file goes to that path as it is.
+bool sent_raw(session& s, const std::string& method) {
+  if (!s.flags.given("raw")) return false;
+  const auto files = s.flags.all("filename");
+  if (files.size() != 1) s.misuse("--raw can only use a single local file or stdin");
+  if (s.dry() != dry_run::none || s.flags.given("output")) s.misuse("--raw goes with neither --dry-run nor --output");
+  write_out(
+      s.server().call({method, s.flags.text("raw"), files[0] == "-" ? read_all(STDIN_FILENO) : read_file(files[0])}));
+  return true;
+}
+
+void write_each(session& s, std::string_view action, std::string_view done, const std::function<void(item&)>& write) {
+  printer out(s);
+  if (!s.flags.given("filename")) s.misuse("must specify -f");
+  auto items = file_items(s);
+  if (items.empty() && s.failures.empty()) fail("no objects passed to {}", s.command);
+  for (auto& each : items)
+    s.attempt([&] {
+      if (s.flags.on("save-config")) each.object = with_last_applied(std::move(each.object));
+      try {
+        if (!s.offline()) write(each);
+      } catch (const failure& why) {
+        throw why.during(action, each.source);
+      }
+      out.print(each.object, done);
+    });
+}
+
+void run_create(session& s) {
+  if (sent_raw(s, "POST")) return;
+  write_each(s, "creating", "created", [&](item& each) {
+    each.object = s.server().send("POST", s.write_path(each.type.path(each.ns), "kubectl-create", true), each.object);
+  });
+}
+
+void run_replace(session& s) {
+  if (sent_raw(s, "PUT")) return;
+  const bool force = s.flags.on("force");
+  if (force && s.dry() != dry_run::none) fail("--dry-run can not be used when --force is set");
+  for (const auto* name : {"grace-period", "timeout"})
+    if (!force && s.flags.given(name)) fail("--{} must have --force specified", name);
+  write_each(s, "replacing", "replaced", [&](item& each) {
+    const auto live = s.server().find(each.path());
+    if (force && !live.is_null()) {
+      const bool gone = delete_item(s, each);
+      tell_deleted(s, each);
+      if (!gone) await_deletion(s, each, in(s.flags.duration("timeout", 5min)));
+    }
+    if (force)
+      erase(each.object, "metadata.resourceVersion");
+    else if (each["metadata.resourceVersion"] == "" && !live.is_null())
+      place(each.object, "metadata.resourceVersion") = view(live)["metadata.resourceVersion"].value();
+    const auto path = force ? each.type.path(each.ns) : each.path(s.flags.text("subresource"));
+    each.object = s.server().send(force ? "POST" : "PUT", s.write_path(path, "kubectl-replace", true), each.object);
+  });
+}
+
+} // namespace
+
+json::value new_object(session& s, std::string_view api_version, std::string_view kind) {
+  if (s.flags.operands.size() != 1)
+    s.misuse(fmt::format("exactly one NAME is required, got {}", s.flags.operands.size()));
+  json::value out = json::object{{"kind", kind}, {"apiVersion", api_version}};
+  place(out, "metadata.name") = s.flags.operands[0];
+  const bool namespaced = !contains({"Namespace", "ClusterRole", "ClusterRoleBinding", "PriorityClass"}, kind);
+  if (namespaced && !s.flags.text("namespace").empty()) place(out, "metadata.namespace") = s.ns();
+  place(out, "metadata.creationTimestamp") = nullptr;
+  return out;
+}
+
+item create_generated(session& s, json::value object, std::string_view manager, bool quiet) {
+  printer out(s);
+  out.struct_order = true;
+  if (s.flags.on("save-config")) {
+    const auto text = go_json(object, {.sorted = false}) + "\n";
+    object_place(object, "metadata.annotations")[last_applied] = text;
+  }
+  const auto version = view(object)["apiVersion"].text(), kind = view(object)["kind"].text();
+  item made{builtin(version, kind), view(object)["metadata.namespace"].text(s.ns()),
+            view(object)["metadata.name"].text()};
+  if (!s.offline()) {
+    made.type = s.type_of(version, kind).value_or(made.type);
+    try {
+      object = s.server().send("POST", s.write_path(made.type.path(made.ns), manager, true), object);
+    } catch (const failure& why) {
+      // kubectl tells it so for these, and as any other refusal for the rest.
+      static const std::map<std::string, std::string> told{{"configmap", "configmap:"},
+                                                           {"secret", "secret"},
+                                                           {"deployment", "deployment:"},
+                                                           {"job", "job:"},
+                                                           {"cronjob", "cronjob:"},
+                                                           {"serviceaccount", "serviceaccount:"},
+                                                           {"rolebinding", "rolebinding:"},
+                                                           {"clusterrolebinding", "clusterrolebinding:"},
+                                                           {"resourcequota", "quota:"},
+                                                           {"ingress", "ingress:"},
+                                                           {"poddisruptionbudget", "poddisruptionbudgets:"},
+                                                           {"priorityclass", "priorityclass:"}};
+      if (why.code != 0 && s.command.starts_with("create service "))
+        fail("failed to create {} service: {}", view(object)["spec.type"], why.message);
+      if (why.code == 0 || !told.contains(lower(kind))) throw;
+      fail("failed to create {} {}", told.at(lower(kind)), why.message);
+    }
+  }
+  made.object = std::move(object);
+  if (!quiet)
+    out.print(made.object, s.command == "expose" ? "exposed" : s.command == "autoscale" ? "autoscaled" : "created");
+  return made;
+}
+
+json::object map_of(const words& pairs, std::string_view what) {
+  json::object out;
+  for (const auto& pair : pairs) {
+    const auto [key, value] = cut(pair, "=");
+    if (key.empty() || !has(pair, "=")) fail("invalid {} {}, expected key=value", what, pair);
+    out[key] = value;
+  }
+  return out;
+}
+
+json::value overridden(session& s, json::value object) {
+  if (s.flags.text("overrides").empty()) return object;
+  const auto type = s.flags.text("override-type", "merge");
+  if (!contains({"json", "merge", "strategic"}, type)) fail("invalid override type: {}", type);
+  return patched(object, parse_json(s.flags.text("overrides")), type);
+}
+
+void add_create(commands& to) {
+  to.push_back({"create", "", "Create objects from files, or one of a kind from flags",
+                "-f web.yaml\n-f - --dry-run=server\ndeployment web --image=nginx", "@create @files raw selector",
+                run_create});
+  to.push_back({"replace", "", "Replace objects by those of files; with --force by deleting them first",
+                "-f web.yaml\n--force -f pod.yaml", "@create @files @removal force raw subresource", run_replace});
+}
+
+} // namespace troupe::tools::kubectl

@@ -1,0 +1,61 @@
+#include "tools/kubectl/program/program.hpp"
+#include "tools/import/import.hpp"
+#include "tools/inspect/settings.hpp"
+#include "tools/kubectl/command.hpp"
+#include "tools/troupe/settings.hpp"
+#include "tools/troupe/version.hpp"
+
+namespace troupe::tools::kubectl {
+
+namespace {
+
+bench::endpoint endpoint_of(session& s) {
+  const auto access = access_of(s.context());
+  auto out = bench::parse_server(access.url);
+  if (!out) throw failure(out.error());
+  for (const auto [name, value] : access.fields) {
+    if (!value.starts_with("Bearer ") || name != "Authorization")
+      fail("{} works with certificates and tokens, not with impersonation or passwords", s.command);
+    out->token = cut(value, " ").second;
+  }
+  out->server_name = access.server_name;
+  out->verify = access.tls.verify;
+  out->ca_pem = access.tls.ca_pem;
+  out->certificate_pem = access.tls.certificate_pem;
+  out->key_pem = access.tls.key_pem;
+  return std::move(*out);
+}
+
+void inspect_object(session& s, int (*show)(const inspect::inspect_settings&)) {
+  if (s.flags.operands.empty() || s.flags.operands.size() > 2) s.misuse("one object is required, as TYPE/NAME");
+  inspect::inspect_settings asked;
+  asked.object = join(s.flags.operands, "/");
+  asked.ns = s.ns();
+  asked.where.format = s.flags.text("output", "table");
+  if (!contains({"table", "json", "jsonl", "yaml"}, asked.where.format)) fail("--output must be json, jsonl or yaml");
+  asked.server = endpoint_of(s);
+  if (const int code = show(asked); code != 0) throw failure::verbatim("", code);
+}
+
+} // namespace
+
+std::optional<int> run_if_called(const std::vector<std::string>& program_and_arguments) {
+  if (program_and_arguments.empty()) return std::nullopt;
+  const bool by_name = ("/" + program_and_arguments[0]).ends_with("/kubectl");
+  words line(program_and_arguments.begin() + 1, program_and_arguments.end());
+  const auto name = by_name ? "kubectl" : line.empty() ? "" : line[0];
+  if (name != "kubectl" && name != "import") return std::nullopt;
+  if (!by_name) line.erase(line.begin());
+  const auto own_config = default_data_dir() + "/kubeconfig";
+  if (name == "import") return run_command({}, importing::import_command(), line, own_config, "troupe");
+  auto known = standard_commands([] { return parse_json(version_document()); });
+  known.push_back({"why", "TYPE/NAME", "Tell what blocks an object: a pending pod, a stuck deletion, a rollout",
+                   "pod/web-1\ndeploy web -o json", "output#plain",
+                   [](session& s) { inspect_object(s, inspect::show_why); }});
+  known.push_back({"follow", "TYPE/NAME", "Show the way of an object through the cluster, with times",
+                   "pod/web-1\ndeploy/web -o jsonl", "output#plain",
+                   [](session& s) { inspect_object(s, inspect::show_follow); }});
+  return run(known, line, own_config, by_name ? "kubectl" : "troupe kubectl");
+}
+
+} // namespace troupe::tools::kubectl

@@ -1,0 +1,73 @@
+#pragma once
+#include "tools/kubectl/command.hpp"
+
+/// What the files of the verbs have for each other.
+namespace troupe::tools::kubectl {
+
+void add_get(commands& to);
+void add_create(commands& to);
+void add_generators(commands& to);
+void add_access_generators(commands& to);
+void add_apply(commands& to);
+void add_delete(commands& to);
+void add_edit(commands& to);
+void add_change(commands& to);
+void add_set(commands& to);
+void add_rollout(commands& to);
+void add_wait(commands& to);
+void add_logs(commands& to);
+void add_exec(commands& to);
+void add_copy(commands& to);
+void add_port_forward(commands& to);
+void add_run(commands& to);
+void add_debug(commands& to);
+void add_nodes(commands& to);
+void add_top(commands& to);
+void add_events(commands& to);
+void add_explain(commands& to);
+void add_auth(commands& to);
+void add_config(commands& to);
+void add_cluster(commands& to, std::function<json::value()> version);
+void add_completion(commands& to);
+
+/// An object with the name that is the command's only operand.
+[[nodiscard]] json::value new_object(session& s, std::string_view api_version, std::string_view kind);
+/// Creates and prints an object that a command has made, and gives what the server has made of it.
+item create_generated(session& s, json::value object, std::string_view manager = "kubectl-create", bool quiet = false);
+/// A map of "key=value" words; `what` is for the message about another word.
+[[nodiscard]] json::object map_of(const words& pairs, std::string_view what);
+/// The object with --overrides.
+[[nodiscard]] json::value overridden(session& s, json::value object);
+
+/// By --cascade and --grace-period. False if the object is still there.
+bool delete_item(session& s, const item& what);
+void await_deletion(session& s, const item& what, deadline until);
+/// `pod "web" deleted`
+void tell_deleted(session& s, const item& what);
+
+/// Client-side or server-side, by the flags. Leaves the result in the item and says what was done: "created".
+std::string apply_item(session& s, item& what);
+
+/// The path of the pod's spec in an object that has or makes pods.
+[[nodiscard]] std::string pod_spec_path(const item& what);
+/// All pods of a workload or Service, the most useful first; the pod itself.
+[[nodiscard]] std::vector<item> pods_of(session& s, const item& what);
+/// That of --container, or the default one, which is told unless --quiet.
+[[nodiscard]] std::string container_of(session& s, const item& pod);
+/// Its spec or its status, by name, among all three kinds.
+[[nodiscard]] view find_container(view pod, const std::string& name, bool status = false);
+
+struct remote_process {
+  std::string container;
+  words command{};            ///< none: attach
+  int input = -1, output = 1; ///< descriptors; -1: no input
+  bool terminal = false;
+};
+/// Runs to its end; an exit status other than 0 is thrown.
+void run_remote(session& s, const item& pod, const remote_process& what);
+/// With --stdin and --tty as far as the container has them.
+void attach_to(session& s, const item& pod, const std::string& container);
+/// Waits until the container has started, and attaches; the log stands in for one that has ended.
+void attach_when_started(session& s, item& pod, const std::string& container);
+
+} // namespace troupe::tools::kubectl
