@@ -37,6 +37,8 @@ json::object trace_by(const net::http::query_parameters& query) {
 tl::expected<asked, api::status> asked_by(std::string_view path, const net::http::query_parameters& query) {
   if (path == "actors") return asked{{{"what", "actors"}, {"all", set(query, "all")}}};
   if (path == "store") return asked{{{"what", "store"}}};
+  if (path == "history")
+    return asked{{{"what", "history"}, {"minutes", number(net::http::first(query, "minutes")).value_or(0)}}};
   if (path == "steps") return asked{{{"what", "steps"}, {"objects", net::http::first(query, "objects")}}};
   if (path == "log-level") return asked{{{"what", "logLevel"}, {"level", net::http::first(query, "level")}}, true};
   if (path == "trace") return asked{trace_by(query), true};

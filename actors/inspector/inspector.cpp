@@ -67,6 +67,7 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
   for (auto& role : {std::string(inspector_role), role_of(s.config.node_id)})
     self->send(directory, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(self));
   if (s.config.direct) s.config.direct->set(inspector_actor(self));
+  if (s.config.read_load) s.note_load();
   return {
       [=](http_atom, const apiserver::http_exchange_ptr& x, const apiserver::user& who) { self->state.serve(x, who); },
       [=](http_atom, const apiserver::http_exchange_ptr& x, const apiserver::user& who, bool everybody) {
@@ -90,6 +91,7 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
         self->state.peer_changed(role, player);
       },
       [=](tick_atom, const std::string& session, std::uint64_t asked) { self->state.end_if_forgotten(session, asked); },
+      [=](tick_atom) { self->state.note_load(); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
         if (player)
           self->state.roles[role] = player->id();

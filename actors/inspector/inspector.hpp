@@ -7,6 +7,7 @@
 #include "actors/inspector/interface.hpp"
 #include "actors/store/sync_board.hpp"
 #include "policies/inspection/sample.hpp"
+#include "policies/metrics/history.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <memory>
@@ -33,6 +34,7 @@ struct inspector_config {
   std::shared_ptr<window> direct;                       ///< where people ask this process alone; may be null
   std::shared_ptr<const store::sync_board> syncs;       ///< of the logs of this process; may be null
   environment_ptr env = nullptr;                        ///< whose board of steps is shown; may be null
+  std::function<policies::metrics::load_reading()> read_load = nullptr; ///< null: no history is kept
 };
 
 struct inspector_state {
@@ -68,6 +70,11 @@ struct inspector_state {
 
   // chaos.cpp
   void order_chaos(const api::json::object& question, const on_answer& then);
+
+  // history.cpp
+  /// Takes a reading, and sets the timer for the next.
+  void note_load();
+  [[nodiscard]] api::json::object history_of(const api::json::object& question) const;
 
   // snapshots.cpp
   /// Has this node's member of a shard make its state durable and cut its log.
@@ -117,6 +124,7 @@ struct inspector_state {
   };
   std::map<std::string, open_trace> traces;               ///< by the name that the asker has given
   std::map<std::string, std::vector<std::string>> addresses; ///< of nodes and their pods, by the node's name
+  policies::metrics::load_history history;
   apiserver::apiserver_actor api;                         ///< null on workers, and while there is none
   caf::actor chaos;                                       ///< null where it is not allowed
   caf::actor store, shards;                               ///< null on workers, and while there is none

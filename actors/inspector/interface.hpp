@@ -13,6 +13,7 @@ inline constexpr std::string_view inspector_role = "inspector"; ///< in the own 
 ///   GET    inspect/actors[?all=true][&node=<name>]    a sample of all actors of each node
 ///   GET    inspect/actors/<id>?node=<name>            all that is known of one, and its state
 ///   GET    inspect/store[?node=<name>]                each node's member of each shard
+///   GET    inspect/history[?minutes=<n>][&node=<name>]  CPU, memory, requests and latencies of the last hours
 ///   GET    inspect/steps?objects=<type>/[<ns>/]<name>,…  what each process has noted of these objects lately
 ///   GET    inspect/why?object=<type>/<name>[&namespace=<ns>]     what blocks an object; control-plane nodes only
 ///   GET    inspect/follow?object=<type>/<name>[&namespace=<ns>]  its way through the cluster; likewise
@@ -44,6 +45,8 @@ using inspector_actor = apiserver::extension_actor::extend<
     caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timer: whether anybody has asked for that trace since.
     caf::reacts_to<tick_atom, std::string, std::uint64_t>,
+    /// Its own timer: the next reading of the load.
+    caf::reacts_to<tick_atom>,
     /// From the directory: a role of this process.
     caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>>;
 

@@ -96,6 +96,7 @@ void inspector_state::answer(const json::object& question, on_answer then) {
   if (what == "actor")
     return describe_actor(static_cast<std::uint64_t>(api::int_at(question, {"id"})), std::move(then));
   if (what == "store") return describe_store(std::move(then));
+  if (what == "history") return then(history_of(question));
   if (what == "steps") {
     base["steps"] = steps_of(question);
     return then(std::move(base));

@@ -12,6 +12,7 @@
 #include "actors/directory/directory.hpp"
 #include "actors/inspector/inspector.hpp"
 #include "actors/inspector/window.hpp"
+#include "actors/metrics/load.hpp"
 #include "actors/join/registrar.hpp"
 #include "actors/join/renewal.hpp"
 #include "actors/link/links.hpp"
@@ -280,6 +281,7 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
                             c.direct = window;
                             c.syncs = syncs;
                             c.env = env;
+                            c.read_load = actors::metrics::read_load;
                             return caf::actor_cast<caf::actor>(
                               parent->spawn(actors::inspector::inspector, directory, c));
                           }});

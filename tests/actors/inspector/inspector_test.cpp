@@ -25,6 +25,25 @@ TEST_F(inspector_test, every_actor_is_shown_with_its_roles_but_the_inspector_onl
   EXPECT_THAT(find(whole, "inspector")->roles, testing::ElementsAre("inspector", "inspector/1"));
 }
 
+TEST_F(inspector_test, it_reads_the_load_once_a_minute_and_tells_the_span_that_is_asked_for) {
+  auto readings = std::make_shared<int>(0);
+  inspector_config c{2, "host2"};
+  c.read_load = [readings] {
+    policies::metrics::load_reading now;
+    now.cpu_seconds = 30.0 * ++*readings;
+    return now;
+  };
+  one = own(sys.spawn(inspector, dir, c));
+  run();
+  for (int second = 0; second < 600; ++second)
+    pass(1s);
+  auto told = ask({{"what", "history"}, {"minutes", 2}});
+  EXPECT_EQ(api::string_at(told, {"name"}), "host2");
+  EXPECT_THAT(json::serialize(told.at("cpuMicroCores")), testing::StartsWith("[500000,500000"));
+  EXPECT_LE(api::array_at(told, {"ageMs"})->size(), 3U);
+  EXPECT_EQ(api::array_at(ask({{"what", "history"}}), {"ageMs"})->size(), static_cast<std::size_t>(*readings - 1));
+}
+
 TEST_F(inspector_test, a_child_is_shown_by_its_label_with_its_restarts_and_the_error_before) {
   supervisor::supervisor_config c{"top", {}};
   auto child = std::make_shared<caf::actor>();
