@@ -12,4 +12,4 @@ add_custom_command(OUTPUT ${made}
   DEPENDS embed.py index.html package.json package-lock.json vite.config.ts ${pages}
   COMMENT "Building the dashboard's pages" VERBATIM)
 
-troupe_library(NAME tools_dashboard PCH glue SOURCES site.cpp APART ${made} LINKS net_http)
+troupe_library(NAME tools_dashboard PCH glue SOURCES site.cpp APART ${made} LINKS net_http PRIVATE_LINKS net_certificates)

@@ -5,6 +5,7 @@
 Without npm, or where it reaches no packages, the program has one page that says so.
 """
 
+import gzip
 import pathlib
 import shutil
 import subprocess
@@ -28,11 +29,12 @@ LINE = 100
 def build(npm: str, home: pathlib.Path) -> pathlib.Path:
     shutil.rmtree(home, ignore_errors=True)
     shutil.copytree(HERE, home, ignore=shutil.ignore_patterns("node_modules", "dist", "__pycache__"))
-    install = [npm, "ci", "--no-audit", "--no-fund", "--ignore-scripts"]
+    install = [npm, "ci", "--no-audit", "--no-fund", "--ignore-scripts", "--omit=dev"]
     for command in (install, [npm, "exec", "--", "vite", "build", "--logLevel", "warn"]):
         done = subprocess.run(command, cwd=home, capture_output=True, text=True, check=False)
         if done.returncode:
-            raise RuntimeError((done.stderr or done.stdout).strip().splitlines()[-1])
+            lines = (done.stderr or done.stdout).strip().splitlines()
+            raise RuntimeError(" ".join(lines[:3]))
     return home / "dist"
 
 
@@ -59,6 +61,7 @@ def main() -> None:
     except (OSError, RuntimeError) as e:
         print(f"warning: no dashboard in this program: {e}", file=sys.stderr)
         files = {"index.html": MISSING.format(why=e).encode()}
+    files = {name: gzip.compress(content, mtime=0) for name, content in files.items()}
     entries = "".join(
         f'    {{"{name}", "{TYPES.get(pathlib.Path(name).suffix, "application/octet-stream")}",\n'
         f"     std::string_view({literal(content)}, {len(content)})}},\n"

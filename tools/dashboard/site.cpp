@@ -1,4 +1,6 @@
 #include "tools/dashboard/site.hpp"
+#include "net/certificates/base64.hpp"
+#include "net/http/gzip.hpp"
 #include <algorithm>
 #include <string>
 
@@ -15,9 +17,19 @@ net::http::headers fields_of(const file& f) {
   auto keep = f.name.starts_with("assets/") ? "public, max-age=31536000, immutable" : "no-cache";
   return {{"Content-Type", f.type},
           {"Cache-Control", keep},
+          {"Vary", "Accept-Encoding"},
           {"Content-Security-Policy", policy},
           {"X-Content-Type-Options", "nosniff"},
           {"Referrer-Policy", "no-referrer"}};
+}
+
+void send_file(const file& f, const net::http::request& r, const net::http::responder& to) {
+  constexpr std::size_t bytes_max = 16 << 20;
+  auto fields = fields_of(f);
+  const bool packed = r.fields.has_token("accept-encoding", "gzip");
+  if (packed) fields.add("Content-Encoding", "gzip");
+  to.respond(200, std::move(fields),
+             packed ? std::string(f.packed) : net::http::gunzip(f.packed, bytes_max).value_or(std::string()));
 }
 
 } // namespace
@@ -41,8 +53,18 @@ bool serve(const net::http::request& r, const net::http::responder& to) {
   if (found == files().end())
     to.respond(404, {{"Content-Type", "text/plain"}}, std::string("no such page\n"));
   else
-    to.respond(200, fields_of(*found), std::string(found->content));
+    send_file(*found, r, to);
   return true;
+}
+
+void take_socket_token(net::http::request& r) {
+  constexpr std::string_view prefix = "base64url.bearer.authorization.k8s.io.";
+  auto offered = r.fields.find("sec-websocket-protocol");
+  auto at = offered.find(prefix);
+  if (at == offered.npos || !r.fields.has_token("upgrade", "websocket") || r.fields.contains("authorization")) return;
+  offered.remove_prefix(at + prefix.size());
+  if (auto token = net::certificates::base64url_decode(offered.substr(0, offered.find_first_of(", "))))
+    r.fields.set("Authorization", "Bearer " + *token);
 }
 
 } // namespace troupe::tools::dashboard

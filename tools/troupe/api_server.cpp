@@ -52,6 +52,7 @@ serve_api(const actors::cluster::cluster_config& config, const pki& keys,
   c.after_burst = actors::apiserver::entrance::end_burst;
   return net::http::server::start(std::move(c), [entry](net::http::request r, net::http::responder to) {
     if (dashboard::serve(r, to)) return;
+    dashboard::take_socket_token(r);
     entry->accept(std::make_shared<actors::apiserver::http_exchange>(
         actors::apiserver::http_exchange{std::move(r), std::move(to)}));
   });

@@ -43,6 +43,7 @@ tl::expected<net::http::client_config, std::string> client_of(const bench::endpo
   out.host = to.host;
   out.port = to.port;
   out.server_name = to.server_name;
+  out.connections_max = 1024; // Each watch and each log of each open page has one.
   if (!to.tls) return out;
   auto tls =
       net::tls::context::client({to.ca_pem, to.certificate_pem, to.key_pem, to.verify, {"http/1.1"}, to.any_name});

@@ -1,6 +1,8 @@
 #include "tools/troupe/dashboard_proxy.hpp"
 #include "net/http/target.hpp"
+#include "net/websocket/handshake.hpp"
 #include "tools/dashboard/site.hpp"
+#include "tools/troupe/dashboard_sockets.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -10,7 +12,6 @@ namespace troupe::tools {
 
 namespace {
 
-constexpr std::string_view cookie = "troupe-dashboard";
 /// Of this connection, not of the request; and what would say that somebody else asks.
 constexpr std::array of_request{"connection",        "keep-alive",     "proxy-connection", "te",     "trailer",
                                 "transfer-encoding", "host",           "cookie",           "origin", "authorization",
@@ -36,6 +37,19 @@ bool is_local(std::string_view host) {
   return name == "127.0.0.1" || name == "localhost";
 }
 
+/// Cookies know no ports, and the dashboards of two clusters may be open at once.
+std::string cookie_of(const net::http::request& r, std::string_view key) {
+  auto host = r.fields.find("host");
+  auto colon = host.rfind(':');
+  return fmt::format("troupe-dashboard-{}={}", colon == host.npos ? "80" : host.substr(colon + 1), key);
+}
+
+/// For the same reason a page at another port of this machine is sent with the cookie.
+bool is_from_elsewhere(const net::http::request& r) {
+  auto origin = r.fields.find("origin");
+  return !origin.empty() && origin != fmt::format("http://{}", r.fields.find("host"));
+}
+
 } // namespace
 
 dashboard_proxy::dashboard_proxy(std::shared_ptr<net::http::client> server, std::string prefix, std::string token,
@@ -43,7 +57,7 @@ dashboard_proxy::dashboard_proxy(std::shared_ptr<net::http::client> server, std:
     : server_(std::move(server)), prefix_(std::move(prefix)), token_(std::move(token)), key_(std::move(key)) {}
 
 bool dashboard_proxy::is_ours(const net::http::request& r) const {
-  auto wanted = fmt::format("{}={}", cookie, key_);
+  auto wanted = cookie_of(r, key_);
   std::string_view rest = r.fields.find("cookie");
   while (!rest.empty()) {
     auto end = std::min(rest.find(';'), rest.size());
@@ -60,23 +74,45 @@ void dashboard_proxy::handle(net::http::request r, const net::http::responder& t
   if (!is_local(r.fields.find("host")))
     return refuse_browser(to, 403, "This address is for a browser on this machine.\n");
   if (r.path == "/" && net::http::first(net::http::parse_query(r.query), "key") == key_) {
-    to.respond(302,
-               {{"Location", "/dashboard/"},
-                {"Set-Cookie", fmt::format("{}={}; Path=/; HttpOnly; SameSite=Strict", cookie, key_)}},
-               std::string());
+    to.respond(
+        302, {{"Location", "/dashboard/"}, {"Set-Cookie", cookie_of(r, key_) + "; Path=/; HttpOnly; SameSite=Strict"}},
+        std::string());
     return;
   }
-  if (!is_ours(r)) return refuse_browser(to, 403, "Open the address that `troupe dashboard` has printed.\n");
+  if (!is_ours(r) || is_from_elsewhere(r))
+    return refuse_browser(to, 403, "Open the address that `troupe dashboard` has printed.\n");
+  if (net::websocket::wants_upgrade(r)) return open_socket(r, to);
   if (!dashboard::serve(r, to)) pass_on(std::move(r), to);
 }
 
-void dashboard_proxy::pass_on(net::http::request r, const net::http::responder& to) const {
+net::http::client_request dashboard_proxy::as_user(net::http::request r) const {
   net::http::client_request out;
   out.method = r.method;
   out.target = prefix_ + r.path + (r.query.empty() ? "" : "?" + r.query);
   out.fields = without(r.fields, of_request);
   if (!token_.empty()) out.fields.set("Authorization", "Bearer " + token_);
   if (!r.body.empty()) out.body = std::make_shared<const std::string>(std::move(r.body));
+  return out;
+}
+
+void dashboard_proxy::open_socket(const net::http::request& r, const net::http::responder& to) const {
+  if (r.path != "/dashboard/stream") return relay_socket(*server_, as_user(r), to);
+  auto query = net::http::parse_query(r.query);
+  auto path = net::http::first(query, "path"), accept = net::http::first(query, "accept");
+  // Both go into the head of a request as they are.
+  auto is_plain = [](std::string_view text) {
+    return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+  };
+  if (!path.starts_with('/') || !is_plain(path) || !is_plain(accept))
+    return refuse_browser(to, 400, "A stream needs a path, and neither it nor `accept` may have spaces.\n");
+  net::http::request inner;
+  inner.method = "GET";
+  inner.path = path;
+  if (!accept.empty()) inner.fields.set("Accept", accept);
+  stream_over_socket(*server_, as_user(std::move(inner)), r, to);
+}
+
+void dashboard_proxy::pass_on(net::http::request r, const net::http::responder& to) const {
   auto writer = std::make_shared<net::http::stream_writer>(); // There is none before the head has come.
   net::http::stream_callbacks back;
   back.on_head = [writer, to](int code, const net::http::headers& fields) {
@@ -89,7 +125,7 @@ void dashboard_proxy::pass_on(net::http::request r, const net::http::responder& 
     if (!*writer) return refuse_browser(to, 502, error ? error->message + "\n" : "no answer\n");
     error ? writer->abort() : writer->finish();
   };
-  auto cancel = server_->stream(std::move(out), std::move(back));
+  auto cancel = server_->stream(as_user(std::move(r)), std::move(back));
   to.on_close(std::move(cancel));
 }
 

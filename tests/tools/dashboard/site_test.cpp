@@ -1,4 +1,5 @@
 #include "net/http/client.hpp"
+#include "net/http/gzip.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/server.hpp"
 #include "tools/dashboard/site.hpp"
@@ -41,6 +42,25 @@ TEST_F(site_test, no_script_from_elsewhere_runs_in_it) {
   auto policy = std::string(ask("/dashboard/").fields.find("content-security-policy"));
   EXPECT_THAT(policy, HasSubstr("default-src 'none'; script-src 'self'"));
   EXPECT_THAT(policy, ::testing::Not(HasSubstr("unsafe")));
+}
+
+TEST_F(site_test, pages_are_compressed_for_who_accepts_it) {
+  auto packed = *client->call({.target = "/dashboard/", .fields = {{"Accept-Encoding", "gzip, br"}}});
+  EXPECT_EQ(packed.fields.find("content-encoding"), "gzip");
+  EXPECT_EQ(net::http::gunzip(packed.body, 1 << 20), ask("/dashboard/").body);
+}
+
+TEST(site, the_token_of_a_browsers_socket_becomes_the_bearer_token) {
+  auto taken = [](net::http::headers fields) {
+    net::http::request r;
+    r.fields = std::move(fields);
+    r.fields.add("Sec-WebSocket-Protocol", "base64url.bearer.authorization.k8s.io.c2VjcmV0, v5.channel.k8s.io");
+    take_socket_token(r);
+    return std::string(r.fields.find("authorization"));
+  };
+  EXPECT_EQ(taken({{"Upgrade", "websocket"}}), "Bearer secret");
+  EXPECT_EQ(taken({{"Upgrade", "websocket"}, {"Authorization", "Bearer first"}}), "Bearer first");
+  EXPECT_EQ(taken({}), "");
 }
 
 TEST_F(site_test, other_requests_are_for_others) {

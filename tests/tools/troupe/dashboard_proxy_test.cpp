@@ -21,6 +21,7 @@ struct dashboard_proxy_test : ::testing::Test {
   std::unique_ptr<net::http::server> door =
       *net::http::server::start({}, [this](auto r, auto to) { proxy.handle(std::move(r), to); });
   std::shared_ptr<net::http::client> browser = client_of(*door);
+  std::string cookie = "troupe-dashboard-" + std::to_string(door->port()) + "=key";
 
   ~dashboard_proxy_test() override {
     browser->close();
@@ -38,18 +39,35 @@ struct dashboard_proxy_test : ::testing::Test {
 TEST_F(dashboard_proxy_test, who_knows_the_address_acts_as_the_user_of_the_kubeconfig) {
   auto opened = ask("/?key=key", {});
   EXPECT_EQ(opened.status, 302);
-  EXPECT_EQ(opened.fields.find("set-cookie"), "troupe-dashboard=key; Path=/; HttpOnly; SameSite=Strict");
-  EXPECT_EQ(ask("/dashboard/", {{"Cookie", "a=b; troupe-dashboard=key"}}).status, 200);
-  auto answer = ask("/api/v1/pods?limit=1", {{"Cookie", "troupe-dashboard=key"}, {"Authorization", "Bearer other"}});
+  EXPECT_EQ(opened.fields.find("set-cookie"), cookie + "; Path=/; HttpOnly; SameSite=Strict");
+  EXPECT_EQ(ask("/dashboard/", {{"Cookie", "a=b; " + cookie}}).status, 200);
+  auto answer = ask("/api/v1/pods?limit=1", {{"Cookie", cookie}, {"Authorization", "Bearer other"}});
   EXPECT_EQ(answer.body, "GET /behind/api/v1/pods?limit=1\nauthorization Bearer secret-token\ncookie \nbody ");
 }
 
 TEST_F(dashboard_proxy_test, nobody_else_does) {
   EXPECT_EQ(ask("/?key=guess", {}).status, 403);
   EXPECT_EQ(ask("/api/v1/secrets", {}).status, 403);
-  EXPECT_EQ(ask("/api/v1/secrets", {{"Cookie", "troupe-dashboard=guess"}}).status, 403);
+  EXPECT_EQ(ask("/api/v1/secrets", {{"Cookie", cookie + "-guess"}}).status, 403);
   // A page of somebody else whose name points here.
   EXPECT_EQ(ask("/?key=key", {{"Host", "example.org:80"}}).status, 403);
+  // A page at another port of this machine, to which the browser adds the cookie.
+  EXPECT_EQ(ask("/api/v1/secrets", {{"Cookie", cookie}, {"Origin", "http://127.0.0.1:1"}}).status, 403);
+}
+
+TEST_F(dashboard_proxy_test, a_stream_is_opened_for_a_plain_path_alone) {
+  auto open = [&](const std::string& query) {
+    net::http::headers fields{{"Cookie", cookie},
+                              {"Connection", "Upgrade"},
+                              {"Upgrade", "websocket"},
+                              {"Sec-WebSocket-Version", "13"},
+                              {"Sec-WebSocket-Key", "MDEyMzQ1Njc4OWFiY2RlZg=="}};
+    return browser->call_upgrade({.target = "/dashboard/stream?" + query, .fields = fields})->response.status;
+  };
+  EXPECT_EQ(open("path=%2Fapi%2Fv1%2Fpods%3Fwatch%3Dtrue"), 101);
+  EXPECT_EQ(open("path=pods"), 400);
+  EXPECT_EQ(open("path=%2Fapi%0D%0A"), 400);
+  EXPECT_EQ(open("path=%2Fapi&accept=a%0Ab"), 400);
 }
 
 } // namespace

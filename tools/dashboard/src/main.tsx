@@ -1,30 +1,41 @@
 import { signal } from "@preact/signals";
 import { render } from "preact";
+import { useEffect, useErrorBoundary } from "preact/hooks";
 import { signInWanted, words } from "./api/http";
-import { discover } from "./api/kinds";
-import { whoAmI } from "./api/user";
+import { discover, kindNamed, pathOf } from "./api/kinds";
+import { isAllowed, pods } from "./api/rights";
+import { user, whoAmI } from "./api/user";
+import { Actors } from "./pages/actors";
 import { Create } from "./pages/create";
+import { Faults } from "./pages/faults";
 import { Frame } from "./pages/frame";
-import { Actors, Store } from "./pages/inside";
 import { List } from "./pages/list";
+import { Load } from "./pages/load";
 import { Missing } from "./pages/missing";
 import { ObjectPage } from "./pages/object";
 import { Overview } from "./pages/overview";
 import { SignIn } from "./pages/sign_in";
+import { Store } from "./pages/store";
+import { Problem } from "./parts/blocks";
+import { scope } from "./parts/scope";
+import { useAnswer, useTable } from "./parts/use";
 import { route } from "./route";
 import { t } from "./text";
 
 const ready = signal(false);
 const problem = signal("");
 
-/** Types come and go while the page is open. */
-const lookAgain = 30_000;
+/** Who has rights in one namespace alone begins there, and not with a page of refusals. */
+async function chooseScope(): Promise<void> {
+  if (scope.value || (await isAllowed({ verb: "list", kind: pods }))) return;
+  scope.value = /^system:serviceaccount:([^:]+):/.exec(user.value)?.[1] ?? "default";
+}
 
 async function begin(): Promise<void> {
   try {
     await whoAmI();
     if (signInWanted.value) return;
-    await discover();
+    await Promise.all([discover(), chooseScope()]);
     ready.value = true;
     problem.value = "";
   } catch (e) {
@@ -33,7 +44,27 @@ async function begin(): Promise<void> {
   }
 }
 
+/** Types come and go while the page is open: at once for who may watch their definitions, else within seconds. */
+function Discovery() {
+  const kind = kindNamed("customresourcedefinitions.apiextensions.k8s.io");
+  const definitions = useTable(kind ? pathOf(kind) : "").items.value;
+  const { again } = useAnswer(discover, "types", 15_000);
+  useEffect(() => {
+    const timer = definitions.length ? setTimeout(again, 300) : 0;
+    return () => clearTimeout(timer);
+  }, [definitions]);
+  return null;
+}
+
 function Page() {
+  // Objects of added types may have anything in their fields: the menu stays, whatever becomes of a page.
+  const [failure] = useErrorBoundary() as [unknown, unknown];
+  if (failure)
+    return (
+      <div class="page">
+        <Problem text={words(failure)} />
+      </div>
+    );
   const [page, ...rest] = route.value.parts;
   switch (page) {
     case undefined:
@@ -42,10 +73,14 @@ function Page() {
       return <List name={rest[0] ?? ""} />;
     case "object":
       return <ObjectPage parts={rest} />;
+    case "load":
+      return <Load />;
     case "actors":
       return <Actors />;
     case "store":
       return <Store />;
+    case "faults":
+      return <Faults />;
     case "create":
       return <Create />;
     default:
@@ -58,7 +93,8 @@ function App() {
   if (!ready.value) return <p class="page faint">{problem.value || t("loading")}</p>;
   return (
     <Frame>
-      <Page />
+      <Discovery />
+      <Page key={route.value.parts.join("/")} />
     </Frame>
   );
 }
@@ -66,6 +102,3 @@ function App() {
 const root = document.getElementById("app");
 if (root) render(<App />, root);
 void begin();
-setInterval(() => {
-  if (ready.value && !document.hidden) discover().catch(() => undefined);
-}, lookAgain);

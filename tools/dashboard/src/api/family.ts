@@ -1,129 +1,145 @@
-import { get } from "./http";
-import { kindOf, nameOf } from "./kinds";
 import type { Reference, Thing } from "./objects";
+import { containersOf, specOf, statusesOf } from "./pods";
 
-/** A thing on the map of an application. */
-export interface Member {
+/** What the map needs to know of an object; a namespace may have thousands. */
+export interface Relative {
   id: string;
+  apiVersion: string;
   kind: string;
   name: string;
-  /** Where its page is: the type's name, or nothing. */
-  type: string;
-  /** Its place from left to right. */
-  column: number;
   state: string;
+  owners: Reference[];
+  /** What it names: the volumes of a pod, the services of an ingress. */
+  uses: Reference[];
+  labels: Record<string, string>;
+  /** Of a service. */
+  selector: [string, string][];
+  /** A replica set of a version that is gone has no pods and says nothing. */
+  spent: boolean;
 }
 export interface Family {
-  members: Member[];
+  members: Relative[];
   links: [string, string][];
 }
 
-interface List {
-  items: Thing[] | null;
-}
-
-const columns: Record<string, number> = { Ingress: 0, Service: 1, ReplicaSet: 3, Job: 3, Pod: 4 };
-const ofPods = 5;
-const workload = 2;
-
-function idOf(kind: string, name: string): string {
-  return `${kind}/${name}`;
-}
-
-/** An object of a list comes without its kind. */
-async function listed(path: string, kind: string, apiVersion: string): Promise<Thing[]> {
-  const list = await get<List>(path).catch((): List => ({ items: [] }));
-  return (list.items ?? []).map((thing) => ({ ...thing, kind, apiVersion }));
-}
-
-interface PodSpec {
-  volumes?: {
-    persistentVolumeClaim?: { claimName: string };
-    configMap?: { name: string };
-    secret?: { secretName: string };
-  }[];
-}
 interface IngressSpec {
   defaultBackend?: { service?: { name: string } };
   rules?: { http?: { paths: { backend: { service?: { name: string } } }[] } }[];
 }
 
-function usedBy(pod: Thing): Reference[] {
-  const { volumes = [] } = pod.spec as unknown as PodSpec;
-  return volumes.flatMap((v): Reference[] => {
-    if (v.persistentVolumeClaim) return [{ kind: "PersistentVolumeClaim", name: v.persistentVolumeClaim.claimName }];
-    if (v.configMap) return [{ kind: "ConfigMap", name: v.configMap.name }];
-    return v.secret ? [{ kind: "Secret", name: v.secret.secretName }] : [];
+function idOf({ kind, name }: { kind: string; name: string }): string {
+  return `${kind}/${name}`;
+}
+
+function usesOf(thing: Thing): Reference[] {
+  const named = (kind: string, names: (string | undefined)[]) =>
+    [...new Set(names)].flatMap((name) => (name ? [{ apiVersion: "v1", kind, name }] : []));
+  if (thing.kind === "Ingress") {
+    const { defaultBackend, rules = [] } = (thing.spec ?? {}) as IngressSpec;
+    const backends = [defaultBackend, ...rules.flatMap((rule) => rule.http?.paths ?? []).map((path) => path.backend)];
+    return named(
+      "Service",
+      backends.map((backend) => backend?.service?.name),
+    );
+  }
+  if (thing.kind !== "Pod") return [];
+  const { volumes = [] } = specOf(thing);
+  const sources = containersOf(specOf(thing)).flatMap((container) => container.envFrom ?? []);
+  const values = containersOf(specOf(thing)).flatMap((container) => container.env ?? []);
+  return [
+    ...named(
+      "PersistentVolumeClaim",
+      volumes.map((v) => v.persistentVolumeClaim?.claimName),
+    ),
+    ...named("ConfigMap", [
+      ...volumes.map((v) => v.configMap?.name),
+      ...sources.map((source) => source.configMapRef?.name),
+      ...values.map((value) => value.valueFrom?.configMapKeyRef?.name),
+    ]),
+    ...named("Secret", [
+      ...volumes.map((v) => v.secret?.secretName),
+      ...sources.map((source) => source.secretRef?.name),
+      ...values.map((value) => value.valueFrom?.secretKeyRef?.name),
+    ]),
+  ];
+}
+
+function stateOf(thing: Thing): string {
+  if (thing.metadata.deletionTimestamp) return "Terminating";
+  const wanted = thing.spec?.["replicas"];
+  if (typeof wanted === "number") return `${String(thing.status?.["readyReplicas"] ?? 0)}/${wanted}`;
+  const waiting = thing.kind === "Pod" ? statusesOf(thing).find((s) => s.state?.waiting) : undefined;
+  return waiting?.state?.waiting?.reason ?? String(thing.status?.["phase"] ?? "");
+}
+
+export function relativeOf(thing: Thing): Relative {
+  const { apiVersion, kind, metadata } = thing;
+  return {
+    id: idOf({ kind, name: metadata.name }),
+    apiVersion,
+    kind,
+    name: metadata.name,
+    state: stateOf(thing),
+    owners: metadata.ownerReferences ?? [],
+    uses: usesOf(thing),
+    labels: metadata.labels ?? {},
+    selector: kind === "Service" ? Object.entries((thing.spec?.["selector"] ?? {}) as Record<string, string>) : [],
+    spent: kind === "ReplicaSet" && thing.spec?.["replicas"] === 0 && !thing.status?.["replicas"],
+  };
+}
+
+/** Of an object of which only a reference is known. */
+function stranger(to: Reference): Relative {
+  return relativeOf({
+    apiVersion: to.apiVersion ?? "",
+    kind: to.kind,
+    metadata: { name: to.name },
+    spec: { containers: [] },
   });
 }
 
-function servicesOf(ingress: Thing): string[] {
-  const { defaultBackend, rules = [] } = ingress.spec as unknown as IngressSpec;
-  const paths = rules.flatMap((rule) => rule.http?.paths ?? []);
-  return [defaultBackend, ...paths.map((path) => path.backend)].flatMap((b) => (b?.service ? [b.service.name] : []));
-}
-
-function selects(service: Thing, pod: Thing): boolean {
-  const wanted = Object.entries((service.spec?.["selector"] ?? {}) as Record<string, string>);
-  return wanted.length > 0 && wanted.every(([key, value]) => pod.metadata.labels?.[key] === value);
-}
-
-/** What belongs to one object: who owns it, what it owns, who leads to its pods and what they use. */
-export async function familyOf(thing: Thing): Promise<Family> {
-  const ns = thing.metadata.namespace ?? "";
-  const inside = `namespaces/${ns}`;
-  const [pods, services, sets, jobs, ingresses] = await Promise.all([
-    listed(`/api/v1/${inside}/pods`, "Pod", "v1"),
-    listed(`/api/v1/${inside}/services`, "Service", "v1"),
-    listed(`/apis/apps/v1/${inside}/replicasets`, "ReplicaSet", "apps/v1"),
-    listed(`/apis/batch/v1/${inside}/jobs`, "Job", "batch/v1"),
-    listed(`/apis/networking.k8s.io/v1/${inside}/ingresses`, "Ingress", "networking.k8s.io/v1"),
-  ]);
-  const members = new Map<string, Member>();
+/**
+ * The application around one object. Links point from who leads to whom it leads to: ingress, service or owner, pod,
+ * what it uses. The family is all that the object leads to, and all that leads to these, up to its pods.
+ */
+export function familyOf(start: Relative, known: readonly Relative[]): Family {
+  const all = new Map([...known.filter((each) => !each.spent), start].map((each) => [each.id, each]));
   const links: [string, string][] = [];
-  const add = (kind: string, name: string, apiVersion: string, column: number, state = ""): string => {
-    const id = idOf(kind, name);
-    const known = kindOf(apiVersion, kind);
-    if (!members.has(id)) members.set(id, { id, kind, name, type: known ? nameOf(known) : "", column, state });
-    return id;
+  const services = known.filter((each) => each.selector.length > 0);
+  const meet = (to: Reference) => {
+    if (!all.has(idOf(to))) all.set(idOf(to), stranger(to));
+    return idOf(to);
   };
-  const put = (t: Thing) =>
-    add(t.kind, t.metadata.name, t.apiVersion, columns[t.kind] ?? workload, String(t.status?.["phase"] ?? ""));
-
-  const owned = [...sets, ...jobs, ...pods];
-  const down = (owner: Thing) => {
-    const id = put(owner);
-    for (const child of owned) {
-      if (!child.metadata.ownerReferences?.some((o) => o.uid === owner.metadata.uid)) continue;
-      // Replica sets of versions that are gone have no pods and say nothing.
-      if (child.kind === "ReplicaSet" && child.spec?.["replicas"] === 0) continue;
-      links.push([id, put(child)]);
-      down(child);
-    }
-  };
-  down(thing);
-  for (let below = thing, left = 5; left > 0; left -= 1) {
-    const owner = below.metadata.ownerReferences?.find((o) => o.controller);
-    if (!owner) break;
-    const id = add(owner.kind, owner.name, owner.apiVersion ?? "", columns[owner.kind] ?? workload);
-    links.push([id, idOf(below.kind, below.metadata.name)]);
-    const next = owned.find((t) => t.metadata.uid === owner.uid);
-    if (!next) break;
-    below = next;
+  for (const each of [...all.values()]) {
+    for (const owner of each.owners) links.push([meet(owner), each.id]);
+    for (const used of each.uses) links.push([each.id, meet(used)]);
+    if (each.kind !== "Pod") continue;
+    for (const service of services)
+      if (service.selector.every(([key, value]) => each.labels[key] === value)) links.push([service.id, each.id]);
   }
-  const isHere = (t: Thing) => members.has(idOf(t.kind, t.metadata.name));
-  if (thing.kind === "Ingress")
-    for (const service of services) if (servicesOf(thing).includes(service.metadata.name)) put(service);
-  for (const service of services)
-    for (const pod of pods) {
-      if (!selects(service, pod) || !(isHere(pod) || isHere(service))) continue;
-      links.push([put(service), put(pod)]);
+  const reach = (from: Iterable<string>, side: 0 | 1) => {
+    const next = new Map<string, string[]>();
+    for (const link of links) {
+      const ends = next.get(link[side]) ?? [];
+      ends.push(side ? link[0] : link[1]);
+      next.set(link[side], ends);
     }
-  for (const ingress of ingresses)
-    for (const name of servicesOf(ingress))
-      if (members.has(idOf("Service", name))) links.push([put(ingress), idOf("Service", name)]);
-  for (const pod of pods.filter(isHere))
-    for (const used of usedBy(pod))
-      links.push([idOf("Pod", pod.metadata.name), add(used.kind, used.name, "v1", ofPods)]);
-  return { members: [...members.values()], links };
+    const found = new Set(from);
+    for (const id of found) for (const other of next.get(id) ?? []) found.add(other);
+    return found;
+  };
+  const below = reach([start.id], 0);
+  // Others who use the same secret are not of the family.
+  const shared = (id: string) => /^(ConfigMap|Secret|PersistentVolumeClaim)\//.test(id) && id !== start.id;
+  const ids = new Set([
+    ...below,
+    ...reach(
+      [...below].filter((id) => !shared(id)),
+      1,
+    ),
+  ]);
+  return {
+    members: [...ids].flatMap((id) => all.get(id) ?? []),
+    links: links.filter(([from, to]) => ids.has(from) && ids.has(to)),
+  };
 }

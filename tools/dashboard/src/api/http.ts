@@ -38,7 +38,7 @@ export function takeToken(text: string): void {
   else sessionStorage.removeItem(kept);
 }
 
-async function statusOf(answer: Response): Promise<Status> {
+export async function statusIn(answer: Response): Promise<Status> {
   const text = await answer.text();
   try {
     return JSON.parse(text) as Status;
@@ -60,7 +60,7 @@ export async function ask(path: string, options: Options = {}): Promise<Response
   });
   if (answer.ok) return answer;
   if (answer.status === 401) signInWanted.value = true;
-  throw new Refused(answer.status, await statusOf(answer));
+  throw new Refused(answer.status, await statusIn(answer));
 }
 
 export async function get<T>(path: string, options: Options = {}): Promise<T> {

@@ -15,7 +15,7 @@ export interface Kind {
 
 interface Discovered {
   items: {
-    metadata: { name?: string };
+    metadata?: { name?: string };
     versions: {
       version: string;
       resources?: {
@@ -34,13 +34,18 @@ export const kinds = signal<readonly Kind[]>([]);
 
 const accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
+let described = "";
+
 export async function discover(): Promise<void> {
   const lists = await Promise.all(["/api", "/apis"].map((path) => get<Discovered>(path, { accept })));
+  const text = JSON.stringify(lists);
+  if (text === described) return;
+  described = text;
   const found = new Map<string, Kind>();
   for (const group of lists.flatMap((list) => list.items))
     for (const version of group.versions)
       for (const r of version.resources ?? []) {
-        const name = group.metadata.name ?? "";
+        const name = group.metadata?.name ?? "";
         const key = `${r.resource}.${name}`;
         // The server names the version that it likes best first.
         if (found.has(key) || !r.responseKind) continue;

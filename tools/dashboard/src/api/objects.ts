@@ -1,4 +1,4 @@
-import { get, send } from "./http";
+import { send } from "./http";
 import { pathOf, type Kind } from "./kinds";
 
 export interface Reference {
@@ -38,20 +38,43 @@ export interface Thing {
   [member: string]: unknown;
 }
 
-export function read(kind: Kind, ns: string, name: string): Promise<Thing> {
-  return get<Thing>(pathOf(kind, ns, name));
+/** Where an object is. */
+export interface Place {
+  kind: Kind;
+  /** Empty for types outside of namespaces. */
+  ns: string;
+  name: string;
 }
 
-export function remove(kind: Kind, ns: string, name: string): Promise<unknown> {
-  return send("DELETE", pathOf(kind, ns, name), { propagationPolicy: "Background" });
+export function remove({ kind, ns, name }: Place, withDependents: boolean): Promise<unknown> {
+  return send("DELETE", pathOf(kind, ns, name), { propagationPolicy: withDependents ? "Background" : "Orphan" });
 }
 
-export function patch(kind: Kind, ns: string, name: string, change: unknown, subresource = ""): Promise<Thing> {
-  return send("PATCH", pathOf(kind, ns, name, subresource), change, "application/merge-patch+json");
+export function patch({ kind, ns, name }: Place, change: unknown, subresource = "", query = ""): Promise<Thing> {
+  return send("PATCH", pathOf(kind, ns, name, subresource) + query, change, "application/merge-patch+json");
 }
 
 /** As `kubectl rollout restart`: another annotation makes other pods. */
-export function restart(kind: Kind, ns: string, name: string, now: Date): Promise<Thing> {
+export function restart(place: Place, now: Date): Promise<Thing> {
   const annotations = { "kubectl.kubernetes.io/restartedAt": now.toISOString() };
-  return patch(kind, ns, name, { spec: { template: { metadata: { annotations } } } });
+  return patch(place, { spec: { template: { metadata: { annotations } } } });
+}
+
+export function writeOptions(dryRun: boolean): string {
+  return `?fieldManager=troupe-dashboard&fieldValidation=Strict${dryRun ? "&dryRun=All" : ""}`;
+}
+
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** The merge patch from one value to another: what others change meanwhile in other fields stays. */
+export function changeBetween(before: unknown, after: unknown): unknown {
+  if (!isRecord(before) || !isRecord(after)) return after;
+  const changed = Object.keys({ ...before, ...after }).filter(
+    (key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]),
+  );
+  return Object.fromEntries(
+    changed.map((key) => [key, Object.hasOwn(after, key) ? changeBetween(before[key], after[key]) : null]),
+  );
 }

@@ -1,100 +1,179 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { takeToken, token } from "../api/http";
-import { kinds, nameOf } from "../api/kinds";
+import { kinds, nameOf, type Kind } from "../api/kinds";
+import { cutOff } from "../api/live";
 import { user } from "../api/user";
+import { Icon, type IconName } from "../parts/icon";
 import { Notice } from "../parts/notice";
-import { plural, sections } from "../parts/sections";
+import { isCommon, plural, sections } from "../parts/sections";
+import { dark, switchTheme } from "../parts/theme";
 import { link, route } from "../route";
 import { language, t } from "../text";
 import { Search, searching } from "./search";
 
 const menuOpen = signal(false);
 
-function Menu() {
-  const [page = "", what = ""] = route.value.parts;
-  const item = (to: string, text: string, here: boolean) => (
-    <a href={to} aria-current={here ? "page" : undefined} key={to}>
-      {text}
+function Entry(props: { to: string[]; here: boolean; children: ComponentChildren }) {
+  return (
+    <a href={link(props.to)} aria-current={props.here ? "page" : undefined} onClick={() => (menuOpen.value = false)}>
+      {props.children}
     </a>
   );
+}
+
+function Group({
+  name,
+  open,
+  children,
+}: {
+  name: IconName & Parameters<typeof t>[0];
+  open: boolean;
+  children: ComponentChildren;
+}) {
+  const element = useRef<HTMLDetailsElement>(null);
+  // It opens by itself, and only the user closes it.
+  useEffect(() => {
+    if (open && element.current) element.current.open = true;
+  }, [open]);
   return (
-    <nav class={menuOpen.value ? "menu open" : "menu"} aria-label={t("menu")} onClick={() => (menuOpen.value = false)}>
-      {item(link([]), t("overview"), page === "")}
-      {sections(kinds.value).map(({ title, kinds: of }) => (
-        <details key={title} open={title === "workloads" || of.some((kind) => nameOf(kind) === what)}>
-          <summary onClick={(e) => e.stopPropagation()}>{t(title)}</summary>
-          {of.map((kind) => item(link(["list", nameOf(kind)]), plural(kind), what === nameOf(kind)))}
-        </details>
+    <details ref={element}>
+      <summary>
+        <Icon name={name} /> {t(name)}
+      </summary>
+      {children}
+    </details>
+  );
+}
+
+function Types({ all, current }: { all: Kind[]; current: string }) {
+  const [whole, setWhole] = useState(false);
+  const shown = all.filter((kind) => whole || isCommon(kind) || nameOf(kind) === current);
+  return (
+    <>
+      {shown.map((kind) => (
+        <Entry key={nameOf(kind)} to={["list", nameOf(kind)]} here={nameOf(kind) === current}>
+          {plural(kind)}
+        </Entry>
       ))}
-      <details open>
-        <summary onClick={(e) => e.stopPropagation()}>{t("inside")}</summary>
-        {item(link(["actors"]), t("actors"), page === "actors")}
-        {item(link(["store"]), t("store"), page === "store")}
-      </details>
+      {shown.length < all.length && (
+        <button class="plain" onClick={() => setWhole(true)}>
+          {t("more", all.length - shown.length)}
+        </button>
+      )}
+    </>
+  );
+}
+
+export function LanguageChoice() {
+  return (
+    <select
+      aria-label="Language / 语言"
+      value={language.value}
+      onChange={(e) => (language.value = e.currentTarget.value === "zh" ? "zh" : "en")}
+    >
+      <option value="en">English</option>
+      <option value="zh">中文</option>
+    </select>
+  );
+}
+
+function Menu() {
+  const [page = "", type = ""] = route.value.parts;
+  const signOut = () => {
+    takeToken("");
+    sessionStorage.clear();
+    location.reload();
+  };
+  return (
+    <nav class={menuOpen.value ? "menu open" : "menu"} aria-label={t("menu")}>
+      <div class="entries">
+        <Entry to={[]} here={page === ""}>
+          <Icon name="overview" /> {t("overview")}
+        </Entry>
+        <Entry to={["load"]} here={page === "load"}>
+          <Icon name="load" /> {t("load")}
+        </Entry>
+        {sections(kinds.value).map(({ title, kinds: all }) => (
+          <Group
+            key={title}
+            name={title}
+            open={title === "workloads" || title === "extensions" || all.some((kind) => nameOf(kind) === type)}
+          >
+            <Types all={all} current={type} />
+          </Group>
+        ))}
+        <Group name="inside" open>
+          {(["actors", "store", "faults"] as const).map((each) => (
+            <Entry key={each} to={[each]} here={page === each}>
+              {t(each)}
+            </Entry>
+          ))}
+        </Group>
+      </div>
+      <div class="account">
+        <span class="faint" title={t("signedInAs", user.value)}>
+          {user.value.replace(/^system:serviceaccount:/, "")}
+        </span>
+        <LanguageChoice />
+        <button aria-label={t("darkMode")} title={t("darkMode")} aria-pressed={dark.value} onClick={switchTheme}>
+          <Icon name="theme" />
+        </button>
+        {token.value && <button onClick={signOut}>{t("signOut")}</button>}
+      </div>
     </nav>
   );
 }
 
 export function Frame({ children }: { children: ComponentChildren }) {
+  const main = useRef<HTMLElement>(null);
   useEffect(() => {
     const key = (e: KeyboardEvent) => {
+      if (e.key === "Escape") menuOpen.value = false;
       const typing = e.target instanceof HTMLElement && /^(INPUT|TEXTAREA|SELECT)$/.test(e.target.tagName);
       if (e.key !== "/" || typing) return;
       e.preventDefault();
       searching.value = true;
     };
     addEventListener("keydown", key);
-    return () => {
-      removeEventListener("keydown", key);
-    };
+    return () => removeEventListener("keydown", key);
   }, []);
+  useEffect(() => main.current?.scrollTo(0, 0), [route.value.parts.join("/")]);
   return (
     <div class="frame">
       <header>
+        <button class="skip" onClick={() => main.current?.focus()}>
+          {t("skip")}
+        </button>
         <button
           class="plain only-narrow"
+          aria-label={t("menu")}
           aria-expanded={menuOpen.value}
           onClick={() => (menuOpen.value = !menuOpen.value)}
         >
-          ☰<span class="hidden">{t("menu")}</span>
+          <Icon name="menu" />
         </button>
         <a class="brand" href={link([])}>
-          <img src="./icon.svg" alt="" width="24" height="24" /> Troupe
+          <img src="./icon.svg" alt="" width="26" height="26" /> Troupe
         </a>
         <button class="search-door" onClick={() => (searching.value = true)}>
-          {t("search")} <kbd>/</kbd>
+          <Icon name="search" /> <span>{t("search")}</span> <kbd>/</kbd>
         </button>
-        <a class="button" href={link(["create"])}>
-          + {t("create")}
+        <a class="button primary" href={link(["create"])}>
+          <Icon name="plus" /> {t("create")}
         </a>
-        <select
-          aria-label="Language"
-          value={language.value}
-          onChange={(e) => (language.value = e.currentTarget.value === "zh" ? "zh" : "en")}
-        >
-          <option value="en">English</option>
-          <option value="zh">中文</option>
-        </select>
-        <span class="user" title={t("signedInAs", user.value)}>
-          {user.value}
-        </span>
-        {token.value && (
-          <button
-            class="plain"
-            onClick={() => {
-              takeToken("");
-              location.reload();
-            }}
-          >
-            {t("signOut")}
-          </button>
-        )}
       </header>
       <Menu />
-      <main>{children}</main>
-      <Search />
+      <main ref={main} tabIndex={-1}>
+        {cutOff.value.size > 0 && (
+          <p class="outage" role="alert">
+            {t("outage")}
+          </p>
+        )}
+        {children}
+      </main>
+      {searching.value && <Search />}
       <Notice />
     </div>
   );

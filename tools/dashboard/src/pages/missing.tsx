@@ -1,10 +1,11 @@
+import { Head } from "../parts/blocks";
 import { link } from "../route";
 import { t } from "../text";
 
 export function Missing() {
   return (
     <div class="page">
-      <p>{t("noSuchPage")}</p>
+      <Head title={t("noSuchPage")} />
       <a href={link([])}>{t("overview")}</a>
     </div>
   );

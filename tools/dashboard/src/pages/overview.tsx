@@ -1,192 +1,195 @@
 import { get } from "../api/http";
-import type { LiveTable, Row } from "../api/live_table";
-import type { Thing } from "../api/objects";
+import { aboutObject, byCause, type Why } from "../api/inspect";
+import { kindNamed, pathOf, type Kind } from "../api/kinds";
+import type { LiveTable, Row } from "../api/live";
+import { Age, Badge, Head, Note, Panel, Table } from "../parts/blocks";
 import { now } from "../parts/clock";
+import { Events } from "../parts/events";
+import { scope, ScopeChoice } from "../parts/scope";
+import { plural } from "../parts/sections";
 import { toneOf, toneOfShare } from "../parts/tone";
-import { useAnswer, useTable } from "../parts/use";
-import { link } from "../route";
-import { bytes, duration, quantity, t } from "../text";
-import { State } from "./list";
+import { useAnswer, useObjects, useTable } from "../parts/use";
+import { link, objectLink } from "../route";
+import { bytes, figure, quantity, t } from "../text";
+import { LoadInBrief } from "./load";
 
-interface Usage {
-  items: { metadata: { name: string }; usage: { cpu: string; memory: string } }[];
-}
-interface Capacity {
-  allocatable?: { cpu?: string; memory?: string };
+/** What is not done after so many seconds needs attention. */
+const patience = 10;
+const troublesShown = 8;
+
+interface Watched {
+  type: string;
+  kind: Kind | undefined;
+  table: LiveTable;
+  /** Rows that are not as they should be. */
+  unwell: { row: Row; text: string }[];
 }
 
-function Card(props: { title: string; to: string; count: number; text: string; share: number; table: LiveTable }) {
-  const whole = props.share >= 1;
+function healthOf(table: LiveTable, row: Row): { text: string; well: boolean } {
+  const status = table.cell(row, "Status").split(",")[0] ?? "";
+  const share = table.cell(row, "Ready");
+  if (status && status !== "Running") return { text: status, well: toneOf(status) === "good" };
+  if (share) return { text: share, well: toneOfShare(share) === "good" };
+  return { text: "", well: true };
+}
+
+function useWatched(type: string): Watched {
+  const kind = kindNamed(type);
+  const table = useTable(kind ? pathOf(kind, scope.value) : "");
+  const unwell = table.items.value.flatMap((row) => {
+    const { text, well } = healthOf(table, row);
+    return well ? [] : [{ row, text }];
+  });
+  return { type, kind, table, unwell };
+}
+
+function Card(props: { title: string; to: string; figure: string; text: string; share: number; tone: string }) {
   return (
-    <a class="card" href={props.to}>
+    <a class="panel card" href={props.to}>
       <h2>{props.title}</h2>
-      <strong>{props.count}</strong>
-      <span class={`tone ${whole ? "good" : "busy"}`}>{props.text}</span>
-      <progress value={props.share} max={1} aria-label={props.text} />
-      {props.table.state.value !== "live" && <State table={props.table} />}
+      <strong>{props.figure}</strong>
+      <span class={`tone ${props.tone}`}>{props.text}</span>
+      <progress class={props.tone} value={props.share} max={1} aria-hidden="true" />
     </a>
   );
 }
 
-function cell(table: LiveTable, row: Row, name: string): string {
-  const at = table.columns.value.findIndex((column) => column.name === name);
-  return String(row.cells[at] ?? "");
-}
-
-/** Rows of which a column says that something is wrong, or not done for a while. */
-function troubled(table: LiveTable, column: string): Row[] {
-  const patience = 60;
-  return [...table.rows.values()].filter((row) => {
-    const text = cell(table, row, column);
-    const tone = toneOf(text) || toneOfShare(text);
-    return tone === "bad" || (tone === "busy" && now.value - row.created > patience);
-  });
-}
-
-interface EventItem {
-  metadata: { uid: string; namespace: string };
-  involvedObject: { kind: string; name: string };
-  reason?: string;
-  message?: string;
-  lastTimestamp?: string;
-}
-
-function Warnings() {
-  const query = new URLSearchParams({ fieldSelector: "type=Warning" });
-  const { value, problem } = useAnswer(
-    () => get<{ items: EventItem[] }>(`/api/v1/events?${query.toString()}`),
-    "warnings",
-    10_000,
-  );
-  if (problem) return <p class="faint">{problem}</p>;
-  const latest = [...(value?.items ?? [])]
-    .sort((a, b) => (b.lastTimestamp ?? "").localeCompare(a.lastTimestamp ?? ""))
-    .slice(0, 12);
+function Count({ of: { type, kind, table, unwell } }: { of: Watched }) {
+  if (!kind || table.state.value === "refused") return null;
+  const all = table.items.value.length;
+  const well = all - unwell.length;
+  const loading = table.state.value === "loading";
   return (
-    <section>
-      <h2>{t("warnings")}</h2>
-      {!latest.length && <p class="faint">{t("noEvents")}</p>}
-      <table>
-        <tbody>
-          {latest.map((e) => (
-            <tr key={e.metadata.uid}>
-              <td>{duration(now.value - Date.parse(e.lastTimestamp ?? "") / 1000)}</td>
-              <td>
-                {e.involvedObject.kind} {e.involvedObject.name}
-              </td>
-              <td>{e.reason}</td>
-              <td>{e.message}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </section>
+    <Card
+      title={plural(kind)}
+      to={link(["list", type])}
+      figure={loading ? "…" : String(all)}
+      text={loading ? t("loading") : t("ready", well, all)}
+      share={all && well / all}
+      tone={!all ? "" : unwell.length ? "busy" : "good"}
+    />
   );
 }
 
-function Load() {
-  const usage = useAnswer(() => get<Usage>("/apis/metrics.k8s.io/v1beta1/nodes"), "usage", 15_000);
-  const nodes = useAnswer(() => get<{ items: Thing[] }>("/api/v1/nodes"), "nodes", 60_000);
-  if (!usage.value || !nodes.value) return null;
-  const sum = (list: (string | undefined)[]) => list.reduce((all, each) => all + quantity(each), 0);
-  const room = nodes.value.items.map((node) => (node.status ?? {}) as Capacity);
-  const meters = [
-    {
-      title: t("cpu"),
-      used: sum(usage.value.items.map((n) => n.usage.cpu)),
-      all: sum(room.map((r) => r.allocatable?.cpu)),
-      text: (n: number) => n.toFixed(n < 10 ? 2 : 0),
-    },
-    {
-      title: t("memory"),
-      used: sum(usage.value.items.map((n) => n.usage.memory)),
-      all: sum(room.map((r) => r.allocatable?.memory)),
-      text: bytes,
-    },
-  ];
+type Amounts = { cpu?: string; memory?: string } | undefined;
+
+function Usage() {
+  const usage = useAnswer(
+    () => get<{ items: { usage: Amounts }[] }>("/apis/metrics.k8s.io/v1beta1/nodes"),
+    "usage",
+    15_000,
+  ).value;
+  const room = useObjects("/api/v1/nodes", {}, (node) => node.status?.["allocatable"] as Amounts).items.value;
+  if (!usage?.items.length || !room.length) return null;
   return (
     <>
-      {meters.map((m) => (
-        <div class="card" key={m.title}>
-          <h2>{m.title}</h2>
-          <strong>{Math.round((100 * m.used) / (m.all || 1))} %</strong>
-          <span>{t("ofCapacity", m.text(m.used), m.text(m.all))}</span>
-          <progress value={m.used} max={m.all || 1} aria-label={m.title} />
-        </div>
-      ))}
+      {(["cpu", "memory"] as const).map((what) => {
+        const sum = (all: readonly Amounts[]) => all.reduce((total, each) => total + quantity(each?.[what]), 0);
+        const used = sum(usage.items.map((node) => node.usage));
+        const share = used / (sum(room) || 1);
+        const text =
+          what === "cpu"
+            ? t("ofCores", figure(used), figure(sum(room)))
+            : t("ofCapacity", bytes(used), bytes(sum(room)));
+        return (
+          <Card
+            key={what}
+            title={t(what)}
+            to={link(["load"])}
+            figure={`${Math.round(100 * share)} %`}
+            text={text}
+            share={share}
+            tone={share > 0.9 ? "busy" : ""}
+          />
+        );
+      })}
     </>
   );
 }
 
+function Trouble({ kind, row, text }: { kind: Kind; row: Row; text: string }) {
+  const why = useAnswer(() => get<Why>(aboutObject("why", { kind, ns: row.ns, name: row.name })), text, 60_000).value;
+  return (
+    <tr>
+      <td>
+        <small>{kind.kind}</small> <a href={objectLink(kind, row.ns, row.name)}>{row.name}</a>
+      </td>
+      <td>
+        <Badge text={text} tone={toneOf(text) || "busy"} />
+      </td>
+      <td>
+        <Age since={row.created} />
+      </td>
+      <td class="prose">
+        <span class="brief">{why && byCause(why)[0]?.message}</span>
+      </td>
+    </tr>
+  );
+}
+
+function Troubles({ among }: { among: Watched[] }) {
+  const all = among.flatMap(({ kind, unwell }) => (kind ? unwell.map((each) => ({ ...each, kind })) : []));
+  const lasting = all.filter(
+    ({ row, text }) => toneOf(text) === "bad" || (!row.deleting && now.value - row.created > patience),
+  );
+  const states = among.map(({ table }) => table.state.value);
+  const calm = states.includes("loading")
+    ? "loading"
+    : !states.includes("live")
+      ? "unknownHealth"
+      : all.length
+        ? "starting"
+        : "noTroubles";
+  return (
+    <Panel
+      title={t("troubles")}
+      aside={lasting.length > troublesShown && <span class="faint">{t("rows", troublesShown, lasting.length)}</span>}
+    >
+      {lasting.length ? (
+        <Table columns={[t("object"), t("state"), t("age"), t("why")]}>
+          {lasting.slice(0, troublesShown).map((each) => (
+            <Trouble key={each.row.uid} {...each} />
+          ))}
+        </Table>
+      ) : (
+        <Note>{calm === "noTroubles" ? <Badge text={t(calm)} tone="good" /> : t(calm)}</Note>
+      )}
+    </Panel>
+  );
+}
+
 export function Overview() {
-  const pods = useTable("/api/v1/pods");
-  const nodes = useTable("/api/v1/nodes");
-  const deployments = useTable("/apis/apps/v1/deployments");
-  for (const table of [pods, nodes, deployments]) void table.version.value;
-  const count = (table: LiveTable, column: string, holds: (text: string) => boolean) =>
-    [...table.rows.values()].filter((row) => holds(cell(table, row, column))).length;
-  const running = count(pods, "Status", (text) => toneOf(text) === "good");
-  const ready = count(nodes, "Status", (text) => text.split(",")[0] === "Ready");
-  const complete = count(deployments, "Ready", (text) => toneOfShare(text) === "good");
-  const troubles = [
-    ...troubled(nodes, "Status").map((row) => ({ row, type: "nodes", text: cell(nodes, row, "Status") })),
-    ...troubled(deployments, "Ready").map((row) => ({
-      row,
-      type: "deployments.apps",
-      text: cell(deployments, row, "Ready"),
-    })),
-    ...troubled(pods, "Status").map((row) => ({ row, type: "pods", text: cell(pods, row, "Status") })),
-  ];
-  const share = (part: number, table: LiveTable) => (table.rows.size ? part / table.rows.size : 1);
+  const nodes = useWatched("nodes");
+  const deployments = useWatched("deployments.apps");
+  const statefulSets = useWatched("statefulsets.apps");
+  const pods = useWatched("pods");
+  const claims = useWatched("persistentvolumeclaims");
+  const isEmpty = [pods, deployments].every(({ table }) => table.state.value === "live" && !table.items.value.length);
   return (
     <div class="page">
-      <h1>{t("overview")}</h1>
+      <Head title={t("overview")}>
+        <ScopeChoice />
+      </Head>
+      {isEmpty && (
+        <div class="callout bar">
+          {t("welcome")}
+          <a class="button primary" href={link(["create"])}>
+            {t("runApplication")}
+          </a>
+        </div>
+      )}
       <div class="cards">
-        <Card
-          title={t("nodes")}
-          to={link(["list", "nodes"])}
-          count={nodes.rows.size}
-          table={nodes}
-          text={t("ready", ready, nodes.rows.size)}
-          share={share(ready, nodes)}
-        />
-        <Card
-          title="Deployments"
-          to={link(["list", "deployments.apps"])}
-          count={deployments.rows.size}
-          table={deployments}
-          text={t("ready", complete, deployments.rows.size)}
-          share={share(complete, deployments)}
-        />
-        <Card
-          title={t("pods")}
-          to={link(["list", "pods"])}
-          count={pods.rows.size}
-          table={pods}
-          text={t("running", running, pods.rows.size)}
-          share={share(running, pods)}
-        />
-        <Load />
+        <Count of={nodes} />
+        <Count of={deployments} />
+        {statefulSets.table.items.value.length > 0 && <Count of={statefulSets} />}
+        <Count of={pods} />
+        {nodes.table.state.value !== "refused" && <Usage />}
       </div>
-      <section>
-        <h2>{t("troubles")}</h2>
-        {!troubles.length && <p class="tone good">{t("noTroubles")}</p>}
-        <table>
-          <tbody>
-            {troubles.slice(0, 20).map(({ row, type, text }) => (
-              <tr key={row.uid}>
-                <td>
-                  <a href={link(["object", type, row.ns || "-", row.name])}>{row.name}</a>
-                </td>
-                <td>{row.ns}</td>
-                <td class={`tone ${toneOf(text) || "busy"}`}>{text}</td>
-                <td>{duration(now.value - row.created)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </section>
-      <Warnings />
+      <Troubles among={[nodes, deployments, statefulSets, claims, pods]} />
+      <LoadInBrief />
+      <Panel title={t("warnings")}>
+        <Events ns={scope.value} query={{ fieldSelector: "type=Warning" }} most={8} withObjects />
+      </Panel>
     </div>
   );
 }

@@ -1,128 +1,162 @@
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Column, LiveTable, Row } from "../api/live_table";
-import { duration, t } from "../text";
-import { now } from "./clock";
-import { toneOf, toneOfShare } from "./tone";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Column, Row } from "../api/live";
+import { go } from "../route";
+import { columnName, secondsOf } from "../text";
+import { Age, Badge } from "./blocks";
 
-const rowHeight = 34;
+const rowHeight = 36;
 /** Rows drawn above and below those in sight. */
-const spare = 12;
+const spare = 10;
+/** Where a column stands in a row's cells; the namespace is in none. */
+const namespaceAt = -1;
 
-interface Sorting {
-  column: number;
-  down: boolean;
+interface Shown {
+  name: string;
+  at: number;
 }
 
-function compare(a: Row, b: Row, column: number, columns: readonly Column[]): number {
-  if (columns[column]?.name === "Age") return b.created - a.created;
-  const x = a.cells[column] ?? "";
-  const y = b.cells[column] ?? "";
-  if (typeof x === "number" && typeof y === "number") return x - y;
-  return String(x).localeCompare(String(y), undefined, { numeric: true });
+const collator = new Intl.Collator(undefined, { numeric: true });
+
+/** Of a column that says how long ago something was: when. The server's text would stand still. */
+function timeIn(row: Row, { name, at }: Shown): number | undefined {
+  if (name === "Age") return row.created;
+  const ago = name === "Last Seen" || name === "First Seen" ? secondsOf(String(row.cells[at])) : undefined;
+  return ago === undefined ? undefined : row.received - ago;
 }
 
-function CellText({ row, column, value }: { row: Row; column: Column; value: unknown }) {
-  if (column.name === "Age") return <>{duration(now.value - row.created)}</>;
-  const text = String(value ?? "");
-  const status = /^(Status|Phase|Ready|Available|Condition)$/.test(column.name);
-  const tone = status ? toneOf(text) || toneOfShare(text) : "";
-  return tone ? <span class={`tone ${tone}`}>{text}</span> : <>{text}</>;
+function textIn(row: Row, { at }: Shown): string {
+  const cell = at === namespaceAt ? row.ns : (row.cells[at] ?? "");
+  return typeof cell === "object" ? JSON.stringify(cell) : String(cell);
+}
+
+export function Cell({ row, column }: { row: Row; column: Shown }) {
+  const time = timeIn(row, column);
+  if (time !== undefined) return <Age since={time} />;
+  const text = textIn(row, column);
+  if (text === "<none>") return <span class="faint">–</span>;
+  return /^(Status|Phase|State|Ready|Condition)$/.test(column.name) || text === "Warning" ? (
+    <Badge text={text} />
+  ) : (
+    <>{text}</>
+  );
+}
+
+function sorted(rows: readonly Row[], by: Shown, down: boolean): Row[] {
+  const keyed = rows.map((row) => ({ row, time: timeIn(row, by), text: textIn(row, by) }));
+  const side = down ? -1 : 1;
+  keyed.sort((a, b) => side * (a.time && b.time ? b.time - a.time : collator.compare(a.text, b.text)));
+  return keyed.map(({ row }) => row);
+}
+
+/** In characters, by the head and some rows. */
+function widthOf(column: Shown, rows: readonly Row[]): number {
+  const step = Math.ceil(rows.length / 200);
+  let most = column.name.length + 2;
+  for (let i = 0; i < rows.length; i += step) {
+    const row = rows[i];
+    if (row) most = Math.max(most, textIn(row, column).length + 2);
+  }
+  return Math.min(Math.ceil(most / 2) * 2, 52);
 }
 
 /** A list of any length: only the rows in sight are in the page. */
 export function Grid(props: {
-  table: LiveTable;
-  filter: string;
+  label: string;
+  rows: readonly Row[];
+  columns: readonly Column[];
   withNamespace: boolean;
-  wide: boolean;
   href: (row: Row) => string;
-  onCount?: (shown: number, all: number) => void;
 }) {
-  const { table, filter } = props;
   const view = useRef<HTMLDivElement>(null);
-  const [top, setTop] = useState(0);
-  const [height, setHeight] = useState(600);
-  const [sorting, setSorting] = useState<Sorting>({ column: 0, down: false });
-  const version = table.version.value;
-  const columns = table.columns.value;
+  const [firstSeen, setFirstSeen] = useState(0);
+  const [size, setSize] = useState({ width: 0, height: 600 });
+  const [sorting, setSorting] = useState({ at: 0, down: false });
 
   useLayoutEffect(() => {
     const element = view.current;
     if (!element) return;
-    const observer = new ResizeObserver(() => {
-      setHeight(element.clientHeight);
-    });
+    const measure = () => setSize({ width: element.offsetWidth, height: element.offsetHeight });
+    const observer = new ResizeObserver(measure);
     observer.observe(element);
-    return () => {
-      observer.disconnect();
-    };
+    measure();
+    return () => observer.disconnect();
   }, []);
 
-  const rows = useMemo(() => {
-    const terms = filter.toLowerCase().split(/\s+/).filter(Boolean);
-    const found = [...table.rows.values()].filter((row) => {
-      const text = `${row.ns} ${row.cells.join(" ")}`.toLowerCase();
-      return terms.every((term) => text.includes(term));
-    });
-    const side = sorting.down ? -1 : 1;
-    found.sort((a, b) => side * (compare(a, b, sorting.column, columns) || a.ns.localeCompare(b.ns)));
-    return found;
-  }, [version, filter, sorting, columns, table]);
-  useEffect(() => {
-    props.onCount?.(rows.length, table.rows.size);
-  }, [rows]);
+  const shown = useMemo(() => {
+    const all = props.columns.map(({ name, priority }, at) => ({ name, at, priority }));
+    // On a narrow screen the state is worth more than the namespace.
+    if (props.withNamespace && all.length)
+      all.splice(size.width < 600 ? all.length : 1, 0, { name: "Namespace", at: namespaceAt, priority: 0 });
+    const measured = all.map((column) => ({ ...column, width: widthOf(column, props.rows) }));
+    // Columns of `kubectl get -o wide` come as far as there is room, and only if they say something.
+    let room = size.width / 8.5 - measured.reduce((sum, column) => sum + (column.priority ? 0 : column.width + 1), 4);
+    const says = (column: Shown) => props.rows.some((row) => !/^(<none>)?$/.test(textIn(row, column)));
+    return measured.filter((column) => !column.priority || (says(column) && (room -= column.width + 1) > 0));
+  }, [props.rows, props.columns, props.withNamespace, size.width]);
+  const by = shown.find(({ at }) => at === sorting.at);
+  const rows = useMemo(() => (by ? sorted(props.rows, by, sorting.down) : props.rows), [props.rows, by?.name, sorting]);
 
-  const shown = columns.map((column, at) => ({ column, at })).filter(({ column }) => props.wide || !column.priority);
-  const first = Math.max(0, Math.floor(top / rowHeight) - spare);
-  const last = Math.min(rows.length, Math.ceil((top + height) / rowHeight) + spare);
-  const template = [
-    props.withNamespace ? "minmax(7rem, 1fr)" : "",
-    ...shown.map(({ at }) => (at ? "minmax(5rem, 1fr)" : "minmax(12rem, 2.4fr)")),
-  ].join(" ");
-
-  const sort = (column: number) => () => {
-    setSorting({ column, down: sorting.column === column && !sorting.down });
+  const inSight = Math.ceil(size.height / rowHeight);
+  const first = Math.max(0, Math.min(firstSeen, rows.length - inSight) - spare);
+  const least = size.width < 600 ? 18 : 26;
+  const gridTemplateColumns = shown.map(({ width }) => `minmax(${Math.min(width, least)}ch, ${width}fr)`).join(" ");
+  const minWidth = `${shown.reduce((sum, { width }) => sum + Math.min(width, least) + 1, 4)}ch`;
+  const open = (row: Row) => (e: MouseEvent) => {
+    if (!(e.target instanceof HTMLAnchorElement) && !getSelection()?.toString()) go(props.href(row));
+  };
+  const step = (e: KeyboardEvent) => {
+    const row = e.target instanceof HTMLAnchorElement ? e.target.closest("[role=row]") : null;
+    if (!row || (e.key !== "ArrowDown" && e.key !== "ArrowUp")) return;
+    e.preventDefault();
+    (e.key === "ArrowDown" ? row.nextElementSibling : row.previousElementSibling)?.querySelector("a")?.focus();
   };
   return (
     <div
       class="grid"
       role="table"
-      aria-rowcount={rows.length}
+      aria-label={props.label}
+      aria-rowcount={rows.length + 1}
       ref={view}
-      onScroll={(e) => {
-        setTop(e.currentTarget.scrollTop);
-      }}
+      onKeyDown={step}
+      onScroll={(e) => setFirstSeen(Math.floor(e.currentTarget.scrollTop / rowHeight))}
     >
-      <div class="grid-row head" role="row" style={{ gridTemplateColumns: template }}>
-        {props.withNamespace && <span role="columnheader">{t("namespace")}</span>}
-        {shown.map(({ column, at }) => (
-          <button
-            role="columnheader"
-            key={at}
-            aria-sort={sorting.column === at ? (sorting.down ? "descending" : "ascending") : "none"}
-            onClick={sort(at)}
-          >
-            {column.name}
-          </button>
-        ))}
+      <div class="grid-head" role="rowgroup" style={{ minWidth }}>
+        <div class="grid-row" role="row" aria-rowindex={1} style={{ gridTemplateColumns }}>
+          {shown.map(({ name, at }) => (
+            <span
+              role="columnheader"
+              key={at}
+              aria-sort={sorting.at === at ? (sorting.down ? "descending" : "ascending") : "none"}
+            >
+              <button onClick={() => setSorting({ at, down: sorting.at === at && !sorting.down })}>
+                {columnName(name)}
+              </button>
+            </span>
+          ))}
+        </div>
       </div>
-      <div style={{ height: `${String(rows.length * rowHeight)}px`, position: "relative" }}>
-        {rows.slice(first, last).map((row, i) => (
-          <a
-            class={`grid-row${row.deleting ? " leaving" : ""}`}
+      <div class="grid-body" role="rowgroup" style={{ minWidth, height: `${rows.length * rowHeight}px` }}>
+        {rows.slice(first, first + inSight + 2 * spare).map((row, i) => (
+          <div
+            class={row.deleting ? "grid-row leaving" : "grid-row"}
             role="row"
-            aria-rowindex={first + i + 1}
+            aria-rowindex={first + i + 2}
             key={row.uid}
-            href={props.href(row)}
-            style={{ gridTemplateColumns: template, top: `${String((first + i) * rowHeight)}px` }}
+            onClick={open(row)}
+            style={{ gridTemplateColumns, top: `${(first + i) * rowHeight}px` }}
           >
-            {props.withNamespace && <span role="cell">{row.ns}</span>}
-            {shown.map(({ column, at }) => (
-              <span role="cell" key={at} title={String(row.cells[at] ?? "")}>
-                <CellText row={row} column={column} value={row.cells[at]} />
+            {shown.map((column) => (
+              <span role="cell" key={column.at} title={textIn(row, column)}>
+                {column.at === 0 ? (
+                  <a href={props.href(row)}>
+                    <Cell row={row} column={column} />
+                  </a>
+                ) : (
+                  <Cell row={row} column={column} />
+                )}
               </span>
             ))}
-          </a>
+          </div>
         ))}
       </div>
     </div>

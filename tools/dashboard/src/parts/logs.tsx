@@ -1,111 +1,155 @@
-import { useEffect, useRef, useState } from "preact/hooks";
-import { ask, get, words } from "../api/http";
-import { lines } from "../api/live_table";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { readLog, type LogLine, type LogSource } from "../api/logs";
 import type { Thing } from "../api/objects";
+import { podsPath, podsQuery, statusesOf } from "../api/pods";
 import { t } from "../text";
+import { Check, Filter, Note, Problem } from "./blocks";
+import { useObjects } from "./use";
 
-interface Line {
-  from: string;
-  text: string;
+interface Line extends LogLine {
+  id: number;
+  source: Source;
 }
-const linesMax = 5000;
-const tail = 500;
-
-interface PodSpec {
-  containers: { name: string }[];
-  initContainers?: { name: string }[];
-}
-
-async function podsOf(thing: Thing): Promise<Thing[]> {
-  if (thing.kind === "Pod") return [thing];
-  const selector = thing.spec?.["selector"] as { matchLabels?: Record<string, string> } | undefined;
-  const text = Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
-  const query = new URLSearchParams({ labelSelector: text.join(",") });
-  return (
-    await get<{ items: Thing[] }>(`/api/v1/namespaces/${thing.metadata.namespace ?? ""}/pods?${query.toString()}`)
-  ).items;
+interface Source extends LogSource {
+  /** Another one for each run of the container. */
+  id: string;
+  runs: boolean;
 }
 
-/** The output of all containers of a pod, or of all pods of what makes pods. */
-export function Logs({ thing }: { thing: Thing }) {
-  const [all, setAll] = useState<Line[]>([]);
-  const [filter, setFilter] = useState("");
-  const [problem, setProblem] = useState("");
-  const [following, setFollowing] = useState(true);
-  const box = useRef<HTMLPreElement>(null);
+const linesKept = 20_000;
+const linesShown = 2000;
+const sourcesMax = 30;
+const colours = 6;
+
+/** The containers of a pod that have written something, or may have. */
+function sourcesOf(pod: Thing): Source[] {
+  const { namespace: ns = "", name, uid = "" } = pod.metadata;
+  return statusesOf(pod).flatMap(({ name: container, restartCount, state }) => {
+    const run = (number: number, previous: boolean) => ({
+      ns,
+      pod: name,
+      container,
+      previous,
+      runs: !previous && state?.running !== undefined,
+      id: `${uid}/${container}/${number}`,
+    });
+    if (!state?.waiting) return [run(restartCount, false), ...(restartCount ? [run(restartCount - 1, true)] : [])];
+    // One that waits for its restart has the log of its last run.
+    return state.waiting.reason === "CrashLoopBackOff" ? [run(restartCount, false)] : [];
+  });
+}
+
+/** The lines of all sources, by time; sources that come later join in. */
+function useLines(sources: readonly Source[]): { lines: readonly Line[]; problems: string[] } {
+  const [lines, setLines] = useState<readonly Line[]>([]);
+  const [problems, setProblems] = useState<Record<string, string>>({});
+  const readers = useRef(new Map<string, AbortController>()).current;
+  const latest = useRef(sources);
+  latest.current = sources;
+  const fresh = useRef({ lines: [] as Line[], count: 0 }).current;
   useEffect(() => {
-    const over = new AbortController();
-    const fresh: Line[] = [];
     const timer = setInterval(() => {
-      if (!fresh.length) return;
-      const more = fresh.splice(0);
-      setAll((before) => [...before, ...more].slice(-linesMax));
+      const more = fresh.lines.splice(0);
+      const byTime = (a: Line, b: Line) => (a.time < b.time ? -1 : Number(a.time > b.time));
+      if (more.length) setLines((before) => before.concat(more).sort(byTime).slice(-linesKept));
     }, 200);
-    const read = async (pod: Thing, container: string, from: string) => {
-      const query = new URLSearchParams({ container, follow: "true", tailLines: String(tail) });
-      const path = `/api/v1/namespaces/${pod.metadata.namespace ?? ""}/pods/${pod.metadata.name}/log?${query.toString()}`;
-      for await (const text of lines(await ask(path, { signal: over.signal, accept: "*/*" })))
-        fresh.push({ from, text });
-    };
-    podsOf(thing)
-      .then((pods) => {
-        for (const pod of pods) {
-          const { containers, initContainers = [] } = pod.spec as unknown as PodSpec;
-          for (const { name } of [...initContainers, ...containers]) {
-            const from = [pods.length > 1 ? pod.metadata.name : "", containers.length > 1 ? name : ""]
-              .filter(Boolean)
-              .join("/");
-            read(pod, name, from).catch((e: unknown) => {
-              if (!over.signal.aborted) fresh.push({ from, text: words(e) });
-            });
-          }
-        }
-      })
-      .catch((e: unknown) => {
-        setProblem(words(e));
-      });
     return () => {
-      over.abort();
       clearInterval(timer);
+      for (const reader of readers.values()) reader.abort();
     };
-  }, [thing.metadata.uid]);
+  }, []);
   useEffect(() => {
+    for (const source of sources.filter(({ id }) => !readers.has(id))) {
+      const reader = new AbortController();
+      readers.set(source.id, reader);
+      const take = (more: LogLine[]) => {
+        for (const line of more) fresh.lines.push({ ...line, source, id: fresh.count++ });
+        // Timers of a hidden tab are slow.
+        if (fresh.lines.length > 2 * linesKept) fresh.lines.splice(0, linesKept);
+      };
+      const complain = (problem: string) =>
+        !source.previous && setProblems((before) => ({ ...before, [source.id]: problem }));
+      const stillRuns = () => latest.current.some(({ id, runs }) => id === source.id && runs);
+      void readLog(source, take, complain, stillRuns, reader.signal);
+    }
+  }, [sources.map(({ id }) => id).join()]);
+  return { lines, problems: [...new Set(sources.flatMap(({ id }) => problems[id] || []))] };
+}
+
+function save(name: string, text: string): void {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
+  link.download = name;
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
+/** The output of all containers of a pod, or of all pods of a workload or service. */
+export function Logs({ thing }: { thing: Thing }) {
+  const pods = useObjects(podsPath(thing.metadata.namespace), podsQuery(thing), sourcesOf);
+  const sources = pods.items.value.flat();
+  const { lines, problems } = useLines(sources.slice(0, sourcesMax));
+  const [filter, setFilter] = useState("");
+  const [container, setContainer] = useState("");
+  const [following, setFollowing] = useState(true);
+  const [timed, setTimed] = useState(false);
+  const box = useRef<HTMLPreElement>(null);
+  const colourOf = useRef(new Map<string, number>()).current;
+
+  const containers = [...new Set(sources.map((source) => source.container))];
+  const origin = ({ source }: Line) =>
+    [thing.kind !== "Pod" && source.pod, containers.length > 1 && source.container].filter(Boolean).join("/");
+  const found = useMemo(() => {
+    const wanted = filter.toLowerCase();
+    const fits = (line: Line) => !wanted || `${origin(line)} ${line.text}`.toLowerCase().includes(wanted);
+    return lines.filter((line) => (!container || line.source.container === container) && fits(line));
+  }, [lines, filter, container]);
+  useLayoutEffect(() => {
     if (following && box.current) box.current.scrollTop = box.current.scrollHeight;
-  }, [all, filter, following]);
-  const shown = filter ? all.filter((line) => line.text.includes(filter) || line.from.includes(filter)) : all;
-  const download = () => {
-    const text = shown.map((line) => (line.from ? `${line.from} ${line.text}` : line.text)).join("\n");
-    const link = document.createElement("a");
-    link.href = URL.createObjectURL(new Blob([`${text}\n`], { type: "text/plain" }));
-    link.download = `${thing.metadata.name}.log`;
-    link.click();
-    URL.revokeObjectURL(link.href);
-  };
+  }, [found, following]);
+  const asText = (line: Line) => `${timed ? `${line.time} ` : ""}${origin(line) && `${origin(line)} `}${line.text}\n`;
   return (
-    <div class="logs">
+    <div class="stack fill">
       <div class="bar">
-        <input
-          type="search"
-          placeholder={t("filter")}
-          aria-label={t("filter")}
-          value={filter}
-          onInput={(e) => setFilter(e.currentTarget.value)}
-        />
-        <label>
-          <input type="checkbox" checked={following} onChange={(e) => setFollowing(e.currentTarget.checked)} />{" "}
-          {t("follow")}
-        </label>
-        <button onClick={download}>{t("download")}</button>
+        <Filter value={filter} change={setFilter} />
+        {containers.length > 1 && (
+          <select aria-label={t("container")} value={container} onChange={(e) => setContainer(e.currentTarget.value)}>
+            <option value="">{t("allContainers")}</option>
+            {containers.map((name) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        )}
+        <Check label={t("follow")} on={following} change={setFollowing} />
+        <Check label={t("times")} on={timed} change={setTimed} />
+        <button onClick={() => save(`${thing.metadata.name}.log`, found.map(asText).join(""))}>{t("download")}</button>
       </div>
-      {problem && <p class="bad">{problem}</p>}
-      <pre ref={box} tabIndex={0} aria-label={t("logs")}>
-        {shown.map((line, i) => (
-          <span key={i}>
-            {line.from && <b>{line.from} </b>}
-            {line.text}
-            {"\n"}
-          </span>
-        ))}
+      {[pods.problem.value, ...problems.slice(0, 2)].map((text, at) => (
+        <Problem key={at} text={text} />
+      ))}
+      {sources.length > sourcesMax && <Note>{t("someLogs", sourcesMax, sources.length)}</Note>}
+      {found.length > linesShown && <Note>{t("someLines", linesShown, found.length)}</Note>}
+      <pre
+        class="screen log"
+        ref={box}
+        tabIndex={0}
+        role="log"
+        aria-live="off"
+        aria-label={t("logs")}
+        onScroll={({ currentTarget: e }) => setFollowing(e.scrollHeight - e.scrollTop - e.clientHeight < 40)}
+      >
+        {!found.length && <span class="faint">{t(filter ? "noLineFits" : "noLines")}</span>}
+        {found.slice(-linesShown).map((line) => {
+          const from = origin(line);
+          if (!colourOf.has(from)) colourOf.set(from, colourOf.size % colours);
+          return (
+            <div key={line.id}>
+              {timed && <span class="faint">{line.time.slice(0, 23)} </span>}
+              {from && <span class={`source-${colourOf.get(from) ?? 0}`}>{from} </span>}
+              {line.text || " "}
+            </div>
+          );
+        })}
       </pre>
     </div>
   );

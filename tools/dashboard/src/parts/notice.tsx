@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { words } from "../api/http";
 
 const notice = signal<{ text: string; bad: boolean } | null>(null);
@@ -24,9 +25,15 @@ export async function attempt(what: Promise<unknown>, done: string): Promise<boo
 
 export function Notice() {
   const now = notice.value;
+  const element = useRef<HTMLDivElement>(null);
+  // A popover that is opened last lies above an open dialog.
+  useLayoutEffect(() => {
+    element.current?.togglePopover(false);
+    element.current?.togglePopover(true);
+  }, [now]);
   return (
-    <div class="notice" role="status" aria-live="polite">
-      {now && <p class={now.bad ? "bad" : "good"}>{now.text}</p>}
+    <div class="notice" popover="manual" role="status" ref={element}>
+      {now && <p class={now.bad ? "callout bad" : "callout good"}>{now.text}</p>}
     </div>
   );
 }

@@ -1,9 +1,9 @@
 import type { Kind } from "../api/kinds";
-import type { Key } from "../text/en";
 
-const order: Key[] = ["workloads", "network", "storage", "configuration", "access", "cluster", "extensions"];
+const order = ["workloads", "network", "storage", "configuration", "access", "cluster", "extensions"] as const;
+type Section = (typeof order)[number];
 
-const byGroup: Record<string, Key> = {
+const byGroup: Record<string, Section> = {
   apps: "workloads",
   batch: "workloads",
   autoscaling: "workloads",
@@ -21,12 +21,11 @@ const byGroup: Record<string, Key> = {
   "coordination.k8s.io": "cluster",
   "apiextensions.k8s.io": "cluster",
   "apiregistration.k8s.io": "cluster",
-  "events.k8s.io": "cluster",
   "node.k8s.io": "cluster",
   "resource.k8s.io": "cluster",
 };
 
-const ofCore: Record<string, Key> = {
+const ofCore: Record<string, Section> = {
   pods: "workloads",
   replicationcontrollers: "workloads",
   podtemplates: "workloads",
@@ -42,19 +41,54 @@ const ofCore: Record<string, Key> = {
 };
 
 /** What people look for most comes first. */
-const first = ["pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs", "services", "ingresses"];
+const first = [
+  "pods",
+  "deployments",
+  "statefulsets",
+  "daemonsets",
+  "jobs",
+  "cronjobs",
+  "services",
+  "ingresses",
+  "networkpolicies",
+  "persistentvolumeclaims",
+  "persistentvolumes",
+  "storageclasses",
+  "configmaps",
+  "secrets",
+  "serviceaccounts",
+  "roles",
+  "rolebindings",
+  "clusterroles",
+  "clusterrolebindings",
+  "nodes",
+  "namespaces",
+  "events",
+];
+
+/** Second views of what other lists show. */
+export function isRepeated(kind: Kind): boolean {
+  return kind.group === "events.k8s.io" || kind.group === "metrics.k8s.io";
+}
+
+/** The others are in the menu on request; types that somebody has added are always. */
+export function isCommon(kind: Kind): boolean {
+  return first.includes(kind.resource) || sectionOf(kind) === "extensions";
+}
+
+function sectionOf(kind: Kind): Section {
+  return kind.group ? (byGroup[kind.group] ?? "extensions") : (ofCore[kind.resource] ?? "cluster");
+}
 
 function rank(kind: Kind): number {
   const at = first.indexOf(kind.resource);
   return at < 0 ? first.length : at;
 }
 
-export function sections(kinds: readonly Kind[]): { title: Key; kinds: Kind[] }[] {
-  const found = new Map<Key, Kind[]>(order.map((title) => [title, []]));
+export function sections(kinds: readonly Kind[]): { title: Section; kinds: Kind[] }[] {
+  const found = new Map<Section, Kind[]>(order.map((title) => [title, []]));
   for (const kind of kinds) {
-    if (!kind.verbs.has("list")) continue;
-    const title = kind.group ? (byGroup[kind.group] ?? "extensions") : (ofCore[kind.resource] ?? "cluster");
-    found.get(title)?.push(kind);
+    if (kind.verbs.has("list") && !isRepeated(kind)) found.get(sectionOf(kind))?.push(kind);
   }
   return [...found]
     .map(([title, all]) => ({ title, kinds: all.sort((a, b) => rank(a) - rank(b) || a.kind.localeCompare(b.kind)) }))

@@ -4,7 +4,7 @@ export type Tone = "good" | "bad" | "busy" | "";
 const good =
   /^(Running|Ready|Active|Bound|Available|Complete|Completed|Succeeded|True|Healthy|Established|Approved,Issued)$/;
 const bad =
-  /(Err|Error|BackOff|Failed|Fail|Evicted|OOMKilled|Unknown|NotReady|Lost|Invalid|Unhealthy|Denied|Never|Rejected|Deadline)/;
+  /(Err|Warning|BackOff|Failed|Fail|Evicted|OOMKilled|Unknown|NotReady|Lost|Invalid|Unhealthy|Denied|Never|Rejected|Deadline)/;
 const busy = /(Pending|Creating|Terminating|Init:|Released|Suspended|Disabled|Progress|Waiting)/;
 
 export function toneOf(text: string): Tone {

@@ -1,53 +1,72 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { words } from "../api/http";
-import { LiveTable } from "../api/live_table";
+import { Refused, words } from "../api/http";
+import { LiveObjects, LiveTable, type Live, type Query } from "../api/live";
+import type { Thing } from "../api/objects";
+import { isAllowed, type Wish } from "../api/rights";
 
-/** A live list for as long as the part is in the page. */
-export function useTable(path: string, query: Record<string, string> = {}, watched = true): LiveTable {
-  const key = JSON.stringify([path, query, watched]);
-  const table = useMemo(() => new LiveTable(path, query, watched), [key]);
-  useEffect(
-    () => () => {
-      table.stop();
-    },
-    [table],
-  );
-  return table;
+function useLive<List extends Live<unknown>>(make: () => List, path: string, more: unknown): List {
+  const list = useMemo(make, [path, JSON.stringify(more)]);
+  useEffect(() => {
+    if (path) list.start();
+    return () => list.stop();
+  }, [list]);
+  return list;
+}
+
+/** Live rows for as long as the part is in the page. Without a path nothing is asked. */
+export function useTable(path: string, query: Query = {}, watched = true): LiveTable {
+  return useLive(() => new LiveTable(path, query, watched), path, [query, watched]);
+}
+
+/** The same for objects, or for what `keep` takes of each. */
+export function useObjects<Item = Thing>(
+  path: string,
+  query: Query = {},
+  keep = (thing: Thing) => thing as Item,
+): LiveObjects<Item> {
+  return useLive(() => new LiveObjects(path, query, true, keep), path, query);
 }
 
 export interface Answer<T> {
   value: T | undefined;
   problem: string;
+  /** Of the server's refusal; 0: there was none. */
+  code: number;
   again: () => void;
 }
 
-/** What a question brings, asked again every so many milliseconds; 0: once. */
+/** What a question brings, asked again so many milliseconds after each answer; 0: only when the key changes. */
 export function useAnswer<T>(question: () => Promise<T>, key: string, every = 0): Answer<T> {
-  const [state, setState] = useState<{ value: T | undefined; problem: string }>({ value: undefined, problem: "" });
+  const [state, setState] = useState<Omit<Answer<T>, "again">>({ value: undefined, problem: "", code: 0 });
   const [turn, setTurn] = useState(0);
   useEffect(() => {
     let over = false;
-    const look = () => {
-      question().then(
-        (value) => {
-          if (!over) setState({ value, problem: "" });
-        },
-        (e: unknown) => {
-          if (!over) setState((before) => ({ ...before, problem: words(e) }));
-        },
-      );
+    let timer = 0;
+    const later = () => {
+      if (every && !over) timer = window.setTimeout(() => (document.hidden ? later() : void look()), every);
     };
-    look();
-    const timer = every ? setInterval(() => !document.hidden && look(), every) : 0;
+    const look = async () => {
+      try {
+        const value = await question();
+        if (!over) setState({ value, problem: "", code: 0 });
+      } catch (e) {
+        const code = e instanceof Refused ? e.code : 0;
+        if (!over) setState((before) => ({ ...before, problem: words(e), code }));
+        // Each question for the inside of a cluster leaves a line in its log.
+        if (code === 403) return;
+      }
+      later();
+    };
+    void look();
     return () => {
       over = true;
-      clearInterval(timer);
+      clearTimeout(timer);
     };
   }, [key, turn]);
-  return {
-    ...state,
-    again: () => {
-      setTurn(turn + 1);
-    },
-  };
+  return { ...state, again: () => setTurn((before) => before + 1) };
+}
+
+/** Undefined until the server has said. */
+export function useAllowed(wish: Wish): boolean | undefined {
+  return useAnswer(() => isAllowed(wish), JSON.stringify(wish), 60_000).value;
 }

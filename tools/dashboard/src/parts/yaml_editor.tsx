@@ -1,101 +1,108 @@
-import { useRef, useState } from "preact/hooks";
-import { Refused, words } from "../api/http";
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { words } from "../api/http";
+import type { Thing } from "../api/objects";
 import { t } from "../text";
+import type { Trouble } from "./manifest";
 
-interface Trouble {
+/** After the last key. */
+const checkAfterMs = 700;
+
+export async function toYaml(value: unknown): Promise<string> {
+  return (await import("./manifest")).stringify(value, { version: "1.1", lineWidth: 0, aliasDuplicateObjects: false });
+}
+
+/** Text with numbered lines, and what the server has against them, while it is typed. */
+export function YamlEditor(props: {
   text: string;
-  /** 0: not about a line. */
-  line: number;
-}
-
-/** "spec.containers[0].image" as a path into the document. */
-function steps(field: string): (string | number)[] {
-  return [...field.matchAll(/([^.[\]]+)/g)].map(([part]) => (/^\d+$/.test(part) ? Number(part) : part));
-}
-
-/** Where in the text the server's complaints belong. */
-async function placed(problem: unknown, text: string): Promise<Trouble[]> {
-  const causes = problem instanceof Refused ? (problem.status.details?.causes ?? []) : [];
-  const { LineCounter, isNode, parseDocument } = await import("yaml");
-  const counter = new LineCounter();
-  const document = parseDocument(text, { lineCounter: counter });
-  const syntax = document.errors[0];
-  if (syntax) return [{ text: syntax.message, line: counter.linePos(syntax.pos[0]).line }];
-  if (!causes.length) return [{ text: words(problem), line: 0 }];
-  return causes.map((cause) => {
-    const path = steps(cause.field ?? "");
-    // What is missing has no line of its own: that of what it is missing in.
-    for (; path.length; path.pop()) {
-      const node: unknown = document.getIn(path, true);
-      if (isNode(node) && node.range)
-        return { text: `${cause.field ?? ""}: ${cause.message ?? ""}`, line: counter.linePos(node.range[0]).line };
-    }
-    return { text: `${cause.field ?? ""}: ${cause.message ?? ""}`, line: 0 };
-  });
-}
-
-/** Text with numbered lines, and what the server has against them. `save` rejects when it refuses. */
-export function YamlEditor(props: { text: string; action: string; save: (text: string) => Promise<void> }) {
-  const [text, setText] = useState(props.text);
-  const [troubles, setTroubles] = useState<Trouble[]>([]);
+  change: (text: string) => void;
+  /** The word on the button; without it the text can only be read. */
+  action: string | undefined;
+  /** Whether there is something to check and to save. */
+  touched: boolean;
+  /** Of each object in the text; rejects when the server refuses. */
+  write: (thing: Thing, dryRun: boolean) => Promise<unknown>;
+  done: () => void;
+  children?: ComponentChildren;
+}) {
+  const { text } = props;
+  const [verdict, setVerdict] = useState<{ text: string; troubles: Trouble[] }>();
   const [busy, setBusy] = useState(false);
   const gutter = useRef<HTMLPreElement>(null);
   const field = useRef<HTMLTextAreaElement>(null);
+  const turn = useRef({ number: 0, timer: 0 }).current;
+  const judge = async (dryRun: boolean) => {
+    const mine = ++turn.number;
+    const troubles = await import("./manifest").then(
+      ({ eachObject }) => eachObject(text, (thing) => props.write(thing, dryRun)),
+      (e: unknown) => [{ text: words(e), line: 0 }],
+    );
+    if (mine === turn.number) setVerdict({ text, troubles });
+    return !troubles.length;
+  };
+  useEffect(() => {
+    if (props.touched && props.action) turn.timer = window.setTimeout(() => void judge(true), checkAfterMs);
+    return () => clearTimeout(turn.timer);
+  }, [text, props.touched]);
   const save = async () => {
+    clearTimeout(turn.timer);
     setBusy(true);
-    try {
-      await props.save(text);
-      setTroubles([]);
-    } catch (e) {
-      setTroubles(await placed(e, text));
-    }
+    if (await judge(false)) props.done();
     setBusy(false);
   };
+  const lines = text.split("\n");
   const show = (line: number) => {
     const area = field.current;
     if (!area || !line) return;
-    const from = text.split("\n", line - 1).join("\n").length + (line > 1 ? 1 : 0);
-    const end = text.indexOf("\n", from);
+    const from = lines.slice(0, line - 1).reduce((sum, each) => sum + each.length + 1, 0);
     area.focus();
-    area.setSelectionRange(from, end < 0 ? text.length : end);
-    area.scrollTop = (line - 5) * (area.scrollHeight / text.split("\n").length);
+    area.setSelectionRange(from, from + (lines[line - 1]?.length ?? 0));
+    area.scrollTop = (line - 5) * (area.scrollHeight / lines.length);
   };
+  const troubles = props.touched ? (verdict?.troubles ?? []) : [];
   const marked = new Set(troubles.map((trouble) => trouble.line));
   return (
-    <div class="editor">
-      {troubles.length > 0 && (
-        <ul role="alert" class="bad">
-          {troubles.map((trouble) => (
-            <li key={trouble.text}>
-              <button class="plain" onClick={() => show(trouble.line)}>
-                {trouble.line > 0 && `${String(trouble.line)}: `}
-                {trouble.text}
-              </button>
-            </li>
-          ))}
-        </ul>
-      )}
-      <div class="editor-text">
+    <div class="stack fill">
+      <div class="editor">
         <pre ref={gutter} aria-hidden="true">
-          {text.split("\n").map((_, i) => (
-            <span key={i} class={marked.has(i + 1) ? "bad" : ""}>{`${String(i + 1)}\n`}</span>
+          {lines.map((_, i) => (
+            <span key={i} class={marked.has(i + 1) ? "marked" : ""}>
+              {i + 1}
+            </span>
           ))}
         </pre>
         <textarea
           ref={field}
           spellcheck={false}
           wrap="off"
+          readOnly={!props.action}
           aria-label={t("yaml")}
           value={text}
-          onInput={(e) => setText(e.currentTarget.value)}
+          onInput={(e) => props.change(e.currentTarget.value)}
           onScroll={(e) => {
             if (gutter.current) gutter.current.scrollTop = e.currentTarget.scrollTop;
           }}
         />
       </div>
-      <button class="button" disabled={busy || !text.trim()} onClick={() => void save()}>
-        {props.action}
-      </button>
+      {troubles.length > 0 && (
+        <div role="alert" class="callout bad troubles">
+          {troubles.map((trouble, at) => (
+            <button class="plain" key={at} onClick={() => show(trouble.line)}>
+              {trouble.line > 0 && <b>{t("atLine", trouble.line)} </b>}
+              {trouble.text}
+            </button>
+          ))}
+        </div>
+      )}
+      <div class="bar">
+        {props.action && (
+          <button class="primary" disabled={busy || !props.touched} onClick={() => void save()}>
+            {props.action}
+          </button>
+        )}
+        {props.children}
+        {props.touched && verdict?.text === text && !troubles.length && <span class="badge good">{t("accepted")}</span>}
+      </div>
     </div>
   );
 }

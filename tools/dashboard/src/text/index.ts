@@ -1,6 +1,6 @@
 import { effect, signal } from "@preact/signals";
 import { en, type Key } from "./en";
-import { zh } from "./zh";
+import { zh, zhColumns } from "./zh";
 
 export type Language = "en" | "zh";
 const texts: Record<Language, Record<Key, string>> = { en, zh };
@@ -19,6 +19,29 @@ effect(() => {
 
 export function t(key: Key, ...values: (string | number)[]): string {
   return texts[language.value][key].replace(/\{(\d)\}/g, (_, at: string) => String(values[Number(at)] ?? ""));
+}
+
+/** The server names columns in English. */
+export function columnName(name: string): string {
+  return (language.value === "zh" && zhColumns.get(name)) || name;
+}
+
+/** Of a text as `duration` writes it. */
+export function secondsOf(text: string): number | undefined {
+  const units: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400, y: 365 * 86_400 };
+  const parts = [...text.matchAll(/(\d+)([smhdy])/g)];
+  return parts.length
+    ? parts.reduce((sum, [, count, unit = ""]) => sum + Number(count) * (units[unit] ?? 0), 0)
+    : undefined;
+}
+
+/** With the digits that matter: 0.012, 1.5, 230. */
+export function figure(value: number): string {
+  return String(value >= 100 ? Math.round(value) : Number(value.toPrecision(value >= 10 ? 3 : 2)));
+}
+
+export function latency(seconds: number): string {
+  return seconds >= 1 ? `${figure(seconds)} s` : `${figure(seconds * 1000)} ms`;
 }
 
 /** "5m", "3d4h": as kubectl writes it. */

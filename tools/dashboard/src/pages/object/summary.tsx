@@ -1,0 +1,268 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { get } from "../../api/http";
+import { aboutObject, byCause, type Why } from "../../api/inspect";
+import { kindOf, nameOf, pathOf } from "../../api/kinds";
+import type { Query } from "../../api/live";
+import type { Condition, Place, Thing } from "../../api/objects";
+import { containersOf, podSpecOf, podsPath, podsQuery, statusesOf, type PodSpec } from "../../api/pods";
+import { Age, Badge, Command, Note, Panel, Table } from "../../parts/blocks";
+import { Cell } from "../../parts/grid";
+import { useAnswer, useTable } from "../../parts/use";
+import { link, objectLink } from "../../route";
+import { bytes, columnName, figure, quantity, t } from "../../text";
+
+const podsShown = 50;
+const valueShown = 300;
+
+function Reasons({ place, thing }: { place: Place; thing: Thing }) {
+  // What blocks a workload may change in its pods alone.
+  const { value, code } = useAnswer(
+    () => get<Why>(aboutObject("why", place)),
+    thing.metadata.resourceVersion ?? "",
+    10_000,
+  );
+  if (code === 403) return <p class="faint">{t("whyRefused")}</p>;
+  if (!value || (!value.reasons.length && !thing.status)) return null;
+  if (!value.reasons.length) return <p class="callout good">{t("nothingBlocks")}</p>;
+  return (
+    <section class="callout busy reasons">
+      <h2>{t("whyNot")}</h2>
+      {byCause(value)
+        .slice(0, 6)
+        .map((r, at) => (
+          <p key={at}>
+            <b>{r.reason}</b> <small>{r.object}</small>
+            <br />
+            {r.message}
+          </p>
+        ))}
+      {value.reasons.length > 6 && <p class="faint">{t("more", value.reasons.length - 6)}</p>}
+    </section>
+  );
+}
+
+function Fact({ name, children }: { name: string; children: ComponentChildren }) {
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
+  );
+}
+
+/** What the server says of the object in a row, for types of all kinds. */
+function Facts({ place: { kind, ns, name }, thing }: { place: Place; thing: Thing }) {
+  const table = useTable(pathOf(kind, ns), { fieldSelector: `metadata.name=${name}` }, kind.verbs.has("watch"));
+  const [row] = table.items.value;
+  const columns = table.columns.value.map((column, at) => ({ name: column.name, at }));
+  return (
+    <dl class="panel facts">
+      {columns.map(
+        (column) =>
+          row &&
+          !/^(Name|Age|Created At)$/.test(column.name) &&
+          !/^(<none>|<unknown>|)$/.test(String(row.cells[column.at] ?? "")) && (
+            <Fact key={column.at} name={columnName(column.name)}>
+              {nameOf(kind) === "pods" && column.name === "Node" ? (
+                <a href={link(["object", "nodes", "-", table.cell(row, "Node")])}>{table.cell(row, "Node")}</a>
+              ) : (
+                <Cell row={row} column={column} />
+              )}
+            </Fact>
+          ),
+      )}
+      <Fact name={t("age")}>
+        <Age since={thing.metadata.creationTimestamp} />
+      </Fact>
+      {thing.metadata.ownerReferences?.map((owner) => {
+        const type = kindOf(owner.apiVersion ?? "", owner.kind);
+        return (
+          <Fact key={owner.uid} name={`${t("owner")} (${owner.kind})`}>
+            <a href={type && objectLink(type, ns, owner.name)}>{owner.name}</a>
+          </Fact>
+        );
+      })}
+    </dl>
+  );
+}
+
+function Containers({ pod, spec }: { pod: Thing; spec: PodSpec }) {
+  const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${pod.metadata.namespace ?? ""}/pods/${pod.metadata.name}`;
+  const used = useAnswer(
+    () => get<{ containers: { name: string; usage: Record<string, string> }[] }>(path),
+    path,
+    10_000,
+  ).value;
+  return (
+    <Panel title={t("containers")}>
+      <Table columns={(["name", "image", "state", "restarts", "cpu", "memory"] as const).map((key) => t(key))}>
+        {containersOf(spec).map(({ name, image }) => {
+          const { state, ready, restartCount } = statusesOf(pod).find((status) => status.name === name) ?? {};
+          const usage = used?.containers.find((each) => each.name === name)?.usage;
+          return (
+            <tr key={name}>
+              <td>{name}</td>
+              <td>{image}</td>
+              <td>
+                <Badge
+                  text={
+                    state?.running
+                      ? ready
+                        ? "Running"
+                        : "NotReady"
+                      : ((state?.waiting ?? state?.terminated)?.reason ?? "Waiting")
+                  }
+                />
+              </td>
+              <td>{restartCount}</td>
+              <td>{usage ? `${figure(1000 * quantity(usage["cpu"]))}m` : "–"}</td>
+              <td>{usage ? bytes(quantity(usage["memory"])) : "–"}</td>
+            </tr>
+          );
+        })}
+      </Table>
+    </Panel>
+  );
+}
+
+function Pods({ ns, query }: { ns: string; query: Query }) {
+  const table = useTable(podsPath(ns), query);
+  const rows = table.items.value;
+  const columns = table.columns.value
+    .map(({ name }, at) => ({ name, at }))
+    .filter(({ name }) => /^(Ready|Status|Restarts|Age|Node)$/.test(name));
+  return (
+    <Panel title={`${t("pods")} (${rows.length})`}>
+      {rows.length ? (
+        <Table columns={[t("name"), ...columns.map(({ name }) => columnName(name))]}>
+          {rows.slice(0, podsShown).map((row) => (
+            <tr key={row.uid}>
+              <td>
+                <a href={link(["object", "pods", row.ns, row.name])}>{row.name}</a> {!ns && <small>{row.ns}</small>}
+              </td>
+              {columns.map((column) => (
+                <td key={column.at}>
+                  <Cell row={row} column={column} />
+                </td>
+              ))}
+            </tr>
+          ))}
+        </Table>
+      ) : (
+        <Note>{table.problem.value || t(table.state.value === "live" ? "empty" : "loading")}</Note>
+      )}
+      {rows.length > podsShown && <Note>{t("more", rows.length - podsShown)}</Note>}
+    </Panel>
+  );
+}
+
+/** Commands that bring the ports of a pod, a workload or a service to the user's machine. */
+function PortForwards({ place: { kind, ns, name }, thing }: { place: Place; thing: Thing }) {
+  const spec = podSpecOf(thing);
+  const ports =
+    nameOf(kind) === "services"
+      ? ((thing.spec?.["ports"] ?? []) as { port: number; protocol?: string }[])
+      : (spec?.containers ?? [])
+          .flatMap((c) => c.ports ?? [])
+          .map(({ containerPort, protocol }) => ({ port: containerPort, protocol }));
+  const tcp = [...new Set(ports.filter(({ protocol = "TCP" }) => protocol === "TCP").map(({ port }) => Number(port)))];
+  if (!tcp.length || !podsQuery(thing) || !/^(|apps|batch)$/.test(kind.group)) return null;
+  // Ports below 1024 are root's.
+  const local = (port: number) => (port < 1024 ? port + 8000 : port);
+  return (
+    <Panel title={t("portForward")}>
+      <div class="padded stack">
+        {tcp.map((port) => (
+          <Command
+            key={port}
+            text={`kubectl -n ${ns} port-forward ${kind.kind.toLowerCase()}/${name} ${local(port)}:${port}`}
+          />
+        ))}
+        <p class="faint">{t("portForwardHint", tcp.map((port) => `localhost:${local(port)}`).join(", "))}</p>
+      </div>
+    </Panel>
+  );
+}
+
+function Conditions({ all }: { all: Condition[] }) {
+  return (
+    <Panel title={t("conditions")}>
+      <Table columns={(["condition", "state", "age", "reason", "message"] as const).map((key) => t(key))}>
+        {all.map((c) => (
+          <tr key={c.type}>
+            <td>{c.type}</td>
+            <td>{c.status}</td>
+            <td>
+              <Age since={c.lastTransitionTime} />
+            </td>
+            <td>{c.reason}</td>
+            <td class="prose">{c.message}</td>
+          </tr>
+        ))}
+      </Table>
+    </Panel>
+  );
+}
+
+/** Of a config map, or of a secret, whose values nobody sees over the user's shoulder. */
+function Data({ data, secret }: { data: Record<string, string>; secret: boolean }) {
+  const [open, setOpen] = useState(!secret);
+  const decoded = (text: string) => new TextDecoder().decode(Uint8Array.from(atob(text), (c) => c.charCodeAt(0)));
+  return (
+    <Panel
+      title={t("data")}
+      aside={secret && <button onClick={() => setOpen(!open)}>{t(open ? "hide" : "reveal")}</button>}
+    >
+      <dl class="padded stack">
+        {Object.entries(data).map(([key, value]) => (
+          <Fact key={key} name={key}>
+            <pre class="code" tabIndex={0}>
+              {!open ? "••••••••" : secret ? decoded(value) : value}
+            </pre>
+          </Fact>
+        ))}
+      </dl>
+    </Panel>
+  );
+}
+
+function Pairs({ title, of }: { title: string; of: [string, string][] }) {
+  if (!of.length) return null;
+  return (
+    <Panel title={title}>
+      <ul class="padded chips">
+        {of.map(([key, value]) => (
+          <li key={key}>
+            <span class="faint">{key}</span> {value.length > valueShown ? `${value.slice(0, valueShown)}…` : value}
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+export function Summary({ place, thing }: { place: Place; thing: Thing }) {
+  const type = nameOf(place.kind);
+  const conditions = thing.status?.["conditions"];
+  const query = podsQuery(thing);
+  const spec = podSpecOf(thing);
+  const data =
+    type === "configmaps" || type === "secrets" ? (thing["data"] as Record<string, string> | undefined) : undefined;
+  // It repeats the whole object, of a secret with its values.
+  const annotations = Object.entries(thing.metadata.annotations ?? {}).filter(
+    ([key]) => key !== "kubectl.kubernetes.io/last-applied-configuration",
+  );
+  return (
+    <>
+      <Reasons place={place} thing={thing} />
+      <Facts place={place} thing={thing} />
+      {type === "pods" ? spec && <Containers pod={thing} spec={spec} /> : query && <Pods ns={place.ns} query={query} />}
+      {data && <Data data={data} secret={type === "secrets"} />}
+      <PortForwards place={place} thing={thing} />
+      {Array.isArray(conditions) && conditions.length > 0 && <Conditions all={conditions as Condition[]} />}
+      <Pairs title={t("labels")} of={Object.entries(thing.metadata.labels ?? {})} />
+      <Pairs title={t("annotations")} of={annotations} />
+    </>
+  );
+}
