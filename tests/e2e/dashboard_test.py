@@ -38,6 +38,18 @@ def test_the_browser_of_who_started_it_sees_the_cluster(k: Kubectl) -> None:
         expect_equal(ask(address, path)[0].status, 403)
 
 
+def test_the_cluster_keeps_its_load_for_who_may_see_it(k: Kubectl) -> None:
+    path = "/troupe/v1/inspect/history?minutes=5"
+
+    def noted() -> bool:
+        k.run("get", "configmaps")
+        node = json.loads(k.run("get", "--raw", path))["nodes"][0]
+        return all(any(node[figure]) for figure in ("memoryBytes", "processMemoryBytes", "requestsPerMinute"))
+
+    wait_for("memory and requests in the history", noted, 180)
+    expect_in("Forbidden", k.call("get", "--raw", path, "--as", "nobody").stderr)
+
+
 def test_pages_need_no_sign_in(k: Kubectl) -> None:
     page = wait_for("the page", lambda: k.run("get", "--raw", "/dashboard/"))
     if "This program has no dashboard" in page:

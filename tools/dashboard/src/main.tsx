@@ -18,29 +18,24 @@ import { SignIn } from "./pages/sign_in";
 import { Store } from "./pages/store";
 import { Problem } from "./parts/blocks";
 import { scope } from "./parts/scope";
-import { useAnswer, useTable } from "./parts/use";
+import { useTable } from "./parts/use";
 import { route } from "./route";
 import { t } from "./text";
 
 const ready = signal(false);
 const problem = signal("");
 
-/** Who has rights in one namespace alone begins there, and not with a page of refusals. */
-async function chooseScope(): Promise<void> {
-  if (scope.value || (await isAllowed({ verb: "list", kind: pods }))) return;
-  scope.value = /^system:serviceaccount:([^:]+):/.exec(user.value)?.[1] ?? "default";
-}
-
 async function begin(): Promise<void> {
   try {
-    await whoAmI();
+    const [, everywhere] = await Promise.all([whoAmI(), isAllowed({ verb: "list", kind: pods }), discover()]);
     if (signInWanted.value) return;
-    await Promise.all([discover(), chooseScope()]);
+    // Who has rights in one namespace alone begins there, and not with a page of refusals.
+    if (!everywhere) scope.value ||= /^system:serviceaccount:([^:]+):/.exec(user.value)?.[1] ?? "default";
     ready.value = true;
     problem.value = "";
   } catch (e) {
     problem.value = words(e);
-    if (!signInWanted.value) setTimeout(() => void begin(), 2000);
+    setTimeout(() => !signInWanted.value && void begin(), 2000);
   }
 }
 
@@ -48,10 +43,14 @@ async function begin(): Promise<void> {
 function Discovery() {
   const kind = kindNamed("customresourcedefinitions.apiextensions.k8s.io");
   const definitions = useTable(kind ? pathOf(kind) : "").items.value;
-  const { again } = useAnswer(discover, "types", 15_000);
   useEffect(() => {
-    const timer = definitions.length ? setTimeout(again, 300) : 0;
-    return () => clearTimeout(timer);
+    const look = () => !document.hidden && void discover().catch(() => undefined);
+    const soon = definitions.length ? setTimeout(look, 300) : 0;
+    const often = setInterval(look, 15_000);
+    return () => {
+      clearTimeout(soon);
+      clearInterval(often);
+    };
   }, [definitions]);
   return null;
 }

@@ -13,7 +13,7 @@ interface Change {
   object: Page & { code?: number; message?: string };
 }
 
-const pageSize = 1000;
+const pageSize = 500;
 const longestPause = 4000;
 /** Rights may be given later. */
 const afterRefusal = 20_000;

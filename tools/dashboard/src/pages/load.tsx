@@ -45,7 +45,7 @@ function curvesOf(history: History, figures: [Figure, string][]): Curve[] {
     .sort((a, b) => a.name.localeCompare(b.name))
     .flatMap((node) =>
       figures.map(([name, label]) => ({
-        label: [(nodes.length > 1 || !label) && node.name, label].filter(Boolean).join(" "),
+        label: [(history.nodes.length > 1 || !label) && node.name, label].filter(Boolean).join(" "),
         times: (node.ageMs ?? []).map((age) => history.at - age / 1000),
         values: (node[name] ?? []).map((value) => (value === null ? null : value * scales[name])),
       })),

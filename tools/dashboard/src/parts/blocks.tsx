@@ -61,7 +61,7 @@ export function Age({ since }: { since: string | number | undefined }) {
   const time = new Date(typeof since === "number" ? since * 1000 : since);
   // The clock of the page ticks slowly: it says when to draw, not what.
   const seconds = Math.max(now.value, Date.now() / 1000) - time.getTime() / 1000;
-  return <time title={time.toLocaleString()}>{duration(seconds)}</time>;
+  return <time title={time.toString()}>{duration(seconds)}</time>;
 }
 
 export function Note({ children }: { children: ComponentChildren }) {

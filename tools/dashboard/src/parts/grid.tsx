@@ -59,6 +59,35 @@ function widthOf(column: Shown, rows: readonly Row[]): number {
   return Math.min(Math.ceil(most / 2) * 2, 52);
 }
 
+/** Scrolling draws only the rows that come into sight: the others give the same nodes again, which Preact skips. */
+function GridRow(props: { row: Row; index: number; shown: Shown[]; template: string; href: (row: Row) => string }) {
+  const { row, index, shown, template } = props;
+  return useMemo(() => {
+    const to = props.href(row);
+    const open = (e: MouseEvent) => {
+      if (!(e.target instanceof Element && e.target.closest("a")) && !getSelection()?.toString()) go(to);
+    };
+    return (
+      <div
+        class={row.deleting ? "grid-row leaving" : "grid-row"}
+        role="row"
+        aria-rowindex={index + 2}
+        onClick={open}
+        style={{ gridTemplateColumns: template, top: `${index * rowHeight}px` }}
+      >
+        {shown.map((column) => {
+          const cell = <Cell row={row} column={column} />;
+          return (
+            <span role="cell" key={column.at} title={textIn(row, column)}>
+              {column.at === 0 ? <a href={to}>{cell}</a> : cell}
+            </span>
+          );
+        })}
+      </div>
+    );
+  }, [row, index, shown, template]);
+}
+
 /** A list of any length: only the rows in sight are in the page. */
 export function Grid(props: {
   label: string;
@@ -101,9 +130,6 @@ export function Grid(props: {
   const least = size.width < 600 ? 18 : 26;
   const gridTemplateColumns = shown.map(({ width }) => `minmax(${Math.min(width, least)}ch, ${width}fr)`).join(" ");
   const minWidth = `${shown.reduce((sum, { width }) => sum + Math.min(width, least) + 1, 4)}ch`;
-  const open = (row: Row) => (e: MouseEvent) => {
-    if (!(e.target instanceof HTMLAnchorElement) && !getSelection()?.toString()) go(props.href(row));
-  };
   const step = (e: KeyboardEvent) => {
     const row = e.target instanceof HTMLAnchorElement ? e.target.closest("[role=row]") : null;
     if (!row || (e.key !== "ArrowDown" && e.key !== "ArrowUp")) return;
@@ -137,26 +163,14 @@ export function Grid(props: {
       </div>
       <div class="grid-body" role="rowgroup" style={{ minWidth, height: `${rows.length * rowHeight}px` }}>
         {rows.slice(first, first + inSight + 2 * spare).map((row, i) => (
-          <div
-            class={row.deleting ? "grid-row leaving" : "grid-row"}
-            role="row"
-            aria-rowindex={first + i + 2}
+          <GridRow
             key={row.uid}
-            onClick={open(row)}
-            style={{ gridTemplateColumns, top: `${(first + i) * rowHeight}px` }}
-          >
-            {shown.map((column) => (
-              <span role="cell" key={column.at} title={textIn(row, column)}>
-                {column.at === 0 ? (
-                  <a href={props.href(row)}>
-                    <Cell row={row} column={column} />
-                  </a>
-                ) : (
-                  <Cell row={row} column={column} />
-                )}
-              </span>
-            ))}
-          </div>
+            row={row}
+            index={first + i}
+            shown={shown}
+            template={gridTemplateColumns}
+            href={props.href}
+          />
         ))}
       </div>
     </div>

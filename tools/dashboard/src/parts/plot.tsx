@@ -73,7 +73,7 @@ function optionsOf({ curves, format, height, inBytes }: Props, width: number): u
           label,
           stroke,
           width: 1.75,
-          ...(i === 0 ? { fill: `${stroke}1c` } : {}),
+          ...(i === 0 && curves.length < 3 ? { fill: `${stroke}1c` } : {}),
           points: { show: (plot) => plot.data[0].length < 3 },
           spanGaps: true,
           // Without a pointer over the plot, the legend tells the latest values.

@@ -23,12 +23,15 @@ export function ScopeChoice() {
   const table = useTable("/api/v1/namespaces");
   if (table.state.value === "refused")
     return (
-      <input
-        aria-label={t("namespace")}
-        placeholder={t("namespace")}
-        value={scope.value}
-        onChange={(e) => choose(e.currentTarget.value.trim())}
-      />
+      <label class="check">
+        {t("namespace")}
+        <input
+          size={14}
+          placeholder={t("allNamespaces")}
+          value={scope.value}
+          onChange={(e) => choose(e.currentTarget.value.trim())}
+        />
+      </label>
     );
   const names = new Set([...table.items.value.map((row) => row.name), scope.value].filter(Boolean).sort());
   return (

@@ -1,12 +1,18 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { exec } from "../api/exec";
-import { words } from "../api/http";
+import { words, type Status } from "../api/http";
 import type { Thing } from "../api/objects";
 import { specOf, statusesOf } from "../api/pods";
 import { t } from "../text";
 import { Check, Note } from "./blocks";
 
 const shell = ["/bin/sh", "-c", "export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec /bin/sh"];
+
+function endingOf(status: Status | undefined): string {
+  if (!status) return t("shellLost");
+  if (status.reason !== "NonZeroExitCode" && status.message) return status.message;
+  return t("shellEnded", status.details?.causes?.[0]?.message ?? 0);
+}
 
 function Shell(props: { pod: Thing; container: string; spoken: boolean; again: () => void }) {
   const element = useRef<HTMLDivElement>(null);
@@ -25,7 +31,7 @@ function Shell(props: { pod: Thing; container: string; spoken: boolean; again: (
           terminal.focus();
         },
         output: (bytes) => terminal.write(bytes),
-        ended: (status) => setEnd(status ? (status.message ?? t("shellEnded")) : t("shellLost")),
+        ended: (status) => setEnd(endingOf(status)),
       });
       terminal.onData((text) => session.type(text));
       terminal.onResize(({ cols, rows }) => session.resize(cols, rows));
@@ -42,7 +48,7 @@ function Shell(props: { pod: Thing; container: string; spoken: boolean; again: (
   }, []);
   return (
     <>
-      {end && (
+      {end !== "" && (
         <div class="callout bar" role="status">
           {end} <button onClick={props.again}>{t("connectAgain")}</button>
         </div>

@@ -162,7 +162,7 @@ export const en = {
   terminal: "Terminal",
   terminalHint: "Shift+Tab leaves the terminal",
   spoken: "For screen readers",
-  shellEnded: "The shell has ended.",
+  shellEnded: "The shell has ended with exit code {0}.",
   shellLost: "The connection was refused or has ended.",
   connectAgain: "Connect again",
   noneRuns: "None of its containers runs",

@@ -162,7 +162,7 @@ export const zh: Record<Key, string> = {
   terminal: "终端",
   terminalHint: "按 Shift+Tab 离开终端",
   spoken: "屏幕阅读器模式",
-  shellEnded: "Shell 已退出。",
+  shellEnded: "Shell 已退出，退出码为 {0}。",
   shellLost: "连接被拒绝或已断开。",
   connectAgain: "重新连接",
   noneRuns: "没有正在运行的容器",

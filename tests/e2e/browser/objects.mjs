@@ -1,0 +1,90 @@
+// What the tests put into clusters. `at` is a world or a door.
+import { until } from "./world.mjs";
+
+export const image = "docker.io/library/troupe-sample:1";
+export const core = (ns, rest) => `/api/v1/namespaces/${ns}/${rest}`;
+export const deployments = (ns, name = "") => `/apis/apps/v1/namespaces/${ns}/deployments${name && `/${name}`}`;
+
+export async function namespace(at, name) {
+  await at.api("POST", "/api/v1/namespaces", { metadata: { name } });
+  await until("the default service account", () => at.api("GET", core(name, "serviceaccounts/default")));
+  return name;
+}
+
+/** `pod` and `container` are more fields of these. */
+export function deploy(at, ns, name, replicas, pod = {}, container = {}) {
+  const labels = { app: name };
+  const containers = [{ name, image, imagePullPolicy: "IfNotPresent", ports: [{ containerPort: 8080 }], ...container }];
+  const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, containers, ...pod } };
+  return at.api("POST", deployments(ns), {
+    metadata: { name, labels },
+    spec: { replicas, selector: { matchLabels: labels }, template },
+  });
+}
+
+export function expose(at, ns, name) {
+  return at.api("POST", core(ns, "services"), {
+    metadata: { name },
+    spec: { selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }] },
+  });
+}
+
+/** Names of the pods of an application, once so many run. */
+export function running(at, ns, app, count) {
+  return until(`${count} running pods of ${app}`, async () => {
+    const { items } = await at.api("GET", core(ns, `pods?labelSelector=app=${app}`));
+    const names = items.filter((pod) => pod.status.phase === "Running").map((pod) => pod.metadata.name);
+    return names.length === count && names;
+  });
+}
+
+/** A token of a service account that has a cluster role in one namespace. */
+export async function tokenWith(at, ns, role) {
+  await at.api("POST", core(ns, "serviceaccounts"), { metadata: { name: role } });
+  await at.api("POST", `/apis/rbac.authorization.k8s.io/v1/namespaces/${ns}/rolebindings`, {
+    metadata: { name: role },
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: role },
+    subjects: [{ kind: "ServiceAccount", name: role, namespace: ns }],
+  });
+  return (await at.api("POST", core(ns, `serviceaccounts/${role}/token`), { spec: {} })).status.token;
+}
+
+/** A small application, and a part of it that finds no node. Gives each page with a text that it must show. */
+export async function shop(at) {
+  const ns = "shop";
+  if (!(await at.api("GET", `/api/v1/namespaces/${ns}`))) {
+    await namespace(at, ns);
+    await at.api("POST", core(ns, "configmaps"), { metadata: { name: "settings" }, data: { currency: "EUR" } });
+    await at.api("POST", core(ns, "secrets"), { metadata: { name: "database" }, stringData: { password: "sesame" } });
+    const envFrom = [{ configMapRef: { name: "settings" } }, { secretRef: { name: "database" } }];
+    await deploy(at, ns, "web", 3, {}, { envFrom, resources: { requests: { cpu: "50m", memory: "32Mi" } } });
+    await deploy(at, ns, "report", 1, {}, { resources: { requests: { cpu: "900" } } });
+    await expose(at, ns, "web");
+  }
+  const [pod] = await running(at, ns, "web", 3);
+  const node = (await at.api("GET", core(ns, `pods/${pod}`))).spec.nodeName;
+  const web = "/object/deployments.apps/shop/web";
+  return {
+    overview: ["/", "Insufficient cpu"],
+    load: ["/load", /\d MiB/],
+    pods: ["/list/pods", pod],
+    events: ["/list/events", "FailedScheduling"],
+    empty: ["/list/cronjobs.batch", "There are none"],
+    deployment: [web, "port-forward deployment/web 8080:8080"],
+    blocked: ["/object/deployments.apps/shop/report", "Insufficient cpu"],
+    pod: [`/object/pods/shop/${pod}`, image],
+    node: [`/object/nodes/-/${node}`, pod],
+    secret: ["/object/secrets/shop/database", "password"],
+    logs: [`${web}?tab=logs`, "Download"],
+    map: [`${web}?tab=related`, "settings"],
+    revisions: [`${web}?tab=revisions`, "Current"],
+    reports: [`${web}?tab=events`, "ScalingReplicaSet"],
+    timeline: [`${web}?tab=way`, "scheduler"],
+    yaml: [`${web}?tab=yaml`, "Save"],
+    create: ["/create", "Environment variables"],
+    actors: ["/actors", "scheduler"],
+    store: ["/store", "Shard 0"],
+    faults: ["/faults", "No fault is under way"],
+    missing: ["/list/%zz", "There is no such page"],
+  };
+}

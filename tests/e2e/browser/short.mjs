@@ -1,0 +1,142 @@
+// The tests of each run.
+import assert from "node:assert/strict";
+import { core, deploy, deployments, namespace, running, shop, tokenWith } from "./objects.mjs";
+import { Door, go, press, sees, serverOf, until } from "./world.mjs";
+
+export async function each_page_shows_its_content(world) {
+  const pages = await shop(world);
+  const page = await world.newPage();
+  await page.goto(world.door.address);
+  for (const [place, text] of Object.values(pages)) {
+    await go(page, place);
+    await sees(page.locator("main"), text);
+  }
+}
+
+export async function pages_follow_a_cluster_that_changes(world) {
+  const ns = await namespace(world, "changing");
+  const page = await world.open(`/list/pods?ns=${ns}`);
+  await sees(page, "There are none");
+  await deploy(world, ns, "web", 2);
+  await until("two running pods in the list", async () => (await page.getByText("Running").count()) === 2);
+  await go(page, `/object/deployments.apps/${ns}/web`);
+  await sees(page, "Pods (2)");
+  await world.api("PATCH", deployments(ns, "web"), { metadata: { labels: { tier: "front" } }, spec: { replicas: 1 } });
+  await sees(page, "Pods (1)");
+  await sees(page, "front");
+  await world.api("DELETE", deployments(ns, "web"));
+  await sees(page, "does not exist");
+}
+
+export async function a_viewer_signs_in_at_the_node_and_has_a_viewers_rights(world) {
+  await shop(world);
+  const token = await tokenWith(world, "shop", "view");
+  const page = await world.signIn("no-such-token", "/list/deployments.apps");
+  await sees(page, "does not accept this token");
+  await page.getByLabel("Token").fill(token);
+  await press(page, "Sign in");
+  await page.getByRole("link", { name: "web", exact: true }).click();
+  await sees(page, "Pods (3)");
+  await sees(page, "you need the right");
+  assert.deepEqual(await page.locator(".head button").allTextContents(), []);
+  await page.getByRole("tab", { name: "YAML" }).click();
+  assert.equal(await page.getByRole("textbox", { name: "YAML" }).isEditable(), false);
+  for (const [place, what] of [
+    ["/list/secrets", "secrets"],
+    ["/object/secrets/shop/database", "database"],
+    ["/actors", "inspect/actors"],
+    ["/load", "inspect/history"],
+    ["/faults", "chaos/faults"],
+  ]) {
+    await go(page, place);
+    await sees(page.locator(".callout", { hasText: "You may not see this" }), what);
+  }
+  await press(page, "Sign out");
+  await page.getByLabel("Token").waitFor();
+}
+
+export async function texts_of_users_stay_text(world) {
+  const ns = await namespace(world, "markup");
+  const text = '<img class="planted" src="x"><b class="planted">bold</b>';
+  const metadata = { name: "page", annotations: { note: text } };
+  const { uid } = (await world.api("POST", core(ns, "configmaps"), { metadata, data: { html: `data ${text}` } }))
+    .metadata;
+  const involvedObject = { apiVersion: "v1", kind: "ConfigMap", namespace: ns, name: "page", uid };
+  await world.api("POST", core(ns, "events"), {
+    metadata: { name: "odd" },
+    involvedObject,
+    type: "Warning",
+    reason: "Odd",
+    message: `event ${text}`,
+  });
+  // Names of roles may have nearly anything.
+  const role = '<img class="planted" src="x">?#&';
+  await world.api("POST", `/apis/rbac.authorization.k8s.io/v1/namespaces/${ns}/roles`, { metadata: { name: role } });
+  const page = await world.open(`/?ns=${ns}`);
+  const showsAsText = async (wanted) => {
+    await sees(page.locator("main"), wanted);
+    assert.equal(await page.locator(".planted").count(), 0);
+  };
+  await showsAsText(`event ${text}`);
+  await go(page, `/object/configmaps/${ns}/page`);
+  await showsAsText(`data ${text}`);
+  await showsAsText(`note ${text}`);
+  await go(page, "/list/events");
+  await showsAsText(`event ${text}`);
+  await go(page, "/list/roles.rbac.authorization.k8s.io");
+  await page.getByRole("link", { name: role }).click();
+  await page.getByRole("tab", { name: "Summary" }).waitFor();
+  await showsAsText(role);
+}
+
+export async function logs_and_terminals_of_real_containers(world, { kubeconfig, ns }) {
+  const door = await Door.open(world.troupe, kubeconfig);
+  try {
+    const script = 'echo "<b class=planted>up</b> $HOSTNAME"; echo quiet; exec sleep 3600';
+    await deploy(door, ns, "talker", 2, {}, { command: ["/bin/sh", "-c", script] });
+    const pods = await running(door, ns, "talker", 2);
+    const page = await world.open(`/object/deployments.apps/${ns}/talker?tab=logs`, {}, door);
+    for (const pod of pods) await sees(page, `<b class=planted>up</b> ${pod}`);
+    await page.getByLabel("Filter").fill("QUIET");
+    await page.getByText("planted").first().waitFor({ state: "detached" });
+    const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+    const saved = (await (await download.createReadStream()).toArray()).join("");
+    assert.deepEqual(saved.trim().split("\n").sort(), pods.map((pod) => `${pod} quiet`).sort());
+
+    const terminal = `/object/pods/${ns}/${pods[0]}?tab=terminal`;
+    await go(page, terminal);
+    const withToken = await world.signIn(await tokenWith(door, ns, "edit"), terminal, serverOf(kubeconfig));
+    for (const each of [page, withToken]) {
+      await sees(each.locator(".xterm-rows"), "#");
+      await each.keyboard.insertText("echo $((6 * 7)) in $HOSTNAME; exit 3");
+      await each.keyboard.press("Enter");
+      await sees(each, `42 in ${pods[0]}`);
+      await sees(each, "exit code 3");
+    }
+  } finally {
+    await door.close();
+  }
+}
+
+export async function a_server_goes_away_and_comes_back(world) {
+  const ns = await namespace(world, "outage");
+  const make = (name) => world.api("POST", core(ns, "configmaps"), { metadata: { name } });
+  await make("before");
+  const place = `/list/configmaps?ns=${ns}`;
+  const pages = [await world.open(place), await world.signIn(await tokenWith(world, ns, "view"), place)];
+  for (const page of pages) await sees(page, "before");
+  await world.killServer();
+  try {
+    for (const page of pages) await sees(page, "The server does not answer");
+    for (const page of pages) assert.equal(await page.getByText("before").count(), 1);
+  } finally {
+    await world.startServer();
+  }
+  await make("afterwards");
+  await world.api("DELETE", core(ns, "configmaps/before"));
+  for (const page of pages) {
+    await sees(page, "afterwards");
+    await page.getByText("before").waitFor({ state: "detached" });
+    await page.getByText("The server does not answer").waitFor({ state: "detached" });
+  }
+}
