@@ -131,7 +131,8 @@ void worker_state::connect(http_call c, const policies::schema::descriptor_ptr& 
   };
   ++in_progress;
   auto options = policies::webhooks::connect_options(*op->sub, op->what->query);
-  call_webhooks(*this, op, {policies::admission::operation::connect, options, {}}, [=, this](auto&) { finish(op, {}); });
+  call_webhooks(*this, op, {policies::admission::operation::connect, options, {}},
+                [=, this](auto&) { finish(op, {}); });
 }
 
 void worker_state::watch(http_call c, const http_exchange_ptr& x) {
@@ -202,7 +203,8 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
                 },
                 [&s](std::function<void()> then) { s.after(first_cache_delay, std::move(then)); }};
   for (auto& type : cache_follower::always()) s.follower.follow(type.text());
-  for (auto* types : {&admission_view::types(), &reference_view::types(), &access_view::types(), &webhook_view::types()})
+  for (auto* types :
+       {&admission_view::types(), &reference_view::types(), &access_view::types(), &webhook_view::types()})
     for (auto& type : *types)
       self->send(directory, watch_atom::value, "informer/" + type.text(), me);
   tell_state(self, [self] { return describe(self->state); });

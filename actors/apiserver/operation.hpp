@@ -62,7 +62,8 @@ using operation_ptr = std::shared_ptr<operation>;
 
 /// The decoded query option, or an empty text.
 [[nodiscard]] std::string_view query(const call& c, const std::string& name);
-/// A stored object in the version that the type is served in; null stays null. For what needs a webhook see versions.hpp.
+/// A stored object in the version that the type is served in; null stays null. For what needs a webhook see
+/// versions.hpp.
 [[nodiscard]] object_handle served(const policies::schema::descriptor& type, const object_handle& stored);
 using policies::pipeline::method_refused;
 /// 503 of a server that has just started.

@@ -199,8 +199,9 @@ void watch_session_state::event(const watch_cache::cached_event& e) {
   if (plain() && !type.custom) return write(e.frame(seen_as));
   // What has left the selection is shown as it was last, at the revision of the event.
   const bool left = !is && e.type != event_type::removed;
-  const auto object =
-      left ? object_handle(api::object::make(api::json::object(shown(e.before)->body(), {}), e.revision)) : shown(e.after);
+  const auto object = left
+                          ? object_handle(api::object::make(api::json::object(shown(e.before)->body(), {}), e.revision))
+                          : shown(e.after);
   if (plain() && object.pointer() == e.after.pointer()) return write(e.frame(seen_as));
   write_object(seen_as, object);
 }

@@ -9,7 +9,8 @@
 
 namespace troupe::actors::cluster {
 
-/// As PEM: who signs the certificates of users, and who that of the API server as a front proxy; the latter may be empty.
+/// As PEM: who signs the certificates of users, and who that of the API server as a front proxy; the latter may be
+/// empty.
 struct trusted_authorities {
   std::string clients, front_proxy;
 };

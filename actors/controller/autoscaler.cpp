@@ -30,8 +30,7 @@ std::optional<apiserver::resource_path> place_of_target(const policies::schema::
                                                         const api::json::object& spec) {
   auto group = group_of_target(spec);
   for (auto& type : types.all())
-    if (type.served && type.gvk.group == group &&
-        type.gvk.kind == api::string_at(spec, {"scaleTargetRef", "kind"}))
+    if (type.served && type.gvk.group == group && type.gvk.kind == api::string_at(spec, {"scaleTargetRef", "kind"}))
       return apiserver::resource_path{type.gvk.group, type.gvk.version, type.resource.resource};
   return std::nullopt;
 }

@@ -62,7 +62,8 @@ caf::behavior types(types_state::self_pointer self, environment_ptr env, directo
       },
       [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
         if (player)
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self), std::string{});
+          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
+                     caf::actor_cast<caf::actor>(self), std::string{});
       },
       [=](watch_atom, const caf::actor& subscriber) {
         auto& s = self->state;

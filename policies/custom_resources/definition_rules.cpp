@@ -55,9 +55,9 @@ void check_group(report& out, const json::object& body) {
   constexpr field_path annotations_at("metadata.annotations");
   const auto said = api::string_at(body, {"metadata", "annotations", approval});
   auto demand = [&](std::string_view how) {
-    return fmt::format(
-        R"(protected groups must have approval annotation "{}"{}, see https://github.com/kubernetes/enhancements/pull/1111)",
-        approval, how);
+    return fmt::format(R"(protected groups must have approval annotation "{}"{}, see )"
+                       "https://github.com/kubernetes/enhancements/pull/1111",
+                       approval, how);
   };
   if (said.empty())
     out.required(annotations_at.key(approval), demand(""));

@@ -136,7 +136,8 @@ void advise(const write_context& ctx, const json::object& body, const json::obje
 
 api::result<void> begin_create(const write_context& ctx, json::object& body, json::object& metadata) {
   if (ctx.type.custom && custom_resources::version_of(ctx.type).definition().deleting())
-    return api::failure(api::forbidden(ctx.type.resource, ctx.name, "create not allowed while custom resource definition is terminating"));
+    return api::failure(api::forbidden(ctx.type.resource, ctx.name,
+                                       "create not allowed while custom resource definition is terminating"));
   if (auto ok = settle_namespace(ctx, metadata); !ok) return ok;
   // By PUT the URL names the object.
   if (!ctx.name.empty())
@@ -235,7 +236,8 @@ api::result<update_outcome> check(const write_context& ctx, json::object& body, 
   advise(ctx, body, before);
   if (!old) return update_outcome::store;
   if (strategy::finished(ctx.type.storage_kind, body)) return update_outcome::remove;
-  const bool differs = ctx.type.generation == schema::generation_rule::exact && ctx.type.raises_generation(*before, body);
+  const bool differs =
+      ctx.type.generation == schema::generation_rule::exact && ctx.type.raises_generation(*before, body);
   return !differs && strategy::unchanged(body, *before) ? update_outcome::unchanged : update_outcome::store;
 }
 

@@ -109,7 +109,8 @@ json::array aggregated_resources(const remote_group& remote) {
     if (name != parent) {
       auto& below = (*entry)["subresources"];
       if (!below.is_array()) below.emplace_array();
-      entry = &below.get_array().emplace_back(json::object{{"subresource", name.substr(parent.size() + 1)}}).get_object();
+      entry =
+          &below.get_array().emplace_back(json::object{{"subresource", name.substr(parent.size() + 1)}}).get_object();
     } else {
       (*entry)["singularResource"] = api::string_at(one, {"singularName"});
     }

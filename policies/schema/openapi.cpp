@@ -107,7 +107,8 @@ std::string build_v3(const registry& types, const registry::group_version& gv) {
   names.insert("io.k8s.apimachinery.pkg.apis.meta.v1.Patch");
   add_schemas(types, names, openapi_version::v3, schemas);
   for (auto& d : types.all())
-    if (d.gvk.group == gv.group && d.gvk.version == gv.version) add_resource(d, types, openapi_version::v3, paths, schemas);
+    if (d.gvk.group == gv.group && d.gvk.version == gv.version)
+      add_resource(d, types, openapi_version::v3, paths, schemas);
   out["paths"] = std::move(paths);
   out["components"].emplace_object()["schemas"] = std::move(schemas);
   return json::serialize(document);

@@ -63,8 +63,8 @@ public:
   /// Served group versions in discovery order; the first of a group is the preferred one.
   [[nodiscard]] std::span<const group_version> group_versions() const noexcept;
 
-  /// Type of a built-in kind, also of those that are no resource (Scale, Eviction, DeleteOptions, Status); null if unknown.
-  /// DeleteOptions and its siblings are known in every served group version.
+  /// Type of a built-in kind, also of those that are no resource (Scale, Eviction, DeleteOptions, Status); null if
+  /// unknown. DeleteOptions and its siblings are known in every served group version.
   [[nodiscard]] const type_info* type(const api::group_version_kind& gvk) const noexcept;
   /// By full name: "io.k8s.api.core.v1.PodSpec".
   [[nodiscard]] const type_info* type(std::string_view name) const noexcept;

@@ -104,7 +104,7 @@ def test_admission(outer: Kubectl) -> None:
         expect_in("no UPDATE of Scale", k.fails("scale", "deployment", "web", "--replicas=2"))
         pod = wait_for("a pod", lambda: k.names("pods"))[0]
         expect_in("no CONNECT of PodExecOptions", k.fails("exec", pod, "--", "true"))
-        expect_in("/slow?timeout=1s\": context deadline exceeded", k.fails("create", "secret", "generic", "slow"))
+        expect_in('/slow?timeout=1s": context deadline exceeded', k.fails("create", "secret", "generic", "slow"))
         k.run("create", "secret", "generic", "quick")
         released.set()
 
@@ -128,7 +128,14 @@ def test_api_service_and_external_metrics(outer: Kubectl) -> None:
             k.apply({**service, "spec": {**spec, "caBundle": server.authority}})
             wait_for("the reason", lambda: "False (ServiceNotFound)" in k.run("get", "apiservices"))
             expect_in("ServiceUnavailable", k.fails("get", "--raw", f"/apis/{group}/v1beta1"))
-            k.apply({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"type": "ExternalName", "externalName": "localhost"}})
+            k.apply(
+                {
+                    "apiVersion": "v1",
+                    "kind": "Service",
+                    "metadata": metadata,
+                    "spec": {"type": "ExternalName", "externalName": "localhost"},
+                }
+            )
             k.run("wait", "--for=condition=Available", "apiservice", f"v1beta1.{group}")
             wait_for("its discovery", lambda: "ExternalMetricValueList" in k.call("api-resources", "--cached=false").stdout)
 
@@ -139,8 +146,14 @@ def test_api_service_and_external_metrics(outer: Kubectl) -> None:
             expect("system:masters" in heard.get_all("X-Remote-Group", []), heard)
             expect_not_in("impersonate", str(heard).lower())
 
-            metric = {"type": "External", "external": {"metric": {"name": "queue"}, "target": {"type": "AverageValue", "averageValue": "10"}}}
+            metric = {
+                "type": "External",
+                "external": {"metric": {"name": "queue"}, "target": {"type": "AverageValue", "averageValue": "10"}},
+            }
             target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
             scaler = {"scaleTargetRef": target, "maxReplicas": 9, "metrics": [metric]}
-            k.apply(deployment("web"), {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": scaler})
+            k.apply(
+                deployment("web"),
+                {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": scaler},
+            )
             wait_for("three replicas", lambda: k.json("get", "deployment", "web")["spec"]["replicas"] == 3)

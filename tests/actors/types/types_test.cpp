@@ -69,17 +69,20 @@ TEST_F(types_test, no_object_outlives_its_definition) {
   // These are on their way while the definition is deleted.
   auto late = [&](int i) {
     api::json::object body{{"metadata", {{"name", "late-" + std::to_string(i)}, {"namespace", "default"}}},
-                           {"apiVersion", "example.com/v1"}, {"kind", "Backup"}};
+                           {"apiVersion", "example.com/v1"},
+                           {"kind", "Backup"}};
     caf::anon_send(api, call_atom::value, apiserver::create(apiserver::admin(), backups, std::move(body)));
     sched.try_run_once();
   };
-  caf::anon_send(api, call_atom::value, apiserver::remove(apiserver::admin(), definitions, {"", "backups.example.com"}));
+  caf::anon_send(api, call_atom::value,
+                 apiserver::remove(apiserver::admin(), definitions, {"", "backups.example.com"}));
   for (int i = 0; i < 100; ++i)
     late(i);
   pass(1s);
   EXPECT_EQ(list(backups).size(), 1U);
   EXPECT_EQ(backup(R"("name":"new","namespace":"default")").code, 403);
-  call(apiserver::merge_patch(apiserver::admin(), backups, {"default", "held"}, {{"metadata", {{"finalizers", nullptr}}}}));
+  call(apiserver::merge_patch(apiserver::admin(), backups, {"default", "held"},
+                              {{"metadata", {{"finalizers", nullptr}}}}));
   EXPECT_TRUE(is_gone(definitions, {"", "backups.example.com"}));
   EXPECT_EQ(call(apiserver::list(apiserver::admin(), backups)).code, 404);
   EXPECT_EQ(create(definitions, definition).code, 201);
@@ -90,12 +93,16 @@ TEST_F(types_test, no_object_outlives_its_definition) {
 
 TEST_F(types_test, a_webhook_that_does_not_answer_holds_up_only_what_it_matches) {
   const apiserver::resource_path hooks{"admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"};
-  ASSERT_EQ(create(hooks, R"({"kind":"ValidatingWebhookConfiguration","metadata":{"name":"c"},"webhooks":[{"name":"a.b.c",
+  ASSERT_EQ(
+      create(hooks, R"({"kind":"ValidatingWebhookConfiguration","metadata":{"name":"c"},"webhooks":[{"name":"a.b.c",
     "sideEffects":"None","admissionReviewVersions":["v1"],"clientConfig":{"service":{"namespace":"default","name":"gone"}},
-    "rules":[{"operations":["*"],"apiGroups":["example.com"],"apiVersions":["*"],"resources":["*"]}]}]})").code, 201);
+    "rules":[{"operations":["*"],"apiGroups":["example.com"],"apiVersions":["*"],"resources":["*"]}]}]})")
+          .code,
+      201);
   pass(100ms);
-  EXPECT_EQ(backup(R"("name":"b","namespace":"default")").message(),
-            R"(Internal error occurred: failed calling webhook "a.b.c": failed to call webhook: service/gone in "default" is not present)");
+  EXPECT_EQ(
+      backup(R"("name":"b","namespace":"default")").message(),
+      R"(Internal error occurred: failed calling webhook "a.b.c": failed to call webhook: service/gone in "default" is not present)");
   EXPECT_EQ(create(config_maps, R"({"kind":"ConfigMap","metadata":{"name":"m","namespace":"default"}})").code, 201);
 }
 
