@@ -103,7 +103,7 @@ def as_type(declared: Message) -> Document:
 
 def type_text(described: Document) -> str:
     parts = ", ".join(type_text(described[part]) for part in ("keys", "items") if part in described)
-    return described["kind"].replace("optional", "optional_type") + (f"({parts})" if parts else "")
+    return str(described["kind"]).replace("optional", "optional_type") + (f"({parts})" if parts else "")
 
 
 def question_of(test: Message) -> Document:

@@ -9,7 +9,7 @@ import pathlib
 import sys
 from collections.abc import Iterator
 
-import yaml
+import yaml  # type: ignore[import-untyped]
 from evaluation import Document, evaluate
 
 REQUEST_BYTES = 3 * 1024 * 1024
@@ -51,7 +51,7 @@ def questions_of(schema: Document, occurrences: int) -> Iterator[Document]:
 
 
 def main() -> int:
-    questions = []
+    questions: list[Document] = []
     for path in sys.argv[2:]:
         for document in yaml.safe_load_all(pathlib.Path(path).read_text()):
             if not document or document.get("kind") != "CustomResourceDefinition":
