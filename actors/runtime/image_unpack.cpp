@@ -42,6 +42,8 @@ struct plain_source {
   reader filter; ///< for all compressions but gzip, which is by far the most frequent
   net::registry::digester plain;
   std::string_view first; ///< looked at and not used yet
+  bool pads = false;      ///< fills up the last block, which `umoci insert` leaves short and Go's reader takes so
+  std::size_t given = 0;
 
   tl::expected<std::string_view, std::string> next_packed() {
     if (!first.empty()) return std::exchange(first, {});
@@ -100,8 +102,16 @@ struct plain_source {
     return block;
   }
 
+  tl::expected<std::string_view, std::string> next_padded() {
+    static constexpr char zeros[512] = {};
+    auto block = next();
+    if (block && block->empty() && pads) block = std::string_view(zeros, -given % sizeof zeros);
+    if (block) given += block->size();
+    return block;
+  }
+
   static la_ssize_t on_plain(archive* a, void* self, const void** out) {
-    auto block = static_cast<plain_source*>(self)->next();
+    auto block = static_cast<plain_source*>(self)->next_padded();
     if (!block) {
       archive_set_error(a, EIO, "%s", block.error().c_str());
       return -1;
@@ -223,6 +233,7 @@ outcome in_own_root(const std::string& directory, const std::function<outcome()>
 
 outcome unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory) {
   auto source = std::make_unique<plain_source>();
+  source->pads = !diff_id.empty(); // Only the digest tells such a layer from one that was cut off.
   if (auto opened = source->open(from); !opened) return opened;
   auto tar = source->tar();
   if (!tar) return tl::unexpected(std::string("the layer is not a tar archive"));

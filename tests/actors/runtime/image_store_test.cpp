@@ -76,6 +76,13 @@ TEST_F(image_store_test, files_links_and_directories_are_unpacked) {
   EXPECT_EQ(fs::read_symlink(dir / "target/soft"), "/a/b");
 }
 
+TEST_F(image_store_test, a_layer_may_end_with_the_last_byte_of_its_last_file) {
+  const auto whole = tar({{.path = "a", .content = "text"}}), bare = whole.substr(0, whole.rfind("text") + 4);
+  ASSERT_TRUE(unpack(bare, digest_of(bare)));
+  EXPECT_EQ(in_target("a"), "text");
+  EXPECT_FALSE(unpack(bare.substr(0, bare.size() - 1), digest_of(bare)));
+}
+
 TEST_F(image_store_test, whiteouts_become_the_marks_of_the_overlay) {
   ASSERT_TRUE(unpack(tar({{.path = "d/.wh.gone"},
                           {.path = "o/.wh..wh..opq"},
