@@ -125,4 +125,24 @@ json::value with_last_applied(json::value object) {
   return object;
 }
 
+json::value inherited_fields(view object, std::string_view manager) {
+  json::array kept;
+  json::value inherited = json::object();
+  for (const auto each : object["metadata.managedFields"].items()) {
+    const bool client_side = each["operation"] == "Update" && each["apiVersion"] == object["apiVersion"].text() &&
+                             each["fieldsV1.f:metadata.f:annotations"].member("f:" + std::string(last_applied));
+    if (client_side)
+      inherited = patched(inherited, each["fieldsV1"].value(), "merge");
+    else
+      kept.push_back(each.value());
+  }
+  for (auto& each : kept)
+    if (view(inherited).size() != 0 && view(each)["manager"] == manager && view(each)["operation"] == "Apply" &&
+        !view(each)["subresource"]) {
+      place(each, "fieldsV1") = patched(inherited, view(each)["fieldsV1"].value(), "merge");
+      return kept;
+    }
+  return nullptr;
+}
+
 } // namespace troupe::policies::kubectl

@@ -1,6 +1,7 @@
 #include "policies/kubectl/view.hpp"
 #include "policies/kubectl/failure.hpp"
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 
 namespace troupe::policies::kubectl {
@@ -27,8 +28,12 @@ void write_json_string(std::string& to, std::string_view text) {
 }
 
 std::string json_number(double number) {
-  const bool whole = number == std::floor(number) && std::abs(number) < 1e21;
-  return whole ? fmt::format("{:.0f}", number) : fmt::format("{}", number);
+  const bool plain = number == 0 || (std::abs(number) >= 1e-6 && std::abs(number) < 1e21);
+  char digits[64];
+  const auto format = plain ? std::chars_format::fixed : std::chars_format::scientific;
+  std::string out(digits, std::to_chars(digits, digits + sizeof digits, number, format).ptr);
+  if (const auto at = out.find("e-0"); at != out.npos) out.erase(at + 2, 1);
+  return out;
 }
 
 void write_json(std::string& to, const json::value& value, json_style style, std::size_t depth) {

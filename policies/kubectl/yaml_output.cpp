@@ -4,6 +4,7 @@
 #include "policies/schema/yaml_scalar.hpp"
 #include <algorithm>
 #include <cctype>
+#include <cmath>
 #include <yaml.h>
 
 namespace troupe::policies::kubectl {
@@ -104,7 +105,8 @@ private:
     } else if (value.is_string()) {
       string(std::string(value.get_string()));
     } else {
-      scalar(go_json(value), YAML_PLAIN_SCALAR_STYLE);
+      const bool fraction = value.is_double() && value.get_double() != std::floor(value.get_double());
+      scalar(fraction ? fmt::format("{}", value.get_double()) : go_json(value), YAML_PLAIN_SCALAR_STYLE);
     }
   }
 

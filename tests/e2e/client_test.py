@@ -1,8 +1,10 @@
 """Troupe's own client beside the real one, on objects."""
 
+import http.server
 import json
 import pathlib
 import socket
+import threading
 
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, pod, run_command
 from own_client import expect_same_answers, expect_same_changes, own_client, own_cluster
@@ -93,7 +95,7 @@ GENERATED = """
     create secret generic new --from-literal=a=b --type=example.com/own
     create secret docker-registry new --docker-username=me --docker-password=x --docker-server=registry.example
     create deployment new --image=registry.example/nginx:1 --replicas=2 --port=80 -- sh -c date
-    create job new --from=cronjob/nightly
+    create job new --image=busybox
     create cronjob new --image=busybox --schedule=@daily -- date
     create service nodeport new --tcp=80:http,81
     create ingress new --rule=a.example/*=web:80,tls=a --rule=a.example/b=web:http --class=any
@@ -117,6 +119,7 @@ CHANGING = r"""
     create configmap Wrong_
     create deployment made --image=nginx --dry-run=server
     create serviceaccount robot -o name
+    create job manual --from=cronjob/nightly -o jsonpath={{.metadata.annotations}}{{.metadata.ownerReferences}}
     label cm made a=b c=d
     label cm made a=x
     label cm made a=b
@@ -154,6 +157,8 @@ CHANGING = r"""
     delete cm made none
     delete cm none --ignore-not-found
     delete cm -l a=none
+    delete cm none --dry-run=client
+    scale deploy/none --replicas=1
     delete cm
     delete secret --all --dry-run=server
     delete pod one --force
@@ -209,6 +214,9 @@ def test_applying(k: Kubectl) -> None:
         one = json.dumps(config_map("b", {"set": "x"}, key="2"))
         expect_same_changes(real, ours, "apply -f - --prune -l set=x --prune-allowlist=core/v1/ConfigMap\nget cm -o name", one)
         expect_same_changes(real, ours, "apply --server-side -f - -o yaml", json.dumps(config_map("c", key="3")))
+        expect_same_changes(
+            real, ours, "apply --server-side -f -\nget cm b -o jsonpath={.data}", json.dumps(config_map("b", new="4"))
+        )
         for wrong in (
             "",
             "kind: Pod",
@@ -256,6 +264,8 @@ def test_kubeconfigs(k: Kubectl) -> None:
         config get-contexts
         config view
         config view --minify --raw -o jsonpath={.users[0].user.token}
+        config set clusters.test.tls-server-name other
+        config unset users.me.token
         config get-users
     """
     with k.folder() as folder:
@@ -338,3 +348,62 @@ def test_why_and_follow(k: Kubectl) -> None:
         done = run_command([k.cluster.troupe, "kubectl", "-n", k.namespace, verb, "pod", "stuck"], env=k.env)
         expect(done.returncode == 0 and "stuck" in done.stdout, done)
     expect_in("selector", own_client(k).run("why", "pod/stuck"))
+
+
+def test_a_server_with_other_types(k: Kubectl) -> None:
+    """An old one, too: it has neither aggregated discovery nor tables."""
+    widget = {
+        "apiVersion": "example.com/v1",
+        "kind": "Widget",
+        "metadata": {"name": "a", "namespace": k.namespace},
+        "spec": {"sizes": [1]},
+    }
+    version = {"groupVersion": "example.com/v1", "version": "v1"}
+    listed = {
+        "name": "widgets",
+        "singularName": "widget",
+        "kind": "Widget",
+        "namespaced": True,
+        "shortNames": ["wg"],
+        "verbs": ["get"],
+    }
+    widgets = f"/apis/example.com/v1/namespaces/{k.namespace}/widgets"
+    pages = {
+        "/api": {"kind": "APIVersions", "versions": []},
+        "/apis": {
+            "kind": "APIGroupList",
+            "groups": [{"name": "example.com", "versions": [version], "preferredVersion": version}],
+        },
+        "/apis/example.com/v1": {"kind": "APIResourceList", "groupVersion": "example.com/v1", "resources": [listed]},
+        widgets: {"apiVersion": "example.com/v1", "kind": "WidgetList", "items": [widget]},
+        widgets + "/a": widget,
+    }
+    asked = []
+
+    class Server(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            sent = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+            asked.append((self.command, self.headers.get("Content-Type"), sent))
+            page = pages.get(self.path.partition("?")[0])
+            self.send_response(200 if page else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(page).encode())
+
+        def do_PATCH(self) -> None:
+            self.do_GET()
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Server) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        there = f"--server=http://127.0.0.1:{server.server_port}"
+        try:
+            expect_same_answers(k, f"get wg {there}\nget widget a -o yaml {there}\ndescribe wg a --show-events=false {there}")
+            asked.clear()
+            own_client(k).run("apply", "-f", "-", there, stdin=widget | {"spec": {"sizes": [2]}})
+        finally:
+            server.shutdown()
+    expect_equal([request[:2] for request in asked], [("GET", None), ("PATCH", "application/merge-patch+json")])
+    expect_equal(json.loads(asked[1][2])["spec"], {"sizes": [2]})

@@ -1,3 +1,3 @@
-troupe_library(NAME tools_import PCH pure
+troupe_library(NAME tools_import PCH glue
   SOURCES *
   LINKS tools_kubectl)

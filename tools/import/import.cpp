@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <thread>
 
-namespace troupe::tools::importing {
-
-using namespace kubectl; // NOLINT(google-build-using-namespace)
+namespace troupe::tools::kubectl::importing {
 
 namespace {
 
@@ -190,6 +188,7 @@ void run_import(session& s) {
          "for usage.");
   std::size_t left_out = 0;
   auto all = gather(s, left_out);
+  std::ignore = s.types(true); // The verdicts must not rest on what an earlier command has seen.
   for (auto& each : all) {
     try {
       check(s, all, each);
@@ -222,4 +221,4 @@ command import_command() {
           run_import};
 }
 
-} // namespace troupe::tools::importing
+} // namespace troupe::tools::kubectl::importing

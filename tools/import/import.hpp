@@ -1,9 +1,9 @@
 #pragma once
 #include "tools/kubectl/command.hpp"
 
-namespace troupe::tools::importing {
+namespace troupe::tools::kubectl::importing {
 
 /// `troupe import`: brings manifests, or the objects of another cluster, into this one.
-[[nodiscard]] kubectl::command import_command();
+[[nodiscard]] command import_command();
 
-} // namespace troupe::tools::importing
+} // namespace troupe::tools::kubectl::importing

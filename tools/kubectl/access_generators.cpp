@@ -39,11 +39,11 @@ void create_role(session& s, std::string_view kind) {
 }
 
 void create_binding(session& s, std::string_view kind) {
+  const auto users = s.flags.all("user");
+  s.flags.set("user", ""); // Here it names subjects, not an entry of the kubeconfig.
   auto made = new_object(s, rbac_version, kind);
   if (s.flags.given("role") == s.flags.given("clusterrole"))
     fail("exactly one of clusterrole or role must be specified");
-  const auto users = s.flags.all("user");
-  s.flags.set("user", ""); // Here it names subjects, not an entry of the kubeconfig.
   const auto add = [&](json::object subject) { array_place(made, "subjects").push_back(std::move(subject)); };
   for (const auto& name : users)
     add({{"kind", "User"}, {"apiGroup", rbac_group}, {"name", name}});

@@ -10,17 +10,33 @@ constexpr std::string_view client_side_manager = "kubectl-client-side-apply";
 
 std::string applied_text(view object) { return object["metadata.annotations"].member(last_applied).text(); }
 
-void apply_on_server(session& s, item& what) {
+void apply_on_server(session& s, item& what, int attempts = 5) {
   const auto path = with_query(s.write_path(what.path(s.flags.text("subresource")), "kubectl", true), "force",
                                s.flags.on("force-conflicts") ? "true" : "false");
+  const api_request request{"PATCH", path, go_json(what.object), "application/apply-patch+yaml"};
   try {
-    what.object = s.server().ask({"PATCH", path, go_json(what.object), "application/apply-patch+yaml"});
+    what.object = s.server().ask(request);
   } catch (const failure& why) {
     if (why.code != 409) throw;
     fail("{}\nOther managers own these fields. Take them over with --force-conflicts, leave them out of the manifest, "
          "or give them the values that they have.",
          why.message);
   }
+  const auto fields = inherited_fields(what.object, s.flags.text("field-manager", "kubectl"));
+  if (fields.is_null() || s.dry() != dry_run::none) return;
+  json::array patch;
+  patch.push_back(json::object{{"op", "replace"}, {"path", "/metadata/managedFields"}, {"value", fields}});
+  patch.push_back(json::object{
+      {"op", "replace"}, {"path", "/metadata/resourceVersion"}, {"value", what["metadata.resourceVersion"].text()}});
+  try {
+    s.server().call({"PATCH", what.path(), go_json(patch), "application/json-patch+json"});
+  } catch (const failure& why) {
+    if (why.code != 409 || attempts == 1)
+      return remark("Warning: fields of the earlier client-side apply are not taken over: {}\n", why.message);
+    what.object = parse_json(request.body);
+    return apply_on_server(s, what, attempts - 1);
+  }
+  what.object = s.server().ask(request); // Removes those that the manifest no longer has.
 }
 
 void create_applied(session& s, item& what, const json::value& modified) {

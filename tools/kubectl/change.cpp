@@ -28,7 +28,13 @@ void run_patch(session& s) {
   for (auto& each : live_items(s, s.flags.operands))
     s.attempt([&] {
       const auto before = each.object;
-      send_patch(s, each, patch, type);
+      try {
+        send_patch(s, each, patch, type);
+      } catch (const failure& why) {
+        if (why.code != 415 || type != "strategic") throw;
+        fail("application/strategic-merge-patch+json is not supported by {}, Kind={}: {}", each.type.api_version(),
+             each.type.kind, why.message);
+      }
       if (out.format().empty())
         say("{} patched{}\n", title_of(each.object), before == each.object ? " (no change)" : "");
       else
@@ -98,7 +104,10 @@ void run_scale(session& s) {
   if (!s.flags.given("replicas")) fail("required flag(s) \"replicas\" not set");
   if (replicas < 0) fail("The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0");
   auto items = live_items(s, s.flags.operands);
-  if (items.empty() && s.failures.empty()) fail("no objects passed to scale");
+  if (items.empty()) {
+    const auto causes = std::exchange(s.failures, {});
+    fail("no objects passed to scale{}", causes.empty() ? "" : " " + causes[0].message);
+  }
   for (auto& each : items) {
     json::value patch;
     place(patch, "spec.replicas") = replicas;

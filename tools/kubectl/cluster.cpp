@@ -56,6 +56,20 @@ void api_versions(session& s) {
     say("{}\n", each);
 }
 
+void cluster_info(session& s) {
+  const auto services = select_items(s, builtin("v1", "Service"), s.flags.text("namespace", "kube-system"),
+                                     "kubernetes.io/cluster-service=true");
+  const auto& url = s.server().access().url;
+  say("Kubernetes control plane is running at {}\n", url);
+  for (const auto& each : services) {
+    const auto port = each["spec.ports"].item(0);
+    const bool secure = port["name"] == "https" || port["port"] == "443";
+    say("{} is running at {}{}/{}{}{}/proxy\n", each["metadata.labels"].member("kubernetes.io/name").text(each.name),
+        url, each.type.path(each.ns), secure ? "https:" : "", each.name,
+        secure || port["name"] ? ":" + port["name"].text() : "");
+  }
+}
+
 } // namespace
 
 void add_cluster(commands& to, std::function<json::value()> version) {
@@ -64,6 +78,8 @@ void add_cluster(commands& to, std::function<json::value()> version) {
   to.push_back({"api-resources", "", "List the types that the server has",
                 "-o wide\n--namespaced=false --sort-by=name -o name",
                 "api-group categories namespaced no-headers output#plain sort-by verbs", api_resources});
+  to.push_back(
+      {"cluster-info", "", "Print the addresses of the API server and the cluster's services", " ", "", cluster_info});
   to.push_back({"api-versions", "", "List the server's groups and versions", " ", "", api_versions});
 }
 

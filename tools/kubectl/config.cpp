@@ -189,6 +189,42 @@ void delete_entry(session& s, const std::string& part) {
   say("deleted {} {} from {}\n", part, name, file.path);
 }
 
+/// `set` and `unset`, of "current-context" or "clusters.NAME.server".
+void change_property(session& s, bool sets) {
+  const auto& operands = s.flags.operands;
+  if (operands.size() != (sets ? 2U : 1U))
+    s.misuse(sets ? "a property and its value are required" : "one property is required");
+  const auto [section, rest] = cut(operands[0], ".");
+  const auto field = rest.substr(rest.rfind('.') + 1), part = section.substr(0, section.size() - 1);
+  const bool is_field =
+      has(rest, ".") && contains(split("cluster user namespace server certificate-authority certificate-authority-data "
+                                       "insecure-skip-tls-verify tls-server-name proxy-url client-certificate "
+                                       "client-certificate-data client-key client-key-data token "
+                                       "tokenFile username password",
+                                       ' '),
+                                 field);
+  const auto name = is_field ? rest.substr(0, rest.rfind('.')) : rest;
+  if (operands[0] == "current-context") {
+    set_current(s, sets ? operands[1] : "");
+  } else {
+    if (!contains({"clusters", "users", "contexts"}, section) || name.empty() || (sets && !is_field))
+      fail("unable to parse {}: it is current-context, or as clusters.NAME.server", operands[0]);
+    auto file = file_with_entry(s, section, name);
+    if (!sets && !view(file.content)[section].item_with("name", name)) fail("current map key `{}` is invalid", name);
+    auto& entry = entry_in(file, section, name);
+    if (!is_field)
+      array_place(file.content, section).erase(&entry);
+    else if (!sets)
+      erase(entry, part + "." + field);
+    else if (field == "insecure-skip-tls-verify")
+      place(entry, part + "." + field) = operands[1] == "true";
+    else
+      place(entry, part + "." + field) = field.ends_with("-data") ? to_base64(from_base64(operands[1])) : operands[1];
+    save_config(file);
+  }
+  say("Property {} {}.\n", quote(operands[0]), sets ? "set" : "unset");
+}
+
 void rename_context(session& s) {
   if (s.flags.operands.size() != 2) s.misuse("the old and the new name are required");
   const auto &from = s.flags.operands[0], &to = s.flags.operands[1];
@@ -233,6 +269,10 @@ void add_config(commands& to) {
                 "embed-certs exec-api-version exec-arg exec-command exec-env", [](session& s) {
                   set_entry(s, "user", {"client-certificate", "client-key", "token", "username", "password"});
                 }});
+  to.push_back({"config set", "PROPERTY VALUE", "Set one value", "contexts.staging.namespace shop", "",
+                [](session& s) { change_property(s, true); }});
+  to.push_back({"config unset", "PROPERTY", "Remove one value or entry", "current-context\nusers.me", "",
+                [](session& s) { change_property(s, false); }});
   to.push_back({"config rename-context", "OLD NEW", "Rename a context", "default staging", "", rename_context});
   to.push_back({"config delete-context", "NAME", "Remove a context", "staging", "",
                 [](session& s) { delete_entry(s, "context"); }});

@@ -42,10 +42,7 @@ void run_delete(session& s) {
       if (!each.type.namespaced && !std::exchange(warned, true))
         write_err("Warning: deleting cluster-scoped resources, not scoped to the provided namespace\n");
       try {
-        if (s.offline())
-          s.server().get(each.path());
-        else if (!delete_item(s, each))
-          ending.push_back(&each);
+        if (!s.offline() && !delete_item(s, each)) ending.push_back(&each);
         tell_deleted(s, each);
       } catch (const failure& why) {
         if (!lenient || !why.not_found()) throw why.during("deleting", each.source);

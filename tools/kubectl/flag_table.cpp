@@ -67,7 +67,7 @@ constexpr flag flag_table[] = {
     {"stdin", 'i', truth, "pass standard input to the container"},
     {"tty", 't', truth, "give the container a terminal"},
     {"quiet", 'q', truth, "leave out remarks"},
-    {"pod-running-timeout", 0, period, "how long to wait for a pod (default 1m)"},
+    {"pod-running-timeout", 0, period, "how long to wait for a pod (default 1m; of logs 20s)"},
 
     {"chunk-size", 0, whole, "objects in one page of a list (default 500); 0: all"},
     {"ignore-not-found", 0, truth, "an object that is not there is no error"},

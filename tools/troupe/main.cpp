@@ -21,6 +21,7 @@
 #include "tools/troupe/up.hpp"
 #include "tools/troupe/version.hpp"
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 #include <fmt/format.h>
 #include <functional>
 #include <sys/prctl.h>
@@ -76,7 +77,10 @@ std::vector<part> declare_parts(CLI::App& app, CLI::App& node_command) {
 int main(int argc, char** argv) {
   std::vector<std::string> arguments(argv, argv + argc);
   hide_secrets(argc, argv);
-  if (auto code = kubectl::run_if_called(arguments)) return *code;
+  if (auto code = kubectl::run_if_called(arguments)) {
+    std::fflush(nullptr);
+    std::_Exit(*code); // The destructors of libraries that it has not used take as long as its requests.
+  }
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one program."};

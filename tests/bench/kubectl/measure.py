@@ -9,24 +9,20 @@ which asks no server, is what starting alone costs.
 import argparse
 import os
 import pathlib
+import shutil
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(TESTS / "e2e"), str(TESTS / "support")]
-
-OBJECTS = str(TESTS / "e2e/client_objects.yaml")
+OBJECTS = str(pathlib.Path(__file__).resolve().parents[2] / "e2e/client_objects.yaml")
 COMMANDS = [
     "version --client",
     "get pods",
     "get deploy web -o yaml",
     "get all",
     "describe pod solo",
-    f"apply -f {OBJECTS}",
+    "apply -f FILE",
     "create configmap new --dry-run=server",
     "label cm notes a=b --overwrite",
     "rollout status deploy/web",
@@ -40,30 +36,33 @@ def milliseconds(line: list[str], env: dict[str, str]) -> float:
     return (time.perf_counter() - begin) * 1000
 
 
-def main() -> None:
-    from clients import on_this_machine  # noqa: PLC0415
-    from cluster import Cluster  # noqa: PLC0415
+def real_client() -> str:
+    """The newest beside the one in PATH, which may only be a dispatcher that takes time of its own."""
+    found = pathlib.Path(shutil.which("kubectl") or "kubectl").resolve()
+    return str(max(found.parent.glob("kubectl.1.*"), default=found))
 
+
+def main() -> None:
     parser = argparse.ArgumentParser()
     parser.add_argument("--troupe", default="build/release/troupe")
-    parser.add_argument("--kubectl", help="default: the newest of the machine, without a dispatcher before it")
+    parser.add_argument("--kubectl", default=real_client())
     parser.add_argument("--rounds", type=int, default=30)
     options = parser.parse_args()
-    real = options.kubectl or on_this_machine()[-1]
     with tempfile.TemporaryDirectory() as home:
-        cluster = Cluster(options.troupe, home, "bench", "hollow", "--hollow-nodes", "2")
-        env = dict(os.environ, HOME=home, KUBECONFIG=cluster.kubeconfig)
+        env = dict(os.environ, HOME=home, KUBECONFIG=f"{home}/data/kubeconfig")
+        data = ["--data-dir", f"{home}/data"]
         try:
-            cluster.start()
-            milliseconds([real, "apply", "-f", OBJECTS], env)
-            print(f"{real}\n\n| command | kubectl, ms | troupe kubectl, ms | ratio |\n|---|---|---|---|")
+            milliseconds([options.troupe, "up", "--detach", *data, "--api-port", "0", "--runtime", "hollow"], env)
+            milliseconds([options.kubectl, "apply", "-f", OBJECTS], env)
+            print(f"{options.kubectl}\n\n| command | kubectl, ms | troupe kubectl, ms | ratio |\n|---|---|---|---|")
             for command in COMMANDS:
-                lines = [[real, *command.split()], [cluster.troupe, "kubectl", *command.split()]]
+                words = [OBJECTS if word == "FILE" else word for word in command.split()]
+                lines = [[options.kubectl, *words], [options.troupe, "kubectl", *words]]
                 rounds = [[milliseconds(line, env) for line in lines] for _ in range(options.rounds + 1)][1:]
                 theirs, ours = (statistics.median(times) for times in zip(*rounds, strict=True))
-                print(f"| `{command.replace(OBJECTS, 'FILE')}` | {theirs:.1f} | {ours:.1f} | {ours / theirs:.2f} |", flush=True)
+                print(f"| `{command}` | {theirs:.1f} | {ours:.1f} | {ours / theirs:.2f} |", flush=True)
         finally:
-            cluster.stop()
+            subprocess.run([options.troupe, "down", *data, "--purge"], check=False, stdout=subprocess.DEVNULL)
 
 
 if __name__ == "__main__":

@@ -38,5 +38,16 @@ TEST(KubectlThreeWay, UnknownTypesGetAMergePatch) {
   EXPECT_EQ(go_json(patch.body), R"({"spec":{"a":null,"list":[2]}})");
 }
 
+TEST(KubectlThreeWay, ServerSideApplyInheritsTheFieldsOfClientSideApply) {
+  const auto object = read_document(R"({apiVersion: v1, metadata: {managedFields: [
+    {manager: new, operation: Apply, fieldsV1: {"f:a": {}}}, {manager: other, operation: Update, apiVersion: v1},
+    {manager: old, operation: Update, apiVersion: v1, fieldsV1: {"f:b": {},
+      "f:metadata": {"f:annotations": {"f:kubectl.kubernetes.io/last-applied-configuration": {}}}}}]}})");
+  const auto fields = inherited_fields(object, "new");
+  EXPECT_EQ(view(fields).size(), 2U);
+  EXPECT_TRUE(view(fields).item(0)["fieldsV1.f:a"] && view(fields).item(0)["fieldsV1.f:b"]);
+  EXPECT_TRUE(inherited_fields(object, "other").is_null());
+}
+
 } // namespace
 } // namespace troupe::policies::kubectl

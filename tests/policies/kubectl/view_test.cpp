@@ -20,6 +20,7 @@ TEST(KubectlView, WritesJsonAsGoDoes) {
   place(document, "m.k") = 0.5;
   EXPECT_EQ(go_json(document), R"({"a":[],"gone":{},"m":{"k":0.5},"n":2,"z":"\u003ca\u0026\u003e\n"})");
   EXPECT_EQ(go_json(parse_json(R"({"b":[1],"a":{}})"), {2, false}), "{\n  \"b\": [\n    1\n  ],\n  \"a\": {}\n}");
+  EXPECT_EQ(go_json(parse_json("[1.25e-5,1e-7,1e21]")), "[0.0000125,1e-7,1e+21]");
   EXPECT_THROW(std::ignore = parse_json("{"), failure);
 }
 

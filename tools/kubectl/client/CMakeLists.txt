@@ -1,3 +1,3 @@
-troupe_library(NAME tools_kubectl_client PCH pure
+troupe_library(NAME tools_kubectl_client PCH glue
   SOURCES *
   LINKS net_http net_process policies_kubectl)

@@ -130,6 +130,7 @@ std::vector<item> named_items(session& s, const words& operands, bool lists) {
   if (s.flags.given("filename")) {
     if (!operands.empty())
       fail("when paths, URLs, or stdin is provided as input, you may not specify a resource by arguments as well");
+    if (s.flags.given("field-selector")) fail("--field-selector cannot be used with --filename");
     return file_items(s);
   }
   if (s.flags.on("local")) fail("you must specify resources by --filename when --local is set.");

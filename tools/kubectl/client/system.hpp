@@ -1,13 +1,23 @@
 #pragma once
 #include "policies/api/time.hpp"
 #include "policies/kubectl/failure.hpp"
-#include "policies/kubectl/text.hpp"
+#include "policies/kubectl/flags.hpp"
 
 /// The command-line client. What goes wrong is thrown as a `failure`, and told by `run`.
 namespace troupe::tools::kubectl {
 
 using namespace policies::kubectl; // NOLINT(google-build-using-namespace)
 using namespace std::chrono_literals;
+// A name of `troupe::tools` would hide these where the files of many folders are compiled together.
+namespace json = boost::json;
+using policies::kubectl::arguments, policies::kubectl::contains, policies::kubectl::cut, policies::kubectl::erase,
+    policies::kubectl::fail, policies::kubectl::failure, policies::kubectl::flag, policies::kubectl::from_base64,
+    policies::kubectl::has, policies::kubectl::join, policies::kubectl::lower, policies::kubectl::parse_duration,
+    policies::kubectl::parse_integer, policies::kubectl::parse_json, policies::kubectl::place,
+    policies::kubectl::printable, policies::kubectl::quote, policies::kubectl::replaced, policies::kubectl::split,
+    policies::kubectl::to_base64, policies::kubectl::trim, policies::kubectl::upper, policies::kubectl::view,
+    policies::kubectl::words;
+
 using deadline = std::chrono::steady_clock::time_point;
 inline constexpr deadline never = deadline::max();
 

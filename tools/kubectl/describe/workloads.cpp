@@ -40,6 +40,7 @@ void write_replica_sets(page& to, session& s, const item& deployment) {
     else
       old_sets.push_back(text);
   }
+  if (old_sets.empty() && new_set.empty()) return;
   to.field(0, "OldReplicaSets", or_else(join(old_sets, ", "), "<none>"));
   to.field(0, "NewReplicaSet", or_else(new_set, "<none>"));
 }
