@@ -1,82 +1,91 @@
-// The figures of docs/dashboard.md: first view, sizes, and a list of many pods.
+// The figures of docs/dashboard.md: first view, and a list of many pods.
 //   node measure.mjs TROUPE [PODS]
-import { readFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, rmSync } from "node:fs";
 import { deploy, deployments, namespace, shop } from "./objects.mjs";
-import { go, sees, until, World } from "./world.mjs";
+import { quietFlags, until, World } from "./world.mjs";
 
 const [troupe, many = "10000"] = process.argv.slice(2);
 const pods = Number(many);
 const world = new World(troupe, ["--runtime", "hollow", "--hollow-nodes", String(Math.ceil(pods / 100))]);
-const megabytes = (bytes) => `${(bytes / 1e6).toFixed(0)} MB`;
-const quantiles = (all) => {
+
+// Not by Playwright: what it records in the process of a tab doubles its memory.
+const flags = [
+  ...quietFlags,
+  "--headless",
+  "--remote-debugging-pipe",
+  "--window-size=1280,900",
+  `--user-data-dir=${world.dir}-profile`,
+  ...(process.getuid() === 0 ? ["--no-sandbox"] : []),
+];
+const browser = spawn("chromium", flags, { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"] });
+const waiting = [];
+let rest = "";
+browser.stdio[4].on("data", (text) => {
+  const messages = (rest + text).split("\0");
+  rest = messages.pop();
+  for (const { id, result } of messages.map((each) => JSON.parse(each))) waiting[id]?.(result);
+});
+
+function call(method, params, sessionId) {
+  return new Promise((done) =>
+    browser.stdio[3].write(`${JSON.stringify({ id: waiting.push(done) - 1, method, params, sessionId })}\0`),
+  );
+}
+
+/** With an empty cache. */
+async function openTab(place) {
+  const { browserContextId } = await call("Target.createBrowserContext");
+  const { targetId } = await call("Target.createTarget", { url: `${world.door.address}#${place}`, browserContextId });
+  const { sessionId } = await call("Target.attachToTarget", { targetId, flatten: true });
+  const run = async (script) => {
+    const asked = { expression: `(${script})()`, awaitPromise: true, returnByValue: true };
+    return (await call("Runtime.evaluate", asked, sessionId))?.result.value;
+  };
+  /** By the page's own clock, from the start of the navigation; up to 100 ms late. */
+  const shownAfter = (text) =>
+    until(text, () => run(`() => document.body?.textContent.includes("${text}") && Math.round(performance.now())`));
+  return { run, shownAfter, close: () => call("Target.disposeBrowserContext", { browserContextId }) };
+}
+
+function quantiles(all) {
   const sorted = [...all].sort((a, b) => a - b);
-  return [0.5, 0.95, 1].map((share) => sorted[Math.ceil(share * sorted.length) - 1].toFixed(0)).join(" / ");
-};
-
-/** By the page's own clock: from the start of the navigation until it has the text. */
-async function shownAfter(page, text) {
-  const shown = await page.waitForFunction(
-    (wanted) => document.body.textContent.includes(wanted) && performance.now(),
-    text,
-  );
-  return shown.jsonValue();
+  const [median, p95, worst] = [0.5, 0.95, 1].map((share) => Math.round(sorted[Math.ceil(share * sorted.length) - 1]));
+  return `median ${median} ms, p95 ${p95}, worst ${worst}`;
 }
 
-async function firstView() {
-  const times = [];
-  for (let i = 0; i < 9; i += 1) {
-    const page = await world.open("/");
-    times.push(await shownAfter(page, "3 of 4 ready"));
-    const files = await page.evaluate(() =>
-      performance
-        .getEntries()
-        .filter(({ name }) => name.includes("/dashboard/"))
-        .map((entry) => entry.encodedBodySize ?? 0),
-    );
-    if (!i) console.log(`files of the first view: ${(files.reduce((a, b) => a + b) / 1000).toFixed(0)} KB`);
-    await world.closePages();
-  }
-  console.log(`first view with an empty cache, p50 / p95 / worst: ${quantiles(times)} ms`);
-}
-
-/** Of the process that draws the page: its own memory, as Chromium's task manager counts, and with its part of what is shared. */
-async function memoryOf(page) {
-  const { processInfo } = await (await world.browser.newBrowserCDPSession()).send("SystemInfo.getProcessInfo");
-  const reports = processInfo
+/** Of the largest process that draws pages, without the program's code, as Chromium's task manager counts. */
+async function memory() {
+  const { processInfo } = await call("SystemInfo.getProcessInfo");
+  const kibibytes = processInfo
     .filter(({ type }) => type === "renderer")
-    .map(({ id }) => readFileSync(`/proc/${id}/smaps_rollup`, "utf8"));
-  const most = (name) =>
-    megabytes(Math.max(...reports.map((text) => 1024 * Number(new RegExp(`^${name}: +(\\d+)`, "m").exec(text)[1]))));
-  const { usedSize } = await (await page.context().newCDPSession(page)).send("Runtime.getHeapUsage");
-  return `${most("Anonymous")} of its own, PSS ${most("Pss")} (${most("Pss_File")} files, ${most("Pss_Shmem")} shared), heap ${megabytes(usedSize)}`;
+    .map(({ id }) => Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${id}/status`, "utf8"))[1]));
+  return `${Math.round((Math.max(...kibibytes) * 1024) / 1e6)} MB`;
 }
 
-async function scroll(page) {
-  const session = await page.context().newCDPSession(page);
-  await session.send("Performance.enable", { timeDomain: "threadTicks" });
-  const busy = async () =>
-    (await session.send("Performance.getMetrics")).metrics.find(({ name }) => name === "TaskDuration").value;
-  const before = await busy();
-  const frames = await page.locator(".grid").evaluate(async (grid) => {
-    const times = [];
-    for (let last = await new Promise(requestAnimationFrame); times.length < 600;) {
-      grid.scrollTop += 108;
-      const now = await new Promise(requestAnimationFrame);
-      times.push(now - last);
-      last = now;
-    }
-    return times;
-  });
-  const work = (1000 * ((await busy()) - before)) / frames.length;
-  console.log(
-    `scrolling three rows a frame, p50 / p95 / worst: ${quantiles(frames)} ms; CPU a frame: ${work.toFixed(1)} ms`,
-  );
+async function scroll() {
+  const times = [];
+  for (let last = await new Promise(requestAnimationFrame); times.length < 900;) {
+    document.querySelector(".grid").scrollTop += 108;
+    const now = await new Promise(requestAnimationFrame);
+    times.push(now - last);
+    last = now;
+  }
+  return times;
 }
 
 try {
-  await world.start();
+  await world.startCluster();
   await shop(world);
-  await firstView();
+  const times = [];
+  while (times.length < 9) {
+    const tab = await openTab("/");
+    times.push(await tab.shownAfter("3 of 4 ready"));
+    await tab.close();
+  }
+  console.log(`first view: ${quantiles(times)}`);
+
   const ns = await namespace(world, "many");
   const each = Math.min(pods, 1000);
   for (let made = 0; made < pods; made += each) {
@@ -86,18 +95,16 @@ try {
       async () => (await world.api("GET", deployments(ns, `app-${made}`))).status.readyReplicas === each,
     );
   }
-  console.log(
-    `an empty list: ${await world.open("/list/jobs.batch").then((page) => sees(page, "There are none").then(() => memoryOf(page)))}`,
-  );
-  await world.closePages();
-  const page = await world.open(`/list/pods?ns=${ns}`);
-  console.log(`first rows after ${(await shownAfter(page, "Running")).toFixed(0)} ms`);
-  console.log(`all ${pods} after ${(await shownAfter(page, `${pods} in all`)).toFixed(0)} ms: ${await memoryOf(page)}`);
-  await scroll(page);
-  console.log(`after scrolling: ${await memoryOf(page)}`);
-  await go(page, "/");
-  await sees(page, `${pods} of ${pods} ready`);
-  console.log(`the overview after that: ${await memoryOf(page)}`);
+  const list = await openTab(`/list/pods?ns=${ns}`);
+  console.log(`first rows after ${await list.shownAfter("Running")} ms`);
+  console.log(`all ${pods} after ${await list.shownAfter(`${pods} in all`)} ms: ${await memory()}`);
+  console.log(`scrolling three rows a frame: ${quantiles(await list.run(scroll))}; ${await memory()}`);
+  await list.close();
+  const overview = await openTab(`/?ns=${ns}`);
+  console.log(`overview after ${await overview.shownAfter(`${pods} of ${pods} ready`)} ms: ${await memory()}`);
 } finally {
+  void call("Browser.close");
+  await once(browser, "exit");
+  rmSync(`${world.dir}-profile`, { recursive: true, force: true, maxRetries: 5 });
   await world.stop();
 }

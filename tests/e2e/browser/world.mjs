@@ -9,6 +9,13 @@ import { chromium } from "playwright-core";
 /** For machines many times slower than a developer's: waiting longer costs nothing when a test passes. */
 const patience = Number(process.env.TROUPE_PATIENCE_MS ?? 90_000);
 
+/** With these Chromium asks no other host for anything. */
+export const quietFlags = [
+  ...["gpu", "quic", "background-networking", "component-update", "sync"].map((what) => `--disable-${what}`),
+  "--no-first-run",
+  "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+];
+
 export class Skipped extends Error {}
 
 export async function until(what, condition) {
@@ -80,11 +87,11 @@ export class World {
     const executablePath = process.env.PATH.split(delimiter)
       .map((folder) => join(folder, "chromium"))
       .find(existsSync);
-    const quiet = ["gpu", "quic", "background-networking", "component-update", "sync"].map(
-      (what) => `--disable-${what}`,
-    );
-    const args = [...quiet, "--no-first-run", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-    [this.browser] = await Promise.all([chromium.launch({ executablePath, args }), this.startServer()]);
+    [this.browser] = await Promise.all([chromium.launch({ executablePath, args: quietFlags }), this.startCluster()]);
+  }
+
+  async startCluster() {
+    await this.startServer();
     this.door = await Door.open(this.troupe, join(this.dir, "kubeconfig"));
   }
 
