@@ -212,6 +212,18 @@ export async function a_client_certificate_needs_no_sign_in(world) {
   await sees(page, "hollow-0000");
 }
 
+export async function refusals_of_a_server_that_starts_sign_nobody_out(world) {
+  await shop(world);
+  const page = await world.open("/create");
+  const answers = [502, 401, 403];
+  await page.route("**/api/v1/services?*", (route) =>
+    answers.length ? route.fulfill({ status: answers.shift(), json: {} }) : route.continue(),
+  );
+  await go(page, "/list/services");
+  await page.getByRole("link", { name: "web", exact: true }).waitFor();
+  assert.deepEqual(answers, []);
+}
+
 export async function the_menu_follows_discovery(world) {
   const page = await world.newPage();
   await page.route("**/apis", async (route) => {

@@ -47,6 +47,13 @@ export async function statusIn(answer: Response): Promise<Status> {
   }
 }
 
+let lastOutage = -Infinity;
+
+/** A server that has just started refuses tokens and requests until it has read its accounts and roles. */
+export function mayBeStarting(): boolean {
+  return performance.now() - lastOutage < 10_000;
+}
+
 export async function ask(path: string, options: Options = {}): Promise<Response> {
   const headers = new Headers({ Accept: options.accept ?? "application/json" });
   if (token.value) headers.set("Authorization", `Bearer ${token.value}`);
@@ -57,9 +64,14 @@ export async function ask(path: string, options: Options = {}): Promise<Response
     body: options.body ?? null,
     signal: options.signal ?? null,
     credentials: "same-origin",
+  }).catch((e: unknown) => {
+    if (!options.signal?.aborted) lastOutage = performance.now();
+    throw e;
   });
   if (answer.ok) return answer;
-  if (answer.status === 401) signInWanted.value = true;
+  // `troupe dashboard` says so when it does not reach the server.
+  if (answer.status === 502) lastOutage = performance.now();
+  if (answer.status === 401 && !mayBeStarting()) signInWanted.value = true;
   throw new Refused(answer.status, await statusIn(answer));
 }
 

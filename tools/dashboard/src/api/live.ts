@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { get, Refused, words } from "./http";
+import { get, mayBeStarting, Refused, words } from "./http";
 import type { Thing } from "./objects";
 import { follow, sleep } from "./stream";
 
@@ -88,13 +88,13 @@ export abstract class Live<Item> {
       } catch (e) {
         if (signal.aborted) return;
         const code = e instanceof Refused ? e.code : 0;
-        const refused = code >= 400 && code < 500 && code !== 429 && code !== expired;
+        const refused = code >= 400 && code < 500 && ![401, 429, expired].includes(code);
         if (code !== expired) {
           this.problem.value = words(e);
           this.state.value = refused ? "refused" : "lost";
           this.noteLoss(!refused);
         }
-        await sleep(refused ? afterRefusal : pause, signal);
+        await sleep(!refused ? pause : mayBeStarting() ? 1000 : afterRefusal, signal);
         pause = Math.min(pause * 2, longestPause);
       }
     }

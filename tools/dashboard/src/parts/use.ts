@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { Refused, words } from "../api/http";
+import { mayBeStarting, Refused, words } from "../api/http";
 import { LiveObjects, LiveTable, type Live, type Query } from "../api/live";
 import type { Thing } from "../api/objects";
 import { isAllowed, type Wish } from "../api/rights";
@@ -53,7 +53,7 @@ export function useAnswer<T>(question: () => Promise<T>, key: string, every = 0)
         const code = e instanceof Refused ? e.code : 0;
         if (!over) setState((before) => ({ ...before, problem: words(e), code }));
         // Each question for the inside of a cluster leaves a line in its log.
-        if (code === 403) return;
+        if (code === 403 && !mayBeStarting()) return;
       }
       later();
     };
