@@ -55,8 +55,9 @@ void worker_state::handle(const http_exchange_ptr& x) {
     return respond_status(x->responder, found.error());
   }
   if (!found->token) return answer(x, std::move(found->who));
-  check_token(*this, *found->token, [=, this, who = std::move(found->who)](bool valid) {
-    if (!valid) {
+  check_token(*this, *found->token, [=, this, who = std::move(found->who)](token_state state) {
+    if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
+    if (state == token_state::ended) {
       note_stranger(*context, x);
       return respond_status(x->responder, api::unauthorized());
     }

@@ -37,34 +37,38 @@ bool is_kept(const object_handle& secret, const token_identity& token) {
   return policies::defaulting::decode_base64(api::string_at(secret->body(), {"data", "token"})) == token.kept;
 }
 
-void check_bound(worker_state& w, const token_identity& token, std::function<void(bool valid)> then) {
-  if (token.bound_name.empty()) return then(true);
+void check_bound(worker_state& w, const token_identity& token, std::function<void(token_state)> then) {
+  if (token.bound_name.empty()) return then(token_state::valid);
   auto& cache = w.caches[token.bound_type];
-  if (!cache) return then(false);
+  if (!cache) return then(token_state::unknown);
   auto ns = token.bound_type == "nodes" ? std::string{} : token.ns;
   w.self->request(cache, w.context->read_timeout, read_atom::value, ns, token.bound_name, std::int64_t{0})
       .then(
           [=, &w](const object_handle& found) {
-            if (token.kept.empty()) return then(still_there(found, token.bound_uid, w.context->env->now()));
-            bool valid = is_kept(found, token);
-            if (valid) note_use(w, *found);
-            then(valid);
+            const bool kept = !token.kept.empty();
+            if (!(kept ? is_kept(found, token) : still_there(found, token.bound_uid, w.context->env->now())))
+              return then(token_state::ended);
+            if (kept) note_use(w, *found);
+            then(token_state::valid);
           },
-            [=](caf::error&) { then(false); });
+          [=](caf::error&) { then(token_state::unknown); });
 }
 
 } // namespace
 
-void check_token(worker_state& w, const token_identity& token, std::function<void(bool valid)> then) {
+api::status token_unknown() { return api::service_unavailable("the token cannot be checked yet; try again"); }
+
+void check_token(worker_state& w, const token_identity& token, std::function<void(token_state)> then) {
   auto& accounts = w.caches["serviceaccounts"];
-  if (!accounts) return then(false);
+  if (!accounts) return then(token_state::unknown);
   w.self->request(accounts, w.context->read_timeout, read_atom::value, token.ns, token.service_account, std::int64_t{0})
       .then(
           [=, &w](const object_handle& account) {
-            if (!still_there(account, token.service_account_uid, w.context->env->now())) return then(false);
+            if (!still_there(account, token.service_account_uid, w.context->env->now()))
+              return then(token_state::ended);
             check_bound(w, token, then);
           },
-          [=](caf::error&) { then(false); });
+          [=](caf::error&) { then(token_state::unknown); });
 }
 
 } // namespace troupe::actors::apiserver

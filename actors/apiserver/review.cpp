@@ -49,8 +49,9 @@ void review_token(worker_state& w, const operation_ptr& op, api::json::object bo
     w.finish(op, succeeded(api::object::make(std::move(answer)), 201));
   };
   if (!found) return conclude({{"error", "invalid bearer token"}, {"user", api::json::object{}}});
-  check_token(w, *found, [=, identity = *found](bool valid) {
-    if (!valid)
+  check_token(w, *found, [=, &w, identity = *found](token_state state) {
+    if (state == token_state::unknown) return w.finish(op, failed(token_unknown()));
+    if (state == token_state::ended)
       return conclude({{"error", "[invalid bearer token, service account token has been invalidated]"},
                        {"user", api::json::object{}}});
     api::json::array audiences(identity.audiences.begin(), identity.audiences.end());

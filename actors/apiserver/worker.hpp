@@ -110,8 +110,12 @@ struct worker_state {
   directory::directory_actor directory;
 };
 
+/// `unknown`: the objects cannot be read, as just after a start. A 401 would make clients throw a good token away.
+enum class token_state { valid, ended, unknown };
+[[nodiscard]] api::status token_unknown();
+
 /// Whether the account and the object that the token is bound to are still those that it was issued for.
-void check_token(worker_state& w, const token_identity& token, std::function<void(bool valid)> then);
+void check_token(worker_state& w, const token_identity& token, std::function<void(token_state)> then);
 
 worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr context,
                                    directory::directory_actor directory);

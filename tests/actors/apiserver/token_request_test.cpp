@@ -64,6 +64,17 @@ TEST_F(token_request_test, a_token_ends_with_the_pod_that_it_is_bound_to) {
   EXPECT_FALSE(api::bool_at(review(token), {"authenticated"})) << "another pod of the same name";
 }
 
+TEST_F(token_request_test, a_token_is_not_refused_while_its_account_cannot_be_read) {
+  auto token = token_of(request("{}"));
+  self->send(dir, lookup_atom::value, std::string("watch_cache/serviceaccounts"));
+  run();
+  self->receive([](const caf::strong_actor_ptr& cache) {
+    caf::anon_send_exit(caf::actor_cast<caf::actor>(cache), caf::exit_reason::kill);
+  });
+  run();
+  EXPECT_EQ(call(create(admin(), reviews, {{"spec", {{"token", token}}}})).code, 503);
+}
+
 TEST_F(token_request_test, a_token_ends_with_its_account) {
   auto token = token_of(request("{}"));
   call(remove(admin(), accounts, {"a", "default"}));
