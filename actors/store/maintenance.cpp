@@ -10,6 +10,7 @@ constexpr std::size_t revocations_max = 64; ///< expired leases per tick
 constexpr std::size_t scrub_slice = 512;    ///< versions per tick, so that requests wait a few milliseconds at most
 constexpr auto snapshot_limit = std::chrono::seconds(25);
 constexpr std::uint64_t idle_flush_bytes = 256 << 10; ///< less is not worth a flush
+constexpr int resting_ticks = 8;
 } // namespace
 
 std::chrono::nanoseconds shard::now() const { return self_->clock().now().time_since_epoch(); }
@@ -19,7 +20,10 @@ void shard::tick() {
   fsm_->tick();
   maintain();
   wake();
-  self_->delayed_send(self_, config_.tick, tick_atom::value);
+  // A lone leader sends no heartbeats: while nothing is written, its ticks are most of what a cluster at rest costs.
+  const bool alone = fsm_->role() == raft::role_kind::leader && raft::members(fsm_->members()).size() == 1;
+  const bool rests = alone && now() >= idle_since_ + config_.tick && !scrubbing_ && snapshots_.empty();
+  self_->delayed_send(self_, config_.tick * (rests ? resting_ticks : 1), tick_atom::value);
 }
 
 void shard::maintain() {
