@@ -127,6 +127,7 @@ plan plan_volume_attachments(const attachment_view& view, const api::object_key&
   std::set<std::string_view> attached;
   for (auto& each : view.attachments) {
     if (api::string_at(each->spec(), {"source", "persistentVolumeName"}) != key.name) continue;
+    if (!volumes::is_attachment_name(each->name())) continue; // What others have made is theirs to remove.
     elsewhere = true;
     auto at = node_of_attachment(*each);
     bool stays = wanted.erase(std::string(at)) > 0; // One on its way out is made anew when it is gone.

@@ -27,6 +27,8 @@ std::string attachment_name(std::string_view handle, std::string_view driver, st
   return "csi-" + hash_of(fmt::format("{}{}{}", handle, driver, node));
 }
 
+bool is_attachment_name(std::string_view name) { return name.starts_with("csi-"); }
+
 std::string inline_handle(std::string_view pod_uid, std::string_view volume_name) {
   return "csi-" + hash_of(fmt::format("{}{}", pod_uid, volume_name));
 }

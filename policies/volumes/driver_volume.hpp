@@ -20,6 +20,8 @@ inline const api::group_resource drivers_type{"storage.k8s.io", "csidrivers"},
 
 /// The VolumeAttachment of a volume and a node: "csi-" and a hash of handle, driver and node.
 [[nodiscard]] std::string attachment_name(std::string_view handle, std::string_view driver, std::string_view node);
+/// Whether it could be such a name.
+[[nodiscard]] bool is_attachment_name(std::string_view name);
 /// The handle of a volume that a pod has in its own spec.
 [[nodiscard]] std::string inline_handle(std::string_view pod_uid, std::string_view volume_name);
 /// SHA-256 in hexadecimal.

@@ -68,6 +68,13 @@ TEST(volume_attachment, follows_the_pod) {
   EXPECT_EQ(w.nodes(), "");
 }
 
+TEST(volume_attachment, that_somebody_else_has_made_stays) {
+  attachment_world w;
+  w.put(attachments_type, document("{'metadata':{'name':'mine'},'spec':{'attacher':'e','nodeName':'n1',"
+                                   "'source':{'persistentVolumeName':'v'}}}"));
+  EXPECT_TRUE(w.look().idle());
+}
+
 TEST(volume_attachment, of_a_driver_that_attaches_nothing_is_not_made) {
   attachment_world w;
   w.put(drivers_type, document("{'metadata':{'name':'d'},'spec':{'attachRequired':false}}"));
