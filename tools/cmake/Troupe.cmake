@@ -71,8 +71,14 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(troupe_flags INTERFACE --param=ggc-min-heapsize=1048576)
 else()
   # Clang builds what runs under sanitizers, in half the time. The warnings that count are those of the release's compiler.
-  # Later versions name the templates of Debian's fmt otherwise than the library does.
   target_compile_options(troupe_flags INTERFACE -w -Wno-narrowing -fclang-abi-compat=17)
+  # It has another symbol than GCC for the function that pch_pure.hpp leaves to libfmt.
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/fmt.cpp CONTENT "#include <fmt/format.h>
+template void fmt::detail::vformat_to(fmt::detail::buffer<char>&, fmt::string_view,
+                                      fmt::basic_format_args<fmt::format_context>, fmt::detail::locale_ref);\n")
+  add_library(troupe_fmt STATIC ${CMAKE_BINARY_DIR}/pch/fmt.cpp)
+  target_link_libraries(troupe_fmt PRIVATE fmt::fmt)
+  target_link_libraries(troupe_flags INTERFACE troupe_fmt)
 endif()
 if(TROUPE_SANITIZE)
   target_compile_options(troupe_flags INTERFACE -fsanitize=${TROUPE_SANITIZE} -fno-omit-frame-pointer)
