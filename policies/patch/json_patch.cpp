@@ -111,10 +111,15 @@ private:
     return at.has_value();
   }
 
+  /// A missing member is added, as by the library that Kubernetes uses; the CSI snapshotter counts on it.
   bool replace(const tokens& path, const json::value& value) {
     auto* target = resolve(root_, path, path.size());
-    if (target) *target = json::value(value, root_.storage());
-    return target && deepened(path.size() + depth(value));
+    if (!target) {
+      auto* parent = resolve(root_, path, path.size() - 1);
+      return parent && parent->is_object() && add(path, value);
+    }
+    *target = json::value(value, root_.storage());
+    return deepened(path.size() + depth(value));
   }
 
   /// A missing member equals null, as in the library that Kubernetes uses.
