@@ -61,7 +61,7 @@ json::object bridge_config(const bridge_network& n) {
           {"mtu", n.mtu},
           {"ipam", json::object{{"type", "host-local"},
                                 {"dataDir", n.data_dir},
-                                {"ranges", json::array{json::array{json::value(std::move(range))}}}}}};
+                                {"ranges", json::array(1, json::array(1, std::move(range)))}}}};
 }
 
 json::object portmap_config(const bridge_network& n, const std::vector<port>& ports, const json::object& previous) {

@@ -171,7 +171,7 @@ private:
     api::field_errors found;
     validation::report to(found);
     for (auto name : {"apiVersion", "kind"})
-      validation::check_required(to, field_path(name), members, name, "must not be empty");
+      validation::check_required(to, field_path(), members, name, "must not be empty");
     if (auto* given = api::object_at(members, {"metadata"})) {
       auto metadata = *given;
       metadata.emplace("name", "unnamed");

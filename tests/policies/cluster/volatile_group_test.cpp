@@ -118,7 +118,7 @@ TEST(volatile_group, only_the_newest_leader_of_the_group_tells_who_votes) {
 
 TEST(volatile_group, who_remembers_gives_up_only_if_it_is_hopeless) {
   auto waiting = [](volatile_group g, const ids& nodes) {
-    for (auto n : nodes) g = with_waiting(std::move(g), *member_of(g, n), true);
+    for (auto n : nodes) g = with_waiting(g, *member_of(g, n), true);
     return g;
   };
   struct row {
