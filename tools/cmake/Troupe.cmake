@@ -71,8 +71,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(troupe_flags INTERFACE --param=ggc-min-heapsize=1048576)
 else()
   # Clang builds what runs under sanitizers, in half the time. The warnings that count are those of the release's compiler.
+  # Debian's libraries come from GCC 12, which names templates as Clang did up to 17.
   target_compile_options(troupe_flags INTERFACE -w -Wno-narrowing -fclang-abi-compat=17)
-  # It has another symbol than GCC for the function that pch_pure.hpp leaves to libfmt.
+  # The function that pch_pure.hpp leaves to libfmt has another name even so.
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/fmt.cpp CONTENT "#include <fmt/format.h>
 template void fmt::detail::vformat_to(fmt::detail::buffer<char>&, fmt::string_view,
                                       fmt::basic_format_args<fmt::format_context>, fmt::detail::locale_ref);\n")
