@@ -46,7 +46,7 @@ api::status unreadable_options(api::status s) {
   return s;
 }
 
-api::result<api::json::object> delete_options_of(const operation_ptr& op) {
+api::result<api::json::object> delete_options_of(const worker_state& w, const operation_ptr& op) {
   namespace schema = policies::schema;
   auto& c = *op->what;
   api::json::object options;
@@ -54,7 +54,11 @@ api::result<api::json::object> delete_options_of(const operation_ptr& op) {
     auto format = schema::parse_content_type(c.content_type);
     if (!format) return api::failure(format.error());
     auto decoded = schema::decode(*format, c.body, {"", "v1", "DeleteOptions"}, schema::field_validation::ignore);
-    // The options may be those of any group.
+    // The options may be those of any group; generated clients name that of their custom resource.
+    if (!decoded)
+      if (auto own = schema::decode(*format, c.body, {op->type->gvk.group, op->type->gvk.version, "DeleteOptions"},
+                                    schema::field_validation::ignore, {}, *w.context->env->types()))
+        decoded = std::move(own);
     if (!decoded)
       if (auto other = schema::decode_any(*format, c.body, schema::field_validation::ignore);
           other && api::string_at(other->body, {"kind"}) == "DeleteOptions")
@@ -89,7 +93,7 @@ void remove_admitted(worker_state& w, const operation_ptr& op, const object_hand
 }
 
 void remove_current(worker_state& w, const operation_ptr& op, const object_handle& current) {
-  auto options = delete_options_of(op);
+  auto options = delete_options_of(w, op);
   if (!options) return w.fail(op, options.error());
   warn_of_orphans(*op, *options);
   if (auto ok = policies::pipeline::check_delete(write(w, op, current, {}).context, *current); !ok)
@@ -104,12 +108,12 @@ void remove_current(worker_state& w, const operation_ptr& op, const object_handl
 
 void verbs::remove(worker_state& w, const operation_ptr& op) {
   // A body that cannot be read is refused whether or not the object is there.
-  if (auto options = delete_options_of(op); !options) return w.fail(op, options.error());
+  if (auto options = delete_options_of(w, op); !options) return w.fail(op, options.error());
   w.fetch_current(op, [=, &w](const object_handle& current) { remove_current(w, op, current); });
 }
 
 void verbs::remove_collection(worker_state& w, const operation_ptr& op) {
-  auto options = delete_options_of(op);
+  auto options = delete_options_of(w, op);
   if (!options) return w.fail(op, options.error());
   warn_of_orphans(*op, *options);
   struct progress {

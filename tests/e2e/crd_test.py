@@ -81,6 +81,12 @@ def test_server_side_apply_and_watch(k: Kubectl) -> None:
     expect_in('conflict with "one"', k.fails("apply", "--server-side", "--field-manager=two", "-f", "-", stdin=mine))
 
 
+def test_options_of_a_deletion_may_name_its_group(k: Kubectl) -> None:
+    options = {"apiVersion": f"{group(k)}/v1", "kind": "DeleteOptions"}
+    k.run("delete", "--raw", f"/apis/{group(k)}/v1/namespaces/{k.namespace}/backups/c", "-f", "-", stdin=options)
+    expect_in("NotFound", k.fails("get", backups(k), "c"))
+
+
 def test_objects_go_with_their_definition(k: Kubectl) -> None:
     k.run("delete", "crd", backups(k))
     wait_for("the group to go", lambda: group(k) not in k.run("api-versions"))
