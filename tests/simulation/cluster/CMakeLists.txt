@@ -15,7 +15,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   list(TRANSFORM knowing PREPEND ${CMAKE_SOURCE_DIR}/)
   target_sources(simulation_cluster_test PRIVATE ${knowing})
   target_link_libraries(simulation_cluster_test PRIVATE
-    actors_apiserver actors_store actors_watch_cache policies_controllers policies_strategy storage_log storage_raft)
+    actors_apiserver actors_store actors_watch_cache policies_controllers policies_custom_resources policies_strategy
+    storage_log storage_raft)
   target_compile_definitions(simulation_cluster_test PRIVATE TROUPE_MUTATIONS)
 endif()
 # All scenarios with many seeds, by the program that is shipped.
