@@ -157,7 +157,12 @@ struct volatile_cluster {
     change([](cluster::shard_map map) { return cluster::with_volatile_shard(std::move(map)); });
     wait_whole();
     change([](cluster::shard_map map) { return *cluster::with_move(std::move(map), "events", 1); });
-    ASSERT_TRUE(w.pass_until([&] { return status(*w.any_control_plane())->map.moves.empty(); }, 60s));
+    // A node that has not heard of the move yet has none in its map either.
+    auto moved = [&] {
+      const auto map = status(*w.any_control_plane())->map;
+      return map.moves.empty() && cluster::where_of(map, "events").shard == 1;
+    };
+    ASSERT_TRUE(w.pass_until(moved, 60s));
   }
 
   world w;
