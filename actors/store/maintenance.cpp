@@ -2,6 +2,7 @@
 #include "actors/store/shard.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
+#include <utility>
 
 namespace troupe::actors::store {
 
@@ -17,13 +18,25 @@ std::chrono::nanoseconds shard::now() const { return self_->clock().now().time_s
 
 void shard::tick() {
   if (stopped_) return;
+  if (woken_early_ && now() >= rests_until_) { // Two timers run since then; one of them ends here.
+    woken_early_ = false;
+    return;
+  }
   fsm_->tick();
   maintain();
   wake();
   // A lone leader sends no heartbeats: while nothing is written, its ticks are most of what a cluster at rest costs.
   const bool alone = fsm_->role() == raft::role_kind::leader && raft::members(fsm_->members()).size() == 1;
-  const bool rests = alone && now() >= idle_since_ + config_.tick && !scrubbing_ && snapshots_.empty();
+  const bool idle = now() >= idle_since_ + config_.tick && !scrubbing_ && snapshots_.empty();
+  const bool rests = alone && idle && !woken_early_;
+  if (rests) rests_until_ = now() + config_.tick * resting_ticks;
   self_->delayed_send(self_, config_.tick * (rests ? resting_ticks : 1), tick_atom::value);
+}
+
+/// For who waits for the next tick.
+void shard::end_rest() {
+  if (now() >= rests_until_ || std::exchange(woken_early_, true)) return;
+  self_->delayed_send(self_, config_.tick, tick_atom::value);
 }
 
 void shard::maintain() {
@@ -127,6 +140,7 @@ caf::result<shared<command_response>> shard::take_snapshot() {
   bytes_applied_ = 0;
   auto promise = self_->make_response_promise<shared<command_response>>();
   snapshots_.emplace(index, handover{promise, now() + snapshot_limit}); // The next ticks see when it is on disk.
+  end_rest();
   return promise;
 }
 

@@ -46,7 +46,7 @@ public:
   void down(const caf::down_msg& message) { watches_.drop(message.source); }
 
   // The turn of the wheel (shard.cpp).
-  void run(), tick();
+  void run(), tick(), end_rest();
   /// Around what a message asks for: at its end comes what that makes due, unless others wait that may join in it.
   void begin_request(), end_request();
   void written(const write_done& done);
@@ -147,7 +147,7 @@ private:
   raft::commit_rhythm rhythm_;
   log_writer_actor writer_;
   bool awake_ = false;   ///< a `run` is in the mailbox, or due at the end of the request
-  bool in_request_ = false, run_due_ = false, stopped_ = false;
+  bool in_request_ = false, run_due_ = false, stopped_ = false, woken_early_ = false;
   std::deque<waiting> waiting_; ///< in the order in which they were proposed
   std::chrono::nanoseconds unsettled_since_{0}; ///< when the leadership was lost under which they were
   struct queued_batch {
@@ -193,7 +193,7 @@ private:
   std::uint64_t bytes_applied_ = 0; ///< since the last flush was started
   std::uint64_t flush_started_ = 0; ///< applied index then
   std::uint64_t seen_applied_ = 0;  ///< applied index at the last tick, for telling idleness
-  std::chrono::nanoseconds idle_since_{0}, aged_at_{0};
+  std::chrono::nanoseconds idle_since_{0}, aged_at_{0}, rests_until_{0};
   bool trimming_ = false;           ///< the writer has a trim job
 };
 

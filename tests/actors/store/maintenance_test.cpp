@@ -120,7 +120,7 @@ TEST_F(maintenance_test, a_snapshot_that_is_asked_for_does_not_wait_until_it_is_
   auto pending = self->request(shard, 30s, call_atom::value, share(command_request(snapshot_request{})));
   settle();
   EXPECT_EQ(status().snapshot_index, 0U) << "it is looked for once a tick";
-  pass(500ms); // A lone store at rest ticks slowly.
+  pass(100ms);
   bool answered = false;
   pending.receive([&](const shared<command_response>&) { answered = true; },
                   [](caf::error& e) { ADD_FAILURE() << text_of(e); });
