@@ -41,14 +41,24 @@ api::result<void> worker_state::allow(const policies::authorization::attributes&
   return api::failure(api::service_unavailable("the server has not yet read who may do what; try again"));
 }
 
-api::result<void> worker_state::allow_extension(const http_exchange& x, const user& who) const {
+void worker_state::decide(const authorization::attributes& wanted, const user& who,
+                          const std::function<void(api::result<void>)>& then) {
+  auto ok = allow(wanted);
+  if (ok || !providers.knows_rights() || !access.complete()) return then(std::move(ok));
+  providers.authorize(wanted, who, [=](const authorization::verdict& said) {
+    if (said.outcome == authorization::decision::allow) return then({});
+    then(said.reason.empty() ? ok : api::failure(authorization::forbidden_status(wanted, said.reason)));
+  });
+}
+
+api::result<authorization::attributes> attributes_of_extension(const http_exchange& x, const user& who) {
   auto path = net::http::percent_decode(x.request.path);
   if (!path) return api::failure(api::bad_request("invalid URL escape in path"));
   policies::authorization::attributes wanted;
   wanted.who = {who.name, who.uid, who.groups};
   wanted.verb = policies::routing::verb_of(x.request.method, {}, false);
   wanted.path = policies::authorization::permission_path(*path);
-  return allow(wanted);
+  return wanted;
 }
 
 } // namespace troupe::actors::apiserver

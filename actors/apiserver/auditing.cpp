@@ -108,6 +108,12 @@ void note_decision(const audit::trail_ptr& trail, const authorization::attribute
   to["authorization.k8s.io/reason"] = verdict.reason;
 }
 
+void note_webhook_consent(const audit::trail_ptr& trail) {
+  if (!trail) return;
+  trail->about().annotations["authorization.k8s.io/decision"] = "allow";
+  trail->about().annotations["authorization.k8s.io/reason"] = "allowed by the authorization webhook";
+}
+
 void note_request(const audit::trail_ptr& trail, const call& what, const server_context& context) {
   if (!trail || what.body.empty()) return;
   auto type = type_of(context, what.group, what.version, what.resource);

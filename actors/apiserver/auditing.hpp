@@ -17,6 +17,8 @@ void note_sender(const audit::trail_ptr& trail, const user& who);
 /// Whether the authorizers allow it, and why.
 void note_decision(const audit::trail_ptr& trail, const policies::authorization::attributes& wanted,
                    const policies::authorization::authorization_view& rights);
+/// The authorization webhook allows what the others have not.
+void note_webhook_consent(const audit::trail_ptr& trail);
 /// The body of a request about a resource.
 void note_request(const audit::trail_ptr& trail, const call& what, const server_context& context);
 /// A call of a component of the cluster, from its beginning to its reply.

@@ -16,16 +16,15 @@ api::result<credentials> by_certificate(const net::tls::identity& certificate, c
   return credentials{std::move(who), {}};
 }
 
-/// Empty without a bearer token.
-std::string_view token_of(const net::http::request& request) {
+} // namespace
+
+std::string_view bearer_token(const net::http::request& request) {
   constexpr std::string_view scheme = "bearer ";
   auto header = request.fields.find("authorization");
   if (header.size() <= scheme.size() || !net::http::iequals(header.substr(0, scheme.size()), scheme)) return {};
   header.remove_prefix(std::min(header.find_first_not_of(' ', scheme.size()), header.size()));
   return header;
 }
-
-} // namespace
 
 api::result<credentials> authenticate(const net::http::request& request, const server_context& context) {
   auto failure = api::unauthorized();
@@ -36,7 +35,7 @@ api::result<credentials> authenticate(const net::http::request& request, const s
     // Somebody else's certificate says nothing about the token beside it.
     failure = std::move(found.error());
   }
-  if (auto token = token_of(request); !token.empty()) {
+  if (auto token = bearer_token(request); !token.empty()) {
     auto found = context.tokens ? context.tokens->verify(token, {}, context.env->now()) : std::nullopt;
     if (!found) return api::failure(std::move(failure));
     auto who = found->who;

@@ -13,6 +13,9 @@ struct credentials {
   std::optional<token_identity> token;
 };
 
+/// Empty if there is none.
+[[nodiscard]] std::string_view bearer_token(const net::http::request& request);
+
 /// Who sent the request: by client certificate, else by bearer token, or nobody ("system:anonymous"). 401 where all
 /// credentials that are there are wrong.
 [[nodiscard]] api::result<credentials> authenticate(const net::http::request& request, const server_context& context);

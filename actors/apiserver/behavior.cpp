@@ -1,14 +1,10 @@
 #include "actors/apiserver/auditing.hpp"
-#include "actors/apiserver/authenticate.hpp"
 #include "actors/apiserver/connect.hpp"
-#include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/watch_session.hpp"
 #include "actors/apiserver/webhook_calls.hpp"
 #include "actors/apiserver/worker.hpp"
 #include "actors/base/inspect.hpp"
-#include "policies/custom_resources/custom_version.hpp"
 #include "policies/pipeline/query_options.hpp"
-#include "policies/warnings/warnings.hpp"
 #include "policies/webhooks/admission_review.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -31,12 +27,6 @@ std::int64_t number(const call& c, const char* name) {
 
 bool set(const call& c, const char* name) { return policies::pipeline::flag(c.query, name); }
 
-/// What clients of a version that is going to go are told; empty for others.
-std::string warning_on_use(const policies::schema::descriptor& type) {
-  return type.custom ? policies::custom_resources::version_of(type).deprecation_warning()
-                     : std::string(policies::warnings::on_use(type.gvk));
-}
-
 } // namespace
 
 bool worker_state::ready() const {
@@ -46,75 +36,6 @@ bool worker_state::ready() const {
     auto cache = caches.find(type.text());
     return cache != caches.end() && cache->second;
   });
-}
-
-void worker_state::handle(const http_exchange_ptr& x) {
-  auto found = authenticate(x->request, *context);
-  if (!found) {
-    note_stranger(*context, x);
-    return respond_status(x->responder, found.error());
-  }
-  if (!found->token) return answer(x, std::move(found->who));
-  check_token(*this, *found->token, [=, this, who = std::move(found->who)](token_state state) {
-    if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
-    if (state == token_state::ended) {
-      note_stranger(*context, x);
-      return respond_status(x->responder, api::unauthorized());
-    }
-    answer(x, who);
-  });
-}
-
-void worker_state::answer(const http_exchange_ptr& x, user sender) {
-  begin_trail(*context, x, sender);
-  auto who = impersonate(x->request, std::move(sender), [this](auto& wanted) { return allow(wanted); });
-  if (!who) return respond_status(x->responder, who.error());
-  note_sender(x->trail, *who);
-  if (x->request.path.starts_with(extension_prefix)) {
-    x->allowed = allow_extension(*x, *who);
-    if (!registrar) return respond_status(x->responder, api::service_unavailable("the registrar is starting"));
-    return self->send(registrar, http_atom::value, x, std::move(*who));
-  }
-  auto c = read_request(*x, std::move(*who));
-  if (!c) return respond_status(x->responder, c.error());
-  auto wanted = attributes_of(c->what, policies::routing::verb_of(x->request.method, c->path, c->watch));
-  if (!c->path.is_resource) wanted.path = c->raw_path;
-  note_decision(x->trail, wanted, rights());
-  note_request(x->trail, c->what, *context);
-  if (auto ok = allow(wanted); !ok) return respond_status(x->responder, ok.error());
-  const auto types = context->env->types();
-  if (auto* remote = remote_group_of(*types, *c)) return pass_on(*this, *remote, std::move(*c), *x);
-  auto type = policies::schema::registry::hold(types, c->what.group, c->what.version, c->what.resource);
-  // Clients take a type that is missing for one that was deleted.
-  if (!types->complete() && !type && c->raw_path.starts_with("/apis"))
-    return respond_status(x->responder, types_unread());
-  if (!c->path.is_resource) {
-    if (!answer_static(*c, *x, *context, ready())) respond_status(x->responder, api::unknown_resource());
-    return;
-  }
-  // Custom resources have no form in protobuf.
-  if (type && type->custom) c->how.form.bytes = policies::routing::representation::encoding::json;
-  const auto begun = self->clock().now();
-  if (auto ok = policies::pipeline::check_route(type.get(), c->path, x->request.method); !ok)
-    return respond_status(x->responder, ok.error());
-  if (c->what.what == verb::watch || c->what.what == verb::connect) meter.answered(type, c->what, 200, {});
-  if (c->what.what == verb::watch)
-    return follower.when_there(type->storage, [=, this, held = std::make_shared<http_call>(std::move(*c))] {
-      watch(std::move(*held), x);
-    });
-  if (c->what.what == verb::connect) return connect(std::move(*c), type, x);
-  bool is_list = c->what.what == verb::list || c->what.what == verb::remove_collection;
-  auto how = c->how;
-  auto env = context->env;
-  auto what = share(std::move(c->what));
-  execute(what, [=, this](reply r) {
-    meter.answered(type, *what, r.code, self->clock().now() - begun);
-    if (auto old = warning_on_use(*type); !old.empty()) r.warnings.emplace(r.warnings.begin(), old);
-    auto fields = answer_headers(r.ok() ? how.form.content_type() : "application/json", r.warnings);
-    if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
-    x->responder.respond(r.code, std::move(fields),
-                         render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, env->now()));
-  }, true, x->trail);
 }
 
 void worker_state::connect(http_call c, const policies::schema::descriptor_ptr& type, const http_exchange_ptr& x) {
@@ -175,6 +96,7 @@ api::json::object describe(const worker_state& s) {
           {"watchCaches", caches},
           {"types", s.caches.size()},
           {"inProgress", s.in_progress},
+          {"priorityLevels", s.gate.describe()},
           {"waitingToRetry", s.sleeping.size()},
           {"queues", listed(s.queues.all(), [](auto& each) {
              return api::json::object{{"key", each.first}, {"operations", each.second.size()}};
@@ -193,6 +115,10 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
   s.directory = directory;
   s.random = s.context->env->random();
   s.draw = [&s] { return s.random(); };
+  s.gate.seats = s.context->seats;
+  s.providers = {s.context->providers,
+                 {[&s](auto what, auto then) { s.call_out(std::move(what), std::move(then)); },
+                  [&s] { return s.context->env->now(); }}};
   auto me = caf::actor_cast<caf::actor>(self);
   for (auto& role : s.members.unknown_roles(shards::shard_map{})) self->send(directory, watch_atom::value, role, me);
   for (auto role : {shards::shards_role, extension_role, metrics::metrics_role, outbound::outbound_role})
@@ -205,7 +131,8 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
                 [&s](std::function<void()> then) { s.after(first_cache_delay, std::move(then)); }};
   for (auto& type : cache_follower::always()) s.follower.follow(type.text());
   for (auto* types :
-       {&admission_view::types(), &reference_view::types(), &access_view::types(), &webhook_view::types()})
+       {&admission_view::types(), &reference_view::types(), &access_view::types(), &admitter_view::types(),
+        &flow_gate::types()})
     for (auto& type : *types)
       self->send(directory, watch_atom::value, "informer/" + type.text(), me);
   tell_state(self, [self] { return describe(self->state); });
@@ -227,7 +154,8 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
       [=](changed_atom, const shared<informer::update>& update) {
         auto& state = self->state;
         if (access_view::takes(update->type)) return state.access.apply(*update);
-        if (webhook_view::takes(update->type)) return state.hooks.apply(*update);
+        if (admitter_view::takes(update->type)) return state.hooks.apply(*update);
+        if (flow_gate::takes(update->type)) return state.gate.apply(*update);
         reference_view::takes(update->type) ? state.references.apply(*update) : state.view.apply(*update);
       },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },

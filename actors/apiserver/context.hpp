@@ -4,6 +4,7 @@
 #include "actors/audit/journal.hpp"
 #include "actors/base/environment.hpp"
 #include "actors/shards/values.hpp"
+#include "policies/authentication/providers.hpp"
 #include "policies/schema/description.hpp"
 #include "policies/strategy/service_allocator.hpp"
 #include <functional>
@@ -65,6 +66,8 @@ struct server_context {
   caf::timespan store_timeout{std::chrono::seconds(10)};
   caf::timespan read_timeout{std::chrono::seconds(4)};
   std::size_t waiting_max = 4096; ///< calls of one worker in progress; more get 429
+  int seats = 300;                ///< of one worker, which priority levels share
+  std::shared_ptr<const policies::authentication::providers> providers{}; ///< null: nobody else is asked
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

@@ -64,10 +64,11 @@ api::result<void> check_verb(const operation& op) {
 
 } // namespace
 
-void worker_state::execute(shared<call> what, std::function<void(reply)> done, bool advise,
-                           audit::trail_ptr trail) {
+void worker_state::execute(shared<call> what, std::function<void(reply)> done, bool advise, audit::trail_ptr trail,
+                           std::function<void()> steps_aside) {
   auto op = std::make_shared<operation>();
   op->trail = std::move(trail);
+  op->steps_aside = std::move(steps_aside);
   op->advise = advise;
   op->what = std::move(what);
   op->done = std::move(done);
@@ -104,6 +105,7 @@ void worker_state::start(const operation_ptr& op) {
   op->also.clear();
   op->notes = {};
   op->owners_noted = false;
+  if (op->type->gvk.kind == "ComponentStatus" && !op->type->custom) return verbs::component_status(*this, op);
   if (!op->type->stored() && !op->sub)
     return op->type->verbs.has(policies::schema::verb::get) ? verbs::measured(*this, op) : verbs::review(*this, op);
   if (op->sub && op->sub->name != "status" && op->sub->name != "finalize" && op->sub->name != "approval" &&

@@ -35,8 +35,9 @@ verb verb_of(const http_call& c, std::string_view method) {
 
 bool truthy(const call& c, const char* name) { return policies::pipeline::flag(c.query, name); }
 
-void respond_text(const http_exchange& x, int code, std::string text) {
+void respond_text(const http_call& c, const http_exchange& x, int code, std::string text) {
   auto fields = answer_headers("text/plain; charset=utf-8");
+  name_flow(fields, c.flow);
   fields.set("X-Content-Type-Options", "nosniff");
   x.responder.respond(code, std::move(fields), std::move(text));
 }
@@ -45,11 +46,11 @@ void answer_health(const http_call& c, const http_exchange& x, bool ready) {
   bool needs_ready = c.raw_path.starts_with("/readyz") || c.raw_path.starts_with("/healthz");
   bool ok = ready || !needs_ready;
   auto check = c.raw_path.substr(1, c.raw_path.find('/', 1) - 1);
-  if (!truthy(c.what, "verbose") && ok) return respond_text(x, 200, "ok");
+  if (!truthy(c.what, "verbose") && ok) return respond_text(c, x, 200, "ok");
   std::string text = "[+]ping ok\n[+]log ok\n";
   text += ok ? "[+]store ok\n" : "[-]store failed: reason withheld\n";
   text += check + (ok ? " check passed\n" : " check failed\n");
-  respond_text(x, ok ? 200 : 500, std::move(text));
+  respond_text(c, x, ok ? 200 : 500, std::move(text));
 }
 
 void answer_document(const http_exchange& x, const policies::schema::static_document& document) {
@@ -135,8 +136,11 @@ bool answer_static(const http_call& c, const http_exchange& x, const server_cont
     return answer_document(x, *document), true;
   auto first = c.raw_path.substr(0, c.raw_path.find('/', 1));
   if (first == "/healthz" || first == "/livez" || first == "/readyz") return answer_health(c, x, ready), true;
-  if (c.raw_path == "/version")
-    return x.responder.respond(200, answer_headers("application/json"), context.version_document), true;
+  if (c.raw_path == "/version") {
+    auto fields = answer_headers("application/json");
+    name_flow(fields, c.flow);
+    return x.responder.respond(200, std::move(fields), context.version_document), true;
+  }
   if (c.raw_path == "/metrics" && context.metrics)
     return x.responder.respond(200, answer_headers("text/plain; version=0.0.4; charset=utf-8"), context.metrics()),
            true;

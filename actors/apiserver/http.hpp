@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/context.hpp"
+#include "actors/apiserver/flow_gate.hpp"
 #include "actors/apiserver/http_exchange.hpp"
 #include "actors/apiserver/render.hpp"
 #include "policies/routing/request_path.hpp"
@@ -13,6 +14,7 @@ struct http_call {
   call what;
   rendering how;
   bool watch = false;
+  flow_control::flow flow;
 };
 
 /// Reads path, query and headers; the body is left to the verb. Failures are those that the client sees.

@@ -40,6 +40,7 @@ struct operation {
   policies::schema::descriptor_ptr type;
   const policies::schema::subresource* sub = nullptr;  ///< null for the main resource
   std::function<void(reply)> done;                     ///< to be called once
+  std::function<void()> steps_aside;                   ///< frees its seats while it waits for a webhook; may be empty
   bool dry_run = false;
   bool advise = false;                                 ///< its sender reads warnings
   audit::trail_ptr trail;                              ///< gets the annotations; null where nobody logs it

@@ -1,6 +1,7 @@
 #include "actors/apiserver/verbs.hpp"
 #include "policies/authorization/access_review.hpp"
 #include "policies/validation/access_review.hpp"
+#include "policies/validation/report.hpp"
 
 /// Kinds that are asked, not stored: access, rules, token and self reviews, and the older form of bindings.
 namespace troupe::actors::apiserver {
@@ -24,15 +25,32 @@ api::result<api::json::object> review_rules(const user& sender, const api::json:
   return authorization::rules_status(authorization::rules_for({sender.name, sender.uid, sender.groups}, ns, rights));
 }
 
-api::result<api::json::object> review_access(const std::string& kind, const user& sender,
-                                             const api::json::object& review,
-                                             const authorization::authorization_view& rights) {
+void conclude_review(worker_state& w, const operation_ptr& op, api::json::object body, api::json::object status) {
+  body["status"] = std::move(status);
+  api::set_at(body, {"metadata", "creationTimestamp"}, api::json::value());
+  w.finish(op, succeeded(api::object::make(std::move(body)), 201));
+}
+
+void review_access(worker_state& w, const operation_ptr& op, const api::json::object& review) {
+  auto& kind = op->type->gvk.kind;
   if (auto errors = policies::validation::validate_access_review(kind, review); !errors.empty())
-    return api::failure(api::invalid("authorization.k8s.io", "", "", errors));
+    return w.fail(op, api::invalid("authorization.k8s.io", "", "", errors));
   auto& spec = *api::object_at(review, {"spec"});
-  auto who = kind == "SelfSubjectAccessReview" ? authorization::user{sender.name, sender.uid, sender.groups}
-                                               : authorization::subject_of(spec);
-  return authorization::review_status(authorization::authorize(authorization::asked_by(spec, std::move(who)), rights));
+  const bool own = kind == "SelfSubjectAccessReview";
+  auto who = own ? op->what->who : user{};
+  const auto wanted = authorization::asked_by(
+      spec, own ? authorization::user{who.name, who.uid, who.groups} : authorization::subject_of(spec));
+  const auto verdict = authorization::authorize(wanted, w.rights());
+  if (verdict.outcome == authorization::decision::allow || !w.providers.knows_rights())
+    return conclude_review(w, op, review, authorization::review_status(verdict));
+  if (auto* extra = api::object_at(spec, {"extra"}))
+    for (auto& member : *extra)
+      policies::validation::for_each_string(member.value().if_array(), [&](std::size_t, std::string_view value) {
+        who.extra[std::string(member.key())].emplace_back(value);
+      });
+  w.providers.authorize(wanted, who, [=, &w](const authorization::verdict& said) {
+    conclude_review(w, op, review, authorization::review_status(said));
+  });
 }
 
 void review_token(worker_state& w, const operation_ptr& op, api::json::object body) {
@@ -42,18 +60,20 @@ void review_token(worker_state& w, const operation_ptr& op, api::json::object bo
       if (auto* text = a.if_string()) wanted.emplace_back(*text);
   auto token = api::string_at(body, {"spec", "token"});
   auto found = w.context->tokens ? w.context->tokens->verify(token, wanted, w.context->env->now()) : std::nullopt;
-  auto conclude = [=, &w](api::json::object status) {
-    auto answer = body;
-    answer["status"] = std::move(status);
-    api::set_at(answer, {"metadata", "creationTimestamp"}, api::json::value());
-    w.finish(op, succeeded(api::object::make(std::move(answer)), 201));
-  };
-  if (!found) return conclude({{"error", "invalid bearer token"}, {"user", api::json::object{}}});
+  auto conclude = [=, &w](api::json::object status) { conclude_review(w, op, body, std::move(status)); };
+  auto refuse = [=](std::string_view why) { conclude({{"error", why}, {"user", api::json::object{}}}); };
+  // Tokens of others are for the API server alone.
+  const auto own = w.context->tokens ? w.context->tokens->issuer() : std::string();
+  if (!found && w.providers.knows_users() && (wanted.empty() || std::ranges::count(wanted, own) > 0))
+    return w.providers.identify(token, [=](const tl::expected<user, std::string>& who) {
+      if (!who) return refuse(who.error());
+      conclude({{"authenticated", true}, {"user", user_document(*who)}, {"audiences", api::json::array(1, api::json::value(own))}});
+    });
+  if (!found) return refuse("invalid bearer token");
   check_token(w, *found, [=, &w, identity = *found](token_state state) {
     if (state == token_state::unknown) return w.finish(op, failed(token_unknown()));
     if (state == token_state::ended)
-      return conclude({{"error", "[invalid bearer token, service account token has been invalidated]"},
-                       {"user", api::json::object{}}});
+      return refuse("[invalid bearer token, service account token has been invalidated]");
     api::json::array audiences(identity.audiences.begin(), identity.audiences.end());
     conclude({{"authenticated", true}, {"user", user_document(identity.who)}, {"audiences", std::move(audiences)}});
   });
@@ -68,25 +88,18 @@ void verbs::review(worker_state& w, const operation_ptr& op) {
   if (!decoded) return w.fail(op, decoded.error());
   auto body = std::move(*decoded);
   auto& sender = op->what->who;
-  if (kind == "SelfSubjectReview") {
-    body["status"] = {{"userInfo", user_document(sender)}};
-  } else if (kind == "TokenReview") {
-    return review_token(w, op, std::move(body));
-  } else {
-    if (auto given = api::string_at(body, {"metadata", "namespace"}); op->type->namespaced && given != op->what->ns) {
-      if (!given.empty())
-        return w.fail(op, api::bad_request("the namespace of the provided object does not match the namespace sent on "
-                                           "the request"));
-      api::set_at(body, {"metadata", "namespace"}, api::json::value(op->what->ns));
-    }
-    auto status = kind == "SelfSubjectRulesReview" ? review_rules(sender, body, w.rights())
-                                                   : review_access(kind, sender, body, w.rights());
-    if (!status) return w.fail(op, status.error());
-    body["status"] = std::move(*status);
+  if (kind == "SelfSubjectReview")
+    return conclude_review(w, op, std::move(body), {{"userInfo", user_document(sender)}});
+  if (kind == "TokenReview") return review_token(w, op, std::move(body));
+  if (auto given = api::string_at(body, {"metadata", "namespace"}); op->type->namespaced && given != op->what->ns) {
+    if (!given.empty())
+      return w.fail(op, api::bad_request("the namespace of the provided object does not match the namespace sent on "
+                                         "the request"));
+    api::set_at(body, {"metadata", "namespace"}, api::json::value(op->what->ns));
   }
-  auto& metadata = api::ensure_object(body, {"metadata"});
-  metadata["creationTimestamp"] = nullptr;
-  w.finish(op, succeeded(api::object::make(std::move(body)), 201));
+  if (kind != "SelfSubjectRulesReview") return review_access(w, op, body);
+  auto status = review_rules(sender, body, w.rights());
+  status ? conclude_review(w, op, std::move(body), std::move(*status)) : w.fail(op, status.error());
 }
 
 } // namespace troupe::actors::apiserver

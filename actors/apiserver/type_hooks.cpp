@@ -6,6 +6,8 @@ const type_hooks& hooks_of(const api::group_resource& type) noexcept {
   static const type_hooks none, services{allocate, nullptr, note_addresses, forget_addresses},
       grants{check_grant, nullptr, nullptr, nullptr}, namespaces{nullptr, warn_of_pods, nullptr, nullptr};
   if (access_view::takes(type)) return grants;
+  static const type_hooks of_policies{check_parameter_rights};
+  if (policies::admission_policy::is_own_type(type)) return of_policies;
   if (!type.group.empty()) return none;
   return type.resource == "services" ? services : type.resource == "namespaces" ? namespaces : none;
 }

@@ -23,6 +23,7 @@ void issue_token(worker_state& w, const operation_ptr& op);
 void review(worker_state& w, const operation_ptr& op);
 /// What nodes and pods use.
 void measured(worker_state& w, const operation_ptr& op);
+void component_status(worker_state& w, const operation_ptr& op);
 } // namespace verbs
 
 /// The body of the request in the stored version of its type.

@@ -1,5 +1,7 @@
 #include "actors/apiserver/webhook_calls.hpp"
 #include "actors/apiserver/versions.hpp"
+#include "policies/admission_policy/evaluation.hpp"
+#include "policies/authorization/access_review.hpp"
 #include "policies/pipeline/write.hpp"
 #include "policies/webhooks/admission_review.hpp"
 #include <algorithm>
@@ -51,40 +53,68 @@ operation_ptr errand_of(worker_state& w, const operation_ptr& op, const on_verdi
   return out;
 }
 
-/// Calls one webhook if it wants the request.
-void consult(worker_state& w, const operation_ptr& op, const webhooks::webhook_ptr& hook, const webhook_question& asked,
+webhooks::subject subject_of(const operation& op, const webhook_question& asked) {
+  auto& c = *op.what;
+  return {asked.what, op.type, c.subresource, op.type->namespaced ? c.ns : "",
+          c.name.empty() && asked.object ? std::string(asked.object->name()) : c.name};
+}
+
+/// For expressions that ask the `authorizer`.
+policies::cel::access_review reviewer_of(const worker_state& w) {
+  return [&w](const api::json::object& spec) {
+    return authorization::review_status(
+        authorization::authorize(authorization::asked_by(spec, authorization::subject_of(spec)), w.rights()));
+  };
+}
+
+/// A request in the version that an admitter wants.
+struct admission_case {
+  webhooks::subject of;
+  descriptor_ptr version;
+  api::object_ptr object, old, home;
+};
+
+void ask_webhook(worker_state& w, const operation_ptr& op, const webhooks::webhook_ptr& hook, const admission_case& c,
+                 const on_verdict& then) {
+  auto review = std::make_shared<const webhooks::admission_review>(hook, c.of, *c.version, c.object.get(), c.old.get(),
+                                                                   policies::strategy::random_uuid(w.draw));
+  if (auto without = review->without_call(reviewer_of(w))) return then(std::move(*without));
+  w.call_out(outbound::review(review->destination(), review->request(), review->timeout()),
+             [=](const outbound::answer& got) { then(review->judge(got.success())); });
+  if (op->steps_aside) op->steps_aside();
+}
+
+/// Asks one admitter if it wants the request.
+void consult(worker_state& w, const operation_ptr& op, const admitter& whom, const webhook_question& asked,
              const on_verdict& then) {
   auto& c = *op->what;
   const auto types = w.context->env->types();
-  webhooks::subject of{asked.what, op->type, c.subresource, op->type->namespaced ? c.ns : "", c.name};
-  auto* wanted = hook->wanted_version(of, *types);
-  if (!wanted || !hook->selects(of, asked.object.pointer().get(), asked.old.pointer().get(),
-                                w.view.find(namespaces_type, {"", c.ns}).get()))
+  auto of = subject_of(*op, asked);
+  auto* wanted = whom.wanted_version(of, *types);
+  const auto home = of.ns.empty() ? nullptr : w.view.find(namespaces_type, {"", of.ns});
+  if (!wanted || !whom.selects(of, asked.object.pointer().get(), asked.old.pointer().get(), home.get()))
     return then({});
   of.by = {c.who.name, c.who.groups, c.who.uid, c.who.extra};
   of.dry_run = op->dry_run;
   of.options = options_of(*op, asked);
   const auto version = wanted == op->type.get() ? op->type : descriptor_ptr(types, wanted);
   const auto errand = errand_of(w, op, then);
-  auto end = [=, &w](webhooks::verdict said) {
-    w.finish(errand, {});
-    then(std::move(said));
+  const on_verdict end = [=, &w](webhooks::verdict said) {
+    change_version(w, errand, version, op->type, {said.changed},
+                   [=, &w](const std::vector<object_handle>& back) mutable {
+                     said.changed = back[0];
+                     w.finish(errand, {});
+                     then(std::move(said));
+                   });
   };
   change_version(
       w, errand, op->type, version, {asked.object, asked.old}, [=, &w](const std::vector<object_handle>& sent) {
-        auto review = std::make_shared<const webhooks::admission_review>(hook, of, *version, sent[0].pointer().get(),
-                                                                         sent[1].pointer().get(),
-                                                                         policies::strategy::random_uuid(w.draw));
-        if (auto without = review->without_call()) return end(std::move(*without));
-        w.call_out(outbound::review(review->destination(), review->request(), review->timeout()),
-                   [=, &w](const outbound::answer& got) {
-                     auto said = review->judge(got.success());
-                     change_version(w, errand, version, op->type, {said.changed},
-                                    [=](const std::vector<object_handle>& back) mutable {
-                                      said.changed = back[0];
-                                      end(std::move(said));
-                                    });
-                   });
+        const admission_case one{of, version, sent[0].pointer(), sent[1].pointer(), home};
+        if (whom.hook) return ask_webhook(w, op, whom.hook, one, end);
+        read_parameters(w, errand, whom.policy, [=, &w](policies::admission_policy::parameter_list parameters) {
+          end(policies::admission_policy::evaluate({*whom.policy, one.of, *one.version, one.object.get(), one.old.get(),
+                                                    one.home.get(), std::move(parameters), reviewer_of(w)}));
+        });
       });
 }
 
@@ -98,7 +128,7 @@ struct mutation {
   webhook_question asked;
   readmission readmit;
   std::function<void(const object_handle&)> then;
-  std::vector<webhooks::webhook_ptr> hooks;
+  std::vector<admitter> hooks;
   std::vector<object_handle> left_by{}; ///< the object as each of them left it in the first round
   std::size_t next = 0;                 ///< counts through both rounds
   bool unseen = false;                  ///< the built-in steps have not seen the last change
@@ -112,10 +142,7 @@ void mutate_on(worker_state& w, const std::shared_ptr<mutation>& m) {
     if (!again) return w.fail(m->op, again.error());
     if ((*again)->body() != object->body()) object = *again;
   }
-  auto is_due = [&](std::size_t i) {
-    return api::string_at(m->hooks[i]->declared(), {"reinvocationPolicy"}) == "IfNeeded" &&
-           m->left_by[i].pointer() != object.pointer();
-  };
+  auto is_due = [&](std::size_t i) { return m->hooks[i].reinvoked() && m->left_by[i].pointer() != object.pointer(); };
   if (m->next == 2 * count) return m->then(object);
   const auto place = m->next++;
   if (place >= count && !is_due(place - count)) return mutate_on(w, m);
@@ -130,20 +157,34 @@ void mutate_on(worker_state& w, const std::shared_ptr<mutation>& m) {
 }
 
 /// Those whose rules name the request: a cluster may have many for other types.
-std::vector<webhooks::webhook_ptr> concerned(worker_state& w, const operation& op, action what,
-                                             const std::vector<webhooks::webhook_ptr>& all) {
+std::vector<admitter> concerned(worker_state& w, const operation& op, const webhook_question& asked,
+                                const std::vector<admitter>& all) {
   const auto types = w.context->env->types();
-  const webhooks::subject of{what, op.type, op.what->subresource};
-  std::vector<webhooks::webhook_ptr> out;
-  std::ranges::copy_if(all, std::back_inserter(out), [&](auto& hook) { return hook->wanted_version(of, *types); });
+  const auto of = subject_of(op, asked);
+  std::vector<admitter> out;
+  std::ranges::copy_if(all, std::back_inserter(out), [&](auto& one) { return one.wanted_version(of, *types); });
   return out;
+}
+
+/// Of several refusals the first in their order counts.
+void consult_all(worker_state& w, const operation_ptr& op, std::span<const admitter> all, const webhook_question& asked,
+                 const std::function<void()>& then) {
+  if (all.empty()) return then();
+  auto open = std::make_shared<std::size_t>(all.size());
+  auto refusals = std::make_shared<std::map<std::size_t, api::status>>();
+  for (std::size_t i = 0; i < all.size(); ++i)
+    consult(w, op, all[i], asked, [=, &w](webhooks::verdict said) {
+      take_notes(*op, said.notes);
+      if (said.refusal) refusals->emplace(i, std::move(*said.refusal));
+      if (--*open == 0) refusals->empty() ? then() : w.fail(op, refusals->begin()->second);
+    });
 }
 
 } // namespace
 
 void call_mutating(worker_state& w, const operation_ptr& op, webhook_question asked, readmission readmit,
                    std::function<void(const object_handle&)> then) {
-  auto hooks = concerned(w, *op, asked.what, w.hooks.mutating);
+  auto hooks = concerned(w, *op, asked, w.hooks.mutating);
   if (hooks.empty()) return then(asked.object);
   mutate_on(w, std::make_shared<mutation>(
                    mutation{op, std::move(asked), std::move(readmit), std::move(then), std::move(hooks)}));
@@ -151,16 +192,10 @@ void call_mutating(worker_state& w, const operation_ptr& op, webhook_question as
 
 void call_validating(worker_state& w, const operation_ptr& op, const webhook_question& asked,
                      std::function<void()> then) {
-  const auto hooks = concerned(w, *op, asked.what, w.hooks.validating);
-  if (hooks.empty()) return then();
-  auto open = std::make_shared<std::size_t>(hooks.size());
-  auto refusal = std::make_shared<std::optional<api::status>>();
-  for (auto& hook : hooks)
-    consult(w, op, hook, asked, [=, &w](webhooks::verdict said) {
-      take_notes(*op, said.notes);
-      if (!*refusal) *refusal = std::move(said.refusal);
-      if (--*open == 0) *refusal ? w.fail(op, **refusal) : then();
-    });
+  const auto all = concerned(w, *op, asked, w.hooks.validating);
+  const auto bound = static_cast<std::size_t>(std::ranges::count(all, nullptr, &admitter::hook));
+  consult_all(w, op, std::span(all).first(bound), asked,
+              [=, &w] { consult_all(w, op, std::span(all).subspan(bound), asked, then); });
 }
 
 void call_webhooks(worker_state& w, const operation_ptr& op, const webhook_question& asked,

@@ -1,16 +1,17 @@
 #pragma once
 #include "actors/apiserver/access.hpp"
 #include "actors/apiserver/addresses.hpp"
+#include "actors/apiserver/admitters.hpp"
 #include "actors/apiserver/authorize.hpp"
 #include "actors/apiserver/cache_follower.hpp"
 #include "actors/apiserver/context.hpp"
 #include "actors/apiserver/extension.hpp"
 #include "actors/apiserver/http.hpp"
 #include "actors/apiserver/operation.hpp"
+#include "actors/apiserver/providers.hpp"
 #include "actors/apiserver/references.hpp"
 #include "actors/apiserver/request_meter.hpp"
 #include "actors/apiserver/view.hpp"
-#include "actors/apiserver/webhook_view.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/directory/interface.hpp"
 #include "actors/informer/interface.hpp"
@@ -45,9 +46,9 @@ struct worker_state {
   using self_pointer = stateful<worker_state, worker_actor::base>*;
   explicit worker_state(self_pointer s) : self(s) {}
 
+  void handle(const http_exchange_ptr& x); ///< answer.cpp
+
   // behavior.cpp
-  void handle(const http_exchange_ptr& x);
-  void answer(const http_exchange_ptr& x, user who);
   void watch(http_call c, const http_exchange_ptr& x);
   void connect(http_call c, const policies::schema::descriptor_ptr& type, const http_exchange_ptr& x);
   /// The store and what every request may need are there, and it is known who may do what.
@@ -57,11 +58,13 @@ struct worker_state {
   [[nodiscard]] authorization::authorization_view rights() const { return {&access.roles, &references.graph}; }
   /// 403 unless the authorizers allow it; 503 for a refusal before all roles are known.
   [[nodiscard]] api::result<void> allow(const authorization::attributes& wanted) const;
-  /// The same for a request below "/troupe/v1/".
-  [[nodiscard]] api::result<void> allow_extension(const http_exchange& x, const user& who) const;
+  /// The same, with the authorization webhook as the last of them.
+  void decide(const authorization::attributes& wanted, const user& who,
+              const std::function<void(api::result<void>)>& then);
 
   // execute.cpp
-  void execute(shared<call> what, std::function<void(reply)> done, bool advise = false, audit::trail_ptr trail = {});
+  void execute(shared<call> what, std::function<void(reply)> done, bool advise = false, audit::trail_ptr trail = {},
+               std::function<void()> steps_aside = {});
   void start(const operation_ptr& op);
   void finish(const operation_ptr& op, reply r);
   void fail(const operation_ptr& op, const api::status& s) { finish(op, failed(s)); }
@@ -99,7 +102,9 @@ struct worker_state {
   cache_follower follower;
   outbound::outbound_actor outside; ///< null while there is none
   admission_view view;
-  webhook_view hooks;
+  admitter_view hooks;
+  flow_gate gate;
+  provider_client providers;
   reference_view references;
   access_view access;
   address_table addresses;
@@ -109,6 +114,9 @@ struct worker_state {
   std::uint64_t tickets = 0, in_progress = 0;
   directory::directory_actor directory;
 };
+
+/// What the authorizers are asked about a request below "/troupe/v1/".
+[[nodiscard]] api::result<authorization::attributes> attributes_of_extension(const http_exchange& x, const user& who);
 
 /// `unknown`: the objects cannot be read, as just after a start. A 401 would make clients throw a good token away.
 enum class token_state { valid, ended, unknown };

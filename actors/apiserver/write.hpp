@@ -53,12 +53,13 @@ void admit_posted(worker_state& w, const operation_ptr& op, api::json::object bo
                   std::function<void(api::json::object)> then);
 
 // Stages that have a file of their own.
-void look_up(worker_state& w, const write_ptr& x);               ///< look_up.cpp
-void charge_quota(worker_state& w, const write_ptr& x);          ///< quota.cpp
-void allocate(worker_state& w, const write_ptr& x);              ///< services.cpp
-void check_grant(worker_state& w, const write_ptr& x);           ///< grants.cpp
-void warn_of_pods(worker_state& w, const write_ptr& x);          ///< pod_security.cpp
-void ask_mutating_webhooks(worker_state& w, const write_ptr& x); ///< webhook_stages.cpp, as the next two
+void look_up(worker_state& w, const write_ptr& x);                ///< look_up.cpp
+void charge_quota(worker_state& w, const write_ptr& x);           ///< quota.cpp
+void allocate(worker_state& w, const write_ptr& x);               ///< services.cpp
+void check_grant(worker_state& w, const write_ptr& x);            ///< grants.cpp
+void check_parameter_rights(worker_state& w, const write_ptr& x); ///< policy_parameters.cpp
+void warn_of_pods(worker_state& w, const write_ptr& x);           ///< pod_security.cpp
+void ask_mutating_webhooks(worker_state& w, const write_ptr& x);  ///< webhook_stages.cpp, as the next two
 void ask_validating_webhooks(worker_state& w, const write_ptr& x);
 void ask_about_posted(worker_state& w, const write_ptr& x);
 

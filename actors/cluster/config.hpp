@@ -29,6 +29,20 @@ struct cloud_config {
   std::string pool;                 ///< addresses of the built-in load balancer; empty: those of the nodes
 };
 
+/// A webhook of authentication or authorization, and how long its answers count.
+struct review_webhook_config {
+  std::string keep_consent, keep_refusal; ///< the second may be empty: as long as the first
+  std::string file{}, version = "v1beta1";
+};
+
+/// Who else knows users and their rights. Names and defaults are those of kube-apiserver's flags.
+struct access_config {
+  std::string configuration_file;
+  std::string issuer_url, client_id, ca_file, username_claim = "sub", username_prefix, groups_claim, groups_prefix;
+  std::vector<std::string> required_claims, signing_algorithms;
+  review_webhook_config tokens{"2m", ""}, rights{"5m", "30s"};
+};
+
 struct cluster_config {
   std::uint64_t node_id = 1;                 ///< given by the cluster and never again to another
   bool founder = true;                       ///< the cluster began here, or began anew here from a backup
@@ -76,6 +90,7 @@ struct cluster_config {
   std::uint32_t hollow_delay_ms = 0;         ///< from the binding of a hollow pod to its start
   node_loss_config node_loss{};
   cloud_config cloud{};
+  access_config access{};
   std::uint32_t workers = 2;                 ///< API server workers
   bool sync = true;                          ///< false: the store stays in memory, for tests
 };

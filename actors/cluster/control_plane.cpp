@@ -132,6 +132,8 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
         controller::bootstrap_tokens, controller::definition_names, controller::definition_removal})
     add(make);
   add(ingress::status_controller);
+  add(controller::flow_configuration);
+  add([env = p.env] { return controller::policy_status(env); });
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
   add([pem = p.authority_pem] { return controller::root_certificate(pem); });

@@ -37,6 +37,9 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 // Custom resources
 [[nodiscard]] binding definition_names();
 [[nodiscard]] binding definition_removal();
+// The API server
+[[nodiscard]] binding flow_configuration();
+[[nodiscard]] binding policy_status(environment_ptr env);
 // Storage
 [[nodiscard]] binding claim_protection();
 [[nodiscard]] binding volume_protection();

@@ -32,7 +32,7 @@ http::headers end_to_end(http::headers fields) {
 }
 
 std::string trust_of(const routing::destination& to) {
-  return fmt::format("{} {} {}", to.unverified, to.as_front_proxy, to.authorities);
+  return fmt::format("{} {} {} {}", to.unverified, to.as_front_proxy, to.authorities, to.certificate);
 }
 
 } // namespace
@@ -127,10 +127,8 @@ tl::expected<net::tls::context, std::string> outbound_state::tls_for(const routi
   auto key = trust_of(to);
   if (auto found = contexts.find(key); found != contexts.end()) return found->second;
   net::tls::client_options options{.ca_pem = to.authorities, .verify = !to.unverified};
-  if (to.as_front_proxy) {
-    options.certificate_pem = config.front_proxy_certificate;
-    options.key_pem = config.front_proxy_key;
-  }
+  options.certificate_pem = to.as_front_proxy ? config.front_proxy_certificate : to.certificate;
+  options.key_pem = to.as_front_proxy ? config.front_proxy_key : to.key;
   auto made = net::tls::context::client(options);
   if (contexts.size() >= contexts_max) contexts.clear();
   if (made) contexts.emplace(std::move(key), *made);

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
+#include <openssl/rsa.h>
 
 namespace troupe::net::certificates {
 
@@ -37,24 +38,15 @@ std::string to_fixed(std::string_view der) {
   return out;
 }
 
-std::string to_der(std::string_view fixed) {
-  if (fixed.size() != 2 * half) return {};
+std::string to_der(std::string_view fixed, int width) {
+  if (std::ssize(fixed) != 2 * width) return {};
   const signature_ptr parts(ECDSA_SIG_new());
-  ECDSA_SIG_set0(parts.get(), BN_bin2bn(raw(fixed), half, nullptr), BN_bin2bn(raw(fixed) + half, half, nullptr));
+  ECDSA_SIG_set0(parts.get(), BN_bin2bn(raw(fixed), width, nullptr), BN_bin2bn(raw(fixed) + width, width, nullptr));
   unsigned char* der = nullptr;
   const auto size = i2d_ECDSA_SIG(parts.get(), &der);
   std::string out(reinterpret_cast<char*>(der), size > 0 ? static_cast<std::size_t>(size) : 0);
   OPENSSL_free(der);
   return out;
-}
-
-bool signed_by(std::string_view message, std::string_view signature, const key& with) {
-  const auto form = with.type() == key::kind::ec_p256 ? to_der(signature) : std::string(signature);
-  const digest_ptr digest(EVP_MD_CTX_new());
-  const bool ok = EVP_DigestVerifyInit(digest.get(), nullptr, EVP_sha256(), nullptr, with.native()) == 1 &&
-                  EVP_DigestVerify(digest.get(), raw(form), form.size(), raw(message), message.size()) == 1;
-  ERR_clear_error();
-  return ok;
 }
 
 std::string number(const key& of, const char* which) {
@@ -77,12 +69,45 @@ std::optional<json::object> parse_part(std::string_view part) {
   return std::move(value.as_object());
 }
 
+} // namespace
+
 std::string_view string_member(const json::object& of, std::string_view name) {
   const auto* value = of.if_contains(name);
   return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
 }
 
-} // namespace
+std::optional<json::object> token_parts::claims() const {
+  return parse_part(signed_text.substr(signed_text.find('.') + 1));
+}
+
+result<token_parts> split_token(std::string_view token) {
+  if (token.size() > token_max) return bad_token("the token is too long");
+  const auto first = token.find('.');
+  const auto last = token.rfind('.');
+  if (first == std::string_view::npos || first == last || token.find('.', first + 1) != last)
+    return bad_token("the token does not have three parts");
+  auto header = parse_part(token.substr(0, first));
+  auto signature = base64url_decode(token.substr(last + 1));
+  if (!header || !signature) return bad_token("the token's header or signature cannot be read");
+  return token_parts{std::move(*header), token.substr(0, last), std::move(*signature)};
+}
+
+bool is_signed_by(const token_parts& token, evp_pkey_st* key) {
+  const auto name = string_member(token.header, "alg");
+  const auto family = name.substr(0, 2), bits = name.substr(family.size());
+  const auto* hash = bits == "256" ? EVP_sha256() : bits == "384" ? EVP_sha384() : bits == "512" ? EVP_sha512() : nullptr;
+  const bool curve = EVP_PKEY_get_base_id(key) == EVP_PKEY_EC;
+  if (!hash || (curve ? family != "ES" : family != "RS" && family != "PS")) return false;
+  const auto form = curve ? to_der(token.signature, (EVP_PKEY_get_bits(key) + 7) / 8) : token.signature;
+  const digest_ptr digest(EVP_MD_CTX_new());
+  EVP_PKEY_CTX* how = nullptr;
+  const bool ok =
+      EVP_DigestVerifyInit(digest.get(), &how, hash, nullptr, key) == 1 &&
+      (family != "PS" || EVP_PKEY_CTX_set_rsa_padding(how, RSA_PKCS1_PSS_PADDING) == 1) &&
+      EVP_DigestVerify(digest.get(), raw(form), form.size(), raw(token.signed_text), token.signed_text.size()) == 1;
+  ERR_clear_error();
+  return ok;
+}
 
 result<std::string> sign_token(const json::object& claims, const key& signer) {
   const json::object header{{"alg", algorithm(signer)}, {"kid", signer.id()}};
@@ -106,19 +131,13 @@ key_set::key_set(std::vector<key> keys) {
 }
 
 result<json::object> key_set::verify_token(std::string_view token) const {
-  if (token.size() > token_max) return bad_token("the token is too long");
-  const auto first = token.find('.');
-  const auto last = token.rfind('.');
-  if (first == std::string_view::npos || first == last || token.find('.', first + 1) != last)
-    return bad_token("the token does not have three parts");
-  const auto header = parse_part(token.substr(0, first));
-  const auto signature = base64url_decode(token.substr(last + 1));
-  if (!header || !signature) return bad_token("the token's header or signature cannot be read");
-  const auto id = string_member(*header, "kid");
+  const auto parts = split_token(token);
+  if (!parts) return failure(parts.error());
+  const auto id = string_member(parts->header, "kid");
   for (const auto& each : keys_) {
-    if ((!id.empty() && id != each.id) || string_member(*header, "alg") != algorithm(each.key)) continue;
-    if (!signed_by(token.substr(0, last), *signature, each.key)) continue;
-    auto claims = parse_part(token.substr(first + 1, last - first - 1));
+    if ((!id.empty() && id != each.id) || string_member(parts->header, "alg") != algorithm(each.key)) continue;
+    if (!is_signed_by(*parts, each.key.native())) continue;
+    auto claims = parts->claims();
     if (!claims) return bad_token("the token's claims cannot be read");
     return std::move(*claims);
   }

@@ -2,6 +2,7 @@
 #include "net/certificates/key.hpp"
 #include <boost/json/object.hpp>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,20 @@ namespace troupe::net::certificates {
 
 /// Signs `claims` as a compact JWS (RFC 7515): ES256 with an EC key, RS256 with an RSA key; the header names the key.
 [[nodiscard]] result<std::string> sign_token(const boost::json::object& claims, const key& signer);
+
+/// A compact JWS, taken apart and not yet believed.
+struct token_parts {
+  boost::json::object header;
+  std::string_view signed_text; ///< in the token
+  std::string signature;
+  /// Nothing if they cannot be read.
+  [[nodiscard]] std::optional<boost::json::object> claims() const;
+};
+[[nodiscard]] result<token_parts> split_token(std::string_view token);
+/// By the algorithm that the header names, which must be one for that kind of key: RS, PS or ES with 256, 384 or 512.
+[[nodiscard]] bool is_signed_by(const token_parts& token, evp_pkey_st* key);
+/// Empty if it is missing or no string.
+[[nodiscard]] std::string_view string_member(const boost::json::object& of, std::string_view name);
 
 /// Keys that tokens may be signed with, found by their id.
 class key_set {

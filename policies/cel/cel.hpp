@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/cel/type.hpp"
 #include <boost/json/value.hpp>
+#include <functional>
 #include <span>
 #include <tl/expected.hpp>
 
@@ -53,7 +54,15 @@ struct binding {
   std::string_view name;
   /// Null is `optional.none()` for a variable of an optional type, and `null` for any other.
   const boost::json::value* value = nullptr;
+  /// In its place: evaluated with the same bindings, once, when it is first needed.
+  const program* computed = nullptr;
 };
+
+/// Answers the `spec` of a SubjectAccessReview with its `status`, for the library `authorizer`.
+using access_review = std::function<boost::json::object(const boost::json::object& spec)>;
+/// Types of that library. A variable of one is bound to a string: the `spec` so far, as JSON.
+[[nodiscard]] type_ptr authorizer_type();
+[[nodiscard]] type_ptr resource_check_type();
 
 struct result {
   /// As JSON has it: bytes in base64, timestamps and durations as strings, an optional as its value or null.
@@ -74,5 +83,17 @@ struct result {
 
 [[nodiscard]] result evaluate(const program& expression, std::span<const binding> bindings,
                               std::uint64_t cost_limit = call_cost_limit);
+
+/// Evaluations that share their bindings, and what was computed of them. What is bound must outlive it.
+class scope {
+public:
+  explicit scope(std::vector<binding> bindings, access_review review = {});
+  ~scope();
+  [[nodiscard]] result evaluate(const program& expression, std::uint64_t cost_limit = call_cost_limit);
+
+private:
+  struct state;
+  std::unique_ptr<state> state_;
+};
 
 } // namespace troupe::policies::cel

@@ -108,6 +108,8 @@ value view(context& run, const boost::json::value& document, const type* declare
     if (found.viewed) found.declared = declared;
     return found;
   }
+  if (wanted == kind::opaque && found.kind == kind::string)
+    return {.kind = wanted, .chars = found.chars, .size = found.size, .declared = declared};
   if (wanted == kind::float64 && found.kind == kind::int64) return double_value(double(found.integer));
   if (wanted == kind::uint64 && document.is_uint64()) return uint_value(document.get_uint64());
   if (wanted == kind::uint64 && found.kind == kind::int64 && found.integer >= 0) return uint_value(found.integer);

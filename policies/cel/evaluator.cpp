@@ -70,10 +70,16 @@ struct harvest {
   std::optional<value> error; ///< counts unless a later round decides
 };
 
+/// Of bindings that are expressions, by name.
+using computed_values = std::map<std::string_view, value>;
+
 class evaluator {
 public:
-  evaluator(const program::body& compiled, std::span<const binding> bindings, context& run)
-      : compiled_(compiled), bindings_(bindings), run_(run), locals_(compiled.local_count) {}
+  /// `height`: of the expressions that wait for this one.
+  evaluator(const program::body& compiled, std::span<const binding> bindings, computed_values& computed, context& run,
+            int height = 0)
+      : compiled_(compiled), bindings_(bindings), computed_(computed), run_(run), locals_(compiled.local_count),
+        height_(height + compiled.root->height) {}
 
   value visit(const node& n) {
     run_.work(1);
@@ -115,12 +121,23 @@ private:
 
   value global(const variable& wanted) {
     run_.charge(1);
-    for (const auto& [name, document] : bindings_) {
+    for (const auto& [name, document, expression] : bindings_) {
       if (name != wanted.name) continue;
+      if (expression) return compute(name, expression->compiled());
       if (document) return view(run_, *document, wanted.type.get());
       return wanted.type->kind == kind::optional ? none_value() : value{};
     }
     return unbound(wanted.name);
+  }
+
+  value compute(std::string_view name, const program::body& expression) {
+    if (const auto known = computed_.find(name); known != computed_.end()) return known->second;
+    run_.descend(height_ + expression.root->height);
+    auto found = evaluator(expression, bindings_, computed_, run_, height_).visit(*expression.root);
+    if (found.failed())
+      found = run_.error(fmt::format(R"(composited variable "{}" fails to evaluate: {})",
+                                     name.substr(name.rfind('.') + 1), found.text()));
+    return computed_[name] = found;
   }
 
   /// A bool or an error.
@@ -314,17 +331,18 @@ private:
 
   const program::body& compiled_;
   std::span<const binding> bindings_;
+  computed_values& computed_;
   context& run_;
   std::vector<value> locals_;
+  int height_;
 };
 
-} // namespace
-
-result evaluate(const program& expression, std::span<const binding> bindings, std::uint64_t cost_limit) {
-  context run(cost_limit);
+result evaluate_in(context& run, const program& expression, std::span<const binding> bindings,
+                   computed_values& computed, std::uint64_t cost_limit) {
+  run.restart(cost_limit);
   result out;
   try {
-    const auto found = evaluator(expression.compiled(), bindings, run).visit(*expression.compiled().root);
+    const auto found = evaluator(expression.compiled(), bindings, computed, run).visit(*expression.compiled().root);
     if (found.failed())
       out.error = found.text();
     else
@@ -337,6 +355,29 @@ result evaluate(const program& expression, std::span<const binding> bindings, st
     out.cost = std::max(run.cost(), plus(cost_limit, 1));
   }
   return out;
+}
+
+} // namespace
+
+result evaluate(const program& expression, std::span<const binding> bindings, std::uint64_t cost_limit) {
+  context run(cost_limit);
+  computed_values computed;
+  return evaluate_in(run, expression, bindings, computed, cost_limit);
+}
+
+struct scope::state {
+  std::vector<binding> bindings;
+  computed_values computed{};
+  context run{0};
+};
+
+scope::scope(std::vector<binding> bindings, access_review review) : state_(new state{std::move(bindings)}) {
+  state_->run.review = std::move(review);
+}
+scope::~scope() = default;
+
+result scope::evaluate(const program& expression, std::uint64_t cost_limit) {
+  return evaluate_in(state_->run, expression, state_->bindings, state_->computed, cost_limit);
 }
 
 } // namespace troupe::policies::cel

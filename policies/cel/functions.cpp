@@ -54,9 +54,9 @@ void declare(function_table& table, const declaration& line, std::string_view in
 
 function_table all_functions() {
   function_table table;
-  for (auto library :
-       {operator_functions(), conversion_functions(), time_functions(), optional_functions(), string_functions(),
-        list_functions(), network_functions(), quantity_functions(), semver_functions(), format_functions()})
+  for (auto library : {operator_functions(), conversion_functions(), time_functions(), optional_functions(),
+                       string_functions(), list_functions(), network_functions(), quantity_functions(),
+                       semver_functions(), format_functions(), authorizer_functions()})
     for (const auto& line : library) {
       const auto choices = line.signature.find(" for ");
       for (auto each : split_at(choices == line.signature.npos ? "" : line.signature.substr(choices + 5), ' '))
@@ -75,12 +75,18 @@ std::span<const overload> overloads_of(std::string_view name) {
 }
 
 const type_ptr& library_type(std::string_view name) {
-  static const std::map<std::string_view, type_ptr> types = {{"Quantity", opaque_type("kubernetes.Quantity")},
-                                                             {"URL", opaque_type("kubernetes.URL")},
-                                                             {"IP", opaque_type("net.IP")},
-                                                             {"CIDR", opaque_type("net.CIDR")},
-                                                             {"Semver", opaque_type("kubernetes.Semver")},
-                                                             {"Format", opaque_type("kubernetes.NamedFormat")}};
+  static const std::map<std::string_view, type_ptr> types = {
+      {"Quantity", opaque_type("kubernetes.Quantity")},
+      {"URL", opaque_type("kubernetes.URL")},
+      {"IP", opaque_type("net.IP")},
+      {"CIDR", opaque_type("net.CIDR")},
+      {"Semver", opaque_type("kubernetes.Semver")},
+      {"Format", opaque_type("kubernetes.NamedFormat")},
+      {"Authorizer", opaque_type("kubernetes.authorization.Authorizer")},
+      {"PathCheck", opaque_type("kubernetes.authorization.PathCheck")},
+      {"GroupCheck", opaque_type("kubernetes.authorization.GroupCheck")},
+      {"ResourceCheck", opaque_type("kubernetes.authorization.ResourceCheck")},
+      {"Decision", opaque_type("kubernetes.authorization.Decision")}};
   return types.at(name);
 }
 

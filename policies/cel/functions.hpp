@@ -40,7 +40,7 @@ struct overload {
 
 /// Empty if there is no such function.
 [[nodiscard]] std::span<const overload> overloads_of(std::string_view name);
-/// The opaque types by their names in signatures: Quantity, URL, IP, CIDR, Semver, Format.
+/// The opaque types by their names in signatures: Quantity, URL, IP, CIDR, Semver, Format and those of `authorizer`.
 [[nodiscard]] const type_ptr& library_type(std::string_view name);
 
 // The libraries, each in the file of its name.
@@ -54,6 +54,7 @@ std::span<const declaration> network_functions();
 std::span<const declaration> quantity_functions();
 std::span<const declaration> semver_functions();
 std::span<const declaration> format_functions();
+std::span<const declaration> authorizer_functions();
 
 // What several of them share.
 /// `a + b` of numbers and durations.

@@ -26,8 +26,13 @@ bool key_before(context& run, const value& a, const value& b) {
 
 } // namespace
 
-context::context(std::uint64_t cost_limit) noexcept
-    : cost_limit_(cost_limit), work_left_(std::max(least_work, times(cost_limit, work_per_cost))) {}
+context::context(std::uint64_t cost_limit) noexcept { restart(cost_limit); }
+
+void context::restart(std::uint64_t cost_limit) noexcept {
+  cost_ = 0;
+  cost_limit_ = cost_limit;
+  work_left_ = std::max(least_work, times(cost_limit, work_per_cost));
+}
 
 void context::charge(std::uint64_t cost) {
   cost_ = plus(cost_, cost);

@@ -56,6 +56,8 @@ class context {
 public:
   explicit context(std::uint64_t cost_limit) noexcept;
 
+  /// Begins another evaluation in the same memory.
+  void restart(std::uint64_t cost_limit) noexcept;
   void charge(std::uint64_t cost);
   /// A unit is about one comparison of numbers.
   void work(std::uint64_t units) {
@@ -80,6 +82,8 @@ public:
 
   /// The last one that was compiled at run time: a loop tends to ask for it again.
   std::optional<pattern> recent_pattern;
+  /// See `access_review`; may be empty.
+  std::function<boost::json::object(const boost::json::object&)> review;
 
 private:
   void* allocate(std::size_t bytes);

@@ -80,6 +80,8 @@ json::object document_of(const scenario& s) {
                             {"every", duration(load.identities.every_ms)}};
   if (load.daemons.sets > 0)
     work["daemonSets"] = {{"sets", load.daemons.sets}, {"every", duration(load.daemons.every_ms)}};
+  if (load.types.every_ms > 0)
+    work["types"] = {{"every", duration(load.types.every_ms)}, {"objects", load.types.objects}};
   if (load.autoscalers.sets > 0)
     work["autoscalers"] = {{"sets", load.autoscalers.sets}, {"every", duration(load.autoscalers.every_ms)}};
   if (load.jobs.every_ms > 0)

@@ -225,6 +225,10 @@ void read_workload(reader& r, const std::string& path, const json::value& v, wor
                out.daemons.sets = 1;
                r.object(at, x, {{"sets", r.number(out.daemons.sets)}, {"every", r.duration(out.daemons.every_ms)}});
              }},
+            {"types", [&](const std::string& at, const json::value& x) {
+               out.types.every_ms = 5'000;
+               r.object(at, x, {{"every", r.duration(out.types.every_ms)}, {"objects", r.number(out.types.objects)}});
+             }},
             {"autoscalers", [&](const std::string& at, const json::value& x) {
                out.autoscalers.sets = 1;
                r.object(at, x,

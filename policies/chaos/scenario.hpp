@@ -57,6 +57,11 @@ struct daemon_load {
   std::uint32_t sets = 0;
   std::uint64_t every_ms = 10'000; ///< between two changes
 };
+/// Custom resource definitions that come and go, with objects.
+struct type_load {
+  std::uint64_t every_ms = 0; ///< between two changes; 0: none
+  std::uint32_t objects = 6;  ///< written after each
+};
 /// Deployments with autoscalers, one above, one at and one below its target, whose sizes somebody changes.
 struct autoscaler_load {
   std::uint32_t sets = 0;
@@ -93,6 +98,7 @@ struct workload {
   handwritten_load handwritten;
   identity_load identities;
   daemon_load daemons;
+  type_load types;
   autoscaler_load autoscalers;
   job_load jobs;
   namespace_load namespaces;

@@ -66,9 +66,6 @@ constexpr missing table[] = {
     {"ResourceClaimTemplate", "", nullptr, "is only stored; nothing makes claims from it", "makes one for each pod",
      ""},
     {"DeviceClass", "", nullptr, "is only stored; no devices are allocated", "allocates devices", ""},
-    {"FlowSchema", "", nullptr, "is only stored; requests have no priorities", "sorts requests by it", ""},
-    {"PriorityLevelConfiguration", "", nullptr, "is only stored; requests have no priorities",
-     "limits the requests of each level", ""},
 };
 
 } // namespace

@@ -59,6 +59,8 @@ schema::field_info field_types::field_of(const structural& of) {
     out.value.kind = value_kind::string;
     break;
   case json_type::integer:
+    out.value.kind = value_kind::int64;
+    break;
   case json_type::number:
     out.value.kind = value_kind::number;
     break;

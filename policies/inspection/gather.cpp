@@ -1,4 +1,5 @@
 #include "policies/inspection/gather.hpp"
+#include "policies/inspection/webhook_trouble.hpp"
 #include "policies/schema/registry.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -48,6 +49,7 @@ struct reader {
     if (kind == "Pod") return claims(o, ns);
     if (kind == "PersistentVolumeClaim") return volume(o);
     if (kind == "Service") return backends(o, ns);
+    if (kind.ends_with("WebhookConfiguration")) return servers(o);
     if (kind == "Namespace" && api::find(o, {"metadata", "deletionTimestamp"}))
       return content(std::string(api::string_at(o, {"metadata", "name"})));
     return {};
@@ -63,6 +65,38 @@ struct reader {
     if (!labels.empty()) return list({find_type("pods"), ns, {}, labels, {}});
     auto name = fmt::format("kubernetes.io/service-name={}", api::string_at(service, {"metadata", "name"}));
     return list({find_type("endpointslices"), ns, {}, name, {}});
+  }
+
+  std::optional<json::object> service_of(const json::value& webhook) {
+    auto* named = api::object_at(webhook, {"clientConfig", "service"});
+    if (!named) return std::nullopt;
+    return object("services", std::string(api::string_at(*named, {"namespace"})), api::string_at(*named, {"name"}));
+  }
+
+  /// The Services of a configuration's webhooks, and the workloads behind them.
+  std::vector<json::object> servers(const json::object& configuration) {
+    std::vector<json::object> out;
+    if (auto* webhooks = api::array_at(configuration, {"webhooks"}))
+      for (auto& each : *webhooks) {
+        const auto service = service_of(each);
+        if (!service || std::find(out.begin(), out.end(), *service) != out.end()) continue;
+        out.push_back(*service);
+        const std::string ns(api::string_at(*service, {"metadata", "namespace"}));
+        for (auto* type : {"deployments.apps", "daemonsets.apps", "statefulsets.apps"})
+          for (auto& workload : list({find_type(type), ns, {}, {}, {}}))
+            if (runs_pods_of(workload, *service)) out.push_back(workload);
+      }
+    return out;
+  }
+
+  std::optional<webhook_evidence> webhook(const std::string& name) {
+    for (auto* type : {"mutatingwebhookconfigurations", "validatingwebhookconfigurations"})
+      for (auto& configuration : list({find_type(type), {}, {}, {}, {}}))
+        if (auto* webhooks = api::array_at(configuration, {"webhooks"}))
+          for (auto& each : *webhooks)
+            if (api::string_at(each, {"name"}) == name)
+              return webhook_evidence{name, name_of(configuration), service_of(each).value_or(json::object())};
+    return std::nullopt;
   }
 
   std::vector<json::object> claims(const json::object& pod, const std::string& ns) {
@@ -103,10 +137,11 @@ struct reader {
       if (auto node = home_of(e.children.front()); !node.empty())
         e.node = object("nodes", {}, node).value_or(json::object());
     if (auto controller = controller_of(kind); !controller.empty()) e.controlled = notes.runs(controller);
+    if (auto failed = failed_webhook(o, e.events); !failed.empty()) e.webhook = webhook(failed);
     if (kind != "Namespace" && depth < depth_max)
       for (auto& child : e.children) {
         if (e.below.size() == children_max) break;
-        e.below.push_back(read(child, ns, depth + 1));
+        e.below.push_back(read(child, std::string(api::string_at(child, {"metadata", "namespace"}, ns)), depth + 1));
       }
     e.object = std::move(o);
     return e;

@@ -1,5 +1,6 @@
 #include "policies/inspection/why.hpp"
 #include "policies/coverage/missing.hpp"
+#include "policies/inspection/webhook_trouble.hpp"
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -280,12 +281,16 @@ void add(const evidence& e, std::vector<reason>& out) {
   if (is(o, "PersistentVolumeClaim")) data_out_of_reach(w);
   if (api::find(o, {"metadata", "deletionTimestamp"})) deletion(w);
   else if (is(o, "Service")) service(w);
+  else if (api::array_at(o, {"webhooks"})) w.say_warning();
   else if (settled(o) && !(is(o, "CronJob") && w.e.controlled == false)) return;
   else if (is(o, "Pod")) pod(w);
   else if (is(o, "PersistentVolumeClaim")) claim(w);
   else if (is(o, "Node")) node(w);
   else workload(w);
   for (auto& each : e.below) add(each, out);
+  if (!e.webhook) return;
+  const auto cause = webhook_reason(o, *e.webhook);
+  if (std::find(out.begin(), out.end(), cause) == out.end()) out.push_back(cause);
 }
 
 } // namespace

@@ -6,6 +6,12 @@
 
 namespace troupe::policies::inspection {
 
+/// An admission webhook that could not be called.
+struct webhook_evidence {
+  std::string name, configuration; ///< "validatingwebhookconfiguration/x"
+  api::json::object service;       ///< empty: it has a URL, or the Service is gone
+};
+
 /// An object with what is needed to tell what holds it up.
 struct evidence {
   api::json::object object;
@@ -15,6 +21,7 @@ struct evidence {
   /// Of a pod that is bound, and of a claim whose volume is on one node; empty if it is not or the node is gone.
   api::json::object node = {};
   std::optional<bool> controlled = {};     ///< whether a controller for its kind runs; nothing if that is not known
+  std::optional<webhook_evidence> webhook = {}; ///< that stands in the way of its pods
 };
 
 /// One thing that an object waits for.

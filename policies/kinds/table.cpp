@@ -11,6 +11,7 @@
 namespace troupe::policies::kinds {
 
 // Kinds with a file of their own in this folder.
+kind admission_policy_kind(bool mutating), admission_policy_binding();
 kind api_service(), custom_resource_definition(), ip_address(), service_cidr(), webhook_configuration();
 
 namespace {
@@ -120,7 +121,11 @@ const entry table[] = {
       .warn = says::service_account,
       .columns = &shows::service_account}},
     {"", "Status", {.columns = &shows::status}},
+    {"admissionregistration.k8s.io", "MutatingAdmissionPolicy", admission_policy_kind(true)},
+    {"admissionregistration.k8s.io", "MutatingAdmissionPolicyBinding", admission_policy_binding()},
     {"admissionregistration.k8s.io", "MutatingWebhookConfiguration", webhook_configuration()},
+    {"admissionregistration.k8s.io", "ValidatingAdmissionPolicy", admission_policy_kind(false)},
+    {"admissionregistration.k8s.io", "ValidatingAdmissionPolicyBinding", admission_policy_binding()},
     {"admissionregistration.k8s.io", "ValidatingWebhookConfiguration", webhook_configuration()},
     {"apiextensions.k8s.io", "CustomResourceDefinition", custom_resource_definition()},
     {"apiregistration.k8s.io", "APIService", api_service()},

@@ -120,7 +120,8 @@ int creation_rank(std::string_view kind) {
             ' ');
   const auto rank = static_cast<int>(std::find(order.begin(), order.end(), kind) - order.begin());
   // These would judge the others while what they need is not yet running.
-  const bool last = kind.ends_with("WebhookConfiguration") || kind == "APIService" || kind == "ResourceQuota";
+  const bool last = kind.ends_with("WebhookConfiguration") || kind.ends_with("AdmissionPolicyBinding") ||
+                    kind == "APIService" || kind == "ResourceQuota";
   return last ? rank + 1 : rank;
 }
 

@@ -13,9 +13,10 @@ struct destination {
   std::string url;
   std::string ns, service, path;
   std::int64_t port = 443;
-  std::string authorities;     ///< PEM; empty: those of the host
-  bool unverified = false;     ///< any certificate will do
-  bool as_front_proxy = false; ///< the API server shows who it is, and so that it may speak for users
+  std::string authorities;      ///< PEM; empty: those of the host
+  bool unverified = false;      ///< any certificate will do
+  bool as_front_proxy = false;  ///< the API server shows who it is, and so that it may speak for users
+  std::string certificate, key; ///< PEM: what it shows instead, to a webhook that has a kubeconfig
 
   /// The name that the Service's certificate must have.
   [[nodiscard]] std::string server_name() const { return service + "." + ns + ".svc"; }

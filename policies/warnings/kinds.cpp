@@ -194,6 +194,7 @@ texts on_update(rule kind, const json::object& body, const json::object& old) {
 std::string_view on_use(const api::group_version_kind& kind) noexcept {
   if (kind.group.empty() && kind.kind == "Endpoints")
     return "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice";
+  if (kind.group.empty() && kind.kind == "ComponentStatus") return "v1 ComponentStatus is deprecated in v1.19+";
   return {};
 }
 

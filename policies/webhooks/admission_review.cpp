@@ -1,9 +1,9 @@
 #include "policies/webhooks/admission_review.hpp"
-#include "policies/api/document_text.hpp"
 #include "policies/patch/json_patch.hpp"
 #include "policies/schema/decode.hpp"
 #include "policies/schema/scalar.hpp"
 #include "policies/validation/webhook_client.hpp"
+#include "policies/webhooks/admission_request.hpp"
 #include <fmt/format.h>
 #include <ranges>
 
@@ -12,31 +12,6 @@ namespace troupe::policies::webhooks {
 namespace {
 
 namespace json = api::json;
-
-json::value as_sent(const api::object* object) {
-  if (!object) return nullptr;
-  json::object out(object->body(), json::storage_ptr());
-  api::unfold_managed_fields(out);
-  return out;
-}
-
-json::object kind_of(const schema::descriptor& type, std::string_view subresource) {
-  auto* sub = type.find_subresource(subresource);
-  auto& kind = sub ? sub->kind : type.gvk;
-  return {{"group", kind.group}, {"version", kind.version}, {"kind", kind.kind}};
-}
-
-json::object resource_of(const schema::descriptor& type) {
-  return {{"group", type.gvk.group}, {"version", type.gvk.version}, {"resource", type.resource.resource}};
-}
-
-json::object user_info(const admission::user& by) {
-  json::object out{{"username", by.name}, {"groups", json::array(by.groups.begin(), by.groups.end())}};
-  if (!by.uid.empty()) out["uid"] = by.uid;
-  for (auto& [key, values] : by.extra)
-    api::set_at(out, {"extra", key}, json::array(values.begin(), values.end()));
-  return out;
-}
 
 api::status denial(std::string_view webhook_name, const json::object& response) {
   constexpr std::int64_t least = 400, most = 599;
@@ -63,32 +38,11 @@ api::status denial(std::string_view webhook_name, const json::object& response) 
 
 admission_review::admission_review(webhook_ptr hook, const subject& of, const schema::descriptor& version,
                                    const api::object* object, const api::object* old, std::string uid)
-    : hook_(std::move(hook)), resource_(of.type->resource) {
-  auto* sub = version.find_subresource(of.subresource);
-  type_ = sub ? sub->type : version.type;
-  auto& out = request_.emplace_object();
-  out["uid"] = std::move(uid);
-  out["kind"] = kind_of(version, of.subresource);
-  out["resource"] = resource_of(version);
-  out["requestKind"] = kind_of(*of.type, of.subresource);
-  out["requestResource"] = resource_of(*of.type);
-  if (!of.subresource.empty()) {
-    out["subResource"] = of.subresource;
-    out["requestSubResource"] = of.subresource;
-  }
-  if (auto name = of.name.empty() && object ? object->name() : std::string_view(of.name); !name.empty())
-    out["name"] = name;
-  if (!of.ns.empty()) out["namespace"] = of.ns;
-  out["operation"] = text(of.what);
-  out["userInfo"] = user_info(of.by);
-  out["object"] = as_sent(object);
-  out["oldObject"] = as_sent(old);
-  out["dryRun"] = of.dry_run;
-  out["options"] = of.options.empty() ? json::value() : json::value(of.options);
-}
+    : hook_(std::move(hook)), resource_(of.type->resource), type_(&type_of_object(of, version)),
+      request_(admission_request(of, version, object, old, std::move(uid))) {}
 
-std::optional<verdict> admission_review::without_call() const {
-  auto wanted = hook_->conditions().hold_for(request_);
+std::optional<verdict> admission_review::without_call(const cel::access_review& review) const {
+  auto wanted = hook_->conditions().hold_for(request_, review);
   if (wanted && *wanted) return std::nullopt;
   if (wanted || hook_->fails_open()) return verdict{};
   return verdict{api::forbidden(resource_, api::string_at(request_, {"name"}), wanted.error())};
@@ -122,12 +76,9 @@ api::result<api::object_ptr> admission_review::patched(const json::value& operat
   if (!after)
     return api::failure(api::internal_error(
         fmt::format(R"(patch of admission webhook "{}": {})", hook_->name(), after.error().message)));
-  if (*after == before) return nullptr;
-  auto conformed = schema::conform(*after, *type_);
-  if (!conformed) return api::failure(api::internal_error(conformed.error()));
-  for (auto name : {"apiVersion", "kind"})
-    conformed->body[name] = api::string_at(before, {name});
-  return api::object::make(std::move(conformed->body));
+  auto changed = read_back(before, *after, *type_);
+  if (!changed) return api::failure(api::internal_error(changed.error()));
+  return std::move(*changed);
 }
 
 tl::expected<verdict, std::string> admission_review::read(std::string_view answer) const {

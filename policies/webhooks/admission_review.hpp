@@ -21,7 +21,7 @@ public:
                    const api::object* old, std::string uid);
 
   /// The verdict where the match conditions say that the webhook is not called.
-  [[nodiscard]] std::optional<verdict> without_call() const;
+  [[nodiscard]] std::optional<verdict> without_call(const cel::access_review& review = {}) const;
   [[nodiscard]] routing::destination destination() const;
   [[nodiscard]] std::chrono::seconds timeout() const;
   /// The AdmissionReview to be sent.

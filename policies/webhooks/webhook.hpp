@@ -1,24 +1,12 @@
 #pragma once
-#include "policies/admission/request.hpp"
 #include "policies/api/object_table.hpp"
-#include "policies/api/selector.hpp"
-#include "policies/schema/registry.hpp"
 #include "policies/webhooks/match_conditions.hpp"
+#include "policies/webhooks/request_match.hpp"
 #include <memory>
 #include <vector>
 
 /// Admission webhooks: which requests they get, what they are sent, and what their answers mean.
 namespace troupe::policies::webhooks {
-
-/// A request as webhooks see it, without its objects.
-struct subject {
-  admission::operation what = admission::operation::create;
-  schema::descriptor_ptr type; ///< in the version that was asked for
-  std::string subresource, ns, name;
-  admission::user by;
-  bool dry_run = false;
-  api::json::object options = {}; ///< CreateOptions, UpdateOptions or DeleteOptions; empty for a connection
-};
 
 /// One entry of a configuration.
 class webhook {
@@ -35,14 +23,14 @@ public:
   [[nodiscard]] const schema::descriptor* wanted_version(const subject& of, const schema::registry& types) const;
   /// Whether its selectors choose the objects, either of which may be null. `home` is their namespace, if it is known.
   [[nodiscard]] bool selects(const subject& of, const api::object* object, const api::object* old,
-                             const api::object* home) const;
+                             const api::object* home) const {
+    return match_.selects(of, object, old, home);
+  }
 
 private:
-  [[nodiscard]] bool has_rule_for(const subject& of, const schema::descriptor& version) const;
-
   api::object_ptr configuration_;
   const api::json::object& declared_;
-  api::label_selector namespaces_, objects_;
+  request_match match_;
   match_conditions conditions_;
 };
 using webhook_ptr = std::shared_ptr<const webhook>;
@@ -52,8 +40,5 @@ inline const api::group_resource mutating_type{"admissionregistration.k8s.io", "
 
 /// All webhooks of some configurations, in the order in which they are called.
 [[nodiscard]] std::vector<webhook_ptr> webhooks_of(const api::object_table& configurations);
-
-/// "CREATE", "UPDATE", "DELETE", "CONNECT".
-[[nodiscard]] std::string_view text(admission::operation what) noexcept;
 
 } // namespace troupe::policies::webhooks

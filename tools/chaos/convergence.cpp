@@ -207,6 +207,7 @@ std::string simulated_run::objects_waiting() const {
   sets_waiting(all);
   volumes_waiting(all);
   daemons_waiting(all);
+  types_waiting(all);
   autoscalers_waiting(all);
   jobs_waiting(all);
   guards_waiting(all);

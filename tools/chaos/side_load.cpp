@@ -36,6 +36,7 @@ void simulated_run::prepare_side_load() {
   place_bystanders();
   keep_identities();
   place_daemons();
+  if (scenario_.load.types.every_ms > 0) at(begin_ms_, [this] { change_types(); });
   place_autoscalers();
   if (scenario_.load.jobs.every_ms > 0) at(begin_ms_ + scenario_.load.jobs.every_ms, [this] { burst(1); });
 }

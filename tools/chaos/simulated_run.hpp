@@ -103,6 +103,8 @@ private:
   void place_daemons();    ///< daemons.cpp
   void change_daemons(std::uint32_t number);
   void daemons_waiting(std::vector<std::string>& out) const;
+  void change_types(); ///< custom_types.cpp
+  void types_waiting(std::vector<std::string>& out) const;
   void place_autoscalers(); ///< autoscalers.cpp
   void scale_by_hand(const std::string& name);
   void autoscalers_waiting(std::vector<std::string>& out) const;

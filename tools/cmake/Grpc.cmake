@@ -3,11 +3,13 @@ include_guard()
 find_program(PROTOC protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 # pkg-config needs most of a minute for what gRPC could ever depend on.
-foreach(part grpc++ grpc gpr absl_synchronization)
-  find_library(LIBRARY_${part} ${part} REQUIRED)
-  list(APPEND grpc_libraries ${LIBRARY_${part}})
-endforeach()
-pkg_check_modules(PROTOBUF_LITE REQUIRED IMPORTED_TARGET GLOBAL protobuf-lite)
+file(GLOB abseil /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libabsl_*.a)
+list(TRANSFORM abseil REPLACE ".*/lib(.*)\\.a" "\\1")
+add_library(troupe_grpc INTERFACE)
+troupe_link_archives(troupe_grpc ARCHIVES grpc++ grpc gpr absl_synchronization
+                     MORE_ARCHIVES upb address_sorting ${abseil} NEEDING cares re2 ssl crypto z)
+add_library(troupe_protobuf INTERFACE)
+troupe_link_archives(troupe_protobuf ARCHIVES protobuf-lite)
 
 # troupe_grpc(net_x file.proto) makes net_x_rpc, the messages, and net_x_stubs, the services.
 function(troupe_grpc name file)
@@ -32,7 +34,7 @@ function(troupe_grpc name file)
   endforeach()
   # They only pass calls on.
   target_compile_options(${name}_stubs PRIVATE -O0)
-  target_link_libraries(${name}_rpc PUBLIC PkgConfig::PROTOBUF_LITE)
-  target_link_libraries(${name}_stubs PUBLIC ${name}_rpc ${grpc_libraries})
+  target_link_libraries(${name}_rpc PUBLIC troupe_protobuf)
+  target_link_libraries(${name}_stubs PUBLIC ${name}_rpc troupe_grpc)
   add_dependencies(${name}_stubs ${name}_rpc)
 endfunction()

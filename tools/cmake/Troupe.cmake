@@ -1,5 +1,6 @@
 # The build rules of the project: one target per folder, which sees only the folders it links.
 include_guard()
+include(Archives)
 include(Units)
 # Libraries are compiled together, whoever looked for what they need.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
@@ -20,9 +21,8 @@ find_path(CAF_INCLUDE caf/actor_system.hpp REQUIRED)
 add_library(troupe_caf INTERFACE)
 target_include_directories(troupe_caf SYSTEM INTERFACE ${CAF_INCLUDE})
 target_link_libraries(troupe_caf INTERFACE caf_core caf_io Threads::Threads)
-find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
 add_library(troupe_rocksdb INTERFACE)
-target_link_libraries(troupe_rocksdb INTERFACE ${ROCKSDB_LIBRARY})
+troupe_link_archives(troupe_rocksdb ARCHIVES rocksdb NEEDING snappy lz4 zstd bz2 z)
 # Of the programs; tests take the C library's, sanitizers bring their own (docs/decisions/0010-jemalloc.md).
 add_library(troupe_allocator INTERFACE)
 if(NOT TROUPE_SANITIZE)

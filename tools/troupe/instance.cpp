@@ -188,6 +188,7 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   c.link_silence_ms = wanted.link_silence_ms;
   c.node_loss = wanted.node_loss;
   c.cloud = wanted.cloud;
+  c.access = wanted.access;
   c.etcd_listen = wanted.etcd_listen;
   c.audit_policy_file = wanted.audit_policy_file;
   c.audit_log_path = wanted.audit_log_path;

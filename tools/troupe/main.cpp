@@ -9,6 +9,7 @@
 #include "tools/options/output.hpp"
 #include "tools/options/unknown_command.hpp"
 #include "tools/store/store.hpp"
+#include "tools/troupe/access_providers.hpp"
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/dashboard.hpp"
@@ -37,6 +38,7 @@ struct start_command {
       : command(app.add_subcommand(name, what)) {
     declare(*command, settings);
     declare_audit_log(*command, settings.cluster);
+    declare_access_providers(*command, settings.cluster.access);
   }
   [[nodiscard]] bool chosen() const { return *command && command->get_subcommands().empty(); }
   void read_file() {

@@ -22,6 +22,7 @@
 #include "actors/node_api/node_api.hpp"
 #include "actors/shards/stores.hpp"
 #include "net/certificates/random.hpp"
+#include "tools/troupe/access_providers.hpp"
 #include "tools/troupe/api_server.hpp"
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/discovery.hpp"
@@ -78,6 +79,7 @@ struct cluster_process::impl {
   std::optional<net::discovery::keys> discovery;           ///< none: this node is not found, only told
   std::shared_ptr<actors::chaos::seams> seams;             ///< null: nobody breaks this node on purpose
   audit_log audit;
+  std::shared_ptr<const policies::authentication::providers> providers;
   std::shared_ptr<actors::link::transport> outside;
   std::shared_ptr<actors::inspector::window> window;
   actors::link::links_actor links;
@@ -146,6 +148,7 @@ tl::expected<void, std::string> cluster_process::impl::listen(const pki& keys) {
 }
 
 apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
+  constexpr std::uint32_t seats_of_a_server = 600; // As many as kube-apiserver has.
   auto issuer = "https://kubernetes.default.svc." + config.domain;
   auto tokens = std::make_shared<apiserver::service_tokens>(
       issuer, keys.service_account, std::vector<net::certificates::key>{}, net::certificates::system_random());
@@ -164,7 +167,9 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
         },
     .removed = removed,
     .audit = audit.journal,
-    .cipher = cipher_of(keys)});
+    .cipher = cipher_of(keys),
+    .seats = static_cast<int>(seats_of_a_server / std::clamp(config.workers, 1U, seats_of_a_server)),
+    .providers = providers});
 }
 
 policies::cluster::node_identity cluster_process::impl::identity() const {
@@ -313,6 +318,9 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
     auto audit = open_audit_log(i->config, i->env);
     if (!audit) return tl::make_unexpected(audit.error());
     i->audit = std::move(*audit);
+    auto providers = read_access_providers(i->config.access);
+    if (!providers) return tl::make_unexpected(providers.error());
+    i->providers = std::move(*providers);
     if (auto ok = i->open_store(); !ok) return tl::make_unexpected(ok.error());
     if (auto ok = i->listen(keys); !ok) return tl::make_unexpected(ok.error());
   }

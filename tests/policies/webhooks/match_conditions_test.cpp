@@ -10,7 +10,8 @@ TEST(match_conditions, a_false_one_goes_before_one_that_fails) {
   EXPECT_EQ(all.hold_for(yaml("{name: skip, object: {}}")), false);
   EXPECT_EQ(all.hold_for(yaml("{name: a, object: {}}")).error(),
             "expression 'object.spec.size > 1' resulted in error: no such key: spec");
-  EXPECT_EQ(compile_condition("1").error(), "must evaluate to bool but got int");
+  EXPECT_EQ(compile_expression("1", request_variables(), outcome::truth).program.error(),
+            "must evaluate to bool but got int");
 }
 
 } // namespace

@@ -1,0 +1,101 @@
+#include "actors/apiserver/flow_gate.hpp"
+#include "actors/informer/apply.hpp"
+#include "policies/flow_control/default_flows.hpp"
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+/// A quarter of the minute that Kubernetes gives to a request.
+constexpr auto queue_wait_max = std::chrono::seconds(15);
+constexpr std::size_t list_lengths_max = 4096;
+
+constexpr metrics::family dispatched{"apiserver_flowcontrol_dispatched_requests_total", "counter",
+                                     "[BETA] Requests of limited levels that have got their seats."},
+    rejected{"apiserver_flowcontrol_rejected_requests_total", "counter", "[BETA] Requests that have got no seats."},
+    in_queue{"apiserver_flowcontrol_current_inqueue_requests", "gauge", "[BETA] Requests that wait for seats."};
+
+} // namespace
+
+const std::vector<api::group_resource>& flow_gate::types() {
+  static const std::vector<api::group_resource> all{flow_control::schemas_type, flow_control::levels_type};
+  return all;
+}
+
+void flow_gate::apply(const informer::update& update) {
+  informer::apply(tables_[update.type], update);
+  rules_.reset();
+}
+
+flow_control::flow flow_gate::classify(const policies::authorization::attributes& request) {
+  if (!rules_) {
+    rules_.emplace(tables_[flow_control::schemas_type], tables_[flow_control::levels_type], seats);
+    seats_.configure(rules_->levels(), due_);
+    tell_turns();
+  }
+  return rules_->classify(request);
+}
+
+void flow_gate::count(const metrics::family& of, const flow_control::schema_rule& rule, std::string_view reason,
+                      int change) {
+  auto& cell = cells_[{of.name, std::string(rule.schema->name()), rule.in.name, reason}];
+  if (!cell) {
+    metrics::label_list labels{{"flow_schema", std::string(rule.schema->name())}, {"priority_level", rule.in.name}};
+    if (!reason.empty()) labels.emplace_back("reason", reason);
+    cell = metrics::instruments::instance().count(of, std::move(labels));
+  }
+  cell->fetch_add(change, std::memory_order_relaxed);
+}
+
+void flow_gate::enter(const flow_control::flow& of, std::size_t objects, instant now, on_seated run,
+                      std::function<void()> refuse) {
+  const int width = flow_control::dispatcher::seats_for(objects, of.rule->in);
+  count(in_queue, *of.rule, {});
+  auto turn = [this, width, rule = of.rule, run = std::move(run),
+               refuse = std::move(refuse)](std::string_view refusal) {
+    count(in_queue, *rule, {}, -1);
+    count(refusal.empty() ? dispatched : rejected, *rule, refusal);
+    if (!refusal.empty()) return refuse();
+    run([this, width, rule, seated = std::make_shared<bool>(true)] {
+      if (!std::exchange(*seated, false)) return;
+      seats_.leave(rule->in.name, width, due_);
+      tell_turns();
+    });
+  };
+  seats_.arrive(of, width, now, std::move(turn), due_);
+  tell_turns();
+}
+
+void flow_gate::expire(instant now) {
+  seats_.expire(now - queue_wait_max, due_);
+  tell_turns();
+}
+
+/// A request that ends at once gives the next one its turn: in a loop, since queues are longer than stacks.
+void flow_gate::tell_turns() {
+  if (std::exchange(telling_, true)) return;
+  while (!due_.empty()) {
+    auto [then, refusal] = std::move(due_.front());
+    due_.pop_front();
+    then(refusal);
+  }
+  telling_ = false;
+}
+
+std::size_t flow_gate::expected_length(const std::string& list) const {
+  const auto found = lengths_.find(list);
+  return found == lengths_.end() ? SIZE_MAX : found->second;
+}
+
+void flow_gate::note_length(const std::string& list, std::size_t objects) {
+  if (lengths_.size() >= list_lengths_max) lengths_.clear();
+  lengths_[list] = objects;
+}
+
+void name_flow(net::http::headers& fields, const flow_control::flow& of) {
+  if (!of.rule || of.rule->in.uid.empty()) return;
+  fields.add("X-Kubernetes-PF-FlowSchema-UID", of.rule->schema->uid());
+  fields.add("X-Kubernetes-PF-PriorityLevel-UID", of.rule->in.uid);
+}
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,139 @@
+#include "policies/authentication/issuer.hpp"
+#include "policies/documents/document.hpp"
+#include <fmt/format.h>
+
+// Reads strictly: a rule with a slip in its name would let in whom it is to keep out.
+namespace troupe::policies::authentication {
+
+namespace {
+
+api::field_error wrong_field(std::string field, std::string detail) {
+  return {api::field_error_type::forbidden, std::move(field), {}, std::move(detail)};
+}
+
+/// The fields that an entry may have; a list shows the form of its items.
+const json::value& form_of_entry() {
+  static const auto form = json::parse(R"({
+    "issuer": {"url": "", "discoveryURL": "", "certificateAuthority": "", "audiences": [""], "audienceMatchPolicy": ""},
+    "claimValidationRules": [{"claim": "", "requiredValue": "", "expression": "", "message": ""}],
+    "claimMappings": {"username": {"claim": "", "prefix": "", "expression": ""}, "uid": {"claim": "", "expression": ""},
+      "groups": {"claim": "", "prefix": "", "expression": ""}, "extra": [{"key": "", "valueExpression": ""}]},
+    "userValidationRules": [{"expression": "", "message": ""}]})");
+  return form;
+}
+
+struct entry_reader {
+  std::map<std::string, cel::program, std::less<>> programs;
+  api::field_errors errors;
+
+  void visit(const json::value& given, const json::value& form, const std::string& at) {
+    if (given.kind() != form.kind())
+      return errors.push_back(
+          wrong_field(at, fmt::format("must be of the type {}", std::string(to_string(form.kind())))));
+    if (auto* items = given.if_array())
+      for (std::size_t i = 0; i < items->size(); ++i)
+        visit((*items)[i], form.at(0), fmt::format("{}[{}]", at, i));
+    if (at.ends_with("xpression") && !given.get_string().empty()) compile(given.get_string(), at);
+    auto* members = given.if_object();
+    if (!members) return;
+    for (auto& member : *members) {
+      const auto below = at + (at.empty() ? "" : ".") + std::string(member.key());
+      if (auto* known = form.get_object().if_contains(member.key()))
+        visit(member.value(), *known, below);
+      else
+        errors.push_back(wrong_field(below, "there is no such field"));
+    }
+    check_source(*members, form.get_object(), at);
+  }
+
+  void compile(std::string_view source, const std::string& at) {
+    const cel::variable about[] = {{at.starts_with("userValidationRules") ? "user" : "claims", cel::dyn_type()}};
+    if (auto made = cel::compile(source, about))
+      programs.emplace(source, std::move(*made));
+    else
+      errors.push_back(wrong_field(at, "compilation failed: " + made.error()));
+  }
+
+  /// Rules and mappings take a claim or an expression.
+  void check_source(const json::object& given, const json::object& form, const std::string& at) {
+    auto has = [&](std::string_view member) { return !api::string_at(given, {member}).empty(); };
+    if (!form.contains("expression") && !form.contains("valueExpression")) return;
+    if (has("claim") == (has("expression") || has("valueExpression")))
+      errors.push_back(wrong_field(at, form.contains("claim") ? "exactly one of claim and expression is required"
+                                                              : "an expression is required"));
+    else if (form.contains("prefix") && has("claim") != given.contains("prefix"))
+      errors.push_back(wrong_field(at + ".prefix", "is required with a claim, and with a claim only; it may be \"\""));
+  }
+};
+
+} // namespace
+
+tl::expected<issuer, api::field_error> issuer::read(const json::object& declared) {
+  entry_reader reader;
+  reader.visit(declared, form_of_entry(), "");
+  for (std::string_view member : {"url", "discoveryURL"})
+    if (!api::string_at(declared, {"issuer", member}, member == "url" ? "" : "https://").starts_with("https://"))
+      reader.errors.push_back(wrong_field(fmt::format("issuer.{}", member), "must be a URL that begins with https://"));
+  if (auto* audiences = api::array_at(declared, {"issuer", "audiences"}); !audiences || audiences->empty())
+    reader.errors.push_back(wrong_field("issuer.audiences", "at least one is required"));
+  if (!api::find(declared, {"claimMappings", "username"}))
+    reader.errors.push_back(wrong_field("claimMappings.username", "is required"));
+  if (!reader.errors.empty()) return tl::unexpected(reader.errors.front());
+  issuer out;
+  out.declared_ = json::object(declared, json::storage_ptr());
+  out.programs_ = std::move(reader.programs);
+  return out;
+}
+
+tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view text) {
+  auto document = documents::document::read(text);
+  if (!document) return tl::unexpected(document.error().text());
+  auto wrong = [&](const std::string& field, std::string_view detail) {
+    return tl::unexpected(document->wrong(field, fmt::format("{}: {}", field, detail)).text());
+  };
+  auto& root = document->value();
+  if (api::string_at(root, {"kind"}) != "AuthenticationConfiguration" ||
+      !api::string_at(root, {"apiVersion"}).starts_with("apiserver.config.k8s.io/"))
+    return wrong("kind", "must be AuthenticationConfiguration of apiserver.config.k8s.io/v1");
+  for (auto& member : root.as_object())
+    if (member.key() != "kind" && member.key() != "apiVersion" && (member.key() != "jwt" || !member.value().is_array()))
+      return wrong(std::string(member.key()), "only the list jwt is supported");
+  std::vector<issuer> out;
+  if (auto* entries = api::array_at(root, {"jwt"}))
+    for (auto& entry : *entries) {
+      const auto at = fmt::format("jwt[{}]", out.size());
+      if (!entry.is_object()) return wrong(at, "must be an object");
+      auto one = issuer::read(entry.get_object());
+      if (!one) return wrong(at + "." + one.error().field, one.error().detail);
+      if (std::ranges::find(out, one->url(), &issuer::url) != out.end())
+        return wrong(at + ".issuer.url", "is there twice");
+      out.push_back(std::move(*one));
+    }
+  return out;
+}
+
+tl::expected<issuer, std::string> issuer_of(const oidc_flags& flags, std::string_view authorities) {
+  if (flags.issuer_url.empty() || flags.client_id.empty())
+    return tl::unexpected<std::string>("--oidc-issuer-url and --oidc-client-id must be specified together");
+  // Names of different issuers must not meet each other, nor those of the cluster.
+  const auto prefix = flags.username_prefix == "-"                                       ? ""
+                      : flags.username_prefix.empty() && flags.username_claim != "email" ? flags.issuer_url + "#"
+                                                                                         : flags.username_prefix;
+  json::object entry;
+  entry["issuer"] = json::object{{"url", flags.issuer_url},
+                                 {"audiences", json::array(1, json::value(flags.client_id))},
+                                 {"certificateAuthority", authorities}};
+  api::set_at(entry, {"claimMappings", "username"}, json::object{{"claim", flags.username_claim}, {"prefix", prefix}});
+  if (!flags.groups_claim.empty())
+    api::set_at(entry, {"claimMappings", "groups"},
+                json::object{{"claim", flags.groups_claim}, {"prefix", flags.groups_prefix}});
+  auto& rules = entry["claimValidationRules"].emplace_array();
+  for (auto& pair : flags.required_claims) {
+    const auto cut = pair.find('=');
+    if (cut == pair.npos) return tl::unexpected(fmt::format("--oidc-required-claim {}: must be key=value", pair));
+    rules.push_back(json::object{{"claim", pair.substr(0, cut)}, {"requiredValue", pair.substr(cut + 1)}});
+  }
+  return issuer::read(entry).map_error([](auto&& e) { return fmt::format("--oidc-…: {}: {}", e.field, e.detail); });
+}
+
+} // namespace troupe::policies::authentication

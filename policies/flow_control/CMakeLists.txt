@@ -1,0 +1,3 @@
+troupe_library(NAME policies_flow_control
+  SOURCES *
+  LINKS policies_api policies_authorization)

@@ -1,0 +1,66 @@
+#include "tools/chaos/simulated_run.hpp"
+#include <fmt/format.h>
+
+// Custom resources: definitions come and go under the same few names, and clients write their objects all the while.
+namespace troupe::tools::chaos {
+
+namespace apiserver = actors::apiserver;
+namespace json = api::json;
+
+namespace {
+
+constexpr std::uint64_t type_names = 3;
+const apiserver::resource_path definitions_path{"apiextensions.k8s.io", "v1", "customresourcedefinitions"};
+
+std::string plural_of(std::uint64_t number) { return fmt::format("thing{}s", number); }
+std::string definition_name(std::uint64_t number) { return plural_of(number) + ".example.com"; }
+
+json::object definition_of(std::uint64_t number) {
+  auto out = json::parse(R"({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+    "spec": {"group": "example.com", "scope": "Namespaced", "versions": [{"name": "v1", "served": true, "storage": true,
+      "schema": {"openAPIV3Schema": {"type": "object"}}}]}})")
+                 .as_object();
+  api::set_at(out, {"metadata", "name"}, json::string(definition_name(number)));
+  api::set_at(out, {"spec", "names"},
+              json::object{{"plural", plural_of(number)}, {"kind", fmt::format("Thing{}", number)}});
+  return out;
+}
+
+} // namespace
+
+void simulated_run::change_types() {
+  auto& load = scenario_.load.types;
+  const auto number = chance_.below(type_names);
+  const auto* stored = history_.last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
+  insist(stored && stored->value ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
+                                 : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
+  // Many of them meet the type as it comes or goes.
+  for (std::uint32_t n = 0; n < load.objects; ++n)
+    at(now_ms() + chance_.below(n % 2 == 0 ? 40 : load.every_ms), [this, number] {
+      insist(apiserver::create(apiserver::admin(), {"example.com", "v1", plural_of(number)},
+                               {{"apiVersion", "example.com/v1"},
+                                {"kind", fmt::format("Thing{}", number)},
+                                {"metadata", {{"name", fmt::format("thing-{}", ++tokens_)}, {"namespace", "default"}}}}));
+    });
+  at(now_ms() + load.every_ms / 2 + chance_.below(load.every_ms), [this] { change_types(); });
+}
+
+void simulated_run::types_waiting(std::vector<std::string>& out) const {
+  if (scenario_.load.types.every_ms == 0) return;
+  std::set<std::string_view> defined;
+  for (auto* each : objects("customresourcedefinitions.apiextensions.k8s.io")) {
+    const auto name = *defined.insert(api::string_at(*each, {"metadata", "name"})).first;
+    auto* conditions = api::array_at(*each, {"status", "conditions"});
+    if (api::find(*each, {"metadata", "deletionTimestamp"}))
+      out.push_back(fmt::format("the definition {} is still being deleted", name));
+    else if (!conditions || std::ranges::none_of(*conditions, [](auto& c) {
+               return api::string_at(c, {"type"}) == "Established" && api::string_at(c, {"status"}) == "True";
+             }))
+      out.push_back(fmt::format("the definition {} is not established", name));
+  }
+  for (std::uint64_t number = 0; number < type_names; ++number)
+    if (const auto name = definition_name(number); !defined.contains(name) && !objects(name).empty())
+      out.push_back(fmt::format("objects of {} have outlived their definition", name));
+}
+
+} // namespace troupe::tools::chaos

@@ -1,0 +1,25 @@
+# Libraries that the program takes as Debian's archives, and tests as shared objects (docs/decisions/0014).
+include_guard()
+
+# troupe_link_archives(target ARCHIVES names… [MORE_ARCHIVES names…] [NEEDING names…])
+# The last two are what the archives leave undefined: other archives, and shared objects.
+function(troupe_link_archives target)
+  cmake_parse_arguments(ARG "" "" "ARCHIVES;MORE_ARCHIVES;NEEDING" ${ARGN})
+  foreach(name ${ARG_ARCHIVES} ${ARG_NEEDING})
+    find_library(SHARED_${name} ${name} REQUIRED)
+  endforeach()
+  foreach(name ${ARG_ARCHIVES} ${ARG_MORE_ARCHIVES})
+    find_library(ARCHIVE_${name} lib${name}.a REQUIRED)
+    list(APPEND archives ${ARCHIVE_${name}})
+  endforeach()
+  set(takes "$<BOOL:$<TARGET_PROPERTY:TROUPE_TAKES_ARCHIVES>>")
+  # In one group, as they need each other.
+  list(JOIN archives "," archives)
+  target_link_libraries(${target} INTERFACE "$<${takes}:-Wl,--start-group,${archives},--end-group>")
+  foreach(name ${ARG_NEEDING})
+    target_link_libraries(${target} INTERFACE "$<${takes}:${SHARED_${name}}>")
+  endforeach()
+  foreach(name ${ARG_ARCHIVES})
+    target_link_libraries(${target} INTERFACE "$<$<NOT:${takes}>:${SHARED_${name}}>")
+  endforeach()
+endfunction()
