@@ -13,6 +13,7 @@
 #include "actors/election/election.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/state.hpp"
+#include "actors/ingress/gateways.hpp"
 #include "actors/ingress/status.hpp"
 #include "actors/metrics/collector.hpp"
 #include "actors/node_api/excerpts.hpp"
@@ -132,6 +133,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
         controller::bootstrap_tokens, controller::definition_names, controller::definition_removal})
     add(make);
   add(ingress::status_controller);
+  add(ingress::gateway_controller);
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
   add([pem = p.authority_pem] { return controller::root_certificate(pem); });

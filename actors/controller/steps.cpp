@@ -37,14 +37,23 @@ api::json::object delete_options(const controllers::step& s) {
   return out;
 }
 
-/// Of a custom resource controllers change metadata alone. They see it in the version that it was stored in, which may
-/// be none that the server takes now.
+/// Of a custom resource controllers change metadata or status. They see it in the version that it was stored in, which
+/// may be none that the server takes now.
 api::json::object metadata_patch(const api::json::object& body) {
   api::json::object out;
   for (auto name : {"uid", "resourceVersion", "ownerReferences", "finalizers"}) {
     auto* value = api::find(body, {"metadata", name});
     api::set_at(out, {"metadata", name}, value ? *value : api::json::value());
   }
+  return out;
+}
+
+/// The members of the status that the body has, if the object is still the one that was seen.
+api::json::object status_patch(const api::json::object& body) {
+  api::json::object out;
+  for (auto name : {"uid", "resourceVersion"})
+    api::ensure_object(out, {"metadata"})[name] = api::string_at(body, {"metadata", name});
+  if (auto* status = body.if_contains("status")) out["status"] = *status;
   return out;
 }
 
@@ -66,8 +75,15 @@ void replace_all(std::string& text, std::string_view what, std::string_view by) 
 apiserver::call_ptr call_of(const policies::schema::registry& types, const controllers::step& s) {
   auto who = identity();
   auto path = path_of(types, s.type);
-  if (auto* type = types.find_stored(s.type); type && type->custom && s.what == controllers::action::update)
-    return apiserver::merge_patch(who, path, s.key, metadata_patch(s.body));
+  if (auto* type = types.find_stored(s.type); type && type->custom) {
+    if (s.what == controllers::action::update && s.subresource == "status")
+      return apiserver::merge_patch(who, path, s.key, status_patch(s.body), s.subresource);
+    if (s.what == controllers::action::update) return apiserver::merge_patch(who, path, s.key, metadata_patch(s.body));
+    if (s.what == controllers::action::create) { // In the version that the body names, which need not be stored.
+      auto named = api::string_at(s.body, {"apiVersion"});
+      path.version = named.substr(named.find('/') + 1);
+    }
+  }
   switch (s.what) {
     case controllers::action::create: return apiserver::create(who, path, s.body);
     case controllers::action::update: return apiserver::update(who, path, s.body, s.subresource);

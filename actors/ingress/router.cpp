@@ -6,6 +6,7 @@
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
 #include "net/certificates/base64.hpp"
+#include "policies/gateway/served_gateway.hpp"
 #include "policies/ingress/served.hpp"
 #include "policies/ingress/status_addresses.hpp"
 #include "policies/ingress/translation.hpp"
@@ -33,6 +34,7 @@ struct router_state {
   void changed(const informer::update& u);
   [[nodiscard]] bool concerns_routes(const informer::update& u) const;
   void settle();
+  void translate();
   void write();
   void written(net::haproxy::outcome result);
   void check();
@@ -51,6 +53,7 @@ struct router_state {
   std::set<std::string> told;                                        ///< problems that have their event
   caf::actor_clock::time_point told_since;
   bool known = false;      ///< the proxy has `given`
+  bool has_ports = false;  ///< if it runs, it listens on the ports of ingresses
   bool dirty = false;      ///< `wanted` may be out of date
   bool asking = false;     ///< the driver has a request: the next one waits
   bool armed = false;      ///< a timer for `write` runs
@@ -96,16 +99,27 @@ void router_state::settle() {
   self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
 }
 
+void router_state::translate() {
+  const policies::gateway::node_view view{
+      tables[service_type], tables[slice_type], tables[node_type].find({"", config.node_name}),
+      [](std::string_view text) { return net::certificates::base64_decode(text).value_or(""); }};
+  auto& served = tables[model::served_type];
+  auto ingresses = served;
+  for (auto& each : served)
+    if (each->kind() == "Gateway") ingresses.erase(each->key());
+  wanted = model::translate(ingresses, view.services, view.slices, view.decode);
+  wanted.table.has_routes = !ingresses.empty();
+  for (auto& each : served)
+    if (each->kind() == "Gateway") policies::gateway::translate(*each, view, wanted);
+}
+
 /// The first job also ends a proxy that an earlier process has left.
 void router_state::write() {
   armed = dirty = false;
   auto& served = tables[model::served_type];
   bool serves = !served.empty() && (config.http_port != 0 || config.https_port != 0);
   wanted = {};
-  if (serves)
-    wanted = model::translate(served, tables[service_type], tables[slice_type], [](std::string_view text) {
-      return net::certificates::base64_decode(text).value_or("");
-    });
+  if (serves) translate();
   if (known && (given ? serves && *given == wanted.table : !serves)) return report();
   given = serves ? std::make_shared<const policies::http_routes::routing_table>(wanted.table) : nullptr;
   if (!driver) {
@@ -124,6 +138,7 @@ void router_state::written(net::haproxy::outcome result) {
   if (!known && (!outcome || outcome->error != result.error))
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  if (given && (known || !outcome)) has_ports = given->has_routes && (known || given->frontends.empty());
   outcome = std::move(result);
   if (known && !given) {
     self->unlink_from(driver);
@@ -176,6 +191,7 @@ void router_state::report() {
     if (!told.contains(mark)) {
       auto what = policies::node::reference_to(*about);
       what.resource_version.clear(); // That of the node's copy is not the ingress's.
+      if (about->kind() == "Gateway") what.name.erase(0, policies::gateway::copy_prefix.size());
       caf::anon_send(recorder, event_atom::value,
                      share(events::report{apiserver::node(config.node_name),
                                           {std::move(what), true, reason, message, "ingress", config.node_name}}));
@@ -189,7 +205,7 @@ void router_state::report() {
 void router_state::announce() {
   if (!outcome || !server || announcing) return;
   auto node = tables[node_type].find({"", config.node_name});
-  auto ports = outcome->running ? model::ports_text(config.http_port, config.https_port) : std::string();
+  auto ports = outcome->running && has_ports ? model::ports_text(config.http_port, config.https_port) : std::string();
   if (!node || api::string_at(node->annotations(), {model::ports_annotation}) == ports) return;
   api::json::object patch;
   api::set_at(patch, {"metadata", "annotations", model::ports_annotation},
@@ -205,6 +221,7 @@ void router_state::announce() {
 api::json::object describe(const router_state& s) {
   return {{"synced", s.tables.size() == followed_count},
           {"routes", s.wanted.table.routes.size()},
+          {"gatewayPorts", s.wanted.table.frontends.size()},
           {"backends", s.wanted.table.backends.size()},
           {"certificates", s.wanted.table.certificates.size()},
           {"running", s.outcome && s.outcome->running},

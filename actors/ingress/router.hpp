@@ -17,8 +17,8 @@ struct router_config {
   caf::timespan retry_min = std::chrono::milliseconds(500), retry_max = std::chrono::seconds(10);
 };
 
-/// Keeps the node's proxy like the ingresses of our classes, tells their owners what is wrong, and says on the Node
-/// whether the proxy runs. Without such ingresses it has neither proxy, timer nor thread.
+/// Keeps the node's proxy like the ingresses and Gateways of our classes, tells their owners what is wrong, and says
+/// on the Node whether ingresses are served. Without any it has neither proxy, timer nor thread.
 [[nodiscard]] caf::actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory,
                                       router_config config);
 

@@ -4,6 +4,8 @@
 #include "actors/base/spawn.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
+#include "actors/node_api/gateway_copies.hpp"
+#include "policies/gateway/served_gateway.hpp"
 #include "policies/ingress/served.hpp"
 #include "policies/network_policy/peer.hpp"
 #include <algorithm>
@@ -67,12 +69,20 @@ struct excerpts_state {
   void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void changed(const informer::update& u);
   void remake(const api::object_key& key, std::vector<informer::change>& changes);
+  void keep(const api::object_key& key, std::optional<api::json::object> body, std::vector<informer::change>& changes);
+  void types_changed(const policies::schema::registry& types);
+  void remake_gateways();
+  void publish(std::vector<informer::change> changes);
   void greet(const caf::actor& subscriber) const;
   void read(std::size_t source, caf::typed_response_promise<std::int64_t> answer);
-  [[nodiscard]] bool synced() const { return seen.size() == from.size(); }
+  [[nodiscard]] bool synced() const { return greeted; }
 
   self_pointer self;
+  directory::directory_actor directory;
   const recipe* how = nullptr;
+  std::optional<gateway_copies> gateways;                ///< among the served ingresses
+  bool gateways_due = false;                             ///< a message to remake them is under way
+  bool greeted = false;                                  ///< all sources have been seen, and subscribers told
   std::vector<informer::dated_informer_actor> informers; ///< of the sources
   source_tables from;
   std::set<std::size_t> seen; ///< sources whose first update is in
@@ -83,6 +93,8 @@ struct excerpts_state {
 };
 
 void excerpts_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
+  if (player && role == types::types_role)
+    return caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
   for (std::size_t i = 0; i < informers.size(); ++i)
     if (role == "informer/" + how->sources[i].text())
       informers[i] = caf::actor_cast<informer::dated_informer_actor>(player);
@@ -93,8 +105,12 @@ void excerpts_state::peer_changed(const std::string& role, const caf::strong_act
 
 void excerpts_state::remake(const api::object_key& key, std::vector<informer::change>& changes) {
   auto original = wanted ? from[0].find(key) : nullptr;
+  keep(key, original ? how->make(from, *original) : std::nullopt, changes);
+}
+
+void excerpts_state::keep(const api::object_key& key, std::optional<api::json::object> body,
+                          std::vector<informer::change>& changes) {
   auto before = objects.find(key);
-  auto body = original ? how->make(from, *original) : std::nullopt;
   if (!body) {
     if (before) changes.push_back({before, {}});
     return objects.erase(key);
@@ -109,15 +125,21 @@ void excerpts_state::remake(const api::object_key& key, std::vector<informer::ch
 
 void excerpts_state::changed(const informer::update& u) {
   auto source = static_cast<std::size_t>(std::ranges::find(how->sources, u.type) - how->sources.begin());
-  informer::apply(from.at(source), u);
-  bool first = seen.insert(source).second;
-  if (!synced()) return;
+  if (gateways) {
+    gateways->changed(u);
+    // Changes come in bursts: all that wait in the mailbox make one round.
+    if (gateways->stale() && !std::exchange(gateways_due, true)) self->send(self, run_atom::value);
+  }
+  if (source == from.size()) return;
+  informer::apply(from[source], u);
+  seen.insert(source);
+  if (seen.size() < from.size()) return;
   bool was_wanted = std::exchange(wanted, how->wanted(from));
   std::vector<informer::change> changes;
   if (u.replace || wanted != was_wanted) {
     for (auto& table : {api::object_table(objects), wanted ? from[0] : api::object_table{}})
       for (auto& each : table)
-        remake(each->key(), changes);
+        if (!each->name().starts_with(policies::gateway::copy_prefix)) remake(each->key(), changes);
   } else if (wanted) {
     for (auto& c : u.changes) {
       auto& any = c.after ? c.after : c.before;
@@ -125,7 +147,34 @@ void excerpts_state::changed(const informer::update& u) {
         remake(each->key(), changes);
     }
   }
-  if (first) {
+  publish(std::move(changes));
+}
+
+/// The informer of Secrets, which is followed already, greets a second time.
+void excerpts_state::types_changed(const policies::schema::registry& types) {
+  for (auto& type : gateways->types_changed(types))
+    self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
+  remake_gateways();
+}
+
+void excerpts_state::remake_gateways() {
+  std::vector<informer::change> changes;
+  if (gateways && gateways->stale() && gateways->synced()) {
+    auto copies = gateways->make();
+    for (auto& each : api::object_table(objects))
+      if (each->name().starts_with(policies::gateway::copy_prefix) && !copies.contains(each->key()))
+        keep(each->key(), std::nullopt, changes);
+    for (auto& [key, body] : copies)
+      keep(key, std::move(body), changes);
+  }
+  publish(std::move(changes));
+}
+
+/// Nothing is told before all is known: a proxy that runs would lose what is missing.
+void excerpts_state::publish(std::vector<informer::change> changes) {
+  if (!greeted) {
+    greeted = seen.size() == from.size() && (!gateways || (gateways->synced() && !gateways->stale()));
+    if (!greeted) return;
     for (auto& each : subscribers)
       greet(each);
   } else if (!changes.empty()) {
@@ -145,6 +194,7 @@ void excerpts_state::greet(const caf::actor& subscriber) const {
 /// Answers when every source has told what was committed before the question.
 void excerpts_state::read(std::size_t source, caf::typed_response_promise<std::int64_t> answer) {
   if (source == informers.size()) {
+    remake_gateways();
     answer.deliver(revision);
   } else if (!synced() || !informers[source]) {
     answer.deliver(make_error(errc::unavailable, how->type.text()));
@@ -159,6 +209,11 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
                        api::group_resource type) {
   auto& s = self->state;
   s.how = &*std::ranges::find(recipes(), type, &recipe::type);
+  s.directory = directory;
+  if (type == policies::ingress::served_type) {
+    s.gateways.emplace();
+    self->send(directory, watch_atom::value, std::string(types::types_role), caf::actor_cast<caf::actor>(self));
+  }
   s.from.resize(s.how->sources.size());
   s.informers.resize(s.how->sources.size());
   self->set_down_handler([self](caf::down_msg& down) {
@@ -186,6 +241,11 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
         return answer;
       },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
+      [self](run_atom) {
+        self->state.gateways_due = false;
+        self->state.remake_gateways();
+      },
       [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
         self->state.peer_changed(role, player);
       },

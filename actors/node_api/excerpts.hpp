@@ -6,7 +6,8 @@
 /// Types that exist for nodes alone. Their objects are what a node needs of objects that it must not read:
 ///
 ///   podpeers          labels, address and named ports of all pods, while the cluster has a network policy
-///   servedingresses   the ingresses of our classes, each with the certificates and keys that it names
+///   servedingresses   the ingresses of our classes, each with the certificates and keys that it names; among
+///                     them our Gateways with their routes (policies/gateway/served_gateway.hpp)
 namespace troupe::actors::node_api {
 
 [[nodiscard]] const std::vector<api::group_resource>& excerpt_types();

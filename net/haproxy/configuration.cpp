@@ -1,6 +1,8 @@
 #include "net/haproxy/configuration.hpp"
 #include "net/certificates/digest.hpp"
+#include "net/haproxy/frontends.hpp"
 #include <fmt/format.h>
+#include <utility>
 
 namespace troupe::net::haproxy {
 
@@ -37,35 +39,32 @@ defaults
 
 backend not_found
   http-request return status 404 content-type text/plain string "404 page not found\n"
-
-frontend ingress
 )";
 
-/// A request is looked up as "<host>:<path in hexadecimal>.", and the longest key that this begins with wins. A path
-/// with dots for a segment would match one route and mean another to the backend.
-constexpr std::string_view frontend_rules =
+/// A path with dots for a segment would match one route and mean another to the backend.
+constexpr std::string_view request_rules =
     R"(  http-request deny deny_status 400 if {{ path -m reg -i '(/|%2f)([.]|%2e){{1,2}}(/|%2f|$)' }}
   http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)
   http-request set-var(txn.path) path,bytes(0,{path_bytes}),hex
-  http-request set-var(txn.to) var(txn.host),concat(:,txn.path,.),map_beg(routes.map)
-  http-request set-var(txn.to,ifnotset) 'var(txn.host),regsub(^[^.]+,*),concat(:,txn.path,.),map_beg(routes.map)'
-  http-request set-var(txn.to,ifnotset) str(:),concat(,txn.path,.),map_beg(routes.map)
   http-request del-header Forwarded
   http-request set-header X-Forwarded-For %[src]
   http-request set-header X-Real-IP %[src]
   http-request set-header X-Forwarded-Host %[req.hdr(host)]
   http-request set-header X-Forwarded-Port %[dst_port]
   http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]
-  use_backend %[var(txn.to)]
   default_backend not_found
 )";
 
-std::string hexadecimal(std::string_view bytes) {
-  std::string out;
-  for (char c : bytes)
-    out += fmt::format("{:02X}", static_cast<unsigned char>(c));
-  return out;
-}
+/// A request is looked up as "<host>:<path in hexadecimal>.", and the longest key that this begins with wins.
+constexpr std::string_view route_lookup =
+                               R"(  http-request set-var(txn.to) var(txn.host),concat(:,txn.path,.),map_beg(routes.map)
+  http-request set-var(txn.to,ifnotset) 'var(txn.host),regsub(^[^.]+,*),concat(:,txn.path,.),map_beg(routes.map)'
+  http-request set-var(txn.to,ifnotset) str(:),concat(,txn.path,.),map_beg(routes.map)
+)",
+                           route_choice = "  use_backend %[var(txn.to)]\n";
+
+/// One byte more tells a path that goes on from the longest that is matched exactly.
+std::string request_lines() { return fmt::format(request_rules, fmt::arg("path_bytes", routes::path_bytes_max + 1)); }
 
 std::string route_map(const routing_table& table) {
   // Routes are in the order in which they win.
@@ -83,34 +82,101 @@ std::string route_map(const routing_table& table) {
   return out;
 }
 
-/// The first line is for clients that ask for no host of the list.
-std::string certificate_list(const routing_table& table, configuration& to) {
-  std::string first(fallback_certificate_file), rest;
-  for (auto& [host, name] : table.tls_hosts) {
-    auto found = table.certificates.find(name);
-    if (found == table.certificates.end() || (!host.empty() && !routes::is_host(host))) continue;
-    auto pem = pem_of(found->second);
-    auto file = certificates::sha256(pem) + ".pem";
-    to.files[file] = std::move(pem);
-    if (host.empty())
-      first = file;
-    else
-      rest += fmt::format("{} {}\n", file, host);
-  }
-  return first + " !*\n" + rest;
+/// The name of the certificate's file, which is added; empty if the table does not have it.
+std::string add_certificate(const routing_table& table, const std::string& name, configuration& to) {
+  auto found = table.certificates.find(name);
+  if (found == table.certificates.end()) return {};
+  auto pem = pem_of(found->second);
+  auto file = certificates::sha256(pem) + ".pem";
+  to.files[file] = std::move(pem);
+  return file;
 }
 
-std::string main_text(const settings& how, const routing_table& table, std::string_view digest, bool with_servers) {
+struct certificate_list {
+  std::string first{fallback_certificate_file}; ///< for clients that ask for no host of the list
+  std::string rest;
+  [[nodiscard]] std::string text() const { return first + " !*\n" + rest; }
+};
+
+certificate_list certificates_of_routes(const routing_table& table, configuration& to) {
+  certificate_list out;
+  for (auto& [host, name] : table.tls_hosts) {
+    auto file = host.empty() || routes::is_host(host) ? add_certificate(table, name, to) : std::string();
+    if (file.empty()) continue;
+    if (host.empty())
+      out.first = file;
+    else
+      out.rest += fmt::format("{} {}\n", file, host);
+  }
+  return out;
+}
+
+/// Here a wildcard stands for one label, so the widest listener also gives the certificate for all other names. Several
+/// of a listener without a host are chosen by their own names.
+certificate_list certificates_of(const routing_table& table, const routes::frontend& frontend, certificate_list behind,
+                                 configuration& to) {
+  certificate_list out{behind.first, {}};
+  for (auto& [host, names, rules] : frontend.listeners) {
+    bool widest = host.empty() || host.starts_with('*');
+    for (auto& name : names) {
+      auto file = host.empty() || routes::is_host(host) ? add_certificate(table, name, to) : std::string();
+      if (file.empty()) continue;
+      if (std::exchange(widest, false)) out.first = file;
+      if (!host.empty() || names.size() > 1) out.rest += fmt::format("{} {}\n", file, host);
+    }
+  }
+  out.rest += behind.rest;
+  return out;
+}
+
+/// One that has taken the node's port for ingresses serves these, too, behind its own rules.
+std::string frontend_section(const settings& how, const routing_table& table, std::uint16_t port,
+                             const certificate_list& of_routes, configuration& to) {
+  using routes::protocol;
+  auto& frontend = table.frontends.at(port);
+  const bool secure = frontend.speaks == protocol::https, http = secure || frontend.speaks == protocol::http;
+  const bool shared = http && table.has_routes && frontend.on_node_address &&
+                      frontend.public_port == (secure ? how.https_port : how.http_port);
+  auto out = fmt::format("\nfrontend port{0}\n  mode {1}\n  bind 0.0.0.0:{0}", port, http ? "http" : "tcp");
+  if (secure || frontend.speaks == protocol::tls_terminated) {
+    auto list = certificates_of(table, frontend, shared ? of_routes : certificate_list{}, to).text();
+    auto file = certificates::sha256(list) + ".list";
+    to.files[file] = std::move(list);
+    out += fmt::format(" ssl crt-list {}{}", file, secure ? " alpn h2,http/1.1" : "");
+  }
+  out += '\n';
+  if (http) out += request_lines();
+  if (shared) out += route_lookup;
+  out += choice_lines(frontend);
+  if (shared) out += route_choice;
+  return out;
+}
+
+std::string frontend_sections(const settings& how, const routing_table& table, configuration& to) {
+  std::string out;
+  auto list = certificates_of_routes(table, to);
+  to.files["certificates.list"] = list.text();
+  if (table.has_routes) {
+    out = "\nfrontend ingress\n";
+    if (how.http_port != 0) out += fmt::format("  bind 0.0.0.0:{}\n", how.http_port);
+    if (how.https_port != 0)
+      out += fmt::format("  bind 0.0.0.0:{} ssl crt-list certificates.list alpn h2,http/1.1\n", how.https_port);
+    out.append(request_lines()).append(route_lookup).append(route_choice);
+  }
+  for (auto& each : table.frontends)
+    out += frontend_section(how, table, each.first, list, to);
+  return out;
+}
+
+std::string main_text(const settings& how, const routing_table& table, std::string_view frontends,
+                      std::string_view digest, bool with_servers) {
   auto out =
       fmt::format(general_sections, fmt::arg("digest", digest), fmt::arg("directory", how.directory),
                   fmt::arg("socket", socket_file), fmt::arg("empty", empty_directory), fmt::arg("user", how.user));
-  if (how.http_port != 0) out += fmt::format("  bind 0.0.0.0:{}\n", how.http_port);
-  if (how.https_port != 0)
-    out += fmt::format("  bind 0.0.0.0:{} ssl crt-list certificates.list alpn h2,http/1.1\n", how.https_port);
-  // One byte more tells a path that goes on from the longest that is matched exactly.
-  out += fmt::format(frontend_rules, fmt::arg("path_bytes", routes::path_bytes_max + 1));
+  out += frontends;
   for (auto& [name, backend] : table.backends) {
     out += fmt::format("\nbackend {}\n  description {}\n", backend_name(name), backend.http2 ? "HTTP/2" : "HTTP/1.1");
+    out += treatment_lines(backend.treats);
     if (with_servers)
       for (auto& endpoint : backend.endpoints)
         out += fmt::format("  server {}\n", server_line(endpoint, backend.http2));
@@ -139,11 +205,10 @@ std::string pem_of(const policies::http_routes::certificate& certificate) {
 
 configuration configure(const settings& how, const routing_table& table) {
   configuration out;
-  auto map = route_map(table), list = certificate_list(table, out);
-  out.digest = certificates::sha256(main_text(how, table, "", false) + map + list);
+  auto map = route_map(table), frontends = frontend_sections(how, table, out);
+  out.digest = certificates::sha256(main_text(how, table, frontends, "", false) + map + out.files["certificates.list"]);
   out.files["routes.map"] = std::move(map);
-  out.files["certificates.list"] = std::move(list);
-  out.files[std::string(main_file)] = main_text(how, table, out.digest, true);
+  out.files[std::string(main_file)] = main_text(how, table, frontends, out.digest, true);
   return out;
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 #include "policies/http_routes/routing_table.hpp"
 
-/// HAProxy's files for a routing table. No text of users is in them but the names of hosts, which are checked, and
-/// certificates, each in a file of its own: paths are hexadecimal, and other names are digests.
+/// HAProxy's files for a routing table. No text of users is in them but the names of hosts and headers, which are
+/// checked, and certificates, each in a file of its own: paths and values are hexadecimal, and other names are digests.
 namespace troupe::net::haproxy {
 
 using policies::http_routes::routing_table;

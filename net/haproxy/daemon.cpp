@@ -90,7 +90,8 @@ tl::expected<void, std::string> write_files(const std::string& directory, const 
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
     auto name = at->path().filename().string();
-    if (name.ends_with(".pem") && name != fallback_certificate_file && !wanted.files.contains(name))
+    if ((name.ends_with(".pem") || name.ends_with(".list")) && name != fallback_certificate_file &&
+        !wanted.files.contains(name))
       ::unlink(at->path().c_str());
   }
   return {};
@@ -206,6 +207,9 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
     if (out.refused.size() > refused) done = bring_to(table);
   }
   if (!done && done.error().find("Address already in use") != std::string::npos) {
+    for (auto& each : table.frontends)
+      if (done.error().find(fmt::format(":{}]", each.first)) != std::string::npos)
+        return failed("PortInUse", fmt::format("node port {} of a Gateway is taken by another program", each.first));
     bool https = done.error().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
     return failed("PortInUse", fmt::format("port {} is taken by another program; end that, or choose another port with "
                                            "--ingress-{}-port",

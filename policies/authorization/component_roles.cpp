@@ -42,6 +42,8 @@ json::array controller_manager() {
                 "namespaces/finalize", "persistentvolumeclaims", "persistentvolumes", "pods/eviction"}),
           rule({"create"}, {"events.k8s.io"}, {"events"}),
           rule({"create"}, {"apps"}, {"replicasets", "controllerrevisions"}),
+          rule({"create"}, {""}, {"services"}),
+          rule({"create"}, {"gateway.networking.k8s.io"}, {"gatewayclasses"}),
           rule({"create"}, {"batch"}, {"jobs"}),
           rule({"create"}, {"discovery.k8s.io"}, {"endpointslices"}),
           rule({"create"}, {"coordination.k8s.io"}, {"leases"}),

@@ -25,4 +25,10 @@ bool is_host(std::string_view text) noexcept {
   });
 }
 
+bool is_field_name(std::string_view text) noexcept {
+  auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); };
+  return !text.empty() && text.size() <= 256 && (is_plain(text[0]) || text[0] == '_') &&
+         std::ranges::all_of(text, [&](char c) { return is_plain(c) || c == '-' || c == '_' || c == '.'; });
+}
+
 } // namespace troupe::policies::http_routes

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/http_routes/frontend.hpp"
 #include "policies/services/backends.hpp"
 #include <map>
 #include <string>
@@ -33,9 +34,13 @@ inline constexpr std::size_t path_bytes_max = 1024;
 /// Lower-case letters, digits, '-' and '.', behind "*." or not.
 [[nodiscard]] bool is_host(std::string_view text) noexcept;
 
+/// Of a header, parameter or method: letters, digits, '_', and behind the first character '-' and '.'.
+[[nodiscard]] bool is_field_name(std::string_view text) noexcept;
+
 struct backend {
   std::vector<services::endpoint> endpoints; ///< none: requests get the status 503
   bool http2 = false;                        ///< it speaks HTTP/2 without TLS, and not HTTP/1.1
+  treatment treats{};
   bool operator==(const backend&) const = default;
 };
 
@@ -51,6 +56,8 @@ struct routing_table {
   std::map<std::string, backend> backends;
   std::map<std::string, std::string> tls_hosts; ///< to the name of a certificate; the empty host is for all others
   std::map<std::string, certificate> certificates;
+  bool has_routes = true;                      ///< false: the ports for `routes` and `tls_hosts` stay closed
+  std::map<std::uint16_t, frontend> frontends; ///< by the port on which the proxy listens
   bool operator==(const routing_table&) const = default;
 };
 

@@ -113,6 +113,8 @@ service_routes routes_of(const api::object& service, const std::vector<api::obje
   auto external = strings_to_addresses(api::array_at(spec, {"externalIPs"}));
   auto sources = ipv4_sources(service);
   for (auto& p : ports_of(service, slices, view.node)) {
+    if (service.labels().contains(node_proxy_label) && p.node_port != 0 && view.node_address != 0)
+      p.to.cluster = p.to.local = {{view.node_address, p.node_port}};
     auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
     if (*vip != view.dns_address || !inner.endpoints.empty())
       out.routes.emplace(frontend{p.proto, client::any, *vip, p.port}, std::move(inner));
@@ -125,7 +127,7 @@ service_routes routes_of(const api::object& service, const std::vector<api::obje
     }
     if (p.node_port != 0) add_outside(out, p, 0, p.node_port, outside_local, sticky);
     for (auto& e : p.to.local)
-      out.hairpins.insert(e.address);
+      if (!service.labels().contains(node_proxy_label)) out.hairpins.insert(e.address);
   }
   return out;
 }

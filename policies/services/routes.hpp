@@ -48,6 +48,10 @@ struct routes_view {
   std::vector<std::uint16_t> node_ports{}; ///< TCP ports of the cluster itself at that address: no service gets them
 };
 
+/// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,
+/// where the proxy of Gateways listens.
+inline constexpr std::string_view node_proxy_label = "troupe.dev/served-by-nodes";
+
 /// The rules of one service. Empty for headless ones, for ExternalName, and for those with the label
 /// service.kubernetes.io/service-proxy-name, which another proxy serves.
 [[nodiscard]] service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,

@@ -39,7 +39,8 @@ class Echo(http.server.BaseHTTPRequestHandler):
                 self.connection.sendall(line)
             self.close_connection = True
             return
-        body = json.dumps({"pod": self.pod, **{name.lower(): value for name, value in self.headers.items()}}).encode()
+        headers = {name.lower(): value for name, value in self.headers.items()}
+        body = json.dumps({"pod": self.pod, "path": self.path, **headers}).encode()
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
     def handle(self) -> None:

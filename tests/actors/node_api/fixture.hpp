@@ -4,7 +4,9 @@
 #include "actors/node_api/excerpts.hpp"
 #include "actors/node_api/node_api.hpp"
 #include "actors/node_api/references.hpp"
+#include "actors/types/interface.hpp"
 #include "actors/watch_cache/state.hpp"
+#include "policies/ingress/served.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::node_api {
@@ -20,7 +22,10 @@ public:
     types.insert(types.end(), {{"networking.k8s.io", "ingresses"}, {"networking.k8s.io", "ingressclasses"}});
     for (auto& type : types) {
       if (is_excerpt(type)) {
-        own(spawn_excerpts(*self.ptr(), dir, type));
+        auto maker = own(spawn_excerpts(*self.ptr(), dir, type));
+        if (type == policies::ingress::served_type)
+          caf::anon_send(maker, changed_atom::value,
+                         actors::types::type_set{policies::schema::registry::shared_builtin()});
         continue;
       }
       start_cache(type);

@@ -10,7 +10,19 @@ TEST(configuration, no_text_of_users_is_in_it) {
   const std::string text = "users\n  bind :1 # '\"";
   routing_table table;
   table.routes = {{{"a.example", text, path_match::exact}, text}, {{text, "/", path_match::exact}, text}};
-  table.backends[text];
+  auto& treats = table.backends[text].treats;
+  treats.headers = {{.name = "a", .value = text}, {.name = text, .value = "a"}};
+  treats.host = text;
+  treats.path = {text, 1};
+  treats.redirect = {302, text, text, 1};
+  auto& frontend = table.frontends[30001];
+  frontend.speaks = policies::http_routes::protocol::https;
+  frontend.listeners = {{text, {text}, {}}, {"", {text}, {}}};
+  auto& rules = frontend.listeners[1].rules;
+  rules.assign(5, {"", {}, {{text, 1}}});
+  rules[0].host = rules[1].when.method = text;
+  rules[2].when.headers[text] = rules[3].when.query[text] = "a";
+  rules[4].when.path = rules[4].when.headers["a"] = rules[4].when.query["a"] = text;
   table.tls_hosts = {{"a.example", text}, {text, text}};
   table.certificates[text] = {text, text};
   for (auto& [name, content] : configure({.directory = "/run/x"}, table).files) {

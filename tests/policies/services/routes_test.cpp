@@ -33,6 +33,13 @@ struct row {
   std::string expected;
 };
 
+TEST(routes_test, a_service_that_the_nodes_serve_goes_to_this_one_at_its_node_port) {
+  auto service = object_of(R"({"metadata": {"labels": {"troupe.dev/served-by-nodes": "true"}},
+    "spec": {"clusterIP": "10.96.0.9", "ports": [{"port": 80, "nodePort": 30080}]}})");
+  EXPECT_EQ(text_of(routes_of(*service, {}, {"n1", 0, *parse_ipv4("192.0.2.1")})),
+            "tcp node:30080 -> 192.0.2.1:30080 masquerade\ntcp 10.96.0.9:80 -> 192.0.2.1:30080\n");
+}
+
 TEST(routes_test, each_kind_of_service_has_its_rules) {
   const row rows[] = {
       {.name = "a cluster IP goes to all endpoints",
