@@ -27,7 +27,7 @@ policies::controllers::plan plan_gateways(policies::gateway::resolver& resolver,
   }
   auto steps = gateway::reconcile(
       resolver.resolve([&](const api::group_resource& type) -> auto& { return view.of(type); }), now);
-  if (installed && !view.of(gateway::classes_type).find({"", "troupe"})) {
+  if (installed && !view.of(gateway::classes_type).find({"", std::string(gateway::own_class_name)})) {
     steps.push_back(policies::controllers::create(gateway::classes_type, gateway::own_class()));
     steps.back().exists_is_success = true;
   }
@@ -64,7 +64,7 @@ controller::binding gateway_controller() {
     auto& object = *(c.after ? c.after : c.before);
     if (type == definitions_type ? object.name().ends_with(policies::gateway::group)
                                  : resolver->depends_on(type, object))
-      add({"", "troupe"});
+      add({"", std::string(policies::gateway::own_class_name)});
   };
   out.plan = [resolver](const controller::tables& view, const api::object_key&, api::time_point now) {
     return plan_gateways(*resolver, view, now);

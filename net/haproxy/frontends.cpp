@@ -107,6 +107,46 @@ std::string redirect_lines(const model::redirection& to) {
                            to.status, to.host.empty() ? "%[var(txn.host)]" : verbatim(to.host));
 }
 
+std::string origin_tests(std::string_view origin) {
+  auto test = [](std::string_view how, std::string_view text) {
+    return text.empty() ? "" : fmt::format(" {{ req.fhdr(origin,1),hex -m {} {} }}", how, hexadecimal(text));
+  };
+  auto star = origin.find('*');
+  if (star == origin.npos) return origin.empty() ? " FALSE" : test("str", origin);
+  auto out = " TRUE" + test("beg", origin.substr(0, star)) + test("end", origin.substr(star + 1));
+  // Any host is not any port.
+  return origin.ends_with("/*") ? out + " !{ req.fhdr(origin,1) -m reg ':[0-9]+$' }" : out;
+}
+
+/// `txn.origin` is set if the request's origin is allowed. The proxy answers preflights itself.
+std::string cors_lines(const model::cross_origin& cors) {
+  std::string out;
+  for (auto& origin : cors.origins)
+    out += fmt::format("  http-request set-var(txn.origin) req.fhdr(origin,1) if{}\n", origin_tests(origin));
+  out += "  http-request set-var(txn.asked_method) req.fhdr(access-control-request-method) if METH_OPTIONS"
+         " { req.fhdr(origin) -m found }\n"
+         "  http-request set-var(txn.asked_headers) req.fhdr(access-control-request-headers)\n"
+         "  http-request return status 204 if { var(txn.asked_method) -m found }\n"
+         "  http-after-response add-header Vary Origin\n"
+         "  http-after-response del-header access-control- -m beg\n";
+  auto answer = [&](std::string_view name, std::string_view format, std::string_view only_with = "origin") {
+    out += fmt::format("  http-after-response set-header Access-Control-{} {} if {{ var(txn.origin) -m found }}"
+                       " {{ var(txn.{}) -m found }}\n",
+                       name, format, only_with);
+  };
+  answer("Allow-Origin", "%[var(txn.origin)]");
+  if (cors.credentials) answer("Allow-Credentials", "true");
+  if (!cors.exposed.empty()) answer("Expose-Headers", verbatim(cors.exposed));
+  if (!cors.methods.empty())
+    answer("Allow-Methods", cors.methods == "*" ? "%[var(txn.asked_method)]" : verbatim(cors.methods), "asked_method");
+  if (cors.headers == "*")
+    answer("Allow-Headers", "%[var(txn.asked_headers)]", "asked_headers");
+  else if (!cors.headers.empty())
+    answer("Allow-Headers", verbatim(cors.headers), "asked_method");
+  answer("Max-Age", std::to_string(cors.max_age), "asked_method");
+  return out;
+}
+
 } // namespace
 
 std::string hexadecimal(std::string_view bytes) {
@@ -161,6 +201,7 @@ std::string treatment_lines(const model::treatment& how) {
   if (auto limit = how.timeout_ms)
     out +=
         fmt::format("  timeout server {}ms\n", *limit == 0 ? longest_timeout_ms : std::min(*limit, longest_timeout_ms));
+  if (how.cors) out += cors_lines(*how.cors);
   for (auto& change : how.headers) {
     if (!model::is_field_name(change.name)) continue;
     const std::string_view stage = change.of_response ? "http-after-response" : "http-request";

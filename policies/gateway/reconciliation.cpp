@@ -24,6 +24,7 @@ constexpr std::string_view supported_features[] = {"GRPCRoute",
                                                    "HTTPRouteBackendProtocolWebSocket",
                                                    "HTTPRouteBackendRequestHeaderModification",
                                                    "HTTPRouteBackendTimeout",
+                                                   "HTTPRouteCORS",
                                                    "HTTPRouteDestinationPortMatching",
                                                    "HTTPRouteHostRewrite",
                                                    "HTTPRouteMethodMatching",
@@ -170,8 +171,9 @@ json::object gateway_status(const resolution& resolved, const resolved_gateway& 
                               ", whose events say why it has no address of a load balancer"
                         : std::string());
   json::array listeners;
+  std::set<std::string_view> names; // An entry is known by its name, and two with one would never come to rest.
   for (auto& each : gateway.listeners)
-    listeners.push_back(listener_status(resolved, gateway, each, now));
+    if (names.insert(each.name).second) listeners.push_back(listener_status(resolved, gateway, each, now));
   return {
       {"addresses", std::move(addresses)}, {"conditions", conditions.finish()}, {"listeners", std::move(listeners)}};
 }
@@ -222,7 +224,7 @@ void write_service(const resolved_gateway& gateway, controllers::batch& to) {
 
 json::object own_class() {
   json::object out{{"apiVersion", std::string(group) + "/v1"}, {"kind", "GatewayClass"}};
-  api::ensure_object(out, {"metadata"})["name"] = "troupe";
+  api::ensure_object(out, {"metadata"})["name"] = own_class_name;
   api::ensure_object(out, {"spec"})["controllerName"] = controller_name;
   return out;
 }
@@ -235,6 +237,8 @@ controllers::batch reconcile(const resolution& resolved, api::time_point now) {
     write_service(gateway, out);
     write_status(gateways_type, *gateway.object, gateway_status(resolved, gateway, now), out);
   }
+  for (auto& service : resolved.abandoned)
+    out.push_back(controllers::remove(services_type, *service));
   for (auto& route : resolved.routes) {
     json::object status;
     status["parents"] = parent_statuses(route, now);

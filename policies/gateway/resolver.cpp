@@ -1,6 +1,8 @@
 #include "policies/gateway/resolver.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/gateway/entrance.hpp"
 #include "policies/gateway/route_rule.hpp"
+#include "policies/services/routes.hpp"
 #include <algorithm>
 #include <utility>
 
@@ -59,6 +61,21 @@ bool needs_tls(const cluster_view& view, const api::object_key& service, std::st
           api::string_at(target, {"sectionName"}, port_name) == port_name)
         return true;
   return false;
+}
+
+/// Our own class comes back when it is deleted, and its Gateways keep their addresses meanwhile.
+std::vector<api::object_ptr> abandoned_services(const cluster_view& view, const resolution& resolved) {
+  std::vector<api::object_ptr> out;
+  for (auto& each : view(gateways_type)) {
+    if (resolved.gateways.contains(each->key()) || api::string_at(each->spec(), {"gatewayClassName"}) == own_class_name)
+      continue;
+    auto service = view(services_type).find(service_key(*each));
+    auto* owner = service ? service->controller_owner() : nullptr;
+    if (owner && api::string_at(*owner, {"uid"}) == each->uid() && !service->deleting() &&
+        service->labels().contains(services::node_proxy_label))
+      out.push_back(service);
+  }
+  return out;
 }
 
 std::vector<resolved_route> routes_by_age(const cluster_view& view) {
@@ -161,6 +178,7 @@ resolution resolver::resolve(const cluster_view& view) {
       if (api::find(own->spec(), {"parametersRef"})) gateway.refused = {"InvalidParameters", "its class is refused"};
     }
   secrets_before_.clear();
+  out.abandoned = abandoned_services(view, out);
   out.routes = routes_by_age(view);
   for (std::size_t place = 0; place < out.routes.size(); ++place) {
     auto& route = out.routes[place];

@@ -50,7 +50,8 @@ struct resolved_route {
 struct resolution {
   std::vector<api::object_ptr> classes; ///< ours
   std::map<api::object_key, resolved_gateway> gateways;
-  std::vector<resolved_route> routes; ///< all of the cluster, the oldest first
+  std::vector<api::object_ptr> abandoned; ///< our Services of Gateways that have gone over to another class
+  std::vector<resolved_route> routes;     ///< all of the cluster, the oldest first
 };
 
 /// Why a server could not use the Secret's certificate and key; empty if it could.

@@ -9,7 +9,8 @@ namespace troupe::policies::gateway {
 
 namespace json = api::json;
 
-inline constexpr std::string_view group = "gateway.networking.k8s.io", controller_name = "troupe.dev/gateway";
+inline constexpr std::string_view group = "gateway.networking.k8s.io", controller_name = "troupe.dev/gateway",
+                                  own_class_name = "troupe";
 
 inline const api::group_resource classes_type{std::string(group), "gatewayclasses"},
     gateways_type{std::string(group), "gateways"}, grants_type{std::string(group), "referencegrants"},

@@ -49,6 +49,7 @@ private:
   void change_headers(const json::object& filter, bool of_response, treatment& to);
   void change_path(const json::object& filter, treatment& to);
   void redirect(const json::object& filter, treatment& to);
+  void allow_origins(const json::object& filter, treatment& to);
   std::size_t complaints_ = 0;
 };
 
@@ -154,6 +155,29 @@ void rule_reader::redirect(const json::object& filter, treatment& to) {
   change_path(filter, to);
 }
 
+void rule_reader::allow_origins(const json::object& filter, treatment& to) {
+  auto text_of = [](const json::value& v) { return v.is_string() ? std::string(v.get_string()) : std::string(); };
+  auto joined = [&](std::string_view member) {
+    std::string all;
+    for (auto& each : list_at(filter, {member}))
+      all += (all.empty() ? "" : ", ") + text_of(each);
+    if (!all.empty()) check_header(member, all);
+    return all;
+  };
+  auto& cors = to.cors.emplace();
+  cors.methods = joined("allowMethods");
+  cors.headers = joined("allowHeaders");
+  cors.exposed = joined("exposeHeaders");
+  cors.credentials = api::bool_at(filter, {"allowCredentials"});
+  cors.max_age = api::int_at(filter, {"maxAge"}, 5);
+  for (auto& each : list_at(filter, {"allowOrigins"})) {
+    auto origin = in_lower_case(text_of(each));
+    if (origin.empty() || origin.size() > 253) unsupported("the origin " + in_quotes(origin));
+    if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80")) origin.erase(origin.rfind(':'));
+    cors.origins.push_back(std::move(origin));
+  }
+}
+
 void rule_reader::apply_filters(const json::value& owner, treatment& to) {
   for (auto& filter : list_at(owner, {"filters"})) {
     auto type = api::string_at(filter, {"type"});
@@ -169,6 +193,8 @@ void rule_reader::apply_filters(const json::value& owner, treatment& to) {
     } else if (auto* rewrite = settings("URLRewrite", "urlRewrite")) {
       if (rewrite->contains("hostname")) to.host = checked_host(*rewrite);
       change_path(*rewrite, to);
+    } else if (auto* cors = settings("CORS", "cors")) {
+      allow_origins(*cors, to);
     } else {
       unsupported("the filter " + in_quotes(type));
     }

@@ -30,11 +30,21 @@ struct redirection {
   bool operator==(const redirection&) const = default;
 };
 
+/// What pages of other origins may do (CORS). The lists of names are values of headers; "*" allows what is asked for.
+struct cross_origin {
+  std::vector<std::string> origins; ///< as browsers send them, where one '*' stands for any text
+  std::string methods, headers, exposed;
+  bool credentials = false;
+  std::int64_t max_age = 0;
+  bool operator==(const cross_origin&) const = default;
+};
+
 /// What happens to the requests of a backend.
 struct treatment {
   std::vector<header_change> headers;
   std::string host; ///< replaces that of the request
   std::optional<path_change> path;
+  std::optional<cross_origin> cors;
   std::optional<redirection> redirect;    ///< the proxy answers itself
   std::optional<std::int64_t> timeout_ms; ///< for which an endpoint may be silent; 0: no limit
   int refusal = 0;                        ///< a status with which the proxy answers itself

@@ -91,6 +91,7 @@ def matches_and_filters(k: Any, client: Client) -> None:
         to("one", "/add", {"type": "ResponseHeaderModifier", "responseHeaderModifier": {"add": odd}}),
         to("one", "/strip", {"type": "URLRewrite", "urlRewrite": {"hostname": "b.example", **prefix}}),
         to("one", "/away", {"type": "RequestRedirect", "requestRedirect": {"scheme": "https", **prefix}}),
+        to("one", "/shared", {"type": "CORS", "cors": {"allowOrigins": ["https://*.b.test:443", "http://*"]}}),
         to("one", "/guarded", {"type": "ExtensionRef"}),
         to("missing", "/missing"),
     ]
@@ -103,6 +104,8 @@ def matches_and_filters(k: Any, client: Client) -> None:
     client.sees({"if": ODD}, "/add")
     client.sees({"host": "b.example", "path": "/?q=1"}, "/strip?q=1")
     client.sees({"status": 302, "location": "https://a.example/x?q=1"}, "/away/x?q=1")
+    for origin, allowed in [("https://a.b.test", True), ("https://ab.test", False), ("http://a", True), ("http://a:1", False)]:
+        client.sees({"pod": "one", "access-control-allow-origin": origin if allowed else None}, "/shared", Origin=origin)
     client.sees({"status": 500}, "/guarded")
     client.sees({"status": 500}, "/missing")
     client.sees({"status": 404}, host="a.test")

@@ -13,6 +13,7 @@ TEST(configuration, no_text_of_users_is_in_it) {
   auto& treats = table.backends[text].treats;
   treats.headers = {{.name = "a", .value = text}, {.name = text, .value = "a"}};
   treats.host = text;
+  treats.cors = {{text, text + "*" + text}, text, text, text, true, 1};
   treats.path = {text, 1};
   treats.redirect = {302, text, text, 1};
   auto& frontend = table.frontends[30001];

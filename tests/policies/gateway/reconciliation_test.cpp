@@ -24,10 +24,20 @@ TEST_F(gateway_reconciliation, objects_of_other_classes_are_not_written) {
   EXPECT_TRUE(reconcile(resolve(), now).empty());
 }
 
+TEST_F(gateway_reconciliation, a_gateway_that_goes_over_to_another_class_loses_its_service) {
+  put_gateway(http);
+  settle();
+  put(gateways_type, "a/g", R"({"gatewayClassName": "theirs"})");
+  auto steps = reconcile(resolve(), now);
+  ASSERT_EQ(steps.size(), 1u);
+  EXPECT_EQ(steps[0].what, controllers::action::remove);
+  EXPECT_EQ(steps[0].key.text(), "a/gateway-g");
+}
+
 TEST_F(gateway_reconciliation, rules_that_are_not_supported_are_told) {
   put_gateway(http);
-  put_route("a/some", R"("rules": [{}, {"filters": [{"type": "CORS"}]}])");
-  put_route("a/all", R"("rules": [{"filters": [{"type": "CORS"}]}])");
+  put_route("a/some", R"("rules": [{}, {"filters": [{"type": "RequestMirror"}]}])");
+  put_route("a/all", R"("rules": [{"filters": [{"type": "RequestMirror"}]}])");
   EXPECT_EQ(said(parent_status({"a", "some"}), "PartiallyInvalid"), "True UnsupportedValue");
   EXPECT_EQ(said(parent_status({"a", "all"}), "Accepted"), "False UnsupportedValue");
 }

@@ -10,7 +10,7 @@ TEST(gateway_route_rule, what_cannot_be_served_is_named) {
   const std::pair<std::string, std::string> rows[] = {
       {R"({"matches": [{"path": {"type": "RegularExpression", "value": "/.*"}}]})", "RegularExpression"},
       {R"({"matches": [{"headers": [{"name": "a\n b", "value": "c"}]}]})", "the name \"a? b\""},
-      {R"({"filters": [{"type": "CORS", "cors": {}}]})", "CORS"},
+      {R"({"filters": [{"type": "ExternalAuth"}]})", "ExternalAuth"},
       {R"({"backendRefs": [{"filters": [{"type": "RequestMirror"}]}]})", "RequestMirror"},
       {R"({"filters": [{"type": "RequestHeaderModifier", "requestHeaderModifier": {"set": [{"name": "a", "value": "b\r\nc: d"}]}}]})",
        "the value"},
