@@ -3,6 +3,7 @@
 #include "net/certificates/key_pair.hpp"
 #include "policies/controllers/condition.hpp"
 #include "policies/controllers/custom_definition.hpp"
+#include "policies/gateway/entrance.hpp"
 #include "policies/gateway/reconciliation.hpp"
 
 namespace troupe::actors::ingress {
@@ -25,8 +26,10 @@ policies::controllers::plan plan_gateways(policies::gateway::resolver& resolver,
     if (installed) plan.look_again_after(std::chrono::milliseconds(200));
     return plan;
   }
-  auto steps = gateway::reconcile(
-      resolver.resolve([&](const api::group_resource& type) -> auto& { return view.of(type); }), now);
+  const auto resolved = resolver.resolve([&](const api::group_resource& type) -> auto& { return view.of(type); });
+  for (auto& each : resolved.gateways)
+    if (gateway::awaits_balancer(each.second, now)) plan.look_again_after(std::chrono::milliseconds(500));
+  auto steps = gateway::reconcile(resolved, now);
   if (installed && !view.of(gateway::classes_type).find({"", std::string(gateway::own_class_name)})) {
     steps.push_back(policies::controllers::create(gateway::classes_type, gateway::own_class()));
     steps.back().exists_is_success = true;

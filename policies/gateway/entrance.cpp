@@ -84,15 +84,26 @@ std::int64_t proxy_port(const resolved_gateway& gateway, const resolved_listener
   return node_port_of(gateway.service, listener.port);
 }
 
-json::array addresses_of(const resolved_gateway& gateway) {
+bool balancer_lacks(const resolved_gateway& gateway, std::int64_t port) {
+  return gateway.service && std::ranges::any_of(services::ingress_of(*gateway.service), [&](auto& entry) {
+           return !services::ingress_serves(entry, "TCP", port);
+         });
+}
+
+bool awaits_balancer(const resolved_gateway& gateway, api::time_point now) {
+  auto& service = gateway.service;
+  if (!service || !services::is_balanced(*service) || !services::ingress_of(*service).empty()) return false;
+  auto made = api::parse_time(api::string_at(service->metadata(), {"creationTimestamp"}));
+  return made && now < *made + std::chrono::seconds(3);
+}
+
+json::array addresses_of(const resolved_gateway& gateway, api::time_point now) {
   json::array out;
-  if (!gateway.service || gateway.refused) return out;
+  if (!gateway.service || gateway.refused || awaits_balancer(gateway, now)) return out;
   auto add = [&](std::string_view type, std::string_view value) {
     if (!value.empty() && out.size() < 16) out.push_back(json::object{{"type", type}, {"value", value}});
   };
   for (auto& entry : services::ingress_of(*gateway.service)) {
-    auto is_missing = [&](auto& each) { return !each.refused && !services::ingress_serves(entry, "TCP", each.port); };
-    if (std::ranges::any_of(gateway.listeners, is_missing)) continue;
     add("IPAddress", api::string_at(entry, {"ip"}));
     add("Hostname", api::string_at(entry, {"hostname"}));
   }

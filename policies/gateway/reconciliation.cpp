@@ -109,6 +109,8 @@ objection why_not_served(const resolved_gateway& gateway, const resolved_listene
   if (listener.refused) return {"Invalid", listener.refused.message};
   if (listener.lacks_certificate) return {"Invalid", listener.unresolved.message};
   if (proxy_port(gateway, listener) == 0) return {"Pending", "the Gateway's Service does not have its port yet"};
+  if (balancer_lacks(gateway, listener.port))
+    return {"Pending", "the load balancer has not taken its port; the events of the Gateway's Service say why"};
   return {};
 }
 
@@ -140,7 +142,7 @@ json::object listener_status(const resolution& resolved, const resolved_gateway&
 objection why_not_served(const resolved_gateway& gateway, const json::array& addresses, const std::string& service) {
   if (gateway.refused) return {"Invalid", gateway.refused.message};
   if (gateway.name_taken) return {"AddressNotAssigned", service + " belongs to somebody else"};
-  if (addresses.empty()) return {"AddressNotAssigned", service + " has not been made yet"};
+  if (addresses.empty()) return {"AddressNotAssigned", service + " has no address yet"};
   for (auto& wanted : list_at(gateway.object->spec(), {"addresses"})) {
     auto text = api::string_at(wanted, {"value"});
     auto is_it = [&](auto& each) { return api::string_at(each, {"value"}) == text; };
@@ -148,7 +150,7 @@ objection why_not_served(const resolved_gateway& gateway, const json::array& add
       return {"AddressNotUsable", service + " does not have the address " + in_quotes(text) +
                                       "; it asks for the first one, and its events say why it waits"};
   }
-  if (std::ranges::all_of(gateway.listeners, [&](auto& each) { return proxy_port(gateway, each) == 0; }))
+  if (std::ranges::all_of(gateway.listeners, [&](auto& each) { return bool(why_not_served(gateway, each)); }))
     return {"Invalid", "no listener can be served"};
   return {};
 }
@@ -162,7 +164,7 @@ json::object gateway_status(const resolution& resolved, const resolved_gateway& 
     conditions.set("Accepted", true, "ListenersNotValid", "the listener " + in_quotes(invalid->name) + " is refused");
   else
     conditions.set("Accepted", gateway.refused, wants_sets ? "ListenerSets are not supported, and are left out" : "");
-  auto addresses = addresses_of(gateway);
+  auto addresses = addresses_of(gateway, now);
   const auto service = "the Service " + in_quotes(service_key(object).name);
   const bool inside = !addresses.empty() &&
                       api::string_at(addresses[0], {"value"}) == api::string_at(gateway.service->spec(), {"clusterIP"});
