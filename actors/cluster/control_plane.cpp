@@ -13,6 +13,7 @@
 #include "actors/election/election.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/state.hpp"
+#include "actors/ingress/gateways.hpp"
 #include "actors/ingress/status.hpp"
 #include "actors/metrics/collector.hpp"
 #include "actors/node_api/excerpts.hpp"
@@ -134,6 +135,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
   add(ingress::status_controller);
   add(controller::flow_configuration);
   add([env = p.env] { return controller::policy_status(env); });
+  add(ingress::gateway_controller);
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
   add([pem = p.authority_pem] { return controller::root_certificate(pem); });
