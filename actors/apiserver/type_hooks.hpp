@@ -17,5 +17,6 @@ struct type_hooks {
 // Services (services.cpp).
 void note_addresses(worker_state& w, const write_intent& intent, const operation& op, std::int64_t revision);
 void forget_addresses(worker_state& w);
+void take_address(worker_state& w, const write_ptr& x); ///< for an IPAddress
 
 } // namespace troupe::actors::apiserver

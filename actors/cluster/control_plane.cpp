@@ -129,7 +129,8 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
         controller::disruption, controller::stateful_set, controller::daemon_set, controller::job, controller::cron_job,
         controller::claim_protection, controller::volume_protection, controller::persistent_volumes,
         controller::ephemeral_volumes, controller::volume_attachments, controller::node_ttl, controller::unused_tokens,
-        controller::bootstrap_tokens, controller::definition_names, controller::definition_removal})
+        controller::bootstrap_tokens, controller::definition_names, controller::definition_removal,
+        controller::resource_claims, controller::service_addresses})
     add(make);
   add(ingress::status_controller);
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });

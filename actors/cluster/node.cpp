@@ -3,6 +3,7 @@
 #include "actors/cluster/machine_shutdown.hpp"
 #include "actors/cluster/runtime.hpp"
 #include "actors/csi/drivers.hpp"
+#include "actors/devices/claims.hpp"
 #include "actors/devices/devices.hpp"
 #include "actors/dns/dns.hpp"
 #include "actors/ingress/driver.hpp"
@@ -158,6 +159,9 @@ caf::actor spawn_volume_plugins(caf::actor_system& system, const cluster_config&
                                 const std::shared_ptr<node_helpers>& helpers) {
   csi::drivers_config d{.node = c.node_name, .home = c.data_dir};
   if (p.recorder) d.recorder = *p.recorder;
+  d.others = [to = caf::actor_cast<caf::actor>(helpers->resource_claims)](const std::string& socket, bool there) {
+    caf::anon_send(to, offer_atom::value, socket, there);
+  };
   mounts::mounter_config m{.node = c.node_name, .home = c.data_dir};
   if (auto* path = std::getenv("PATH")) m.path = path;
   auto drivers = system.spawn(csi::drivers, p.env, p.directory, std::move(d));
@@ -186,6 +190,12 @@ child_spec real_node(const cluster_config& c, const node_parts& p) {
                     helpers->directories =
                         spawn_blocking(system, *env, kubelet::directory_volumes, c.data_dir + "/volumes");
                     return caf::actor_cast<caf::actor>(helpers->directories);
+                  }),
+                  // Before the drivers of volumes, which find its drivers too and must do so again when it is new.
+                  helper("resource_claims", [=](caf::actor_system& system) {
+                    helpers->resource_claims = system.spawn(devices::resource_claims, p.env, p.directory,
+                                                            devices::claims_config{c.node_name, c.data_dir + "/dra"});
+                    return caf::actor_cast<caf::actor>(helpers->resource_claims);
                   }),
                   helper("drivers",
                          [=](caf::actor_system& system) { return spawn_volume_plugins(system, c, p, helpers); }),
@@ -264,6 +274,7 @@ child_spec node_of(const node_parts& p, const std::string& name, std::shared_ptr
                             k.sources = helpers->sources;
                             k.manifests = helpers->manifests;
                             k.devices = helpers->devices;
+                            k.resource_claims = helpers->resource_claims;
                             auto made = parent->spawn(kubelet::kubelet, p.env, p.directory, std::move(k));
                             parent->send(p.directory, offer_atom::value, "kubelet/" + name,
                                          caf::actor_cast<caf::strong_actor_ptr>(made));

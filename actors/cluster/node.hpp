@@ -45,6 +45,7 @@ struct node_helpers {
   kubelet::sources_actor sources;
   kubelet::manifests_actor manifests;
   kubelet::devices_actor devices;
+  kubelet::resource_claims_actor resource_claims;
 };
 
 /// One node: its runtime and helpers, then the kubelet that holds their handles, below a supervisor of their own. When

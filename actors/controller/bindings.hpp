@@ -29,6 +29,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding endpoints();
 [[nodiscard]] binding endpoint_slices();
 [[nodiscard]] binding mirrored_endpoints();
+[[nodiscard]] binding service_addresses();
 // Namespaces; `certificate` is the cluster's CA as PEM
 [[nodiscard]] binding namespace_deletion();
 [[nodiscard]] binding service_account();
@@ -43,6 +44,8 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding persistent_volumes();
 [[nodiscard]] binding ephemeral_volumes();
 [[nodiscard]] binding volume_attachments();
+// Devices
+[[nodiscard]] binding resource_claims();
 // Access
 [[nodiscard]] binding role_aggregation();
 /// `make` gives a token for an account that holds as long as it is in the Secret of that name.

@@ -25,6 +25,8 @@ struct drivers_config {
   caf::timespan attach_limit = std::chrono::seconds(90);  ///< then the pod is told, and asks again
   caf::timespan renew_interval = std::chrono::minutes(1); ///< of volumes that their drivers keep fresh
   events::recorder_actor recorder = {};                   ///< null: no events
+  /// Is told of sockets of other kinds of plugins, and of all that go. May be null.
+  std::function<void(const std::string& socket, bool there)> others = nullptr;
 };
 
 using renew_atom = caf::atom_constant<caf::atom("renew")>;

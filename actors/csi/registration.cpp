@@ -75,7 +75,10 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
     each.next = env->now() + std::chrono::duration_cast<api::duration>(each.pause);
   };
   if (!found) return done(found.error());
-  if (!*found) return done({}); // Another kind of plugin.
+  if (!*found) { // Another kind of plugin.
+    if (config.others) config.others(socket, true);
+    return done({});
+  }
   auto d = std::make_shared<const driver>(std::move(**found));
   enter(d, [this, socket, d, done](const std::string& problem) {
     if (problem.empty()) {
@@ -135,6 +138,7 @@ void drivers_state::enter_csi_node(const driver_ptr& d, const api::object_ptr& n
 void drivers_state::leave(const std::string& socket) {
   auto gone = std::move(doors[socket]);
   doors.erase(socket);
+  if (config.others) config.others(socket, false);
   auto found = known.find(gone.driver);
   if (found == known.end()) return;
   known.erase(found);

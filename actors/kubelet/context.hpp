@@ -11,6 +11,7 @@
 #include "actors/kubelet/probe_counts.hpp"
 #include "actors/kubelet/prober.hpp"
 #include "actors/kubelet/puller.hpp"
+#include "actors/kubelet/resource_claims.hpp"
 #include "actors/kubelet/shutdown_manager.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "actors/kubelet/user_ranges.hpp"
@@ -46,6 +47,7 @@ struct kubelet_config {
   volume_plugin_actor drivers;         ///< for volumes that drivers bring; null: there are none
   sources_actor sources;
   devices_actor devices;               ///< null: there are no device plugins
+  resource_claims_actor resource_claims; ///< null: claims for devices are not prepared
   manifests_actor manifests;           ///< null: there are no static pods
   events::recorder_actor recorder;     ///< null: no events
 

@@ -155,6 +155,7 @@ void kubelet_state::settle() {
   arm_rotation();
   for (auto& pod : desired) spawn_pod(std::string(pod->uid()), pod);
   remove_orphans();
+  tell_pods_of_node(ctx->config.resource_claims, desired);
   desired.clear();
   inventory = {};
 }

@@ -181,6 +181,7 @@ struct pod_state {
   std::int64_t resize_refused = 0;         ///< generation of the pod that it was
   bool writing = false;                    ///< a status write is under way
   bool finishing = false, cleaned = false; ///< clean-up is under way, is done
+  claims_return devices_return{};          ///< of its resource claims
   api::duration write_pause{};             ///< after the last failed write
 };
 

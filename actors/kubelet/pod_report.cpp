@@ -40,6 +40,8 @@ void pod_state::report() {
   auto status = node::pod_status(*pod, record, now());
   auto patch = difference(pod->status(), status);
   if (patch.empty()) return;
+  auto phase = api::string_at(status, {"phase"});
+  if ((phase == "Succeeded" || phase == "Failed") && !returned_resource_claims(*this)) return;
   // A pod that just began is expected to run in a moment: one write then says it all.
   bool first = !pod->status().contains("containerStatuses") && api::string_at(status, {"phase"}) == "Pending";
   bool trouble = std::any_of(record.containers.begin(), record.containers.end(),

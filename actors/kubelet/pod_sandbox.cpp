@@ -15,14 +15,15 @@ void pod_state::make_sandbox() {
   if (!record.sandbox_id.empty()) return retire_sandbox();
   if (auto why = node::sandbox_complaint(*pod, ctx->config.abilities); !why.empty()) return sandbox_failed(why);
   record.sandbox_busy = true;
-  admit_devices([this] {
-    mount_volumes([this] {
+  auto go_on = [this] {
+    if (!record.ending) return find_handler();
+    record.sandbox_busy = false;
+    sync();
+  };
+  admit_devices([this, go_on] {
+    mount_volumes([this, go_on] {
       mounted = true;
-      if (record.ending) {
-        record.sandbox_busy = false;
-        return sync();
-      }
-      find_handler();
+      record.ending ? go_on() : prepare_resource_claims(*this, go_on);
     });
   });
 }

@@ -23,7 +23,8 @@ void pod_state::end_step() {
               std::any_of(record.containers.begin(), record.containers.end(), [](auto& c) { return c.second.busy; });
   auto stages = node::stop_stages(*pod, record);
   if (stages.empty()) {
-    busy ? give_up_claims() : finish();
+    if (busy) give_up_claims();
+    else if (returned_resource_claims(*this)) finish();
     return;
   }
   auto grace = std::min(gone ? grace_when_gone : node::grace_seconds(*pod), grace_max);

@@ -16,6 +16,7 @@ struct start_job {
   shared<found_objects> found;                     ///< null without sources
   std::deque<policies::node::wanted_image> images; ///< still to be found; the first one is being looked for
   shared<device_grant> devices;                    ///< null: not asked for
+  shared<device_grant> claimed_devices;            ///< the same of resource claims
   shared<policies::node::env_file_texts> files;    ///< that variables come from; null: not read yet
   runtime::image_info image;
   bool pulling = false;

@@ -39,8 +39,15 @@ std::shared_ptr<void> watch_machine(std::function<void()> changed) {
 } // namespace
 
 void routes_state::changed(const informer::update& u) {
-  informer::apply(objects, u);
-  if (armed) return;
+  if (u.type.resource == "services") {
+    if (u.replace) outlying.clear();
+    for (auto& c : u.changes) outlying.set((c.after ? c.after : c.before)->key(), c.after.pointer().get());
+    if (outlying.all() == cluster.outlying) return;
+  } else {
+    informer::apply(objects, u);
+    nodes_listed = true;
+  }
+  if (armed || !nodes_listed) return;
   armed = true;
   self->delayed_send(self, config.settle, tick_atom::value);
 }
@@ -50,7 +57,9 @@ void routes_state::look() {
   auto found = policy::nodes_of(objects, cluster.self, cluster.cluster);
   node_problems = std::move(found.problems);
   // Most changes of nodes are reports of their health.
-  if (known && found.nodes == cluster.nodes) return;
+  auto addresses = outlying.all();
+  if (known && found.nodes == cluster.nodes && addresses == cluster.outlying) return;
+  cluster.outlying = std::move(addresses);
   cluster.nodes = std::move(found.nodes);
   known = false;
   write();
@@ -145,7 +154,8 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
     return {};
   }
   s.cluster = std::move(*view);
-  for (auto& role : {std::string("informer/nodes"), "kubelet/" + s.config.node_name})
+  s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
+  for (auto& role : {std::string("informer/nodes"), std::string("informer/services"), "kubelet/" + s.config.node_name})
     self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
   if (watch)
     s.watch = watch([weak = self->address()] {

@@ -6,6 +6,7 @@
 #include "actors/network/config.hpp"
 #include "actors/network/interface.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/services/outlying_addresses.hpp"
 #include <functional>
 #include <memory>
 
@@ -30,9 +31,11 @@ struct routes_state {
 
   self_pointer self;
   routes_config config;
-  policies::network::cluster_view cluster; ///< all but its nodes is fixed
+  policies::network::cluster_view cluster; ///< all but its nodes and outlying addresses is fixed
   kernel_actor kernel;
   api::object_table objects;
+  bool nodes_listed = false;
+  policies::services::outlying_addresses outlying;
   std::vector<std::string> problems; ///< told last; each set of them is logged once
   std::vector<std::string> node_problems; ///< of the nodes' objects
   std::vector<host_problem> host_problems; ///< of this machine, told last

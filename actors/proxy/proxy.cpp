@@ -25,6 +25,7 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
+  s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
   s.kernel = std::move(kernel);
   // They end together: without its kernel actor a proxy does not know what the table holds, and the kernel actor has a
   // thread that nobody else would end.

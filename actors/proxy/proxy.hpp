@@ -7,6 +7,7 @@
 #include "actors/proxy/health_ports.hpp"
 #include "actors/proxy/interface.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/services/outlying_addresses.hpp"
 #include "policies/services/route_table.hpp"
 
 namespace troupe::actors::proxy {
@@ -32,6 +33,8 @@ struct proxy_state {
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; exactly the labelled ones of `slices`
   std::set<api::object_key> dirty; ///< services whose rules may have changed
   policies::services::route_table routes;
+  policies::services::outlying_addresses outlying;
+  std::set<policies::services::ipv4> outlying_taken; ///< what the kernel was told of them
   health_ports health;
   bool known = false;   ///< the kernel holds what `routes` says was taken
   bool writing = false; ///< a job is with the kernel: the next one waits for its answer

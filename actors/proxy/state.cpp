@@ -81,7 +81,9 @@ void proxy_state::flush() {
   for (auto& key : dirty) {
     services_policy::service_routes next;
     std::optional<services_policy::health_check> check;
-    if (auto service = services.find(key)) {
+    auto service = services.find(key);
+    outlying.set(key, service.get());
+    if (service) {
       std::vector<api::object_ptr> of_service;
       if (auto all = slices_of.find(key); all != slices_of.end())
         for (auto& slice : all->second)
@@ -98,11 +100,14 @@ void proxy_state::flush() {
 
 void proxy_state::write(bool replace) {
   auto change = replace ? routes.take_all() : routes.take();
-  if (change.empty() && !replace) return;
+  auto now = outlying.all(), before = std::exchange(outlying_taken, now);
+  if (change.empty() && !replace && now == before) return;
   writing = true;
   auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed), to_kernel(change.added),
                                                               std::move(change.hairpins_removed),
-                                                              std::move(change.hairpins_added)});
+                                                              std::move(change.hairpins_added),
+                                                              {before.begin(), before.end()},
+                                                              {now.begin(), now.end()}});
   self->request(kernel, config.kernel_timeout, write_atom::value, kernel_job{what, replace})
       .then(
           [this, replace](std::uint64_t) {

@@ -22,8 +22,10 @@ void scheduler_state::run() {
   for (std::size_t tried = 0; tried < config.batch_max && writes < config.writes_max; ++tried) {
     auto pod = queue.take(now);
     if (!pod) break;
-    constexpr std::size_t storage_types = 6;
-    if (!pod->claims.empty() && storage_known.size() < storage_types) queue.failed(pod->key, now);
+    constexpr std::size_t storage_types = 6, device_types = 3;
+    bool early = (!pod->claims.empty() && storage_known.size() < storage_types) ||
+                 (devices_known.size() < device_types && policies::dra::has_claims(*pod->object));
+    if (early) queue.failed(pod->key, now);
     else place(pod);
   }
   if (queue.active() != 0) wake();
@@ -61,7 +63,7 @@ api::json::object describe(const scheduler_state& s) {
           {"nodes", s.all.size()},
           {"pods", s.all.pods().size()},
           {"assumed", s.assumed.size()},
-          {"waitingForClaims", s.reserved.size()},
+          {"waitingForClaims", s.reserved.size() + s.claiming.size()},
           {"writesUnderWay", s.writes},
           {"active", s.queue.active()},
           {"backingOff", s.queue.backing_off()},
@@ -76,6 +78,7 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
+  s.directory = dir;
   s.chance = s.env->random();
   s.queue = policies::scheduling::scheduling_queue(s.config.queue);
   s.how = policies::scheduling::algorithm(policies::scheduling::default_plugins(), s.config.search);

@@ -33,7 +33,9 @@ void scheduler_state::place(const scheduling::pod_ptr& pod) {
   meter.duration->observe(took.count());
   if (!chosen) meter.refused->observe(took.count());
   (chosen ? meter.scheduled : meter.unschedulable)->fetch_add(1, std::memory_order_relaxed);
-  if (chosen && scheduling::claims_bound(*pod, all.storage))
+  if (chosen && policies::dra::has_claims(*pod->object))
+    reserve_devices(pod, chosen->node);
+  else if (chosen && scheduling::claims_bound(*pod, all.storage))
     bind(pod, chosen->node);
   else if (chosen)
     reserve(pod, chosen->node);
@@ -67,6 +69,7 @@ void scheduler_state::bound(const scheduling::pod_ptr& pod, const std::string& n
 
 void scheduler_state::release(const scheduling::pod_ptr& pod, const std::string& node, std::string why) {
   reserved.erase(pod->key);
+  forget_devices(pod->key, true);
   auto found = assumed.find(pod->key);
   if (found == assumed.end() || found->second != pod->uid) return; // Seen bound, or gone.
   assumed.erase(found);

@@ -1,4 +1,5 @@
 #include "actors/scheduler/scheduler.hpp"
+#include <algorithm>
 #include <set>
 
 namespace troupe::actors::scheduler {
@@ -17,6 +18,7 @@ bool finished(const api::object& pod) {
 void scheduler_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
   if (role == "apiserver") {
     api = caf::actor_cast<apiserver::apiserver_actor>(player);
+    look_at_devices();
     wake();
   } else if (role == "events") {
     recorder = caf::actor_cast<events::recorder_actor>(player);
@@ -35,6 +37,8 @@ void scheduler_state::changed(const informer::update& u) {
     nodes_changed(u);
   else if (u.type.resource == "namespaces")
     namespaces_changed(u);
+  else if (u.type.group == policies::dra::claims_type.group)
+    devices_changed(u);
   else
     storage_changed(u);
   wake();
@@ -84,6 +88,7 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
     bool news = assumed.erase(key) != 0 || !on_node || on_node->object->labels() != object->labels();
     queue.erase(key);
     reserved.erase(key);
+    forget_devices(key, true);
     all.withdraw(key);
     all.put_pod(scheduling::make_pod_info(object));
     if (news) pod_came(std::string(api::string_at(object->spec(), {"nodeName"})));
@@ -95,6 +100,12 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
     queue.erase(key);
     all.withdraw(key);
     return;
+  }
+  if (policies::dra::has_claims(*object)) {
+    follow_devices();
+    // It comes again when the controller has made its claims.
+    auto claims = policies::dra::claims_of(object->body());
+    if (std::ranges::any_of(claims, [](auto& each) { return each.claim.empty(); })) return queue.erase(key);
   }
   auto pod = scheduling::make_pod_info(object);
   if (!pod->nominated_node.empty()) all.nominate(pod, pod->nominated_node);
@@ -135,6 +146,7 @@ void scheduler_state::storage_changed(const informer::update& u) {
 
 void scheduler_state::pod_gone(const api::object_key& key) {
   reserved.erase(key);
+  forget_devices(key, true);
   assumed.erase(key);
   queue.erase(key);
   all.withdraw(key);

@@ -23,6 +23,7 @@ void scheduler_state::refuse(const scheduling::pod_ptr& pod, scheduling::diagnos
     else if (!result.waiting)
       all.withdraw(pod->key);
   }
+  deallocate_claims(pod, why);
   queue.rejected(pod->key, why.rejectors, self->clock().now());
   report(pod, {"Unschedulable", why.text(), nominated});
 }

@@ -69,6 +69,33 @@ struct scheduler_state {
   /// The pod is not going to the node after all; it is tried again.
   void release(const policies::scheduling::pod_ptr& pod, const std::string& node, std::string why);
 
+  /// A pod that is assumed on its node and waits for its claims.
+  struct reservation {
+    policies::scheduling::pod_ptr pod;
+    std::string node;
+    std::size_t open = 0; ///< writes under way
+    std::map<api::object_key, std::int64_t> written = {}; ///< claims and volumes chosen, with their revisions
+  };
+
+  // Pods with claims for devices (devices.cpp).
+  struct device_reservation : reservation {
+    std::vector<api::object_key> allocating = {}; ///< claims whose allocations are assumed
+  };
+  using device_reservation_ptr = std::shared_ptr<device_reservation>;
+  void follow_devices();
+  void devices_changed(const informer::update& u);
+  /// Pods that use the claim are tried again; null: all that wait for devices.
+  void wake_for_devices(const api::object* claim);
+  void reserve_devices(const policies::scheduling::pod_ptr& pod, const std::string& node);
+  void allocate_claim(const device_reservation_ptr& mine, const api::object_ptr& claim, api::json::object allocation);
+  /// `to_allocate`: what the claim gets after this write.
+  void write_claim(const device_reservation_ptr& mine, shared<apiserver::call> call,
+                   std::optional<api::json::object> to_allocate);
+  void look_at_devices();
+  /// `freed`: what was assumed for the pod may not have been written.
+  void forget_devices(const api::object_key& pod, bool freed);
+  void deallocate_claims(const policies::scheduling::pod_ptr& pod, const policies::scheduling::diagnosis& why);
+
   // Where no node does (refuse.cpp).
   void refuse(const policies::scheduling::pod_ptr& pod, policies::scheduling::diagnosis why);
   void evict(const policies::scheduling::pod_ptr& pod, const policies::scheduling::preemption_result& how);
@@ -77,6 +104,7 @@ struct scheduler_state {
   self_pointer self;
   environment_ptr env;
   scheduler_config config;
+  directory::directory_actor directory;
   random_source chance;
   apiserver::apiserver_actor api; ///< null while there is no API server
   events::recorder_actor recorder;
@@ -85,15 +113,10 @@ struct scheduler_state {
   policies::scheduling::scheduling_queue queue;
   /// Pods that are on their node in `all` although the informer has not shown it yet, with their uids.
   std::unordered_map<api::object_key, std::string> assumed;
-  /// A pod that is assumed on its node and waits for its claims.
-  struct reservation {
-    policies::scheduling::pod_ptr pod;
-    std::string node;
-    std::size_t open = 0; ///< writes under way
-    std::map<api::object_key, std::int64_t> written = {}; ///< claims and volumes chosen, with their revisions
-  };
-  std::map<api::object_key, reservation> reserved;
-  std::set<std::string> storage_known; ///< types whose first lists are in
+  std::map<api::object_key, reservation> reserved;            ///< wait for volumes
+  std::map<api::object_key, device_reservation_ptr> claiming; ///< wait for devices
+  std::set<std::string> storage_known, devices_known;         ///< types whose first lists are in
+  bool follows_devices = false;                               ///< from the first pod with resource claims on
   std::size_t writes = 0;
   scheduler_meter meter;
   bool pods_known = false, nodes_known = false, budgets_known = false; ///< nothing is placed before all are

@@ -1,11 +1,16 @@
 #include "net/devices/client.hpp"
+#include "net/devices/dra_client.hpp"
 #include "net/devices/plugin.grpc.pb.h"
+#include "net/process/fd.hpp"
 #include <array>
 #include <chrono>
 #include <grpc/support/log.h>
 #include <grpcpp/create_channel.h>
+#include <grpcpp/impl/client_unary_call.h>
 #include <grpcpp/security/credentials.h>
 #include <string_view>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 namespace troupe::net::devices {
 
@@ -30,6 +35,19 @@ std::string text_of(const grpc::Status& s) {
       "DataLoss", "Unauthenticated"};
   auto at = static_cast<std::size_t>(s.error_code());
   return "rpc error: code = " + std::string(at < names.size() ? names[at] : "Unknown") + " desc = " + s.error_message();
+}
+
+template <class Response>
+answer<Response> ask_driver(const dra_client& driver, const char* verb, const dra::Request& request) {
+  using message = google::protobuf::MessageLite;
+  auto path = "/k8s.io.kubelet.pkg.apis.dra." + driver.service + "/" + verb;
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + limit);
+  Response out;
+  auto done = grpc::internal::BlockingUnaryCall<dra::Request, Response, message, message>(
+      open(driver.socket).get(), {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC}, &context, request, &out);
+  if (!done.ok()) return tl::unexpected(text_of(done));
+  return out;
 }
 
 } // namespace
@@ -79,5 +97,22 @@ std::string client::watch(const std::function<void(const v1beta1::ListAndWatchRe
 }
 
 void client::stop() { stub_->watching.TryCancel(); }
+
+answer<dra::PrepareResponse> dra_client::prepare(const dra::Request& r) const {
+  return ask_driver<dra::PrepareResponse>(*this, "NodePrepareResources", r);
+}
+answer<dra::UnprepareResponse> dra_client::unprepare(const dra::Request& r) const {
+  return ask_driver<dra::UnprepareResponse>(*this, "NodeUnprepareResources", r);
+}
+
+bool dra_client::listens() const {
+  sockaddr_un at{};
+  at.sun_family = AF_UNIX;
+  socket.copy(at.sun_path, sizeof at.sun_path - 1);
+  process::fd probe;
+  probe.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  return ::connect(probe.number(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 ||
+         (errno != ECONNREFUSED && errno != ENOENT);
+}
 
 } // namespace troupe::net::devices

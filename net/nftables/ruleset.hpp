@@ -58,6 +58,7 @@ struct balance {
 struct change {
   std::map<frontend, balance> removed, added;
   std::vector<std::uint32_t> hairpins_removed, hairpins_added;
+  std::vector<std::uint32_t> outlying_removed{}, outlying_added{}; ///< treated as if they were in `service_cidr`
 };
 
 /// Commands that make the table with its maps and fixed chains, in place of whatever has its name.

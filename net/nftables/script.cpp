@@ -39,8 +39,11 @@ void add_elements(elements& out, const frontend& f, const balance& b) {
 
 std::string hairpin(std::uint32_t a) { return fmt::format("{0} . {0}", text(a)); }
 
-elements elements_of(const std::map<frontend, balance>& fronts, const std::vector<std::uint32_t>& hairpins) {
+elements elements_of(const std::map<frontend, balance>& fronts, const std::vector<std::uint32_t>& hairpins,
+                     const std::vector<std::uint32_t>& outlying) {
   elements out;
+  for (auto a : outlying)
+    out[{"vips", text(a)}] = "";
   for (auto& [f, b] : fronts)
     add_elements(out, f, b);
   for (auto a : hairpins)
@@ -80,7 +83,8 @@ std::string missing_chains(const table_config& c, const std::map<frontend, balan
 } // namespace
 
 std::string script_writer::apply(const change& c) {
-  auto before = elements_of(c.removed, c.hairpins_removed), after = elements_of(c.added, c.hairpins_added);
+  auto before = elements_of(c.removed, c.hairpins_removed, c.outlying_removed),
+       after = elements_of(c.added, c.hairpins_added, c.outlying_added);
   for (auto at = before.begin(); at != before.end();) {
     auto same = after.find(at->first);
     if (same != after.end() && same->second == at->second) {
@@ -99,7 +103,7 @@ std::vector<std::string> script_writer::replace(const change& all, std::size_t e
   chains_.clear();
   // The first transaction has all chains; a verdict may come before its endpoints for the time of a few transactions.
   std::vector<std::string> out{fresh_table(config_) + missing_chains(config_, all.added, chains_)};
-  auto content = elements_of(all.added, all.hairpins_added);
+  auto content = elements_of(all.added, all.hairpins_added, all.outlying_added);
   std::size_t left = elements_max;
   for (auto at = content.cbegin(); at != content.cend();) {
     if (left == 0) {

@@ -66,6 +66,7 @@ std::span<const plugin> chain() {
       {"CertificateApproval, CertificateSigning and CertificateSubjectRestriction", {}, {}, check_requests},
       {"PodResize", find_resized_node, {}, check_pod_resize, {nodes}},
       {"PersistentVolumeClaimResize", {}, {}, check_claim_growth, {storage_classes}},
+      {"DRAAdminAccess", {}, {}, check_device_access, {namespaces}},
   };
   return all;
 }

@@ -287,6 +287,9 @@ outcome restrict_node(const request& req, const lookup& view) {
   if (group == "coordination.k8s.io" && resource == "leases") return check_lease(req, node);
   if (group == "storage.k8s.io" && resource == "csinodes" && asked_name(req) != node)
     return refuse(req, "can only access CSINode with the same name as the requesting node");
+  if (group == "resource.k8s.io" && resource == "resourceslices" && req.what == operation::create &&
+      node_of(req.object) != node)
+    return refuse(req, "can only create ResourceSlice with the same NodeName as the requesting node");
   return {};
 }
 

@@ -51,6 +51,8 @@ void apply_default_classes(request& req, const lookup& view);
 /// New claims and volumes are held while somebody uses them.
 void protect_storage(request& req);
 [[nodiscard]] outcome check_claim_growth(const request& req, const lookup& view);
+/// Claims get devices that others use only in namespaces that are labelled for it.
+[[nodiscard]] outcome check_device_access(const request& req, const lookup& view);
 
 /// 403 in the words of admission: the name is that of the URL, of the object, or its generateName.
 [[nodiscard]] api::failure refuse(const request& req, std::string_view why);

@@ -4,7 +4,7 @@ troupe_library(NAME policies_authorization
           reconciliation.cpp role_index.cpp
   APART component_roles.cpp default_roles.cpp
   LINKS policies_api
-  PRIVATE_LINKS policies_volumes)
+  PRIVATE_LINKS policies_dra policies_volumes)
 
 set(default_objects ${CMAKE_CURRENT_SOURCE_DIR}/default_objects.json)
 troupe_embeds(default_roles.cpp "TROUPE_DEFAULT_OBJECTS=\"${default_objects}\"" ${default_objects})

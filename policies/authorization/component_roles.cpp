@@ -29,6 +29,9 @@ json::array scheduler() {
           rule(read, {"policy"}, {"poddisruptionbudgets"}),
           rule({"get", "list", "watch", "patch", "update"}, {""}, {"persistentvolumeclaims", "persistentvolumes"}),
           rule(read, {"storage.k8s.io"}, {"csinodes", "csidrivers", "csistoragecapacities", "storageclasses"}),
+          rule(read, {"resource.k8s.io"}, {"deviceclasses", "resourceslices"}),
+          rule({"get", "list", "watch", "patch", "update"}, {"resource.k8s.io"},
+               {"resourceclaims", "resourceclaims/status"}),
           rule({"create"}, {"authentication.k8s.io"}, {"tokenreviews"}),
           rule({"create"}, {"authorization.k8s.io"}, {"subjectaccessreviews"})};
 }
@@ -46,6 +49,8 @@ json::array controller_manager() {
           rule({"create"}, {"discovery.k8s.io"}, {"endpointslices"}),
           rule({"create"}, {"coordination.k8s.io"}, {"leases"}),
           rule({"create"}, {"storage.k8s.io"}, {"volumeattachments"}),
+          rule({"create"}, {"resource.k8s.io"}, {"resourceclaims"}),
+          rule({"create"}, {"networking.k8s.io"}, {"ipaddresses"}),
           rule({"create"}, {"authentication.k8s.io"}, {"tokenreviews"}),
           rule({"create"}, {"authorization.k8s.io"}, {"subjectaccessreviews"}),
           rule({"sign"}, {"certificates.k8s.io"}, {"signers"},

@@ -1,5 +1,6 @@
 #include "policies/authorization/node_graph.hpp"
 #include "policies/authorization/pod_references.hpp"
+#include "policies/dra/claim.hpp"
 #include "policies/volumes/driver_volume.hpp"
 #include <algorithm>
 
@@ -35,6 +36,7 @@ std::optional<related> related_kind(std::string_view resource) noexcept {
   if (resource == "serviceaccounts") return related::service_account;
   if (resource == "persistentvolumeclaims") return related::claim;
   if (resource == "persistentvolumes") return related::volume;
+  if (resource == "resourceclaims") return related::resource_claim;
   return {};
 }
 
@@ -107,7 +109,8 @@ void node_graph::put_pod(const api::object& pod) {
   auto [at, fresh] = pods_.try_emplace(std::move(path));
   auto& known = at->second;
   auto ephemeral = ephemeral_containers(pod);
-  if (!fresh && known.node->name == node && known.uid == pod.uid() && known.ephemeral == ephemeral) return;
+  bool same = !fresh && known.node->name == node && known.uid == pod.uid() && known.ephemeral == ephemeral;
+  if (same && !dra::has_claims(pod)) return;
   auto [home, new_node] = nodes_.try_emplace(std::string(node));
   if (new_node) home->second.name = home->first;
   pod_entry next{&home->second, std::string(pod.uid()), ephemeral, {}};
@@ -123,6 +126,8 @@ void node_graph::put_pod(const api::object& pod) {
     visit_secrets(pod.body(), [&](std::string_view name) { use(related::secret, name); });
     visit_config_maps(pod.body(), [&](std::string_view name) { use(related::config_map, name); });
     visit_claims(pod.body(), [&](std::string_view name) { use(related::claim, name); });
+    for (auto& entry : dra::claims_of(pod.body()))
+      if (!entry.claim.empty()) use(related::resource_claim, entry.claim);
   }
   next.node->pods.push_back(&known);
   // The new references are in before the old ones go, so that what stays is never lost in between.

@@ -14,12 +14,12 @@
 namespace troupe::policies::authorization {
 
 /// What a node can be related to by its pods.
-enum class related : std::uint8_t { secret, config_map, service_account, claim, volume };
-/// The kind of a core resource ("secrets", …), or nothing for others.
+enum class related : std::uint8_t { secret, config_map, service_account, claim, volume, resource_claim };
+/// The kind of a resource ("secrets", …), or nothing for others.
 [[nodiscard]] std::optional<related> related_kind(std::string_view resource) noexcept;
 
 /// Kubernetes' graph of nodes and the objects that their pods use, kept up to date pod by pod:
-///   node ← pod ← secret, config map, service account, claim;  claim ← volume ← secret.
+///   node ← pod ← secret, config map, service account, claim, resource claim;  claim ← volume ← secret.
 /// Every object knows its nodes with the number of paths, so that a question costs one look-up whatever the number of
 /// pods, and a change costs the references of one pod.
 class node_graph final : public node_references {
@@ -39,7 +39,7 @@ public:
   node_graph& operator=(const node_graph&) = delete;
 
   /// Takes in a pod as it is now. One that is not bound is forgotten; one of the same uid, node and number of ephemeral
-  /// containers costs a look-up, because nothing else that it refers to can change.
+  /// containers, and without resource claims, costs a look-up, because nothing else that it refers to can change.
   void put_pod(const api::object& pod);
   void erase_pod(const api::object_key& key);
   /// Takes in a PersistentVolume: its claim's nodes may read it and the secrets to mount it.
@@ -104,7 +104,7 @@ private:
   by_name<node_entry> nodes_;             ///< those with pods
   by_name<pod_entry> pods_;               ///< bound ones, by "ns/name"
   by_name<volume_entry> volumes_;         ///< claimed ones
-  by_name<vertex> vertices_[5];           ///< of each kind, by "ns/name"
+  by_name<vertex> vertices_[6];           ///< of each kind, by "ns/name"
 };
 
 } // namespace troupe::policies::authorization

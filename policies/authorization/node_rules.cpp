@@ -107,8 +107,8 @@ verdict node_object(const question& q) {
   return refused(fmt::format("node '{}' cannot read '{}', only its own Node object", q.node, q.r.name));
 }
 
-/// Whether the request selects the pods of the node and no others.
-bool own_pods_only(const question& q) {
+/// Whether the request selects the pods or slices of the node and no others.
+bool own_objects_only(const question& q) {
   auto selector = api::field_selector::parse(q.r.field_selector);
   return selector && std::ranges::any_of(selector->terms(), [&](auto& term) {
     return term.field == "spec.nodeName" && !term.negated && term.value == q.node;
@@ -124,7 +124,7 @@ verdict pod(const question& q) {
   // Mirror pods of static pods, and pods that have ended.
   if (one_of(q.r.verb, {"create", "delete"})) return allowed;
   if (!one_of(q.r.verb, {"list", "watch"})) return refused();
-  if (own_pods_only(q)) return allowed;
+  if (own_objects_only(q)) return allowed;
   if (!q.r.name.empty()) return by_reference(q);
   return refused("can only list/watch pods with spec.nodeName field selector");
 }
@@ -132,6 +132,14 @@ verdict pod(const question& q) {
 verdict attachment(const question& q) {
   if (q.r.verb != "get") return refused("can only get individual resources of this type");
   return by_reference(q);
+}
+
+verdict resource_slice(const question& q) {
+  if (!q.r.subresource.empty()) return refused("cannot authorize ResourceSlice subresources");
+  // The node of a new slice is in its body, which admission sees.
+  if (q.r.verb == "create") return allowed;
+  if (one_of(q.r.verb, {"list", "watch", "deletecollection"}) && own_objects_only(q)) return allowed;
+  return refused("can only list/watch/deletecollection resourceslices with nodeName field selector");
 }
 
 using rule = verdict (*)(const question&);
@@ -150,6 +158,8 @@ rule rule_of(const attributes& r) {
   if (r.api_group == "coordination.k8s.io" && r.resource == "leases") return lease;
   if (r.api_group == "storage.k8s.io" && r.resource == "csinodes") return csi_node;
   if (r.api_group == "storage.k8s.io" && r.resource == "volumeattachments") return attachment;
+  if (r.api_group == "resource.k8s.io" && r.resource == "resourceclaims") return get_one;
+  if (r.api_group == "resource.k8s.io" && r.resource == "resourceslices") return resource_slice;
   return nullptr;
 }
 

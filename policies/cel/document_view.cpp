@@ -1,4 +1,5 @@
 #include "policies/cel/document_view.hpp"
+#include "policies/cel/device_selector.hpp"
 #include "policies/cel/network_address.hpp"
 #include "policies/cel/text.hpp"
 #include "policies/cel/time_text.hpp"
@@ -100,6 +101,8 @@ boost::json::value written(context& run, const value& v, int depth, std::uint64_
 value view(context& run, const boost::json::value& document, const type* declared) {
   if (declared && declared->kind == kind::optional)
     return document.is_null() ? none_value() : run.optional(view(run, document, declared->parameters[0].get()));
+  if (declared && (declared->kind == kind::dyn || declared->kind == kind::opaque))
+    if (const auto of_device = view_device_value(run, document, *declared)) return *of_device;
   auto found = view_untyped(document);
   if (!declared || declared->kind == kind::dyn || found.kind == kind::null) return found;
   const auto wanted = declared->kind;

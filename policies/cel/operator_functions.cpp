@@ -1,3 +1,4 @@
+#include "policies/cel/device_selector.hpp"
 #include "policies/cel/functions.hpp"
 #include <cmath>
 #include <fmt/format.h>
@@ -145,7 +146,8 @@ value index_into(context& run, const value& container, const value& key, bool op
     return container.size == 0 ? container : index_into(run, *container.items, key, true);
   if (container.kind == kind::list) return index_list(run, container, key, optionally);
   if (!container.has_entries()) return no_overload();
-  const auto found = look_up(run, container, key);
+  auto found = look_up(run, container, key);
+  if (!found && has_all_domains(container)) found = run.map({});
   if (optionally) return found ? run.optional(*found) : none_value();
   return found ? *found : run.error("no such key: " + scalar_text(key));
 }

@@ -5,4 +5,4 @@ troupe_library(NAME policies_controllers
         job_pod.cpp job_scale.cpp job_status.cpp job_strays.cpp node_eviction.cpp replica_set.cpp stateful_set.cpp stateful_set_claims.cpp
         stateful_set_history.cpp stateful_set_pod.cpp stateful_set_status.cpp
   LINKS policies_api policies_schema policies_scheduling policies_volumes
-  PRIVATE_LINKS policies_admission policies_authorization policies_defaulting policies_mutations)
+  PRIVATE_LINKS policies_admission policies_authorization policies_defaulting policies_mutations policies_services policies_strategy)

@@ -21,6 +21,8 @@ bool filled(const json::value& value) {
   auto* list = value.if_array();
   return list ? !list->empty() : !text_of(value).empty();
 }
+bool is_true(const json::value& value) { return value.is_bool() && value.get_bool(); }
+bool evicts(const json::value& value) { return text_of(value) == "NoExecute"; }
 bool sctp(const json::value& value) { return text_of(value) == "SCTP"; }
 bool has_topology_mode(const json::value& value) {
   return any_member(value, [](auto key) { return key == "service.kubernetes.io/topology-mode"; });
@@ -43,8 +45,6 @@ bool remote_volume(const json::value& value) {
 }
 
 constexpr missing table[] = {
-    {"Pod", "spec.resourceClaims", filled, "is not looked at; the pods start without the devices",
-     "allocates devices, pods wait for them", ""},
     {"Pod", "spec.volumes[]", unknown_source, "no such volume can be mounted; the pods wait in ContainerCreating",
      "mounts it",
      "all others but claims, `csi`, `nfs`, `iscsi`, `image` and the six kinds that the kubelet fills itself"},
@@ -56,16 +56,20 @@ constexpr missing table[] = {
      "service.kubernetes.io/topology-mode is not looked at; all endpoints get the same share", "prefers near endpoints",
      "`service.kubernetes.io/topology-mode`"},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
-    {"IPAddress", "", nullptr, "is only stored; the addresses of services are not among these objects",
-     "has one for each address of a service", ""},
-    {"ServiceCIDR", "", nullptr, "is only stored; services get addresses from the first range alone",
-     "takes addresses from all ranges", ""},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},
-    {"ResourceClaim", "", nullptr, "is only stored; no devices are allocated", "allocates devices", ""},
-    {"ResourceClaimTemplate", "", nullptr, "is only stored; nothing makes claims from it", "makes one for each pod",
-     ""},
-    {"DeviceClass", "", nullptr, "is only stored; no devices are allocated", "allocates devices", ""},
+    {"DeviceClass", "spec.extendedResourceName", filled, "is not looked at; pods that ask for the resource wait",
+     "gives them devices of the class", ""},
+    {"ResourceClaim", "spec.devices.requests[].exactly.capacity", nullptr, "the claim is not allocated; its pods wait",
+     "allocates a part of a device", ""},
+    {"ResourceSlice", "spec.devices[].consumesCounters", filled, "the device is not allocated",
+     "allocates partitions that do not overlap", ""},
+    {"ResourceSlice", "spec.devices[].allowMultipleAllocations", is_true, "the device is not allocated",
+     "shares it among claims", ""},
+    {"ResourceSlice", "spec.devices[].bindingConditions", filled, "the device is not allocated",
+     "binds the pod when they hold", ""},
+    {"ResourceSlice", "spec.devices[].taints[].effect", evicts, "keeps new claims away; pods that have the device stay",
+     "evicts them, too", "`NoExecute`"},
     {"FlowSchema", "", nullptr, "is only stored; requests have no priorities", "sorts requests by it", ""},
     {"PriorityLevelConfiguration", "", nullptr, "is only stored; requests have no priorities",
      "limits the requests of each level", ""},

@@ -1,4 +1,5 @@
 #include "policies/inspection/gather.hpp"
+#include "policies/dra/claim.hpp"
 #include "policies/schema/registry.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -71,6 +72,9 @@ struct reader {
       for (auto& v : *volumes)
         if (auto name = api::string_at(v, {"persistentVolumeClaim", "claimName"}); !name.empty())
           if (auto found = object("persistentvolumeclaims", ns, name)) out.push_back(std::move(*found));
+    for (auto& entry : dra::claims_of(pod))
+      if (!entry.claim.empty())
+        if (auto found = object(dra::claims_type.text(), ns, entry.claim)) out.push_back(std::move(*found));
     return out;
   }
 

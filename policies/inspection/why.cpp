@@ -1,5 +1,6 @@
 #include "policies/inspection/why.hpp"
 #include "policies/coverage/missing.hpp"
+#include "policies/dra/claim.hpp"
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -139,8 +140,15 @@ bool container(witness& w, const json::value& c) {
 void pod(witness& w) {
   auto& o = w.e.object;
   if (api::string_at(o, {"spec", "nodeName"}).empty()) {
-    if (!w.say_condition("PodScheduled", "False"))
-      w.say("NotScheduled", "no scheduler has looked at it yet");
+    bool looked_at = w.say_condition("PodScheduled", "False"), waits = false;
+    for (auto& entry : dra::claims_of(o)) {
+      if (!entry.claim.empty()) continue;
+      w.say("ClaimNotCreated",
+            fmt::format("its claim {} has not been made from the template {}", entry.name, entry.from_template));
+      waits = true;
+    }
+    if (waits) w.say_warning();
+    else if (!looked_at) w.say("NotScheduled", "no scheduler has looked at it yet");
     return;
   }
   auto node = api::string_at(o, {"spec", "nodeName"});
@@ -241,6 +249,16 @@ void claim(witness& w) {
   w.say_warning();
 }
 
+void resource_claim(witness& w) {
+  for (auto& request : dra::list_at(w.e.object, {"spec", "devices", "requests"})) {
+    auto& others = dra::list_at(request, {"firstAvailable"});
+    auto type = others.empty() ? api::string_at(request, {"exactly", "deviceClassName"})
+                               : api::string_at(others.front(), {"deviceClassName"});
+    w.say("NotAllocated", fmt::format("its request {} gets devices of the class {} when a pod that uses it fits a node",
+                                      api::string_at(request, {"name"}), type));
+  }
+}
+
 /// Data that nobody reaches now, though the claim is bound.
 void data_out_of_reach(witness& w) {
   auto home = w.e.children.empty() ? std::string_view() : home_of(w.e.children.front());
@@ -283,6 +301,7 @@ void add(const evidence& e, std::vector<reason>& out) {
   else if (settled(o) && !(is(o, "CronJob") && w.e.controlled == false)) return;
   else if (is(o, "Pod")) pod(w);
   else if (is(o, "PersistentVolumeClaim")) claim(w);
+  else if (is(o, "ResourceClaim")) resource_claim(w);
   else if (is(o, "Node")) node(w);
   else workload(w);
   for (auto& each : e.below) add(each, out);
@@ -325,6 +344,7 @@ bool settled(const json::object& o) {
     auto phase = api::string_at(o, {"status", "phase"});
     return phase == "Bound" || phase == "Available";
   }
+  if (is(o, "ResourceClaim")) return api::find(o, {"status", "allocation"}) != nullptr;
   if (is(o, "Node")) return has(o, "Ready", "True") && !api::bool_at(o, {"spec", "unschedulable"});
   if (is(o, "Job")) return has(o, "Complete", "True");
   if (is(o, "DaemonSet"))

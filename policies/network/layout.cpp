@@ -36,9 +36,14 @@ tunnel tunnel_of(const cluster_view& c, const underlay& under) {
 
 void add_service_route(layout& out, const cluster_view& c, const machine_view& machine, const underlay& under) {
   if (!under.device) return;
-  bool covered = std::any_of(machine.foreign.begin(), machine.foreign.end(),
-                             [&](auto& to) { return to.contains(c.services); });
-  if (!covered) out.routes.insert({c.services, 0, under.device->name, c.self.address});
+  auto add = [&](const subnet& range) {
+    bool covered =
+        std::any_of(machine.foreign.begin(), machine.foreign.end(), [&](auto& to) { return to.contains(range); });
+    if (!covered) out.routes.insert({range, 0, under.device->name, c.self.address});
+  };
+  add(c.services);
+  for (auto address : c.outlying)
+    if (!c.cluster.contains(address)) add({address, 32});
 }
 
 } // namespace

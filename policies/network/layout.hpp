@@ -41,6 +41,7 @@ struct cluster_view {
   bool direct = true; ///< false: all nodes through the tunnel, for networks that let only their own addresses pass
   std::vector<node> nodes;
   std::uint16_t api_port = 0; ///< of the API server on this node; 0: there is none
+  std::set<ipv4> outlying = {}; ///< addresses of services that are not in `services`
 };
 
 struct tunnel {

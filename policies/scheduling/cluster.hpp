@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/dra/inventory.hpp"
 #include "policies/scheduling/disruption_budgets.hpp"
 #include "policies/scheduling/node_info.hpp"
 #include "policies/scheduling/pod_counts.hpp"
@@ -70,6 +71,7 @@ public:
 
   disruption_budgets budgets;
   storage_tables storage;
+  dra::inventory devices;
 
   /// Remembers that preemption makes room on `node` for a pod that waits.
   void nominate(const pod_ptr& pod, std::string node);

@@ -18,6 +18,7 @@ inline constexpr std::int64_t score_max = 100;
 struct neighbour_view; ///< pod_affinity.cpp
 struct spread_view;    ///< topology_spread.cpp
 struct claims_view;    ///< pod_claims.hpp
+struct devices_view;   ///< dynamic_resources.cpp
 
 /// One attempt to place one pod. Pre-filters and pre-scores leave here what their filters and scores need.
 struct cycle {
@@ -32,15 +33,16 @@ struct cycle {
   mutable std::shared_ptr<const neighbour_view> neighbours = {};
   mutable std::shared_ptr<const spread_view> spread = {};
   mutable std::shared_ptr<const claims_view> claims = {};
+  mutable std::shared_ptr<const devices_view> devices = {};
 };
 
 /// Something that happened and may make a rejected pod fit.
 struct cluster_event {
-  enum class kind : std::uint8_t { node_added, node_updated, pod_removed, pod_added, storage_changed };
+  enum class kind : std::uint8_t { node_added, node_updated, pod_removed, pod_added, storage_changed, devices_changed };
   kind what = kind::node_added;
   const node_info* before = nullptr;    ///< of an update: the node as it was, without pods
   const node_info* after = nullptr;     ///< the node as it is, with its pods; null where the node is not there
-  const api::object* storage = nullptr; ///< the claim, volume or class that changed
+  const api::object* storage = nullptr; ///< the claim, volume or class that changed; null: one that concerns all
 };
 
 /// Members that a plugin does not have are null.
@@ -57,10 +59,11 @@ struct plugin {
   void (*normalize)(std::span<std::int64_t>) = nullptr;
   std::int64_t weight = 1;
   /// Whether the event may make a pod fit that this plugin rejected. Asked about pods that were added only if
-  /// `needs_pods`, about claims and volumes only if `needs_storage`.
+  /// `needs_pods`, about claims and volumes only if `needs_storage`, about devices only if `needs_devices`.
   bool (*hint)(const pod_info&, const cluster_event&) = nullptr;
   bool needs_pods = false; ///< a pod more on some node may make others fit
   bool needs_storage = false;
+  bool needs_devices = false;
 };
 
 /// Scales scores so that the highest becomes `score_max`; `reverse`: so that the highest becomes 0.

@@ -1,4 +1,5 @@
 #include "policies/strategy/service_allocator.hpp"
+#include "policies/strategy/service_ranges.hpp"
 #include <arpa/inet.h>
 #include <charconv>
 #include <fmt/format.h>
@@ -13,18 +14,18 @@ template <class Key> void count_one(std::map<Key, int>& holders, Key key, int by
   if ((holders[key] += by) <= 0) holders.erase(key);
 }
 
-std::optional<std::uint32_t> parse_address(std::string_view text) {
+} // namespace
+
+std::optional<std::uint32_t> parse_service_address(std::string_view text) {
   in_addr out{};
   if (inet_pton(AF_INET, std::string(text).c_str(), &out) != 1) return {};
   return ntohl(out.s_addr);
 }
 
-} // namespace
-
 std::optional<service_network> service_network::parse(std::string_view cidr) {
   auto slash = cidr.find('/');
   if (slash == std::string_view::npos) return {};
-  auto base = parse_address(cidr.substr(0, slash));
+  auto base = parse_service_address(cidr.substr(0, slash));
   int prefix = 0;
   auto digits = cidr.substr(slash + 1);
   auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), prefix);
@@ -41,7 +42,8 @@ std::string service_network::cidr() const {
 
 void service_allocations::count(const json::object& service, int by) {
   if (api::string_at(service, {"spec", "type"}) == "ExternalName") return;
-  if (auto address = parse_address(api::string_at(service, {"spec", "clusterIP"}))) count_one(addresses_, *address, by);
+  if (auto address = parse_service_address(api::string_at(service, {"spec", "clusterIP"})))
+    count_one(addresses_, *address, by);
   std::map<int, int> own;
   if (auto* ports = api::array_at(service, {"spec", "ports"}))
     for (auto& port : *ports)

@@ -8,4 +8,4 @@ troupe_library(NAME policies_validation
           resource_quota.cpp resources.cpp role.cpp security_context.cpp selector.cpp service.cpp service_address.cpp signing_request.cpp
           stateful_set.cpp template.cpp validate.cpp volume.cpp volume_files.cpp volume_source.cpp webhook_client.cpp
   LINKS policies_api
-  PRIVATE_LINKS policies_defaulting policies_schema policies_strategy)
+  PRIVATE_LINKS policies_defaulting policies_dra policies_schema policies_strategy)

@@ -1,4 +1,5 @@
 #include "policies/validation/device_claim.hpp"
+#include "policies/dra/selector.hpp"
 #include "policies/validation/device.hpp"
 #include "policies/validation/kinds.hpp"
 #include "policies/validation/resources.hpp"
@@ -136,10 +137,13 @@ void check_device_selectors(report& out, const field_path& at, const json::array
   for_each(selectors, [&](std::size_t i, const json::object& selector) {
     auto where = at[i];
     auto cel = where / "cel";
-    if (absent(selector, "cel"))
-      out.required(cel);
-    else if (api::string_at(selector, {"cel", "expression"}).size() > expression_bytes_max)
-      out.too_long(cel / "expression", expression_bytes_max);
+    if (absent(selector, "cel")) return out.required(cel);
+    auto expression = api::string_at(selector, {"cel", "expression"});
+    if (expression.size() > expression_bytes_max) return out.too_long(cel / "expression", expression_bytes_max);
+    if (auto compiled = dra::selector::compile(expression); !compiled)
+      out.invalid_if_new(cel / "expression", expression, {compiled.error()});
+    else if (compiled->too_complex())
+      out.forbidden(cel / "expression", "too complex, exceeds cost limit");
   });
 }
 

@@ -57,5 +57,17 @@ TEST_F(services_test, what_a_service_held_is_free_after_it) {
   EXPECT_EQ(make("z", wanted).code, 201);
 }
 
+TEST_F(services_test, an_address_belongs_to_a_service_or_to_an_ip_address_whichever_came_first) {
+  start_api();
+  auto take = [&](const std::string& address) {
+    auto body = R"({"metadata":{"name":")" + address + R"("},"spec":{"parentRef":{"resource":"gates","name":"g"}}})";
+    return call(create(admin(), {"networking.k8s.io", "v1", "ipaddresses"}, object(body))).code;
+  };
+  EXPECT_EQ(make("first", R"("clusterIP":"10.96.0.7","ports":[{"port":80}])").code, 201);
+  EXPECT_EQ(take("10.96.0.7"), 409);
+  EXPECT_EQ(take("10.96.0.8"), 201);
+  EXPECT_EQ(make("second", R"("clusterIP":"10.96.0.8","ports":[{"port":80}])").code, 422);
+}
+
 } // namespace
 } // namespace troupe::actors::apiserver

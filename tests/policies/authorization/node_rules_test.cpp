@@ -47,6 +47,8 @@ TEST(node_rules, what_a_node_may) {
       ask("patch", "", "persistentvolumeclaims", "mine", "d", "status"),
       ask("get", "", "persistentvolumes", "mine"),
       ask("create", "", "serviceaccounts", "mine", "d", "token"),
+      ask("get", "resource.k8s.io", "resourceclaims", "mine", "d"),
+      ask("deletecollection", "resource.k8s.io", "resourceslices", "", "", "", "spec.nodeName=n1,spec.driver=d"),
       ask("list", "", "services"),
       ask("watch", "discovery.k8s.io", "endpointslices"),
       ask("create", "certificates.k8s.io", "certificatesigningrequests"),
@@ -96,6 +98,9 @@ TEST(node_rules, what_a_node_may_not_and_what_it_is_told) {
       {ask("create", "", "serviceaccounts", "mine", "d"), "can only create token subresource of serviceaccount"},
       {ask("update", "storage.k8s.io", "csinodes", "n2"),
        "can only access CSINode with the same name as the requesting node"},
+      {ask("get", "resource.k8s.io", "resourceclaims", "other", "d"), unrelated},
+      {ask("deletecollection", "resource.k8s.io", "resourceslices", "", "", "", "spec.driver=d"),
+       "can only list/watch/deletecollection resourceslices with nodeName field selector"},
       {ask("get", "apps", "deployments", "x", "d"), ""},
       {ask("create", "rbac.authorization.k8s.io", "clusterrolebindings"), ""},
   };

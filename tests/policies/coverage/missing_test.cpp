@@ -11,16 +11,16 @@ api::json::object parsed(std::string_view text) { return api::json::parse(text).
 
 texts told(std::string_view kind, std::string_view body) { return told_on_write(kind, parsed(body), nullptr); }
 
-const std::string with_claim = R"({"resourceClaims": [{"name": "gpu"}]})";
+const std::string with_bundle = R"({"volumes": [{"projected": {"sources": [{"clusterTrustBundle": {}}]}}]})";
 
 TEST(missing, a_pod_and_the_templates_of_pods_are_looked_at_alike) {
-  const std::string says = "resourceClaims: is not looked at; the pods start without the devices";
-  EXPECT_THAT(told("Pod", R"({"spec": )" + with_claim + "}"), ElementsAre("spec." + says));
-  EXPECT_THAT(told("Deployment", R"({"spec": {"template": {"spec": )" + with_claim + "}}}"),
+  const std::string says = "volumes[0].projected.sources[0].clusterTrustBundle: is left out; the file is missing";
+  EXPECT_THAT(told("Pod", R"({"spec": )" + with_bundle + "}"), ElementsAre("spec." + says));
+  EXPECT_THAT(told("Deployment", R"({"spec": {"template": {"spec": )" + with_bundle + "}}}"),
               ElementsAre("spec.template.spec." + says));
-  EXPECT_THAT(told("CronJob", R"({"spec": {"jobTemplate": {"spec": {"template": {"spec": )" + with_claim + "}}}}}"),
+  EXPECT_THAT(told("CronJob", R"({"spec": {"jobTemplate": {"spec": {"template": {"spec": )" + with_bundle + "}}}}}"),
               ElementsAre("spec.jobTemplate.spec.template.spec." + says));
-  EXPECT_THAT(told("PodTemplate", R"({"template": {"spec": )" + with_claim + "}}"),
+  EXPECT_THAT(told("PodTemplate", R"({"template": {"spec": )" + with_bundle + "}}"),
               ElementsAre("template.spec." + says));
 }
 
@@ -45,19 +45,19 @@ TEST(missing, a_thing_is_told_once_at_its_first_place) {
 }
 
 TEST(missing, whole_kinds_have_no_path) {
-  EXPECT_THAT(told("IPAddress", R"({"spec": {}})"), ElementsAre(HasSubstr("IPAddress: is only stored")));
+  EXPECT_THAT(told("FlowSchema", R"({"spec": {}})"), ElementsAre(HasSubstr("FlowSchema: is only stored")));
 }
 
 TEST(missing, what_was_there_before_is_not_told_again) {
-  auto old = parsed(R"({"spec": {"template": {"spec": )" + with_claim + "}}}");
+  auto old = parsed(R"({"spec": {"template": {"spec": )" + with_bundle + "}}}");
   EXPECT_EQ(told_on_write("Deployment", old, &old), texts{});
   auto other = old;
   api::json::array disks{api::json::object{{"name", "d"}, {"cephfs", api::json::object{}}}};
   api::set_at(other, {"spec", "template", "spec", "volumes"}, disks);
   EXPECT_EQ(told_on_write("Deployment", other, &old).size(), 1u);
-  auto address = parsed(R"({"spec": {"parentRef": {}}})");
+  auto schema = parsed(R"({"spec": {"rules": []}})");
   auto empty = parsed("{}");
-  EXPECT_EQ(told_on_write("IPAddress", address, &empty), texts{});
+  EXPECT_EQ(told_on_write("FlowSchema", schema, &empty), texts{});
 }
 
 } // namespace

@@ -49,13 +49,13 @@ void check(const std::vector<why_case>& cases) {
 }
 
 TEST(why, an_object_that_asks_for_what_nobody_does) {
-  const std::string with_claim = R"("spec": {"resourceClaims": [{"name": "gpu"}]})";
+  const std::string with_volume = R"("spec": {"volumes": [{"name": "v", "cephfs": {}}]})";
   check({
-    {"running", R"({"kind": "Pod", )" + with_claim + R"(, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})",
-     {"NotSupported"}, "spec.resourceClaims: is not looked at"},
-    {"what blocks it comes last", R"({"kind": "Pod", )" + with_claim + R"(, "status": {"conditions": [{"type": "PodScheduled",
+    {"running", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})",
+     {"NotSupported"}, "spec.volumes[0]: no such volume"},
+    {"what blocks it comes last", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "PodScheduled",
       "status": "False", "reason": "Unschedulable", "message": "no room"}]}})", {"NotSupported", "Unschedulable"}, "no room"},
-    {"a whole kind", R"({"kind": "IPAddress"})", {"NotSupported"}, "is only stored"},
+    {"a whole kind", R"({"kind": "FlowSchema"})", {"NotSupported"}, "is only stored"},
   });
 }
 
@@ -69,6 +69,10 @@ TEST(why, a_pod_says_what_its_scheduler_its_node_and_its_containers_say) {
     {"gated", R"({"kind": "Pod", "status": {"conditions": [{"type": "PodScheduled", "status": "False",
       "reason": "SchedulingGated", "message": "Scheduling is blocked due to non-empty scheduling gates"}]}})",
      {"SchedulingGated"}},
+    {"without its claim", R"({"kind": "Pod", "spec": {"resourceClaims": [{"name": "gpu",
+      "resourceClaimTemplateName": "t"}]}})", {"ClaimNotCreated"}, "gpu has not been made from the template t"},
+    {"a claim without devices", R"({"kind": "ResourceClaim", "spec": {"devices": {"requests": [{"name": "r",
+      "exactly": {"deviceClassName": "gpus"}}]}}})", {"NotAllocated"}, "of the class gpus"},
     {"nobody has looked", R"({"kind": "Pod", "status": {}})", {"NotScheduled"}},
     {"an image that is not there", R"({"kind": "Pod", "spec": {"nodeName": "n"}, "status": {"containerStatuses": [
       {"name": "web", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "Back-off pulling"}}}]}})",

@@ -109,6 +109,11 @@ TEST(layout, a_machine_without_a_default_route_gets_one_to_the_services) {
     auto routes = plan_layout(cluster({}), on).wanted.routes;
     EXPECT_EQ(routes, r.wanted ? std::set<route>({{services, 0, "eth0", ip_a}}) : std::set<route>{}) << r.name;
   }
+  auto extended = cluster({});
+  extended.outlying = {0x0a610005};
+  auto covered = machine();
+  covered.foreign = {services};
+  EXPECT_EQ(plan_layout(extended, covered).wanted.routes, std::set<route>({{{0x0a610005, 32}, 0, "eth0", ip_a}}));
   EXPECT_TRUE(plan_layout(cluster({}), {}).wanted.routes.empty()) << "a machine without network";
 }
 

@@ -6,3 +6,8 @@ _troupe_include_root(support_devices PUBLIC)
 add_executable(troupe_device_plugin EXCLUDE_FROM_ALL main.cpp)
 target_link_libraries(troupe_device_plugin PRIVATE troupe_flags support_devices)
 add_dependencies(troupe_drivers troupe_device_plugin)
+
+add_executable(troupe_dra_driver EXCLUDE_FROM_ALL dra_driver.cpp)
+target_link_libraries(troupe_dra_driver PRIVATE troupe_flags net_devices_dra_stubs net_csi_registration_stubs)
+target_compile_options(troupe_dra_driver PRIVATE ${TROUPE_TEST_OPTIONS})
+add_dependencies(troupe_drivers troupe_dra_driver)

@@ -1,0 +1,44 @@
+#pragma once
+#include "policies/api/object.hpp"
+#include <optional>
+#include <string>
+#include <vector>
+
+/// Dynamic resource allocation: devices that drivers offer in ResourceSlices and pods get by ResourceClaims.
+namespace troupe::policies::dra {
+
+namespace json = api::json;
+
+inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"},
+    templates_type{"resource.k8s.io", "resourceclaimtemplates"}, slices_type{"resource.k8s.io", "resourceslices"},
+    classes_type{"resource.k8s.io", "deviceclasses"};
+
+/// On claims that the scheduler has allocated.
+inline constexpr std::string_view finalizer = "resource.kubernetes.io/delete-protection";
+inline constexpr std::size_t users_max = 256, results_max = 32;
+
+/// The list there; an empty one where there is none.
+[[nodiscard]] const json::array& list_at(const json::object& root, api::path where) noexcept;
+[[nodiscard]] const json::array& list_at(const json::value& root, api::path where) noexcept;
+
+/// An entry of a pod's `spec.resourceClaims`. The views live as long as the pod.
+struct pod_claim {
+  std::string_view name;          ///< by which containers refer to it
+  std::string_view from_template; ///< empty: the pod names a claim
+  std::string_view claim;         ///< empty: not made yet
+};
+/// Without those of which the status says that no claim is needed.
+[[nodiscard]] std::vector<pod_claim> claims_of(const json::object& pod);
+[[nodiscard]] bool has_claims(const api::object& pod) noexcept;
+
+/// Why the pod cannot use the claim that has the entry's name; empty if it can.
+[[nodiscard]] std::string foreign_claim(const api::object& pod, const pod_claim& entry, const api::object& claim);
+/// Null while it has none.
+[[nodiscard]] const json::object* allocation_of(const api::object& claim) noexcept;
+[[nodiscard]] const json::array& users_of(const api::object& claim) noexcept;
+[[nodiscard]] bool is_reserved_for(const api::object& claim, std::string_view uid) noexcept;
+[[nodiscard]] bool has_finalizer(const api::object& object, std::string_view name) noexcept;
+/// The pod as an entry of `status.reservedFor`.
+[[nodiscard]] json::object user_reference(const api::object& pod);
+
+} // namespace troupe::policies::dra

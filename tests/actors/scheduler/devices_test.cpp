@@ -1,0 +1,77 @@
+#include "tests/actors/scheduler/fixture.hpp"
+
+namespace troupe::actors::scheduler {
+namespace {
+
+namespace json = api::json;
+
+/// Answers a write of a claim with what it was sent, at the next revision.
+apiserver::apiserver_actor::behavior_type echoing_api(stateful<fake_api_state, apiserver::apiserver_actor::base>*,
+                                                      api_log* log, std::map<std::string, api::object_ptr>* claims) {
+  return {[=](call_atom, const shared<apiserver::call>& c) {
+    log->calls.push_back(*c);
+    apiserver::reply r;
+    if (c->resource == "resourceclaims")
+      r.object = (*claims)[c->name] = api::object::make(c->object->body(), c->object->revision() + 1);
+    return share(std::move(r));
+  }};
+}
+
+/// A node with the devices "x" and "y", and the claims "a" and "b" for one each.
+struct scheduler_devices_test : scheduler_test {
+  void show(std::string resource, const api::object_ptr& object) {
+    caf::anon_send(placer, changed_atom::value,
+                   share(informer::update{{"resource.k8s.io", std::move(resource)}, false, 1, {{{}, object}}}));
+    run();
+  }
+  static api::object_ptr object(const std::string& text) { return api::object::make(json::parse(text).as_object(), 1); }
+  void SetUp() override {
+    caf::anon_send_exit(server, caf::exit_reason::kill);
+    server = sys.spawn(echoing_api, &log, &claims);
+    start_empty();
+    tell("nodes", {{{}, node("n1")}});
+    show("deviceclasses", object(R"({"metadata":{"name":"any"}})"));
+    show("resourceslices", object(R"({"metadata":{"name":"s"},"spec":{"driver":"d","nodeName":"n1",
+      "pool":{"name":"p","resourceSliceCount":1},"devices":[{"name":"x"},{"name":"y"}]}})"));
+    for (std::string name : {"a", "b"})
+      show("resourceclaims", object(R"({"metadata":{"namespace":"default","name":")" + name + R"("},
+        "spec":{"devices":{"requests":[{"name":"r","exactly":{"deviceClassName":"any"}}]}}})"));
+  }
+  void add_user(const std::string& claim) {
+    tell("pods",
+         {{{}, pod(claim, R"({"resourceClaims":[{"name":"e","resourceClaimName":")" + claim + "\"}]}", claim)}});
+  }
+  std::string device_of(const std::string& claim) {
+    auto& results = policies::dra::list_at(claims.at(claim)->status(), {"allocation", "devices", "results"});
+    return results.empty() ? "" : std::string(api::string_at(results.front(), {"device"}));
+  }
+  std::map<std::string, api::object_ptr> claims; ///< as they were written
+};
+
+TEST_F(scheduler_devices_test, pods_in_flight_get_different_devices_and_are_bound_when_their_claims_show) {
+  add_user("a");
+  add_user("b");
+  EXPECT_EQ(device_of("a") + device_of("b"), "xy");
+  EXPECT_TRUE(policies::dra::has_finalizer(*claims["a"], policies::dra::finalizer));
+  EXPECT_EQ(bindings(), strings{});
+  show("resourceclaims", claims["b"]);
+  EXPECT_EQ(bindings(), strings{"b->n1"});
+}
+
+TEST_F(scheduler_devices_test, a_device_that_an_earlier_leader_gave_away_meanwhile_is_given_back) {
+  add_user("a");
+  show("resourceclaims", object(R"({"metadata":{"namespace":"default","name":"late"},"status":{"allocation":{
+    "devices":{"results":[{"driver":"d","pool":"p","device":"x"}]}}}})"));
+  show("resourceclaims", claims["a"]);
+  pass(std::chrono::seconds(2));
+  EXPECT_EQ(device_of("a"), "");
+  show("resourceclaims", claims["a"]);
+  pass(std::chrono::seconds(4));
+  EXPECT_EQ(device_of("a"), "y");
+  EXPECT_EQ(bindings(), strings{});
+  show("resourceclaims", claims["a"]);
+  EXPECT_EQ(bindings(), strings{"a->n1"});
+}
+
+} // namespace
+} // namespace troupe::actors::scheduler

@@ -1,0 +1,87 @@
+#include "net/csi/registration.grpc.pb.h"
+#include "net/devices/dra.grpc.pb.h"
+#include <csignal>
+#include <cstdio>
+#include <fstream>
+#include <grpcpp/security/server_credentials.h>
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
+
+/// A driver of dynamic resource allocation: troupe_dra_driver NAME REGISTRY HOME CDI_DIRECTORY. It describes one CDI
+/// device for each claim, with the variable CLAIM and the node /dev/claimed, and refuses the claim "refused". What it
+/// is asked stands in HOME/calls. It ends on SIGTERM.
+namespace {
+
+namespace dra = k8s::io::kubelet::pkg::apis::dra::v1;
+using grpc::ServerContext, grpc::Status;
+
+struct driver final : dra::DRAPlugin::Service, pluginregistration::Registration::Service {
+  std::string name, home, cdi_directory;
+
+  void note(const std::string& line) const { std::ofstream(home + "/calls", std::ios::app) << line + "\n"; }
+  std::string description_of(const std::string& uid) const { return cdi_directory + "/" + name + "-" + uid + ".json"; }
+
+  Status GetInfo(ServerContext*, const pluginregistration::InfoRequest*, pluginregistration::PluginInfo* out) override {
+    out->set_type("DRAPlugin");
+    out->set_name(name);
+    out->set_endpoint(home + "/dra.sock");
+    out->add_supported_versions("v1.DRAPlugin");
+    out->add_supported_versions("v1beta1.DRAPlugin");
+    return Status::OK;
+  }
+  Status NotifyRegistrationStatus(ServerContext*, const pluginregistration::RegistrationStatus* status,
+                                  pluginregistration::RegistrationStatusResponse*) override {
+    note(status->plugin_registered() ? "registered" : status->error());
+    return Status::OK;
+  }
+  Status NodePrepareResources(ServerContext*, const dra::Request* request, dra::PrepareResponse* out) override {
+    for (auto& claim : request->claims()) {
+      auto& entry = *out->add_claims();
+      entry.set_uid(claim.uid());
+      if (claim.name() == "refused") {
+        entry.mutable_result()->set_error("it does not want to");
+        continue;
+      }
+      std::ofstream(description_of(claim.uid()))
+          << R"({"cdiVersion":"0.6.0","kind":")" << name << R"(/claim","devices":[{"name":")" << claim.uid()
+          << R"(","containerEdits":{"env":["CLAIM=)" << claim.name()
+          << R"("],"deviceNodes":[{"path":"/dev/claimed","hostPath":"/dev/null"}]}}]})";
+      entry.mutable_result()->add_devices()->add_cdi_device_ids(name + "/claim=" + claim.uid());
+      note("prepare " + claim.name());
+    }
+    return Status::OK;
+  }
+  Status NodeUnprepareResources(ServerContext*, const dra::Request* request, dra::UnprepareResponse* out) override {
+    for (auto& claim : request->claims()) {
+      std::remove(description_of(claim.uid()).c_str());
+      out->add_claims()->set_uid(claim.uid());
+      note("unprepare " + claim.name());
+    }
+    return Status::OK;
+  }
+};
+
+} // namespace
+
+int main(int argc, char** argv) {
+  if (argc != 5) return 2;
+  sigset_t wanted;
+  sigemptyset(&wanted);
+  sigaddset(&wanted, SIGTERM);
+  sigprocmask(SIG_BLOCK, &wanted, nullptr); // Also for the threads of the server.
+  driver own;
+  own.name = argv[1];
+  own.home = argv[3];
+  own.cdi_directory = argv[4];
+  grpc::ServerBuilder builder;
+  for (auto& socket : {own.home + "/dra.sock", argv[2] + ("/" + own.name + ".sock")})
+    builder.AddListeningPort("unix://" + socket, grpc::InsecureServerCredentials());
+  builder.RegisterService(static_cast<dra::DRAPlugin::Service*>(&own));
+  builder.RegisterService(static_cast<pluginregistration::Registration::Service*>(&own));
+  auto server = builder.BuildAndStart();
+  if (!server) return 1;
+  int which = 0;
+  sigwait(&wanted, &which);
+  server->Shutdown(std::chrono::system_clock::now() + std::chrono::seconds(1));
+  return 0;
+}
