@@ -46,6 +46,10 @@ bool returned_resource_claims(pod_state& p) {
   bool runs = p.record.sandbox_busy || std::any_of(p.record.containers.begin(), p.record.containers.end(),
                                                    [](auto& c) { return c.second.running() || c.second.busy; });
   if (runs || p.devices_return == claims_return::under_way) return false;
+  if (p.record.sandbox_ready) { // It may have devices, too, as network interfaces.
+    p.stop_sandbox([] {});
+    return false;
+  }
   p.devices_return = claims_return::under_way;
   auto& config = p.ctx->config;
   p.self->request(config.resource_claims, config.runtime_timeout, remove_atom::value, std::string(p.pod->uid()))

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view claim_elsewhere = "resourceclaim not available on the node";
 /// When the searches of one attempt have had so much, each further node gets only what an easy case needs.
-constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 2'000;
+constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 5'000;
 
 bool selects_node(const devices_view& view, const api::json::object& selector, const node_info& node) {
   auto [at, fresh] = view.terms.try_emplace(&selector);

@@ -14,7 +14,7 @@ TEST(service_ranges, addresses_come_from_ready_ranges_and_are_nobody_elses) {
   hold_address(held, *object_of(R"({"metadata":{"name":"10.3.0.1"}})"));
   auto given = [&](std::string_view wanted) -> std::string {
     api::json::object body;
-    api::set_at(body, {"spec", "clusterIP"}, wanted);
+    api::set_at(body, {"spec", "clusterIP"}, api::json::value(wanted));
     auto done = allocate_in_ranges(body, nullptr, held, {}, ranges, [] { return std::uint64_t{0}; });
     if (!done || !*done) return done ? "refused" : "in no range";
     held.add(body);

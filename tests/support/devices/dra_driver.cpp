@@ -74,7 +74,7 @@ int main(int argc, char** argv) {
   own.home = argv[3];
   own.cdi_directory = argv[4];
   grpc::ServerBuilder builder;
-  for (auto& socket : {own.home + "/dra.sock", argv[2] + ("/" + own.name + ".sock")})
+  for (auto& socket : {own.home + "/dra.sock", std::string(argv[2]) + "/dra.sock"})
     builder.AddListeningPort("unix://" + socket, grpc::InsecureServerCredentials());
   builder.RegisterService(static_cast<dra::DRAPlugin::Service*>(&own));
   builder.RegisterService(static_cast<pluginregistration::Registration::Service*>(&own));
