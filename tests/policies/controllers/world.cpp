@@ -126,6 +126,10 @@ bool world::run(const step& s, std::string& error) {
       break;
     case action::make_volume:
     case action::remove_volume: ok = ask_node(s, error); break;
+    case action::confirm_empty:
+      ok = tables_[s.type].empty();
+      if (!ok) error = "it is there";
+      break;
     case action::confirm_gone:
       if (auto there = tables_[s.type].find(s.key); there && (s.uid.empty() || s.uid == there->uid())) {
         error = "it is there";
