@@ -8,6 +8,8 @@ const type_hooks& hooks_of(const api::group_resource& type) noexcept {
   if (access_view::takes(type)) return grants;
   static const type_hooks of_policies{check_parameter_rights};
   if (policies::admission_policy::is_own_type(type)) return of_policies;
+  static const type_hooks addresses{nullptr, take_address, nullptr, nullptr};
+  if (type.resource == "ipaddresses" && type.group == "networking.k8s.io") return addresses;
   if (!type.group.empty()) return none;
   return type.resource == "services" ? services : type.resource == "namespaces" ? namespaces : none;
 }
