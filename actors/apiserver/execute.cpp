@@ -97,7 +97,23 @@ void worker_state::execute(shared<call> what, std::function<void(reply)> done, b
   follower.when_there(op->type->storage, begin);
 }
 
+void worker_state::step_aside(const operation_ptr& op) {
+  if (op->steps_aside) op->steps_aside();
+  // One that has lost a race for addresses keeps its turn, so that it comes to an end.
+  if (op->order_key != op->type->storage.text() || op->collisions > 0) return;
+  op->left_order = std::exchange(op->order_key, {});
+  queues.end(op->left_order, [this](auto& next) { start(next); });
+}
+
+void worker_state::step_back(const operation_ptr& op, std::function<void()> then) {
+  if (op->left_order.empty()) return then();
+  op->resume = std::move(then);
+  op->order_key = std::exchange(op->left_order, {});
+  queues.add(op->order_key, op, [this](auto& next) { start(next); });
+}
+
 void worker_state::start(const operation_ptr& op) {
+  if (op->resume) return std::exchange(op->resume, {})();
   if (is_write(op->what->what) && op->type->stored() && !hooks.complete()) {
     if (++op->collisions > first_looks_max) return fail(op, webhooks_unread());
     return after(first_look_delay, [=, this] { start(op); });

@@ -57,6 +57,8 @@ struct operation {
   bool outdated = false;                               ///< its object is stored in a version that is left behind
   bool owners_noted = false;                           ///< its body says already who owns what
   std::string order_key;                               ///< calls with the same key are worked on one after another
+  std::string left_order;                              ///< that key, while it lets others by
+  std::function<void()> resume;                        ///< goes on when it is its turn again
   api::notes notes;                                    ///< of the present attempt: warnings, audit annotations
 };
 using operation_ptr = std::shared_ptr<operation>;

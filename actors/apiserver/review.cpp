@@ -67,7 +67,9 @@ void review_token(worker_state& w, const operation_ptr& op, api::json::object bo
   if (!found && w.providers.knows_users() && (wanted.empty() || std::ranges::count(wanted, own) > 0))
     return w.providers.identify(token, [=](const tl::expected<user, std::string>& who) {
       if (!who) return refuse(who.error());
-      conclude({{"authenticated", true}, {"user", user_document(*who)}, {"audiences", api::json::array(1, api::json::value(own))}});
+      conclude({{"authenticated", true},
+                {"user", user_document(*who)},
+                {"audiences", api::json::array(1, api::json::value(own))}});
     });
   if (!found) return refuse("invalid bearer token");
   check_token(w, *found, [=, &w, identity = *found](token_state state) {

@@ -111,6 +111,16 @@ void allocate(worker_state& w, const write_ptr& x) {
   w.addresses.known ? draw_addresses(w, x, false) : draw_afresh(w, x);
 }
 
+void confirm_addresses(worker_state& w, const write_ptr& x) {
+  auto& also = x->op->also;
+  if (also.empty() || x->op->type->storage.text() != "services" || !w.addresses.known) return;
+  if (also.front().expected_revision == w.addresses.revision) return;
+  auto again = *x->body;
+  if (policies::strategy::allocate_service(again, x->current ? &x->current->body() : nullptr, w.addresses.held,
+                                           w.context->services, w.draw, address_rules_of(x)))
+    also.front().expected_revision = w.addresses.revision;
+}
+
 void take_address(worker_state& w, const write_ptr& x) {
   if (x->current || policies::strategy::is_of_service(*x->body)) return proceed(w, x);
   read_addresses(w, x, [=, &w](const address_table& table) {

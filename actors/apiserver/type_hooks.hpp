@@ -16,6 +16,8 @@ struct type_hooks {
 
 // Services (services.cpp).
 void note_addresses(worker_state& w, const write_intent& intent, const operation& op, std::int64_t revision);
+/// Others may have got addresses while the write waited; if none of its own, it need not begin anew.
+void confirm_addresses(worker_state& w, const write_ptr& x);
 void forget_addresses(worker_state& w);
 void take_address(worker_state& w, const write_ptr& x); ///< for an IPAddress
 

@@ -79,9 +79,9 @@ void ask_webhook(worker_state& w, const operation_ptr& op, const webhooks::webho
   auto review = std::make_shared<const webhooks::admission_review>(hook, c.of, *c.version, c.object.get(), c.old.get(),
                                                                    policies::strategy::random_uuid(w.draw));
   if (auto without = review->without_call(reviewer_of(w))) return then(std::move(*without));
+  w.step_aside(op);
   w.call_out(outbound::review(review->destination(), review->request(), review->timeout()),
              [=](const outbound::answer& got) { then(review->judge(got.success())); });
-  if (op->steps_aside) op->steps_aside();
 }
 
 /// Asks one admitter if it wants the request.
@@ -143,7 +143,7 @@ void mutate_on(worker_state& w, const std::shared_ptr<mutation>& m) {
     if ((*again)->body() != object->body()) object = *again;
   }
   auto is_due = [&](std::size_t i) { return m->hooks[i].reinvoked() && m->left_by[i].pointer() != object.pointer(); };
-  if (m->next == 2 * count) return m->then(object);
+  if (m->next == 2 * count) return w.step_back(m->op, [m] { m->then(m->asked.object); });
   const auto place = m->next++;
   if (place >= count && !is_due(place - count)) return mutate_on(w, m);
   consult(w, m->op, m->hooks[place % count], m->asked, [=, &w](webhooks::verdict said) {
@@ -176,7 +176,7 @@ void consult_all(worker_state& w, const operation_ptr& op, std::span<const admit
     consult(w, op, all[i], asked, [=, &w](webhooks::verdict said) {
       take_notes(*op, said.notes);
       if (said.refusal) refusals->emplace(i, std::move(*said.refusal));
-      if (--*open == 0) refusals->empty() ? then() : w.fail(op, refusals->begin()->second);
+      if (--*open == 0) refusals->empty() ? w.step_back(op, then) : w.fail(op, refusals->begin()->second);
     });
 }
 

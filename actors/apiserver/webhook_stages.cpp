@@ -1,5 +1,5 @@
+#include "actors/apiserver/type_hooks.hpp"
 #include "actors/apiserver/webhook_calls.hpp"
-#include "actors/apiserver/write.hpp"
 #include "policies/strategy/scale.hpp"
 
 /// Webhooks among the stages of a write, which works on the stored form of whole objects.
@@ -50,7 +50,10 @@ void ask_mutating_webhooks(worker_state& w, const write_ptr& x) {
 
 void ask_validating_webhooks(worker_state& w, const write_ptr& x) {
   if (w.hooks.validating.empty()) return proceed(w, x);
-  call_validating(w, x->op, question_about(*x), [x, &w] { proceed(w, x); });
+  call_validating(w, x->op, question_about(*x), [x, &w] {
+    confirm_addresses(w, x);
+    proceed(w, x);
+  });
 }
 
 void ask_about_posted(worker_state& w, const write_ptr& x) {

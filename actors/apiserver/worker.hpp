@@ -66,6 +66,10 @@ struct worker_state {
   void execute(shared<call> what, std::function<void(reply)> done, bool advise = false, audit::trail_ptr trail = {},
                std::function<void()> steps_aside = {});
   void start(const operation_ptr& op);
+  /// It waits for a webhook, and others shall not wait for it.
+  void step_aside(const operation_ptr& op);
+  /// Goes on when it is its turn again.
+  void step_back(const operation_ptr& op, std::function<void()> then);
   void finish(const operation_ptr& op, reply r);
   void fail(const operation_ptr& op, const api::status& s) { finish(op, failed(s)); }
   void fail(const operation_ptr& op, const caf::error& e);

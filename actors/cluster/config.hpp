@@ -59,6 +59,7 @@ struct cluster_config {
   std::string version;                       ///< of the program
   std::string link_address = "0.0.0.0";      ///< where actors of other nodes are met
   std::uint16_t link_port = 6440;            ///< 0: any free port
+  bool link_port_may_differ = false;         ///< nobody has asked for it or knows it yet
   std::uint32_t link_silence_ms = 2'000;     ///< a node that was silent so long is gone; 1,500 to 60,000
   std::uint16_t kubelet_port = 0;            ///< where the kubelet answers by HTTPS; 0: nowhere
   std::uint16_t ingress_http_port = 80, ingress_https_port = 443; ///< of the proxy of ingresses; 0: not there

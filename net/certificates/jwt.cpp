@@ -95,7 +95,8 @@ result<token_parts> split_token(std::string_view token) {
 bool is_signed_by(const token_parts& token, evp_pkey_st* key) {
   const auto name = string_member(token.header, "alg");
   const auto family = name.substr(0, 2), bits = name.substr(family.size());
-  const auto* hash = bits == "256" ? EVP_sha256() : bits == "384" ? EVP_sha384() : bits == "512" ? EVP_sha512() : nullptr;
+  const auto* hash =
+      bits == "256" ? EVP_sha256() : bits == "384" ? EVP_sha384() : bits == "512" ? EVP_sha512() : nullptr;
   const bool curve = EVP_PKEY_get_base_id(key) == EVP_PKEY_EC;
   if (!hash || (curve ? family != "ES" : family != "RS" && family != "PS")) return false;
   const auto form = curve ? to_der(token.signature, (EVP_PKEY_get_bits(key) + 7) / 8) : token.signature;

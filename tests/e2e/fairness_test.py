@@ -9,7 +9,7 @@ import urllib.parse
 from api_client import tls_of
 from extension_test import own_cluster
 from extensions import Document, Request, Server, backup, configuration, define, definition, reviewed, version, webhook
-from harness import Kubectl, config_map, expect, expect_equal, expect_in, wait_for
+from harness import Kubectl, config_map, expect, expect_equal, expect_in, service, wait_for
 
 RUNS = "clusters"
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -34,7 +34,10 @@ def test_levels_have_seats_of_their_own(outer: Kubectl) -> None:
         return reviewed(request, allowed=True)
 
     with own_cluster(outer) as (cluster, k, folder), Server(folder, "localhost", slowly) as server:
-        tls, address = tls_of(cluster.kubeconfig), urllib.parse.urlsplit(k.json("config", "view")["clusters"][0]["cluster"]["server"])
+        tls, address = (
+            tls_of(cluster.kubeconfig),
+            urllib.parse.urlsplit(k.json("config", "view")["clusters"][0]["cluster"]["server"]),
+        )
 
         def ask(user: str, path: str = MAPS, body: Document | None = None, accept: str = "*/*") -> http.client.HTTPResponse:
             connection = http.client.HTTPSConnection(address.netloc, context=tls)
@@ -48,7 +51,9 @@ def test_levels_have_seats_of_their_own(outer: Kubectl) -> None:
         k.run("wait", "--for=condition=Dangling=false", "flowschema/noisy")
         uid = k.json("get", "flowschema", "noisy")["metadata"]["uid"]
         wait_for("the schema", lambda: all(ask("noisy").getheader("X-Kubernetes-PF-FlowSchema-UID") == uid for _ in range(4)))
-        expect(ask("quiet", "/livez/ping").getheader("X-Kubernetes-PF-FlowSchema-UID"), "clients learn of it from the health check")
+        expect(
+            ask("quiet", "/livez/ping").getheader("X-Kubernetes-PF-FlowSchema-UID"), "clients learn of it from the health check"
+        )
 
         with concurrent.futures.ThreadPoolExecutor(24) as pool:
 
@@ -61,13 +66,20 @@ def test_levels_have_seats_of_their_own(outer: Kubectl) -> None:
             wait_for("a refusal", flood)
             expect_in('apiserver_flowcontrol_rejected_requests_total{flow_schema="noisy"', k.run("get", "--raw=/metrics"))
 
-            k.apply(configuration("Validating", webhook("slow", server.client_config("/"), ["configmaps"], timeoutSeconds=30)))
+            k.apply(
+                configuration(
+                    "Validating", webhook("slow", server.client_config("/"), ["configmaps", "services"], timeoutSeconds=30)
+                )
+            )
             wait_for("the webhook", lambda: k.call("create", "configmap", "a", "--dry-run=server") and server.seen)
-            held = pool.submit(ask, "noisy", body=config_map("held"))
+            held = pool.submit(ask, "noisy", MAPS.replace("configmaps", "services"), service("held", "web"))
             wait_for("the call", lambda: any(each.body["request"]["name"] == "held" for each in server.seen))
             expect_equal([ask("noisy").status for _ in range(4)], [200] * 4)
+            k.apply(service("other", "web"))
+            expect(not held.done(), "a Service has waited for the webhook of another")
             released.set()
             expect_equal(held.result().status, 201)
+            expect_equal(sum(each.body["request"]["name"] == "held" for each in server.seen), 1)
 
         define(k, definition("example.com", [version("v1", {})]))
         k.apply(backup("example.com/v1", "b"))

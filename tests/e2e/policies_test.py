@@ -22,28 +22,41 @@ def test_policies_change_and_refuse_by_their_parameters(outer: Kubectl) -> None:
         k.apply(backup("example.com/v1", "limits", most=2))
         double = "Object{spec: Object.spec{replicas: object.spec.replicas * 2}}"
         mutation = {"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": double}}
-        validation = {"expression": "object.spec.replicas <= params.spec.most", "messageExpression": "'at most ' + string(params.spec.most)"}
-        limited = {"paramKind": {"apiVersion": "example.com/v1", "kind": "Backup"}, "validations": [validation, {"expression": "!has(object.specs)"}]}
+        validation = {
+            "expression": "object.spec.replicas <= params.spec.most",
+            "messageExpression": "'at most ' + string(params.spec.most)",
+        }
+        limited = {
+            "paramKind": {"apiVersion": "example.com/v1", "kind": "Backup"},
+            "validations": [validation, {"expression": "!has(object.specs)"}],
+        }
         by_name = {"validationActions": ["Deny"], "paramRef": {"name": "limits", "parameterNotFoundAction": "Deny"}}
         k.apply(*bound("Mutating", "deployments", {"mutations": [mutation], "reinvocationPolicy": "Never"}, {}))
         k.apply(*bound("Validating", "deployments", limited, by_name))
 
         def trial(replicas: int) -> str:
-            done = k.call("create", "-f", "-", "--dry-run=server", "-o", "jsonpath={.spec.replicas}", stdin=deployment("web", replicas))
+            done = k.call(
+                "create", "-f", "-", "--dry-run=server", "-o", "jsonpath={.spec.replicas}", stdin=deployment("web", replicas)
+            )
             return done.stdout + done.stderr
 
         wait_for("the refusal", lambda: "with binding 'test' denied request: at most 2" in trial(2))
         expect_equal(trial(1), "2")
         k.run("delete", "backup", "limits")
         wait_for("the lack of parameters", lambda: "no params found" in trial(1))
-        checked = wait_for("the check of types", lambda: k.json("get", "validatingadmissionpolicy", "test")["status"]["typeChecking"])
+        checked = wait_for(
+            "the check of types", lambda: k.json("get", "validatingadmissionpolicy", "test")["status"]["typeChecking"]
+        )
         expect_equal([each["fieldRef"] for each in checked["expressionWarnings"]], ["spec.validations[1].expression"])
         expect_in("example.com/v1/Backup", k.run("get", "validatingadmissionpolicies"))
 
         k.run("create", "clusterrole", "binds", "--verb=create", "--resource=validatingadmissionpolicybindings")
         k.run("create", "clusterrolebinding", "binds", "--clusterrole=binds", "--user=jane")
         prying = {**bound("Validating", "deployments", limited, by_name)[1], "metadata": {"name": "prying"}}
-        wait_for("the lack of rights", lambda: 'cannot get resource "backups"' in k.fails("create", "-f", "-", "--as=jane", stdin=prying))
+        wait_for(
+            "the lack of rights",
+            lambda: 'cannot get resource "backups"' in k.fails("create", "-f", "-", "--as=jane", stdin=prying),
+        )
 
 
 def test_why_names_a_webhook_that_blocks_its_own_pods(outer: Kubectl) -> None:
@@ -57,5 +70,8 @@ def test_why_names_a_webhook_that_blocks_its_own_pods(outer: Kubectl) -> None:
             return run_command([cluster.troupe, "inspect", "why", what, "--kubeconfig", cluster.kubeconfig]).stdout
 
         for what in ("deployment/hook", "validatingwebhookconfiguration/test"):
-            wait_for(f"the cause for {what}", lambda what=what: "pods.example.com must admit the pods that would answer for it" in why(what))
+            wait_for(
+                f"the cause for {what}",
+                lambda what=what: "pods.example.com must admit the pods that would answer for it" in why(what),
+            )
         wait_for("the cause for others", lambda: "ask why of service/hook" in why("deployment/web"))

@@ -60,9 +60,15 @@ def test_users_and_rights_from_other_servers(outer: Kubectl) -> None:
             }
             pathlib.Path(folder, name).write_text(json.dumps(config), encoding="utf-16")
         cluster, k = beside(
-            outer, folder, "vouched",
-            f"--oidc-issuer-url={url}", "--oidc-client-id=troupe", f"--oidc-ca-file={folder}/localhost.crt", "--oidc-groups-claim=teams",
-            f"--authentication-token-webhook-config-file={folder}/tokens", f"--authorization-webhook-config-file={folder}/rights",
+            outer,
+            folder,
+            "vouched",
+            f"--oidc-issuer-url={url}",
+            "--oidc-client-id=troupe",
+            f"--oidc-ca-file={folder}/localhost.crt",
+            "--oidc-groups-claim=teams",
+            f"--authentication-token-webhook-config-file={folder}/tokens",
+            f"--authorization-webhook-config-file={folder}/rights",
             runtime="hollow",
         )
         try:
@@ -78,7 +84,12 @@ def test_users_and_rights_from_other_servers(outer: Kubectl) -> None:
             k.run("create", "clusterrolebinding", "red", "--clusterrole=view", "--group=red")
             wait_for("the group's role", lambda: "kube-system" in run_with(first.token(**claims), "get", "namespaces"))
             expect_in(f'User "{url}#jane" cannot list resource "secrets"', run_with(first.token(**claims), "get", "secrets"))
-            for wrong in (first.token(**claims | {"aud": "other"}), first.token(**claims | {"exp": 1}), second.token(**claims), "guess"):
+            for wrong in (
+                first.token(**claims | {"aud": "other"}),
+                first.token(**claims | {"exp": 1}),
+                second.token(**claims),
+                "guess",
+            ):
                 expect_in("must be logged in", run_with(wrong, "get", "--raw=/api"))
             keys.append(second.published)
             wait_for("the provider's new key", lambda: "versions" in run_with(second.token(**claims), "get", "--raw=/api"))

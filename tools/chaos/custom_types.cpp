@@ -31,16 +31,19 @@ json::object definition_of(std::uint64_t number) {
 void simulated_run::change_types() {
   auto& load = scenario_.load.types;
   const auto number = chance_.below(type_names);
-  const auto* stored = history_.last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
-  insist(stored && stored->value ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
-                                 : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
+  const auto* stored =
+      history_.last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
+  insist(stored && stored->value
+             ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
+             : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
   // Many of them meet the type as it comes or goes.
   for (std::uint32_t n = 0; n < load.objects; ++n)
     at(now_ms() + chance_.below(n % 2 == 0 ? 40 : load.every_ms), [this, number] {
-      insist(apiserver::create(apiserver::admin(), {"example.com", "v1", plural_of(number)},
-                               {{"apiVersion", "example.com/v1"},
-                                {"kind", fmt::format("Thing{}", number)},
-                                {"metadata", {{"name", fmt::format("thing-{}", ++tokens_)}, {"namespace", "default"}}}}));
+      insist(
+          apiserver::create(apiserver::admin(), {"example.com", "v1", plural_of(number)},
+                            {{"apiVersion", "example.com/v1"},
+                             {"kind", fmt::format("Thing{}", number)},
+                             {"metadata", {{"name", fmt::format("thing-{}", ++tokens_)}, {"namespace", "default"}}}}));
     });
   at(now_ms() + load.every_ms / 2 + chance_.below(load.every_ms), [this] { change_types(); });
 }

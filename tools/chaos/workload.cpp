@@ -68,8 +68,8 @@ void simulated_run::insist(apiserver::call_ptr what, std::function<void(const re
   h->call(what, call_limit, [=, this](const reply* r) {
     if (!r || r->code >= 500 || r->code == 429) return again();
     --insisting_;
-    // What is there, or gone, is what was wanted.
-    if (!r->ok() && r->code != 409 && r->code != 404)
+    // What is there, or gone, is what was wanted; a type that is going takes no more objects.
+    if (!r->ok() && r->code != 409 && r->code != 404 && !r->message().ends_with("definition is terminating"))
       violated(fmt::format("a right request was refused with {}: {}", r->code, r->message()));
     if (then) then(*r);
   });

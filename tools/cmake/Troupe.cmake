@@ -89,6 +89,14 @@ endif()
 # What tests are written in is compiled once and runs once: optimizing it costs more than it gains.
 set(TROUPE_TEST_OPTIONS $<$<CONFIG:Release>:-O0>)
 
+# Code that hands work on and waits: small functions are inlined, and the passes that take longest are left out.
+set(TROUPE_GLUE_OPTIONS -O1)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  list(APPEND TROUPE_GLUE_OPTIONS -fno-inline-functions-called-once -fno-tree-pta -fno-tree-dominator-opts -fno-tree-fre
+       -fno-tree-dse -fno-dse -fno-ipa-modref -fno-forward-propagate -fno-tree-loop-optimize -fno-move-loop-invariants
+       -fno-if-conversion -fno-tree-bit-ccp)
+endif()
+
 function(_troupe_pch target header)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/${target}.cpp CONTENT "")
   add_library(${target} OBJECT ${CMAKE_BINARY_DIR}/pch/${target}.cpp)
@@ -114,7 +122,7 @@ if(TROUPE_PCH)
   _troupe_pch(troupe_pch_actor ${CMAKE_SOURCE_DIR}/tools/cmake/pch_actor.hpp)
   if(CMAKE_BUILD_TYPE STREQUAL "Release")
     _troupe_pch(troupe_pch_glue ${CMAKE_SOURCE_DIR}/tools/cmake/pch_actor.hpp)
-    target_compile_options(troupe_pch_glue PRIVATE -O1)
+    target_compile_options(troupe_pch_glue PRIVATE ${TROUPE_GLUE_OPTIONS})
   endif()
   if(TROUPE_TESTS)
     find_package(GTest REQUIRED)
@@ -143,7 +151,7 @@ endfunction()
 # Precompiled headers, and flags that go with them.
 function(_troupe_use_pch target pch)
   if(pch STREQUAL "glue" AND CMAKE_BUILD_TYPE STREQUAL "Release")
-    target_compile_options(${target} PRIVATE -O1)
+    target_compile_options(${target} PRIVATE ${TROUPE_GLUE_OPTIONS})
   elseif(pch STREQUAL "glue")
     set(pch actor)
   endif()

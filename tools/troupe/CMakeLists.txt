@@ -12,7 +12,7 @@ target_compile_definitions(tools_troupe PRIVATE TROUPE_VERSION="${PROJECT_VERSIO
 add_executable(troupe main.cpp)
 target_link_libraries(troupe PRIVATE troupe_flags troupe_allocator tools_backup tools_bench tools_chaos tools_image tools_inspect tools_kubectl_program tools_store tools_troupe)
 if(TROUPE_PCH AND CMAKE_BUILD_TYPE STREQUAL "Release")
-  target_compile_options(troupe PRIVATE -O1)
+  target_compile_options(troupe PRIVATE ${TROUPE_GLUE_OPTIONS})
   target_precompile_headers(troupe REUSE_FROM troupe_pch_glue)
 endif()
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -261,6 +261,7 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, std::option
     apply_number(c, number);
     // A second cluster on this machine finds the usual port taken.
     if (!link_port && !port_is_free(c.link_address, c.link_port)) c.link_port = 0;
+    c.link_port_may_differ = !link_port;
   }
   if (link_port) c.link_port = *link_port;
   if (c.cluster_id.empty()) c.cluster_id = net::certificates::random_uuid(net::certificates::system_random());

@@ -183,8 +183,11 @@ tl::expected<void, std::string> cluster_process::impl::open_door(const pki& keys
   e.silence = std::chrono::milliseconds(config.link_silence_ms);
   e.own = {keys.node.certificate_pem, keys.node.key.private_pem(), keys.authority_pem};
   window = std::make_shared<actors::inspector::window>(identity());
-  auto opened = actors::link::transport::open(
-      std::move(e), [to = window](const net::link::connection_ptr& visitor) { to->receive(visitor); });
+  auto on_visitor = [to = window](const net::link::connection_ptr& visitor) { to->receive(visitor); };
+  auto opened = actors::link::transport::open(e, on_visitor);
+  // Another new cluster may have taken the usual port since it was found free.
+  if (!opened && config.founder && config.link_port_may_differ && std::exchange(e.port, 0) != 0)
+    opened = actors::link::transport::open(std::move(e), on_visitor);
   if (!opened) return tl::make_unexpected(opened.error());
   outside = std::move(*opened);
   config.link_port = outside->port();

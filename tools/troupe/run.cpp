@@ -32,8 +32,9 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, d
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
                        "list\n", c.etcd_url, c.data_dir + "/pki");
-  return fmt::format("{}: https://127.0.0.1:{}\n\n  export KUBECONFIG={}\n  kubectl get nodes\n{}\n{}", what,
-                     c.api_port, kubeconfig, etcd, stop);
+  return fmt::format("{}: https://127.0.0.1:{}\n\n  export KUBECONFIG={}\n  kubectl get nodes\n{}\n"
+                     "Without a kubectl, write troupe kubectl.\n{}",
+                     what, c.api_port, kubeconfig, etcd, stop);
 }
 
 sigset_t block_signals() {

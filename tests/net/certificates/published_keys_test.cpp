@@ -25,7 +25,9 @@ TEST(published_keys, know_the_signatures_of_their_keys_and_no_others) {
 }
 
 TEST(published_keys, leave_out_what_is_no_public_key) {
-  EXPECT_TRUE(published_keys(boost::json::parse(R"({"keys":[1,{"kty":"oct","k":"AA"},{"kty":"EC","crv":"P-256","x":"AA"}]})")).empty());
+  EXPECT_TRUE(
+      published_keys(boost::json::parse(R"({"keys":[1,{"kty":"oct","k":"AA"},{"kty":"EC","crv":"P-256","x":"AA"}]})"))
+          .empty());
 }
 
 } // namespace troupe::net::certificates

@@ -26,7 +26,8 @@ inline webhooks::subject creation(std::string_view group, std::string_view plura
 inline webhooks::verdict verdict_of(const bound_policy& what,
                                     parameter_list parameters = std::vector<api::object_ptr>(1)) {
   const auto of = creation("", "pods");
-  const auto pod = written("{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: a, image: i}]}}"),
+  const auto pod = written(
+                 "{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: a, image: i}]}}"),
              home = written("{metadata: {name: d, labels: {tier: test}}}");
   return evaluate({what, of, *of.type, pod.get(), nullptr, home.get(), std::move(parameters), {}});
 }

@@ -4,8 +4,10 @@ namespace troupe::policies::admission_policy {
 
 TEST(mutating_policy, merges_lists_by_their_keys_and_shows_each_mutation_the_last) {
   const auto said = verdict_of(bound(R"(mutations: [
-    {applyConfiguration: {expression: "Object{spec: Object.spec{containers: [Object.spec.containers{name: 'b', image: 'j'}]}}"}},
-    {patchType: JSONPatch, jsonPatch: {expression: "[JSONPatch{op: 'add', path: '/spec/priority', value: size(object.spec.containers)}]"}}])"));
+    {applyConfiguration: {expression:
+      "Object{spec: Object.spec{containers: [Object.spec.containers{name: 'b', image: 'j'}]}}"}},
+    {patchType: JSONPatch, jsonPatch: {expression:
+      "[JSONPatch{op: 'add', path: '/spec/priority', value: size(object.spec.containers)}]"}}])"));
   ASSERT_TRUE(said.changed) << said.refusal->message;
   EXPECT_EQ(api::int_at(said.changed->spec(), {"priority"}), 2);
 }
@@ -13,7 +15,8 @@ TEST(mutating_policy, merges_lists_by_their_keys_and_shows_each_mutation_the_las
 TEST(mutating_policy, a_failed_test_changes_nothing_and_other_failures_refuse) {
   auto patched = [](std::string_view last) {
     return verdict_of(bound(fmt::format(R"(mutations: [{{patchType: JSONPatch, jsonPatch: {{expression:
-      "[JSONPatch{{op: 'add', path: '/spec/priority', value: 1}}, JSONPatch{{op: '{}', path: '/spec/a/b', value: 1}}]"}}}}])",
+      "[JSONPatch{{op: 'add', path: '/spec/priority', value: 1}},
+        JSONPatch{{op: '{}', path: '/spec/a/b', value: 1}}]"}}}}])",
                                         last)));
   };
   EXPECT_FALSE(patched("test").changed || patched("test").refusal);
@@ -23,7 +26,8 @@ TEST(mutating_policy, a_failed_test_changes_nothing_and_other_failures_refuse) {
 TEST(mutating_policy, does_not_replace_what_is_atomic) {
   const auto said = verdict_of(bound(R"(mutations: [{applyConfiguration: {expression:
     "Object{spec: Object.spec{containers: [Object.spec.containers{name: 'a', args: ['x']}]}}"}}])"));
-  EXPECT_THAT(said.refusal->message, HasSubstr("may not mutate atomic arrays, maps or structs: .spec.containers[0].args"));
+  EXPECT_THAT(said.refusal->message,
+              HasSubstr("may not mutate atomic arrays, maps or structs: .spec.containers[0].args"));
 }
 
 } // namespace troupe::policies::admission_policy

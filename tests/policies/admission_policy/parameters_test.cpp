@@ -14,8 +14,9 @@ TEST(policy_parameters, are_looked_for_in_the_namespace_of_the_request_unless_on
 
 TEST(policy_parameters, that_are_missing_refuse_only_where_the_binding_says_so) {
   auto chosen = [](std::string action) {
-    return choose_parameters(bound("", "paramRef: {selector: {matchLabels: {a: b}}, parameterNotFoundAction: " + action + "}"),
-                             {written("{metadata: {name: other}}")});
+    return choose_parameters(
+        bound("", "paramRef: {selector: {matchLabels: {a: b}}, parameterNotFoundAction: " + action + "}"),
+        {written("{metadata: {name: other}}")});
   };
   EXPECT_TRUE(chosen("Allow").value().empty());
   EXPECT_FALSE(chosen("Deny"));
@@ -23,7 +24,8 @@ TEST(policy_parameters, that_are_missing_refuse_only_where_the_binding_says_so) 
 
 TEST(policy_parameters, take_the_right_to_read_them_or_everything_while_the_policy_is_unknown) {
   auto& types = schema::registry::builtin();
-  const auto secrets = named("p", "paramKind: {apiVersion: v1, kind: Secret}"), binding = named("b", "paramRef: {name: a}");
+  const auto secrets = named("p", "paramKind: {apiVersion: v1, kind: Secret}"),
+             binding = named("b", "paramRef: {name: a}");
   EXPECT_EQ(right_to_refer(secrets->body(), nullptr, types)->name, "*");
   EXPECT_EQ(right_to_refer(binding->body(), secrets.get(), types)->resource, "secrets");
   EXPECT_EQ(right_to_refer(binding->body(), nullptr, types)->resource, "*");

@@ -1,5 +1,5 @@
-#include "tests/policies/admission_policy/bound.hpp"
 #include "policies/admission_policy/type_check.hpp"
+#include "tests/policies/admission_policy/bound.hpp"
 
 namespace troupe::policies::admission_policy {
 

@@ -13,7 +13,8 @@ TEST(issuer_configuration, names_the_field_that_is_wrong) {
   using testing::HasSubstr;
   const std::string good = "claimMappings: {username: {claim: sub, prefix: ''}}";
   EXPECT_EQ(complaint(good), "");
-  EXPECT_THAT(complaint(good + ", claimValidationRule: []"), HasSubstr("jwt[0].claimValidationRule: there is no such field"));
+  EXPECT_THAT(complaint(good + ", claimValidationRule: []"),
+              HasSubstr("jwt[0].claimValidationRule: there is no such field"));
   EXPECT_THAT(complaint(good + ", userValidationRules: [{}]"), HasSubstr("an expression is required"));
   EXPECT_THAT(complaint("claimMappings: {username: {claim: sub}}"), HasSubstr("username.prefix: is required"));
   EXPECT_THAT(complaint("claimMappings: {username: {expression: '1 +'}}"), HasSubstr("compilation failed"));

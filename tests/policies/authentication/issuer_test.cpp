@@ -6,7 +6,8 @@ namespace troupe::policies::authentication {
 struct oidc_issuer : testing::Test {
   /// The user's name, or why there is none.
   static std::string name_by(const issuer& from, std::string_view changes) {
-    auto claims = json::parse(R"({"iss":"https://a","aud":["x","troupe"],"exp":2000,"sub":"7","team":"red"})").as_object();
+    auto claims =
+        json::parse(R"({"iss":"https://a","aud":["x","troupe"],"exp":2000,"sub":"7","team":"red"})").as_object();
     const auto changed = json::parse(changes);
     for (auto& each : changed.as_object())
       claims[each.key()] = each.value();
@@ -37,7 +38,8 @@ jwt:
 - issuer: {url: "https://a", audiences: [troupe]}
   claimMappings: {username: {expression: claims.sub}, groups: {expression: "claims.team.split(',')"}}
   userValidationRules: [{expression: "!user.username.startsWith('system:')", message: reserved}]
-)x").value();
+)x")
+                       .value();
   EXPECT_EQ(name_by(all.at(0), R"({"team":"a,b"})"), "7 a");
   EXPECT_THAT(name_by(all.at(0), R"({"sub":"system:admin"})"), testing::EndsWith("failed: reserved"));
 }

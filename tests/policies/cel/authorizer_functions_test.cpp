@@ -8,17 +8,21 @@ struct cel_authorizer : testing::Test {
   result run(std::string_view source) {
     const variable variables[] = {{"authorizer", authorizer_type()}};
     const api::json::value sender = R"({"user":"jane"})";
-    return scope({{"authorizer", &sender}}, [this](const api::json::object& spec) {
-             asked = api::json::serialize(spec);
-             return api::json::object{{"allowed", true}, {"reason", "why not"}};
-           }).evaluate(compile(source, variables).value());
+    return scope({{"authorizer", &sender}},
+                 [this](const api::json::object& spec) {
+                   asked = api::json::serialize(spec);
+                   return api::json::object{{"allowed", true}, {"reason", "why not"}};
+                 })
+        .evaluate(compile(source, variables).value());
   }
   std::string asked;
 };
 
 TEST_F(cel_authorizer, asks_for_what_the_chain_of_calls_says) {
   EXPECT_TRUE(run("authorizer.group('apps').resource('deployments').namespace('d').check('get').allowed()").is_true());
-  EXPECT_EQ(asked, R"({"user":"jane","resourceAttributes":{"group":"apps","resource":"deployments","namespace":"d","verb":"get"}})");
+  EXPECT_EQ(
+      asked,
+      R"({"user":"jane","resourceAttributes":{"group":"apps","resource":"deployments","namespace":"d","verb":"get"}})");
   EXPECT_EQ(run("authorizer.serviceAccount('d', 'a').path('/x').check('get').reason()").text(), "why not");
   EXPECT_TRUE(asked.starts_with(R"({"user":"system:serviceaccount:d:a")")) << asked;
   EXPECT_EQ(run("authorizer.path(' ').check('get').allowed()").error, "path must not be empty");

@@ -6,7 +6,8 @@ namespace troupe::policies::flow_control {
 struct flow_dispatcher : testing::Test {
   void arrive(const level& in, std::uint64_t hash, const std::string& name, int width = 1) {
     const flow of{std::make_shared<const schema_rule>(schema_rule{nullptr, in}), hash};
-    seats.arrive(of, width, {}, [=, this](std::string_view refusal) { told += name + std::string(refusal) + " "; }, due);
+    seats.arrive(
+        of, width, {}, [=, this](std::string_view refusal) { told += name + std::string(refusal) + " "; }, due);
   }
   /// Who was told what since the last call.
   std::string turns() {

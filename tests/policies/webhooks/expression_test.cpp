@@ -8,8 +8,9 @@ TEST(request_expression, asks_the_authorizer_about_the_sender_within_one_budget)
   of.by.name = "jane";
   const auto request = admission_request(of, *of.type, nullptr, nullptr, "");
   request_scope scope(request, [](const api::json::object& spec) {
-    return api::json::object{{"allowed", spec.at("user") == "jane" &&
-                                             api::string_at(spec, {"resourceAttributes", "subresource"}) == "eviction"}};
+    return api::json::object{
+        {"allowed",
+         spec.at("user") == "jane" && api::string_at(spec, {"resourceAttributes", "subresource"}) == "eviction"}};
   });
   const auto check =
       compile_expression("authorizer.requestResource.check('force').allowed()", request_variables(), outcome::truth);
