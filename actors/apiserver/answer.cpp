@@ -5,6 +5,7 @@
 #include "policies/custom_resources/custom_version.hpp"
 #include "policies/warnings/warnings.hpp"
 #include <caf/actor_clock.hpp>
+#include <caf/send.hpp>
 
 /// The way of an HTTP request: who sends it, whether it may, when it is its turn.
 namespace troupe::actors::apiserver {
@@ -13,6 +14,9 @@ namespace {
 
 using policies::routing::representation;
 using policies::schema::descriptor_ptr;
+
+constexpr std::size_t short_answer_max = 64 << 10;
+constexpr auto sending_time_max = std::chrono::seconds(1);
 
 /// What clients of a version that is going to go are told; empty for others.
 std::string warning_on_use(const policies::schema::descriptor& type) {
@@ -27,8 +31,17 @@ std::string list_key(const call& c) {
                      std::hash<std::string_view>{}(query(c, "fieldSelector")));
 }
 
+/// To send a long answer is most of its work, so it keeps its seats until then. A client that reads slowly does not.
+std::shared_ptr<const std::string> leaving_when_sent(worker_state& w, const std::shared_ptr<const std::string>& body,
+                                                     const std::function<void()>& leave) {
+  w.after(sending_time_max, leave);
+  return {body.get(), [body, worker = w.self->address(), ticket = w.tickets](const std::string*) {
+            if (auto alive = caf::actor_cast<caf::actor>(worker)) caf::anon_send(alive, retry_atom::value, ticket);
+          }};
+}
+
 /// `leave` is empty where the request has no seats.
-void carry_out(worker_state& w, const http_exchange_ptr& x, http_call c, const descriptor_ptr& type,
+void carry_out(worker_state& w, const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type,
                std::chrono::steady_clock::time_point begun, const std::function<void()>& leave) {
   const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
   auto what = share(std::move(c.what));
@@ -36,13 +49,13 @@ void carry_out(worker_state& w, const http_exchange_ptr& x, http_call c, const d
     w.meter.answered(type, *what, r.code, w.self->clock().now() - begun);
     if (auto old = warning_on_use(*type); !old.empty()) r.warnings.emplace(r.warnings.begin(), old);
     auto fields = answer_headers(r.ok() ? how.form.content_type() : "application/json", r.warnings);
-    name_flow(fields, flow);
+    if (leave) name_flow(fields, flow);
     if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
-    x->responder.respond(r.code, std::move(fields),
-                         render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, w.context->env->now()));
-    if (!leave) return;
-    if (is_list && r.ok()) w.gate.note_length(list_key(*what), r.items.size());
-    leave();
+    auto body = render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, w.context->env->now());
+    const bool is_long = leave && body->size() > short_answer_max;
+    if (leave && is_list && r.ok()) w.gate.note_length(list_key(*what), r.items.size());
+    x->responder.respond(r.code, std::move(fields), is_long ? leaving_when_sent(w, body, leave) : std::move(body));
+    if (leave && !is_long) leave();
   };
   w.execute(what, std::move(respond), true, x->trail, leave);
 }
@@ -56,7 +69,7 @@ void expire_waiting(worker_state& w) {
   });
 }
 
-void await_turn(worker_state& w, const http_exchange_ptr& x, http_call c, const descriptor_ptr& type) {
+void await_turn(worker_state& w, const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type) {
   const auto begun = w.self->clock().now();
   if (c.flow.rule->in.exempt) return carry_out(w, x, std::move(c), type, begun, {});
   const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
@@ -89,7 +102,7 @@ api::result<void> settle_form(http_call& c, const policies::schema::descriptor* 
       api::not_acceptable("only the following media types are accepted: application/json, application/yaml"));
 }
 
-void serve_allowed(worker_state& w, const http_exchange_ptr& x, http_call c) {
+void serve_allowed(worker_state& w, const http_exchange_ptr& x, http_call&& c) {
   const auto types = w.context->env->types();
   if (auto* remote = remote_group_of(*types, c)) return pass_on(w, *remote, std::move(c), *x);
   auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
@@ -140,7 +153,8 @@ void serve_user(worker_state& w, const http_exchange_ptr& x, user who) {
 }
 
 /// The first `granted` rights that acting as another takes were given already.
-void serve_sender(worker_state& w, const http_exchange_ptr& x, const user& sender, std::size_t granted = 0) {
+void serve_sender(worker_state& w, const http_exchange_ptr& x, user sender, std::size_t granted = 0) {
+  if (!impersonates(x->request)) return serve_user(w, x, std::move(sender));
   std::size_t asked = 0;
   std::optional<authorization::attributes> lacking;
   auto who = impersonate(x->request, sender, [&](auto& wanted) {
@@ -161,7 +175,7 @@ void worker_state::handle(const http_exchange_ptr& x) {
   auto found = authenticate(x->request, *context);
   if (found && !found->token) {
     begin_trail(*context, x, found->who);
-    return serve_sender(*this, x, found->who);
+    return serve_sender(*this, x, std::move(found->who));
   }
   auto conclude = [=, this](const api::result<user>& sender) {
     if (!sender) {

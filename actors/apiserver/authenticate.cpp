@@ -67,6 +67,8 @@ policies::authorization::impersonation wish_of(const net::http::request& request
 
 } // namespace
 
+bool impersonates(const net::http::request& request) { return !wish_of(request).empty(); }
+
 api::result<user> impersonate(const net::http::request& request, user who, const allow_function& allow) {
   auto wish = wish_of(request);
   if (wish.empty()) return who;

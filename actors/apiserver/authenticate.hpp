@@ -20,6 +20,7 @@ struct credentials {
 /// credentials that are there are wrong.
 [[nodiscard]] api::result<credentials> authenticate(const net::http::request& request, const server_context& context);
 
+[[nodiscard]] bool impersonates(const net::http::request& request);
 /// The user that the Impersonate-* headers name, if `who` may act as that one; `who` itself without such headers. 400
 /// for groups or extras without a user, and what `allow` answers to a permission that it refuses.
 using allow_function = std::function<api::result<void>(const policies::authorization::attributes&)>;

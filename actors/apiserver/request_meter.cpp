@@ -51,6 +51,10 @@ std::string_view scope_of(const call& what) {
 void request_meter::answered(const policies::schema::descriptor_ptr& type, const call& what, int code,
                              std::chrono::steady_clock::duration took) {
   if (!type) return;
+  if (type.owner_before(of_these_types_) || of_these_types_.owner_before(type)) {
+    all_.clear();
+    of_these_types_ = type;
+  }
   auto* sub = what.subresource.empty() ? nullptr : type->find_subresource(what.subresource);
   const kind by{type.get(), sub, verb_text(what), scope_of(what), code};
   auto found = all_.find(by);
@@ -63,7 +67,7 @@ void request_meter::answered(const policies::schema::descriptor_ptr& type, const
                                {"subresource", sub ? sub->name : ""},
                                {"verb", std::string(std::get<2>(by))},
                                {"version", type->gvk.version}};
-    counted fresh{type, nullptr, nullptr};
+    counted fresh;
     if (what.what != verb::watch && what.what != verb::connect)
       fresh.duration = metrics::instruments::instance().measure(
           duration, labels,
@@ -75,6 +79,7 @@ void request_meter::answered(const policies::schema::descriptor_ptr& type, const
     }
     labels.emplace(labels.begin(), "code", std::to_string(code));
     fresh.total = metrics::instruments::instance().count(total, std::move(labels));
+    kept_.insert({fresh.total, fresh.duration});
     found = all_.emplace(by, std::move(fresh)).first;
   }
   found->second.total->fetch_add(1, std::memory_order_relaxed);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <tuple>
 
@@ -22,11 +23,13 @@ private:
   using kind = std::tuple<const policies::schema::descriptor*, const policies::schema::subresource*, std::string_view,
                           std::string_view, int>;
   struct counted {
-    policies::schema::descriptor_ptr type; ///< keeps what the key points to
     std::shared_ptr<metrics::cell> total;
     std::shared_ptr<metrics::histogram> duration; ///< null: of no interest
   };
+  /// The keys point into the types of one time, which this keeps. Those of earlier times must be free to go.
+  policies::schema::descriptor_ptr of_these_types_;
   std::map<kind, counted> all_;
+  std::set<std::shared_ptr<void>> kept_; ///< all instruments, so that they go on counting with the next types
 };
 
 } // namespace troupe::actors::apiserver

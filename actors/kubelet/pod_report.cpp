@@ -31,6 +31,20 @@ bool says_ready(const api::json::object& status) {
          });
 }
 
+/// When the last container ended that is only waiting for its run with another image; the epoch if there is none.
+api::time_point last_swap(const api::object& pod, const node::pod_record& record) {
+  api::time_point out{};
+  auto* all = api::array_at(pod.spec(), {"containers"});
+  if (!all) return out;
+  for (auto& c : *all) {
+    auto& r = record.of(api::string_at(c, {"name"}));
+    auto& last = r.exited() ? r.current : r.previous;
+    if (!r.running() && last && last->replaced && last->image != api::string_at(c, {"image"}))
+      out = std::max(out, last->finished);
+  }
+  return out;
+}
+
 } // namespace
 
 void pod_state::report() {
@@ -48,6 +62,9 @@ void pod_state::report() {
                              [](auto& c) { return !c.second.waiting_reason.empty(); });
   auto settled = begun + std::chrono::duration_cast<api::duration>(ctx->config.settle);
   if (first && !trouble && !record.ending && now() < settled) return wake_at(settled);
+  // So is a container with a new image: as in Kubernetes, its pod stays ready for that moment.
+  auto swapped = last_swap(*pod, record) + std::chrono::duration_cast<api::duration>(ctx->config.settle);
+  if (!trouble && !record.ending && now() < swapped) return wake_at(swapped);
   if (says_ready(status) && !says_ready(pod->status()))
     ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::ready, "kubelet");
   if (api::string_at(status, {"phase"}) == "Running" && api::string_at(pod->status(), {"phase"}) == "Pending")

@@ -280,7 +280,6 @@ void node(witness& w) {
 
 /// Somebody else's controller may have done it all the same.
 bool is_met(const json::object& o, const coverage::finding& f) {
-  if (f.at.empty()) return api::string_at(o, {"status", "phase"}) == "Bound";
   auto* addresses = api::array_at(o, {"status", "loadBalancer", "ingress"});
   return f.at == "spec.type" && addresses && !addresses->empty();
 }
@@ -289,8 +288,7 @@ bool is_met(const json::object& o, const coverage::finding& f) {
 void not_supported(witness w) {
   auto kind = api::string_at(w.e.object, {"kind"});
   for (auto& f : coverage::missing_for(kind, w.e.object))
-    // Kinds of workloads without a controller are named as such.
-    if (!is_met(w.e.object, f) && (!f.at.empty() || controller_of(kind).empty())) w.say("NotSupported", f.text());
+    if (!is_met(w.e.object, f)) w.say("NotSupported", f.text());
 }
 
 void add(const evidence& e, std::vector<reason>& out) {

@@ -21,6 +21,19 @@ TEST_F(pod_image, an_image_that_is_not_here_is_pulled) {
       R"(Pulled: Successfully pulled image "reg.test/app:1" in 0s (0s including waiting). Image size: 1000 bytes.)"));
 }
 
+TEST_F(pod_image, a_pod_stays_ready_while_its_container_gets_another_image) {
+  start();
+  create_pod(with("reg.test/app:1", "IfNotPresent"));
+  advance(std::chrono::seconds(5));
+  const auto ready_since = pod()->status().at("conditions");
+  change_pod("web", [](auto& body) { body["spec"].at("containers").at(0).at("image") = "reg.test/app:2"; });
+  advance(std::chrono::seconds(5));
+  EXPECT_EQ(pod()->status().at("containerStatuses").at(0).at("restartCount"), 1);
+  for (std::size_t i = 0; i < ready_since.as_array().size(); ++i)
+    EXPECT_EQ(pod()->status().at("conditions").at(i).at("lastTransitionTime"),
+              ready_since.at(i).at("lastTransitionTime"));
+}
+
 TEST_F(pod_image, a_failing_pull_backs_off_and_succeeds_when_the_image_is_there) {
   start();
   rt.pull_errors["reg.test/app:1"] = "rpc error: code = NotFound desc = no such image";

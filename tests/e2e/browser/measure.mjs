@@ -46,7 +46,8 @@ async function openTab(place) {
   /** By the page's own clock, from the start of the navigation; up to 100 ms late. */
   const shownAfter = (text) =>
     until(text, () => run(`() => document.body?.textContent.includes("${text}") && Math.round(performance.now())`));
-  return { run, shownAfter, close: () => call("Target.disposeBrowserContext", { browserContextId }) };
+  const collect = () => call("HeapProfiler.collectGarbage", {}, sessionId);
+  return { run, shownAfter, collect, close: () => call("Target.disposeBrowserContext", { browserContextId }) };
 }
 
 function quantiles(all) {
@@ -99,6 +100,8 @@ try {
   console.log(`first rows after ${await list.shownAfter("Running")} ms`);
   console.log(`all ${pods} after ${await list.shownAfter(`${pods} in all`)} ms: ${await memory()}`);
   console.log(`scrolling three rows a frame: ${quantiles(await list.run(scroll))}; ${await memory()}`);
+  await list.collect();
+  console.log(`after the browser has collected its garbage: ${await memory()}`);
   await list.close();
   const overview = await openTab(`/?ns=${ns}`);
   console.log(`overview after ${await overview.shownAfter(`${pods} of ${pods} ready`)} ms: ${await memory()}`);

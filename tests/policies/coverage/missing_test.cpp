@@ -44,10 +44,6 @@ TEST(missing, a_thing_is_told_once_at_its_first_place) {
               ElementsAre(StartsWith("spec.volumes[1]: no such volume can be mounted")));
 }
 
-TEST(missing, whole_kinds_have_no_path) {
-  EXPECT_THAT(told("FlowSchema", R"({"spec": {}})"), ElementsAre(HasSubstr("FlowSchema: is only stored")));
-}
-
 TEST(missing, what_was_there_before_is_not_told_again) {
   auto old = parsed(R"({"spec": {"template": {"spec": )" + with_bundle + "}}}");
   EXPECT_EQ(told_on_write("Deployment", old, &old), texts{});

@@ -55,7 +55,6 @@ TEST(why, an_object_that_asks_for_what_nobody_does) {
      {"NotSupported"}, "spec.volumes[0]: no such volume"},
     {"what blocks it comes last", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "PodScheduled",
       "status": "False", "reason": "Unschedulable", "message": "no room"}]}})", {"NotSupported", "Unschedulable"}, "no room"},
-    {"a whole kind", R"({"kind": "FlowSchema"})", {"NotSupported"}, "is only stored"},
   });
 }
 

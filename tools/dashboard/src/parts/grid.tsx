@@ -88,21 +88,6 @@ function GridRow(props: { row: Row; index: number; shown: Shown[]; template: str
   }, [row, index, shown, template]);
 }
 
-/** A row that comes into sight takes the elements of one that has left: new ones would pile up until they are collected. */
-function useSlots(rows: readonly Row[]): Map<string, number> {
-  const slots = useRef(new Map<string, number>()).current;
-  const wanted = new Set(rows.map(({ uid }) => uid));
-  for (const uid of slots.keys()) if (!wanted.has(uid)) slots.delete(uid);
-  const taken = new Set(slots.values());
-  let free = 0;
-  for (const uid of wanted) {
-    if (slots.has(uid)) continue;
-    while (taken.has(free)) free++;
-    slots.set(uid, free++);
-  }
-  return slots;
-}
-
 /** A list of any length: only the rows in sight are in the page. */
 export function Grid(props: {
   label: string;
@@ -142,8 +127,6 @@ export function Grid(props: {
 
   const inSight = Math.ceil(size.height / rowHeight);
   const first = Math.max(0, Math.min(firstSeen, rows.length - inSight) - spare);
-  const drawn = rows.slice(first, first + inSight + 2 * spare);
-  const slots = useSlots(drawn);
   const least = size.width < 600 ? 18 : 26;
   const gridTemplateColumns = shown.map(({ width }) => `minmax(${Math.min(width, least)}ch, ${width}fr)`).join(" ");
   const minWidth = `${shown.reduce((sum, { width }) => sum + Math.min(width, least) + 1, 4)}ch`;
@@ -179,9 +162,9 @@ export function Grid(props: {
         </div>
       </div>
       <div class="grid-body" role="rowgroup" style={{ minWidth, height: `${rows.length * rowHeight}px` }}>
-        {drawn.map((row, i) => (
+        {rows.slice(first, first + inSight + 2 * spare).map((row, i) => (
           <GridRow
-            key={slots.get(row.uid)}
+            key={row.uid}
             row={row}
             index={first + i}
             shown={shown}

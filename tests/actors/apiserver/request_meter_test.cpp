@@ -1,0 +1,20 @@
+#include "actors/apiserver/request_meter.hpp"
+#include <gmock/gmock.h>
+
+namespace troupe::actors::apiserver {
+
+TEST(request_meter, lets_earlier_types_go_and_counts_on) {
+  using policies::schema::registry;
+  request_meter meter;
+  std::vector<std::weak_ptr<const registry>> seen;
+  for (int i = 0; i < 3; ++i) {
+    const auto types = registry::extended({});
+    meter.answered(registry::hold(types, "", "v1", "podtemplates"), call{}, 418, {});
+    seen.push_back(types);
+  }
+  EXPECT_TRUE(seen[0].expired() && seen[1].expired());
+  EXPECT_THAT(metrics::instruments::instance().page("apiserver_request_total"),
+              testing::ContainsRegex("code=\"418\"[^\n]* 3\n"));
+}
+
+} // namespace troupe::actors::apiserver
