@@ -18,6 +18,7 @@ void pod_state::running(const std::string& container, node::container_run run) {
   if (r.current && r.current->id == run.id && r.current->state != node::run_state::created) return;
   if (r.exited() && r.current->id != run.id) r.previous = std::move(r.current);
   r.current = std::move(run);
+  stopping.erase(container); // Nobody has told this run to stop.
   r.stale = false;
   r.waiting_reason.clear();
   r.waiting_message.clear();
@@ -82,15 +83,23 @@ void pod_state::exited(const std::string& container, node::container_run run) {
 }
 
 void pod_state::look_at(const std::string& container, const runtime::container_id& id) {
+  auto runs = [this, container, id] {
+    auto& r = record.of(container);
+    return r.running() && r.current->id == id.value;
+  };
+  // If an event tells of its end first, the next start may be under way: this answer must not end that.
+  auto overtaken = [runs, ran = runs() && !record.of(container).busy] { return ran && !runs(); };
   self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, status_atom::value, id)
     .then(
-      [this, container](const shared<runtime::container_status>& s) {
+      [this, container, overtaken](const shared<runtime::container_status>& s) {
+        if (overtaken()) return;
         record_of(container).busy = false;
         if (s->state == runtime::container_state::running) running(container, run_of(*s));
         if (s->state == runtime::container_state::exited) exited(container, run_of(*s));
         sync();
       },
-      [this, container, id](caf::error&) {
+      [this, container, id, overtaken](caf::error&) {
+        if (overtaken()) return;
         // It is gone: what ran is lost, as after the loss of a machine.
         auto& r = record_of(container);
         r.busy = r.holds_next = false;

@@ -27,9 +27,10 @@ def one_seat_for(user: str) -> list[Document]:
 
 
 def test_levels_have_seats_of_their_own(outer: Kubectl) -> None:
-    released = threading.Event()
+    released, calls = threading.Event(), list[str]()
 
     def slowly(request: Request) -> Document:
+        calls.append(request.body["request"]["name"])
         released.wait(60 if request.body["request"]["name"] == "held" else 0)
         return reviewed(request, allowed=True)
 
@@ -71,15 +72,15 @@ def test_levels_have_seats_of_their_own(outer: Kubectl) -> None:
                     "Validating", webhook("slow", server.client_config("/"), ["configmaps", "services"], timeoutSeconds=30)
                 )
             )
-            wait_for("the webhook", lambda: k.call("create", "configmap", "a", "--dry-run=server") and server.seen)
+            wait_for("the webhook", lambda: k.call("create", "configmap", "a", "--dry-run=server") and calls)
             held = pool.submit(ask, "noisy", MAPS.replace("configmaps", "services"), service("held", "web"))
-            wait_for("the call", lambda: any(each.body["request"]["name"] == "held" for each in server.seen))
+            wait_for("the call", lambda: "held" in calls)
             expect_equal([ask("noisy").status for _ in range(4)], [200] * 4)
             k.apply(service("other", "web"))
             expect(not held.done(), "a Service has waited for the webhook of another")
             released.set()
             expect_equal(held.result().status, 201)
-            expect_equal(sum(each.body["request"]["name"] == "held" for each in server.seen), 1)
+            expect_equal(calls.count("held"), 1)
 
         define(k, definition("example.com", [version("v1", {})]))
         k.apply(backup("example.com/v1", "b"))

@@ -8,9 +8,10 @@ import time
 
 from cluster_test import beside
 from extensions import Document, Request, Server
-from harness import Kubectl, expect_equal, expect_in, wait_for
+from harness import Kubectl, expect, expect_equal, expect_in, wait_for
 
 RUNS = "clusters"
+WORKERS = 2
 
 
 def encoded(raw: bytes) -> str:
@@ -34,11 +35,12 @@ class Signer:
 
 
 def test_users_and_rights_from_other_servers(outer: Kubectl) -> None:
-    keys: list[Document] = []
+    keys, reviewed = list[Document](), list[str]()
 
     def answer(request: Request) -> Document:
         spec = request.body.get("spec", {})
         if request.path == "/tokens":
+            reviewed.append(spec["token"])
             known = spec["token"] == "secret" and request.headers["Authorization"] == "Bearer of-the-server"
             return {"status": {"authenticated": known, "user": {"username": "joe", "groups": ["hooked"]}}}
         if request.path == "/rights":
@@ -99,7 +101,6 @@ def test_users_and_rights_from_other_servers(outer: Kubectl) -> None:
             expect_equal(run_with("secret", "auth", "can-i", "delete", "configmaps"), "yes\n")
             review = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": {"token": "secret"}}
             expect_equal(k.run("create", "-f", "-", "-o", "jsonpath={.status.user.username}", stdin=review), "joe")
-            asked = [each for each in server.seen if each.body.get("spec", {}).get("token") == "secret"]
-            expect_equal(len(asked) <= 2, True)  # Once by each worker.
+            expect(reviewed.count("secret") <= WORKERS, "each worker asks once")
         finally:
             cluster.stop()

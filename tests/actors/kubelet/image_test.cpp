@@ -29,6 +29,7 @@ TEST_F(pod_image, a_pod_stays_ready_while_its_container_gets_another_image) {
   change_pod("web", [](auto& body) { body["spec"].at("containers").at(0).at("image") = "reg.test/app:2"; });
   advance(std::chrono::seconds(5));
   EXPECT_EQ(pod()->status().at("containerStatuses").at(0).at("restartCount"), 1);
+  EXPECT_EQ(rt.count("create"), 2) << "a late answer about the old run must not start another";
   for (std::size_t i = 0; i < ready_since.as_array().size(); ++i)
     EXPECT_EQ(pod()->status().at("conditions").at(i).at("lastTransitionTime"),
               ready_since.at(i).at("lastTransitionTime"));

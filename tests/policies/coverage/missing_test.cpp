@@ -5,7 +5,7 @@ namespace troupe::policies::coverage {
 namespace {
 
 using texts = std::vector<std::string>;
-using testing::ElementsAre, testing::HasSubstr, testing::StartsWith;
+using testing::ElementsAre, testing::StartsWith;
 
 api::json::object parsed(std::string_view text) { return api::json::parse(text).as_object(); }
 
