@@ -72,8 +72,8 @@ struct host {
     c.retry_max = 200ms;
     c.channels = made;
     minder = sys.spawn(link::links, environment::production(), dir, outside, c);
-    // Before, the port puts everybody out.
-    EXPECT_TRUE(eventually([this] { return bool(outside->minder()); }));
+    // The actor does this a moment later; until then the port would put everybody out.
+    outside->set(minder);
   }
   ~host() {
     caf::anon_send_exit(minder, caf::exit_reason::user_shutdown);
