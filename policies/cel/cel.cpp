@@ -6,6 +6,29 @@
 
 namespace troupe::policies::cel {
 
+namespace {
+
+/// `cel.bind(name, value, body)` is a loop over one value.
+void expand_bind(node_ptr& at) {
+  for (auto& child : at->children)
+    expand_bind(child);
+  auto& parts = at->children;
+  if (at->what != node_kind::call || at->name != "bind" || !at->has_receiver || parts.size() != 4 ||
+      qualified_name(*parts[0]) != "cel")
+    return;
+  if (parts[1]->what != node_kind::name)
+    throw diagnostic{parts[1]->offset, "cel.bind() variable names must be simple identifiers"};
+  auto made = parse("optional.of(0).optMap(x, 0).value()");
+  auto& loop = *made->children[0];
+  made->offset = loop.offset = loop.children[0]->offset = at->offset;
+  loop.loop_variables = {parts[1]->name};
+  loop.children[0]->children[1] = std::move(parts[2]);
+  loop.children[1] = std::move(parts[3]);
+  at = std::move(made);
+}
+
+} // namespace
+
 const type& program::result_type() const noexcept { return *body_->root->type; }
 std::uint64_t program::max_cost() const noexcept { return body_->max_cost; }
 
@@ -21,6 +44,7 @@ tl::expected<program, std::string> compile(std::string_view source, std::span<co
   auto body = std::make_shared<program::body>();
   try {
     body->root = parse(source);
+    if (how.bindings) expand_bind(body->root);
     errors = check(*body, variables, how);
     if (errors.empty()) errors = prepare_literals(*body->root, how);
   } catch (diagnostic& fatal) {

@@ -25,6 +25,7 @@ struct options {
   bool homogeneous_literals = true; ///< `[1, 'a']` is refused
   bool check_literals = true;       ///< `duration('x')` and `s.matches('(')` are refused
   bool check_types = true;          ///< without it, what does not fit is an error at run time
+  bool bindings = false;            ///< `cel.bind(name, value, body)` is known
 };
 
 /// A checked expression. Immutable: copies share it, and any number of threads may evaluate it at once.

@@ -1,10 +1,6 @@
 #include "policies/cel/device_selector.hpp"
-#include "policies/cel/checker.hpp"
 #include "policies/cel/document_view.hpp"
-#include "policies/cel/estimate.hpp"
 #include "policies/cel/functions.hpp"
-#include "policies/cel/literals.hpp"
-#include "policies/cel/parser.hpp"
 
 namespace troupe::policies::cel {
 
@@ -34,41 +30,12 @@ value converted_by(context& run, std::string_view function, std::string_view tex
   return chosen.body({run, {&argument, 1}, chosen, nullptr});
 }
 
-/// `cel.bind(name, value, body)` is a loop over one value.
-void expand_bind(node_ptr& at) {
-  for (auto& child : at->children)
-    expand_bind(child);
-  auto& parts = at->children;
-  if (at->what != node_kind::call || at->name != "bind" || !at->has_receiver || parts.size() != 4 ||
-      qualified_name(*parts[0]) != "cel")
-    return;
-  if (parts[1]->what != node_kind::name)
-    throw diagnostic{parts[1]->offset, "cel.bind() variable names must be simple identifiers"};
-  auto made = parse("optional.of(0).optMap(x, 0).value()");
-  auto& loop = *made->children[0];
-  made->offset = loop.offset = loop.children[0]->offset = at->offset;
-  loop.loop_variables = {parts[1]->name};
-  loop.children[0]->children[1] = std::move(parts[2]);
-  loop.children[1] = std::move(parts[3]);
-  at = std::move(made);
-}
-
 } // namespace
 
 tl::expected<program, std::string> compile_device_selector(std::string_view source) {
-  std::vector<diagnostic> errors;
-  auto body = std::make_shared<program::body>();
-  try {
-    body->root = parse(source);
-    expand_bind(body->root);
-    errors = check(*body, {&types_of_devices().device, 1}, {});
-    if (errors.empty()) errors = prepare_literals(*body->root, {});
-  } catch (diagnostic& fatal) {
-    errors.push_back(std::move(fatal));
-  }
-  if (!errors.empty()) return tl::unexpected(describe(source, std::move(errors)));
-  body->max_cost = estimate_cost(*body);
-  return program(std::move(body));
+  options how;
+  how.bindings = true;
+  return compile(source, {&types_of_devices().device, 1}, how);
 }
 
 std::optional<value> view_device_value(context& run, const boost::json::value& document, const type& declared) {

@@ -3,22 +3,6 @@
 
 namespace troupe::policies::dra {
 
-namespace {
-
-const json::array& or_no_entries(const json::array* list) noexcept {
-  static const json::array none;
-  return list ? *list : none;
-}
-
-} // namespace
-
-const json::array& list_at(const json::object& root, api::path where) noexcept {
-  return or_no_entries(api::array_at(root, where));
-}
-const json::array& list_at(const json::value& root, api::path where) noexcept {
-  return or_no_entries(api::array_at(root, where));
-}
-
 std::vector<pod_claim> claims_of(const json::object& pod) {
   std::vector<pod_claim> out;
   for (auto& entry : list_at(pod, {"spec", "resourceClaims"})) {

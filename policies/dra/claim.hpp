@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/list_at.hpp"
 #include "policies/api/object.hpp"
 #include <optional>
 #include <string>
@@ -8,6 +9,7 @@
 namespace troupe::policies::dra {
 
 namespace json = api::json;
+using api::list_at;
 
 inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"},
     templates_type{"resource.k8s.io", "resourceclaimtemplates"}, slices_type{"resource.k8s.io", "resourceslices"},
@@ -16,10 +18,6 @@ inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"
 /// On claims that the scheduler has allocated.
 inline constexpr std::string_view finalizer = "resource.kubernetes.io/delete-protection";
 inline constexpr std::size_t users_max = 256, results_max = 32;
-
-/// The list there; an empty one where there is none.
-[[nodiscard]] const json::array& list_at(const json::object& root, api::path where) noexcept;
-[[nodiscard]] const json::array& list_at(const json::value& root, api::path where) noexcept;
 
 /// An entry of a pod's `spec.resourceClaims`. The views live as long as the pod.
 struct pod_claim {

@@ -12,17 +12,6 @@ std::vector<api::group_resource> followed_types(const std::function<bool(const a
   return out;
 }
 
-const json::array& list_at(const json::object& root, api::path where) noexcept {
-  static const json::array none;
-  auto* found = api::array_at(root, where);
-  return found ? *found : none;
-}
-
-const json::array& list_at(const json::value& root, api::path where) noexcept {
-  static const json::object nothing;
-  return list_at(root.is_object() ? root.get_object() : nothing, where);
-}
-
 std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (char c : text.substr(0, 253))

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/list_at.hpp"
 #include "policies/api/object_table.hpp"
 #include <array>
 #include <functional>
@@ -8,6 +9,7 @@
 namespace troupe::policies::gateway {
 
 namespace json = api::json;
+using api::list_at;
 
 inline constexpr std::string_view group = "gateway.networking.k8s.io", controller_name = "troupe.dev/gateway",
                                   own_class_name = "troupe";
@@ -33,10 +35,6 @@ using cluster_view = std::function<const api::object_table&(const api::group_res
 /// The types to follow, given which are installed: none without classes and Gateways.
 [[nodiscard]] std::vector<api::group_resource>
 followed_types(const std::function<bool(const api::group_resource&)>& is_installed);
-
-/// The list; an empty one if there is none.
-[[nodiscard]] const json::array& list_at(const json::object& root, api::path where) noexcept;
-[[nodiscard]] const json::array& list_at(const json::value& root, api::path where) noexcept;
 
 /// A user's text for a message: in quotes, and of bounded length.
 [[nodiscard]] std::string in_quotes(std::string_view text);
