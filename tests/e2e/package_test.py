@@ -95,6 +95,13 @@ def test_a_service_is_the_node_that_the_machine_was(k):
                 run_command([troupe, "down", "--purge", "--data-dir", data], timeout=90)
 
 
+def test_threads_take_little_memory_of_their_own(k):
+    """A node has some forty threads, and each gets all thread-local variables of the program, also those of other subcommands."""
+    segments = run_command(["readelf", "--segments", "--wide", k.cluster.troupe]).stdout
+    size = int(re.search(r"^ +TLS +(?:\S+ +){4}(\S+)", segments, re.MULTILINE).group(1), 16)
+    expect(size < 4096, f"{size} bytes a thread")
+
+
 def test_an_installed_program_has_its_manual_and_unit(k):
     build = pathlib.Path(k.cluster.troupe).resolve().parent
     if not (build / "cmake_install.cmake").exists():

@@ -1,18 +1,9 @@
 #include "tools/bench/h1_lane.hpp"
-#include <array>
 #include <utility>
 
 namespace troupe::tools::bench {
 
 namespace tls = net::tls;
-
-namespace {
-/// Of the thread: the lanes of a poller read one after another.
-std::span<char> scratch() {
-  thread_local std::array<char, 64 << 10> buffer;
-  return buffer;
-}
-} // namespace
 
 h1_lane::h1_lane(std::unique_ptr<link> over, poller& events) : link_(std::move(over)), events_(events) {
   events_.add(link_->descriptor(), this);
@@ -45,7 +36,7 @@ void h1_lane::ready(bool readable, bool writable) {
 
 void h1_lane::read() {
   do {
-    const auto buffer = scratch();
+    const auto buffer = receive_buffer();
     const auto got = link_->receive(buffer);
     if (got.state == tls::progress::want_read || got.state == tls::progress::want_write) return;
     if (got.state != tls::progress::done) {

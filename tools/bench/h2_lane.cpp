@@ -163,7 +163,7 @@ void h2_lane::settle() {
 void h2_lane::ready(bool readable, bool writable) {
   if (broken_) return;
   if (writable && !link_->flush()) return fail();
-  thread_local std::array<char, 64 << 10> buffer;
+  const auto buffer = receive_buffer();
   while (readable && !broken_) {
     const auto got = link_->receive(buffer);
     if (got.state == tls::progress::want_read || got.state == tls::progress::want_write) break;

@@ -149,4 +149,10 @@ std::span<const poller::event> poller::wait(int limit_ms) {
   return events_;
 }
 
+std::span<char> receive_buffer() {
+  // On the heap: an array would take its memory in every thread of the program, also in those of a cluster.
+  thread_local std::vector<char> buffer(64 << 10);
+  return buffer;
+}
+
 } // namespace troupe::tools::bench

@@ -13,6 +13,9 @@ namespace troupe::tools::bench {
 
 class link;
 
+/// What links of this thread are read into: the lanes of a poller read one after another.
+[[nodiscard]] std::span<char> receive_buffer();
+
 /// Makes connections to one server, with TLS settings that are read once.
 class dialer {
 public:
