@@ -94,12 +94,15 @@ const json::object* object::controller_owner() const noexcept {
 }
 
 std::shared_ptr<const std::string> object::encoded() const {
-  auto bytes = encoded_.load(std::memory_order_acquire);
-  if (!bytes) {
-    // Two threads may both encode; either result serves.
-    bytes = std::make_shared<const std::string>(document_text(body_));
-    encoded_.store(bytes, std::memory_order_release);
-  }
+  // Large objects, such as definitions with their schemas, are seldom read: their text would only take memory.
+  constexpr std::size_t kept_bytes_max = 32 << 10;
+  if (auto kept = encoded_.load(std::memory_order_acquire)) return kept;
+  auto text = document_text(body_);
+  const bool keep = text.size() <= kept_bytes_max;
+  if (keep) text.shrink_to_fit();
+  auto bytes = std::make_shared<const std::string>(std::move(text));
+  // Two threads may both encode; either result serves.
+  if (keep) encoded_.store(bytes, std::memory_order_release);
   return bytes;
 }
 

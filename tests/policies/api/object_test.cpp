@@ -44,6 +44,13 @@ TEST(object, is_encoded_once_whoever_asks) {
   EXPECT_EQ(o->encoded(), o->encoded());
 }
 
+TEST(object, keeps_no_second_copy_of_a_large_document) {
+  auto o = object::make({{"data", std::string(50'000, 'x')}});
+  const std::weak_ptr<const std::string> text = o->encoded();
+  EXPECT_TRUE(text.expired());
+  EXPECT_EQ(json::parse(*o->encoded()), o->body());
+}
+
 TEST(object, parts_are_copied_by_many_threads_and_outlive_the_object) {
   auto text = R"({"metadata":{"name":"a"},"spec":{"list":[)" + std::string(2000, ' ') + R"(1,2,"three",{"x":"y"}]}})";
   auto o = object::parse(text);
