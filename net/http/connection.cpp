@@ -16,7 +16,7 @@ constexpr std::size_t low_water = 64 * 1024;
 /// Pieces up to this size are copied together, so that they share a TLS record.
 constexpr std::size_t copy_max = 1024;
 /// What one step may write on one connection before others get their turn.
-constexpr std::size_t burst_max = 1024 * 1024;
+constexpr std::size_t burst_max = 128 * 1024;
 /// TLS does not make larger records.
 constexpr std::size_t record_max = 16 * 1024;
 constexpr auto linger_limit = std::chrono::seconds(2);
