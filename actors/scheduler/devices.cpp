@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/scheduler/scheduler.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/scheduling/dynamic_resources.hpp"
 #include <algorithm>
 
@@ -74,7 +75,7 @@ void scheduler_state::reserve_devices(const scheduling::pod_ptr& pod, const std:
 void scheduler_state::allocate_claim(const device_reservation_ptr& mine, const api::object_ptr& claim,
                                      api::json::object allocation) {
   api::json::object body(claim->body(), api::json::storage_ptr());
-  if (!dra::has_finalizer(*claim, dra::finalizer)) {
+  if (!api::has_finalizer(claim->metadata(), dra::finalizer)) {
     auto& names = api::ensure_object(body, {"metadata"})["finalizers"];
     (names.is_array() ? names.get_array() : names.emplace_array()).emplace_back(dra::finalizer);
     return write_claim(mine, apiserver::update(identity(), resource_claims_path, std::move(body)),
@@ -95,7 +96,7 @@ void scheduler_state::write_claim(const device_reservation_ptr& mine, shared<api
     if (!reply || !reply->ok() || !reply->object)
       return release(mine->pod, mine->node,
                      refused_by_devices(reply ? reply->message() : "the API server did not answer in time"));
-    if (to_allocate && !dra::has_finalizer(*reply->object, dra::finalizer))
+    if (to_allocate && !api::has_finalizer(reply->object->metadata(), dra::finalizer))
       return release(mine->pod, mine->node, refused_by_devices("the claim did not take its finalizer"));
     if (to_allocate && !api) return release(mine->pod, mine->node, refused_by_devices("there is no API server"));
     if (to_allocate) return allocate_claim(mine, reply->object.pointer(), *to_allocate);

@@ -1,4 +1,5 @@
 #include "policies/admission_policy/evaluation.hpp"
+#include "policies/api/plain_text.hpp"
 #include "policies/webhooks/admission_request.hpp"
 #include <fmt/format.h>
 
@@ -7,12 +8,6 @@ namespace troupe::policies::admission_policy {
 namespace {
 
 constexpr std::size_t message_bytes_max = 5 * 1024, annotation_bytes_max = 10 * 1024;
-
-std::string trimmed(std::string_view text) {
-  constexpr std::string_view blank = " \t\r\n";
-  const auto first = text.find_first_not_of(blank);
-  return first == text.npos ? "" : std::string(text.substr(first, text.find_last_not_of(blank) - first + 1));
-}
 
 /// Gathers what the runs of one bound policy come to.
 class judgement {
@@ -47,11 +42,12 @@ private:
   std::string message_of(std::size_t i, webhooks::request_scope& scope) const {
     if (auto& computed = rules_.compiled.messages[i]; !computed.source.empty()) {
       const auto result = scope.evaluate(computed);
-      auto text = trimmed(result.text().value_or(""));
-      if (!text.empty() && text.size() <= message_bytes_max && text.find('\n') == text.npos) return text;
+      auto text = api::trimmed(result.text().value_or(""));
+      if (!text.empty() && text.size() <= message_bytes_max && text.find('\n') == text.npos) return std::string(text);
     }
-    auto text = trimmed(api::string_at(entry("validations", i), {"message"}));
-    return text.empty() ? "failed expression: " + trimmed(rules_.compiled.validations[i].source) : text;
+    auto text = api::trimmed(api::string_at(entry("validations", i), {"message"}));
+    return text.empty() ? fmt::format("failed expression: {}", api::trimmed(rules_.compiled.validations[i].source))
+                        : std::string(text);
   }
 
   void broken(std::size_t i, const std::string& why) {
@@ -80,10 +76,10 @@ private:
 
   void annotate(std::string_view key, const cel::result& result) {
     if (!result.ok() && !rules_.fails_open()) refuse(result.error, "Invalid");
-    const auto text = trimmed(result.text().value_or("")).substr(0, annotation_bytes_max);
+    const auto text = api::trimmed(result.text().value_or("")).substr(0, annotation_bytes_max);
     if (text.empty()) return;
     auto& all = said.notes.annotations[fmt::format("{}/{}", rules_.object->name(), key)];
-    if (all != text) all += (all.empty() ? "" : ", ") + text;
+    if (all != text) all.append(all.empty() ? "" : ", ").append(text);
   }
 
   void refuse(std::string_view message, std::string_view reason) {

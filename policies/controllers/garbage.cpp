@@ -1,4 +1,5 @@
 #include "policies/controllers/garbage.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/controllers/owner.hpp"
 #include <algorithm>
 
@@ -12,17 +13,9 @@ using node = owner_graph::node;
 constexpr std::string_view foreground_finalizer = "foregroundDeletion";
 constexpr std::string_view orphan_finalizer = "orphan";
 
-bool has_finalizer(const api::object& object, std::string_view finalizer) {
-  auto* list = array_at(object.metadata(), {"finalizers"});
-  return list && std::ranges::any_of(*list, [&](auto& f) {
-           auto* text = f.if_string();
-           return text && std::string_view(*text) == finalizer;
-         });
-}
-
 /// Being deleted in the foreground: it waits for its dependents.
 bool waits_for_dependents(const api::object& object) {
-  return object.deleting() && has_finalizer(object, foreground_finalizer);
+  return object.deleting() && api::has_finalizer(object.metadata(), foreground_finalizer);
 }
 
 std::vector<owner_reference> read_owners(const api::object& object) {
@@ -141,8 +134,8 @@ void collect(const garbage_view& view, const node& n, const owners& o, plan& out
     out.reason = "its owner waits for it";
     return;
   }
-  auto policy = has_finalizer(*n.object, orphan_finalizer)       ? propagation::orphan
-                : has_finalizer(*n.object, foreground_finalizer) ? propagation::foreground
+  auto policy = api::has_finalizer(n.object->metadata(), orphan_finalizer)       ? propagation::orphan
+                : api::has_finalizer(n.object->metadata(), foreground_finalizer) ? propagation::foreground
                                                                  : propagation::background;
   out.then(removal(n, policy));
   out.reason = "no owner is left";
@@ -222,8 +215,8 @@ garbage_plan plan_garbage(const garbage_view& view, std::string_view uid) {
   auto* n = view.graph.find(uid);
   if (!n) return out;
   if (n->object->deleting()) {
-    if (has_finalizer(*n->object, orphan_finalizer)) release_dependents(view, *n, out.steps);
-    else if (has_finalizer(*n->object, foreground_finalizer)) finish_foreground(view, *n, out.steps);
+    if (api::has_finalizer(n->object->metadata(), orphan_finalizer)) release_dependents(view, *n, out.steps);
+    else if (api::has_finalizer(n->object->metadata(), foreground_finalizer)) finish_foreground(view, *n, out.steps);
     return out;
   }
   if (n->owners.empty()) return out;

@@ -1,4 +1,5 @@
 #include "policies/controllers/resource_claims.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/controllers/owner.hpp"
 #include "policies/controllers/pods.hpp"
 #include "policies/dra/claim.hpp"
@@ -124,7 +125,7 @@ plan plan_resource_claim(const resource_claims_view& view, const api::object_key
     if (!pod || !is_done_with_claim(view.pods, key.ns, user.get_object(), ask)) users.push_back(user);
   }
   // What somebody else has allocated is for that one to give back.
-  const bool ours = dra::has_finalizer(*claim, dra::finalizer), unused = users.empty();
+  const bool ours = api::has_finalizer(claim->metadata(), dra::finalizer), unused = users.empty();
   const bool ends = ours && unused && claim->deleting();
   auto* owner = claim->controller_owner();
   if (users.size() < dra::users_of(*claim).size() || (ends && dra::allocation_of(*claim))) {

@@ -76,24 +76,17 @@ const branch* tree_of(std::string_view kind) {
 class search {
 public:
   void at(const branch& b, const field_path& here, const json::object& body) {
-    end(b, here, nullptr);
-    members(b, here, body);
-  }
-  std::vector<finding> take() { return std::move(out_); }
-
-private:
-  void end(const branch& b, const field_path& here, const json::value* value) {
-    for (auto* m : b.ends)
-      if (!value || !m->when || m->when(*value)) out_.push_back({m, here.text(), value});
-  }
-  void members(const branch& b, const field_path& here, const json::object& body) {
     for (auto& next : b.below)
       if (auto* member = body.if_contains(next.name); member && !member->is_null())
         value(next, here / next.name, *member);
   }
+  std::vector<finding> take() { return std::move(out_); }
+
+private:
   void value(const branch& b, const field_path& here, const json::value& found) {
-    end(b, here, &found);
-    if (auto* object = found.if_object()) return members(b, here, *object);
+    for (auto* m : b.ends)
+      if (!m->when || m->when(found)) out_.push_back({m, here.text(), &found});
+    if (auto* object = found.if_object()) return at(b, here, *object);
     auto* list = found.if_array();
     if (!list || b.below.empty()) return;
     // Only elements follow a list.
@@ -146,9 +139,7 @@ bool is_among(const std::vector<finding>& list, const missing& what) {
 
 } // namespace
 
-std::string finding::text() const {
-  return at.empty() ? fmt::format("{}: {}", what->kind, what->here) : fmt::format("{}: {}", at, what->here);
-}
+std::string finding::text() const { return fmt::format("{}: {}", at, what->here); }
 
 std::vector<finding> missing_for(std::string_view kind, const json::object& body) {
   std::vector<finding> out;
@@ -162,9 +153,8 @@ std::vector<std::string> told_on_write(std::string_view kind, const json::object
   std::vector<finding> known, news;
   if (old && !all.empty()) known = every_place(kind, *old);
   for (auto& f : all) {
-    bool again = std::any_of(known.begin(), known.end(), [&](auto& k) {
-      return k.what == f.what && (!f.value || api::semantically_equal(*f.value, *k.value));
-    });
+    bool again = std::any_of(known.begin(), known.end(),
+                             [&](auto& k) { return k.what == f.what && api::semantically_equal(*f.value, *k.value); });
     if (!again && !is_among(news, *f.what)) news.push_back(std::move(f));
   }
   std::vector<std::string> out;

@@ -15,8 +15,7 @@ using condition = bool (*)(const api::json::value& value);
 struct missing {
   /// Of objects: "Service". "Pod" stands for the templates of pods in other kinds as well.
   std::string_view kind;
-  /// Member names from the object down, with "[]" for the elements of a list: "spec.containers[].volumeDevices". Empty
-  /// for what holds for every object of the kind.
+  /// Member names from the object down, with "[]" for the elements of a list: "spec.containers[].volumeDevices".
   std::string_view path;
   condition when;
   std::string_view here;  ///< what happens: the end of a sentence that begins with the field
@@ -30,8 +29,8 @@ struct missing {
 /// Something missing that an object asks for.
 struct finding {
   const missing* what;
-  std::string at;                ///< "spec.template.spec.affinity.podAntiAffinity"; empty for the whole object
-  const api::json::value* value; ///< null for the whole object
+  std::string at; ///< "spec.template.spec.affinity.podAntiAffinity"
+  const api::json::value* value;
   /// "spec.hostUsers: is ignored: …"
   [[nodiscard]] std::string text() const;
 };

@@ -1,4 +1,5 @@
 #include "policies/custom_resources/rule_check.hpp"
+#include "policies/api/plain_text.hpp"
 #include "policies/custom_resources/constraints.hpp"
 #include "policies/custom_resources/former_values.hpp"
 #include "policies/validation/report.hpp"
@@ -14,16 +15,10 @@ using validation::field_path;
 
 constexpr std::size_t message_bytes_max = 5 * 1024;
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view space = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(space), text.size()));
-  return text.substr(0, text.find_last_not_of(space) + 1);
-}
-
 /// How a rule is named where it could not be run.
 std::string_view name_of(const cel_rule& rule) {
-  auto message = trimmed(api::string_at(*rule.source, {"message"}));
-  return message.empty() ? trimmed(api::string_at(*rule.source, {"rule"})) : message;
+  auto message = api::trimmed(api::string_at(*rule.source, {"message"}));
+  return message.empty() ? api::trimmed(api::string_at(*rule.source, {"rule"})) : message;
 }
 
 std::string place_of_failure(const cel_rule& rule, const field_path& at, const structural& of) {
@@ -103,7 +98,7 @@ private:
   std::string message_of(const cel_rule& rule, std::span<const cel::binding> bindings) {
     if (rule.message && *rule.message) {
       const auto result = evaluate(**rule.message, bindings);
-      const auto text = trimmed(result.text().value_or(""));
+      const auto text = api::trimmed(result.text().value_or(""));
       if (!text.empty() && text.size() <= message_bytes_max && text.find('\n') == text.npos) return std::string(text);
     }
     return fmt::format("{}{}", api::string_at(*rule.source, {"message"}).empty() ? "failed rule: " : "", name_of(rule));

@@ -1,4 +1,5 @@
 #include "policies/dra/claim.hpp"
+#include "policies/api/list_at.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::dra {
@@ -37,12 +38,6 @@ const json::array& users_of(const api::object& claim) noexcept { return list_at(
 bool is_reserved_for(const api::object& claim, std::string_view uid) noexcept {
   for (auto& user : users_of(claim))
     if (api::string_at(user, {"uid"}) == uid) return true;
-  return false;
-}
-
-bool has_finalizer(const api::object& object, std::string_view name) noexcept {
-  for (auto& each : list_at(object.metadata(), {"finalizers"}))
-    if (each.is_string() && each.get_string() == name) return true;
   return false;
 }
 

@@ -35,7 +35,6 @@ struct pod_claim {
 [[nodiscard]] const json::object* allocation_of(const api::object& claim) noexcept;
 [[nodiscard]] const json::array& users_of(const api::object& claim) noexcept;
 [[nodiscard]] bool is_reserved_for(const api::object& claim, std::string_view uid) noexcept;
-[[nodiscard]] bool has_finalizer(const api::object& object, std::string_view name) noexcept;
 /// The pod as an entry of `status.reservedFor`.
 [[nodiscard]] json::object user_reference(const api::object& pod);
 

@@ -1,4 +1,5 @@
 #include "policies/gateway/entrance.hpp"
+#include "policies/api/plain_text.hpp"
 #include "policies/controllers/plan.hpp"
 #include "policies/services/balanced_service.hpp"
 #include "policies/services/routes.hpp"
@@ -36,9 +37,7 @@ json::array service_ports(const resolved_gateway& gateway) {
 api::object_key service_key(const api::object& gateway) {
   auto name = "gateway-" + std::string(gateway.name());
   if (name.size() > 63 || name.find('.') != name.npos) {
-    std::uint32_t hash = 2166136261U; // FNV-1a: every release must find the same name.
-    for (char c : name)
-      hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
+    const auto hash = api::fnv1a(name);
     std::ranges::replace(name, '.', '-');
     name = fmt::format("{}-{:08x}", name.substr(0, 54), hash);
   }

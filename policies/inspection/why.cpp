@@ -278,17 +278,11 @@ void node(witness& w) {
   if (api::bool_at(w.e.object, {"spec", "unschedulable"})) w.say("Unschedulable", "it is cordoned");
 }
 
-/// Somebody else's controller may have done it all the same.
-bool is_met(const json::object& o, const coverage::finding& f) {
-  auto* addresses = api::array_at(o, {"status", "loadBalancer", "ingress"});
-  return f.at == "spec.type" && addresses && !addresses->empty();
-}
-
 /// What it asks for and does not get: it blocks nothing, but the object is not as its owner thinks.
 void not_supported(witness w) {
   auto kind = api::string_at(w.e.object, {"kind"});
   for (auto& f : coverage::missing_for(kind, w.e.object))
-    if (!is_met(w.e.object, f)) w.say("NotSupported", f.text());
+    w.say("NotSupported", f.text());
 }
 
 void add(const evidence& e, std::vector<reason>& out) {

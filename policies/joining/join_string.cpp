@@ -1,5 +1,6 @@
 #include "policies/joining/join_string.hpp"
 #include "policies/api/json.hpp"
+#include "policies/api/plain_text.hpp"
 #include "policies/defaulting/base64.hpp"
 #include <algorithm>
 #include <charconv>
@@ -30,13 +31,6 @@ std::optional<std::string> from_base64url(std::string_view given) {
   std::replace(text.begin(), text.end(), '_', '/');
   text.append((4 - text.size() % 4) % 4, '=');
   return defaulting::decode_base64(text);
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view space = " \t\r\n";
-  auto from = text.find_first_not_of(space);
-  if (from == std::string_view::npos) return {};
-  return text.substr(from, text.find_last_not_of(space) - from + 1);
 }
 
 tl::unexpected<std::string> unusable(std::string_view what) {
@@ -84,7 +78,7 @@ std::string encode(const join_string& s) {
 }
 
 tl::expected<join_string, std::string> parse_join_string(std::string_view text) {
-  text = trimmed(text);
+  text = api::trimmed(text);
   if (text.size() > text_max || !text.starts_with(family)) return unusable("this is not a join string");
   if (!text.starts_with(mark)) {
     auto digits = text.substr(family.size(), text.find('.') - family.size());

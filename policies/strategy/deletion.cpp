@@ -1,4 +1,5 @@
 #include "policies/strategy/deletion.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/mutations/mutations.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -38,12 +39,6 @@ std::optional<api::status> failed_precondition(const api::group_version_kind& ki
   return {};
 }
 
-bool has_finalizer(const json::object& metadata, std::string_view name) {
-  auto* list = api::array_at(metadata, {"finalizers"});
-  return list && std::any_of(list->begin(), list->end(),
-                             [&](const json::value& v) { return v.is_string() && v.get_string() == name; });
-}
-
 bool has_finalizers(const json::object& metadata) {
   auto* list = api::array_at(metadata, {"finalizers"});
   const std::size_t forgotten = active(bug::forgotten_finalizer) ? 1 : 0;
@@ -66,8 +61,8 @@ dependents fate_of_dependents(const api::group_version_kind& kind, const json::o
     if (*options.propagation == "Orphan") return dependents::orphan;
     return *options.propagation == "Foreground" ? dependents::foreground : dependents::background;
   }
-  if (has_finalizer(metadata, orphan_finalizer)) return dependents::orphan;
-  if (has_finalizer(metadata, foreground_finalizer)) return dependents::foreground;
+  if (api::has_finalizer(metadata, orphan_finalizer)) return dependents::orphan;
+  if (api::has_finalizer(metadata, foreground_finalizer)) return dependents::foreground;
   bool old_default =
       (kind.group == "batch" && kind.kind == "Job") || (kind.group.empty() && kind.kind == "ReplicationController");
   return old_default ? dependents::orphan : dependents::background;
@@ -185,7 +180,7 @@ api::result<deletion_plan> plan_delete(const api::group_version_kind& kind, cons
   deletion_plan plan{deletion_plan::action::remove, current.body()};
   auto& metadata = plan.body["metadata"].get_object();
   set_finalizers(metadata, fate);
-  if (!current.deleting() && kind.group == "apiextensions.k8s.io" && !has_finalizer(metadata, cleanup_finalizer)) {
+  if (!current.deleting() && kind.group == "apiextensions.k8s.io" && !api::has_finalizer(metadata, cleanup_finalizer)) {
     auto& finalizers = metadata["finalizers"];
     (finalizers.is_array() ? finalizers.get_array() : finalizers.emplace_array()).emplace_back(cleanup_finalizer);
   }

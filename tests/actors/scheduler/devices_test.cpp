@@ -1,3 +1,4 @@
+#include "policies/api/list_at.hpp"
 #include "tests/actors/scheduler/fixture.hpp"
 
 namespace troupe::actors::scheduler {
@@ -52,7 +53,7 @@ TEST_F(scheduler_devices_test, pods_in_flight_get_different_devices_and_are_boun
   add_user("a");
   add_user("b");
   EXPECT_EQ(device_of("a") + device_of("b"), "xy");
-  EXPECT_TRUE(policies::dra::has_finalizer(*claims["a"], policies::dra::finalizer));
+  EXPECT_TRUE(api::has_finalizer(claims["a"]->metadata(), policies::dra::finalizer));
   EXPECT_EQ(bindings(), strings{});
   show("resourceclaims", claims["b"]);
   EXPECT_EQ(bindings(), strings{"b->n1"});

@@ -52,7 +52,7 @@ TEST(missing_table, every_row_is_about_a_field_that_the_api_has) {
 std::string rows() {
   std::string out = "| object | field | what happens | what Kubernetes does |\n|---|---|---|---|\n";
   for (auto& m : all_missing()) {
-    auto field = m.path.empty() ? std::string() : fmt::format("`{}`", m.path);
+    auto field = fmt::format("`{}`", m.path);
     if (!m.only.empty()) field += fmt::format("{}{}", field.empty() ? "" : ": ", m.only);
     out += fmt::format("| {} | {} | {} | {} |\n", m.kind, field, m.here, m.there);
   }
