@@ -74,7 +74,7 @@ void worker_state::execute(shared<call> what, std::function<void(reply)> done, b
   op->done = std::move(done);
   auto& c = *op->what;
   const auto types = context->env->types();
-  if (auto* remote = types->remote(c.group, c.version)) return read_remote(*this, *remote, c, std::move(op->done));
+  if (auto* remote = types->remote(c.group, c.version)) return call_remote(*this, *remote, c, std::move(op->done));
   op->type = policies::schema::registry::hold(types, c.group, c.version, c.resource);
   if (!op->type) return op->done(failed(types->complete() ? api::unknown_resource() : types_unread()));
   if (!c.subresource.empty()) {

@@ -50,6 +50,33 @@ reply reply_of(const outbound::answer& got) {
   return out;
 }
 
+using on_reply = std::function<void(reply)>;
+using policies::routing::destination;
+
+void ask_remote(worker_state& w, const destination& where, const call& c, on_reply done) {
+  outbound::call out{
+      where, {.target = target_of(c), .fields = {{"Accept", "application/json"}}, .timeout = std::chrono::seconds(10)}};
+  if (c.what == verb::remove || c.what == verb::remove_collection) {
+    out.request.method = "DELETE";
+    out.request.fields.add("Content-Type", "application/json");
+    out.request.body = std::make_shared<const std::string>(c.body);
+  }
+  name_sender(out.request.fields, c.who);
+  w.call_out(std::move(out), [done = std::move(done)](const outbound::answer& got) { done(reply_of(got)); });
+}
+
+/// For a type without deletecollection: one after the other, up to the first that fails.
+void remove_singly(worker_state& w, const destination& where, call c, const std::shared_ptr<reply>& listed,
+                   const on_reply& done) {
+  if (listed->items.empty()) return done(std::move(*listed));
+  c.what = verb::remove;
+  c.name = listed->items.back()->name();
+  listed->items.pop_back();
+  ask_remote(w, where, c, [&w, where, c, listed, done](reply got) {
+    got.ok() || got.code == 404 ? remove_singly(w, where, c, listed, done) : done(std::move(got));
+  });
+}
+
 } // namespace
 
 void worker_state::call_out(outbound::call what, std::function<void(const outbound::answer&)> then) {
@@ -79,26 +106,35 @@ void pass_on(worker_state& w, const remote_group& to, http_call c, const http_ex
     x.responder.respond(503, answer_headers("application/json"), api::json::serialize(remote_unavailable().document()));
     return;
   }
+  const bool upgrade = x.request.fields.has_token("connection", "upgrade") && x.request.fields.contains("upgrade") &&
+                       x.responder.can_upgrade();
   outbound::call out{policies::routing::destination_of(*to.service),
                      {.method = x.request.method,
                       .target = x.request.path + (x.request.query.empty() ? "" : "?" + x.request.query),
-                      .fields = request_fields_behind(x.request, x.request.path, false),
+                      .fields = request_fields_behind(x.request, x.request.path, upgrade),
                       .timeout = std::chrono::minutes(1)}};
-  for (auto name : {"connection", "host"})
-    out.request.fields.remove(name);
+  out.request.fields.remove("host");
+  if (!upgrade) out.request.fields.remove("connection");
   name_sender(out.request.fields, c.what.who);
   if (!c.what.body.empty()) out.request.body = std::make_shared<const std::string>(std::move(c.what.body));
   w.self->send(w.outside, http_atom::value, std::move(out), x.responder);
 }
 
-void read_remote(worker_state& w, const remote_group& to, const call& c, std::function<void(reply)> done) {
-  if (c.what != verb::get && c.what != verb::list) return done(failed(method_refused()));
+void call_remote(worker_state& w, const remote_group& to, const call& c, on_reply done) {
+  if (c.what != verb::get && c.what != verb::list && c.what != verb::remove_collection)
+    return done(failed(method_refused()));
   if (!to.resources) return done(failed(remote_unavailable()));
-  outbound::call out{
-      policies::routing::destination_of(*to.service),
-      {.target = target_of(c), .fields = {{"Accept", "application/json"}}, .timeout = std::chrono::seconds(10)}};
-  name_sender(out.request.fields, c.who);
-  w.call_out(std::move(out), [done = std::move(done)](const outbound::answer& got) { done(reply_of(got)); });
+  auto where = policies::routing::destination_of(*to.service);
+  if (c.what != verb::remove_collection) return ask_remote(w, where, c, std::move(done));
+  ask_remote(w, where, c, [&w, where, c, done = std::move(done)](reply got) {
+    if (got.code != 404 && got.code != 405) return done(std::move(got));
+    auto list = c;
+    list.what = verb::list;
+    ask_remote(w, where, list, [&w, where, c, done](reply listed) {
+      if (!listed.ok()) return done(std::move(listed));
+      remove_singly(w, where, c, std::make_shared<reply>(std::move(listed)), done);
+    });
+  });
 }
 
 } // namespace troupe::actors::apiserver

@@ -11,8 +11,8 @@ namespace troupe::actors::apiserver {
 
 /// Passes the request of a client on, in its name, and the answer back.
 void pass_on(worker_state& w, const policies::schema::remote_group& to, http_call c, const http_exchange& x);
-/// The same for a get or a list of a component.
-void read_remote(worker_state& w, const policies::schema::remote_group& to, const call& c,
+/// The same for a component that gets, lists, or removes a collection.
+void call_remote(worker_state& w, const policies::schema::remote_group& to, const call& c,
                  std::function<void(reply)> done);
 
 } // namespace troupe::actors::apiserver

@@ -125,7 +125,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
   };
   for (auto make :
        {controller::deployment, controller::replica_set, controller::replication_controller, controller::endpoints,
-        controller::endpoint_slices, controller::mirrored_endpoints, controller::namespace_deletion,
+        controller::endpoint_slices, controller::mirrored_endpoints,
         controller::service_account, controller::pod_gc, controller::resource_quota, controller::role_aggregation,
         controller::disruption, controller::stateful_set, controller::daemon_set, controller::job, controller::cron_job,
         controller::claim_protection, controller::volume_protection, controller::persistent_volumes,
@@ -135,6 +135,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
     add(make);
   add(ingress::status_controller);
   add(controller::flow_configuration);
+  add([env = p.env] { return controller::namespace_deletion(env); });
   add([env = p.env] { return controller::policy_status(env); });
   add(ingress::gateway_controller);
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });

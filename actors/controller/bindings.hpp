@@ -31,7 +31,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding mirrored_endpoints();
 [[nodiscard]] binding service_addresses();
 // Namespaces; `certificate` is the cluster's CA as PEM
-[[nodiscard]] binding namespace_deletion();
+[[nodiscard]] binding namespace_deletion(environment_ptr env);
 [[nodiscard]] binding service_account();
 [[nodiscard]] binding root_certificate(std::string certificate);
 [[nodiscard]] binding resource_quota();

@@ -27,7 +27,7 @@ api::object_key namespace_key(std::string_view name) { return {"", std::string(n
 
 } // namespace
 
-binding namespace_deletion() {
+binding namespace_deletion(environment_ptr env) {
   return {.name = "namespace",
           .types = {namespaces},
           .keys =
@@ -41,12 +41,13 @@ binding namespace_deletion() {
                 if (ns && ns->deleting()) add(ns->key());
               },
           .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
+              [env = std::move(env)](const tables& view, const api::object_key& key, api::time_point now) {
                 std::vector<controllers::namespaced_type> content;
                 content.reserve(view.more.size());
                 for (auto& type : view.more)
                   content.push_back({type, &view.of(type)});
-                return controllers::plan_namespace_deletion({view.of(namespaces), content}, key, now);
+                return controllers::plan_namespace_deletion(
+                    {view.of(namespaces), content, controllers::remote_content_of(*env->types())}, key, now);
               },
           .more_types = namespaced_types,
           .keys_of = namespaces};

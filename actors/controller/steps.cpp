@@ -75,6 +75,7 @@ void replace_all(std::string& text, std::string_view what, std::string_view by) 
 apiserver::call_ptr call_of(const policies::schema::registry& types, const controllers::step& s) {
   auto who = identity();
   auto path = path_of(types, s.type);
+  if (!s.version.empty()) path.version = s.version;
   if (auto* type = types.find_stored(s.type); type && type->custom) {
     if (s.what == controllers::action::update && s.subresource == "status")
       return apiserver::merge_patch(who, path, s.key, status_patch(s.body), s.subresource);
@@ -204,7 +205,8 @@ void controller_state::note(const api::object_key& key, const controllers::step&
 }
 
 void controller_state::step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r) {
-  if (!is_success(s, r)) return step_failed(key, s, r.ok() ? "it is there" : std::string(r.message()));
+  if (!is_success(s, r))
+    return step_failed(key, s, r.ok() ? s.type.text() + " are still there" : std::string(r.message()));
   if (s.what == controllers::action::confirm_gone) return batch_done(key);
   auto& j = jobs.at(key);
   std::string_view object_name = s.key.name;

@@ -30,7 +30,8 @@ struct answer {
 using outbound_actor = caf::typed_actor<
     /// Always answered, at the latest after the request's timeout.
     caf::replies_to<call_atom, call>::with<answer>,
-    /// Passes the answer on to a client as it comes, however long it is.
+    /// Passes the answer on to a client as it comes, however long it is. With the field `Upgrade`, the two are joined
+    /// if the server agrees.
     caf::reacts_to<http_atom, call, net::http::responder>>;
 
 inline constexpr std::string_view outbound_role = "outbound";

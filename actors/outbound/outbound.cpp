@@ -1,8 +1,8 @@
 #include "actors/outbound/outbound.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/informer/apply.hpp"
-#include "actors/outbound/tunnel.hpp"
 #include "net/http/loop.hpp"
+#include "net/http/splice.hpp"
 #include "net/http/target.hpp"
 #include <fmt/format.h>
 
@@ -29,6 +29,19 @@ http::headers end_to_end(http::headers fields) {
   for (auto name : {"connection", "keep-alive", "transfer-encoding", "content-length", "date"})
     fields.remove(name);
   return fields;
+}
+
+/// A server that does not switch protocols has its answer passed on as any other.
+void take_upgrade(http::client_result<http::upgrade_result> got, const http::stream_callbacks& back,
+                  const hand_over& upgraded) {
+  if (!got) return back.on_end(std::move(got.error()));
+  if (!got->stream) {
+    back.on_head(got->response.status, got->response.fields);
+    back.on_data(got->response.body);
+  } else if (const auto client = upgraded(got->response.fields)) {
+    http::splice(client, got->stream);
+  }
+  back.on_end(std::nullopt);
 }
 
 std::string trust_of(const routing::destination& to) {
@@ -99,6 +112,11 @@ void outbound_state::pass_on(call what, const http::responder& to) {
       error ? writer->abort() : writer->finish();
     gone();
   };
+  if (j.what.request.fields.contains("upgrade"))
+    j.upgraded = [to](http::headers fields) {
+      fields.remove("date");
+      return to.upgrade(std::move(fields));
+    };
   to.on_close(gone);
   start(id);
 }
@@ -140,9 +158,9 @@ void outbound_state::send(job& j, const routing::service_end& end, const std::st
   auto tls = tls_for(j.what.to);
   if (!tls) return j.refuse({{}, tls.error()});
   if (!config.reaches_pods && !end.pod.empty()) {
-    auto carrier =
-        self->spawn(tunnel, directory,
-                    tunnel_config{j.what.to.ns, end, *tls, server_name, std::move(j.what.request), std::move(j.back)});
+    auto carrier = self->spawn(tunnel, directory,
+                               tunnel_config{j.what.to.ns, end, *tls, server_name, std::move(j.what.request),
+                                             std::move(j.back), std::move(j.upgraded)});
     j.cancel = [carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); };
     return;
   }
@@ -153,6 +171,10 @@ void outbound_state::send(job& j, const routing::service_end& end, const std::st
   auto& pool = clients[fmt::format("{} {} {} {}", end.host, end.port, server_name, trust_of(j.what.to))];
   if (!pool.client) pool.client = http::client::make(io, {end.host, end.port, *tls, server_name, connections_max});
   pool.used = now;
+  if (j.upgraded)
+    return pool.client->upgrade(std::move(j.what.request), [back = std::move(j.back), upgraded = j.upgraded](auto got) {
+      take_upgrade(std::move(got), back, upgraded);
+    });
   j.cancel = [held = pool.client, stop = pool.client->stream(std::move(j.what.request), std::move(j.back))] { stop(); };
 }
 

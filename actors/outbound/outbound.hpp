@@ -4,6 +4,7 @@
 #include "actors/directory/interface.hpp"
 #include "actors/informer/interface.hpp"
 #include "actors/outbound/interface.hpp"
+#include "actors/outbound/tunnel.hpp"
 #include <map>
 #include <set>
 
@@ -27,6 +28,7 @@ struct outbound_state {
     call what;
     net::http::stream_callbacks back; ///< may run on any thread
     std::function<void(const policies::routing::unreachable&)> refuse;
+    hand_over upgraded{}; ///< empty unless the request asks for another protocol
     net::http::canceller cancel{};
     std::string text{}; ///< `Post "https://…"`, as errors begin
   };

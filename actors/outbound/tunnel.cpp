@@ -8,7 +8,10 @@ namespace troupe::actors::outbound {
 
 namespace {
 namespace h1 = net::http::h1;
-}
+
+/// More bytes than these waiting for an upgraded client hold the server back.
+constexpr std::size_t client_backlog_max = 256 << 10;
+} // namespace
 
 void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
   streams::request wanted;
@@ -27,7 +30,7 @@ void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
             auto& request = config->request;
             const auto none = std::make_shared<const std::string>();
             auto& text = *(request.body ? request.body : none);
-            request.fields.set("Connection", "close");
+            request.fields.set("Connection", config->upgraded ? "Upgrade" : "close");
             tls = std::make_unique<net::tls::carried>(config->tls, config->server_name);
             if (!tls->send(h1::encode_request(request.method, request.target, config->server_name, request.fields,
                                               {text.size()}) +
@@ -42,23 +45,49 @@ void tunnel_state::push() {
   input.push(tls->output());
   while (auto bytes = input.next())
     self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+  if (!client || paused == input.full()) return;
+  paused = input.full();
+  paused ? client->pause() : client->resume();
 }
 
 void tunnel_state::received(const std::string& bytes) {
   std::string plain;
   if (!tls->received(bytes, plain) && plain.empty()) return finish(tls->error());
   push(); // The handshake goes both ways.
-  self->send(peer, credit_atom::value, static_cast<std::uint32_t>(bytes.size()));
+  owed += static_cast<std::uint32_t>(bytes.size());
   read(plain);
+  if (!client || client->pending() < client_backlog_max) give_credit();
+}
+
+void tunnel_state::give_credit() {
+  if (owed > 0) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+}
+
+void tunnel_state::join_client(const net::http::headers& fields) {
+  client = config->upgraded(fields);
+  if (!client) return finish("the client is gone");
+  auto tell = [me = self->address()](auto... message) {
+    if (auto alive = caf::actor_cast<caf::actor>(me)) caf::anon_send(alive, std::move(message)...);
+  };
+  client->on_drained([tell] { tell(tick_atom::value); });
+  client->start([tell](std::string_view bytes) { tell(write_atom::value, std::string(bytes)); },
+                [tell] { tell(exited_atom::value); });
+}
+
+void tunnel_state::from_client(const std::string& plain) {
+  if (!tls->send(plain)) return finish(tls->error());
+  push();
 }
 
 void tunnel_state::read(std::string_view plain) {
-  while (!body && !plain.empty()) {
+  while (config && !body && !plain.empty()) {
+    if (client) return void(client->write(std::string(plain)));
     auto text = heads.feed(plain);
     if (text && text->empty()) return;
     auto head =
         text.and_then([this](auto whole) { return h1::parse_response(whole, config->request.method == "HEAD"); });
     if (!head) return finish(std::string(head.error().message));
+    if (head->status == 101 && config->upgraded) join_client(head->fields);
     if (head->status < 200) continue;
     body.emplace(head->framing, head->content_length);
     config->back.on_head(head->status, head->fields);
@@ -80,6 +109,7 @@ void tunnel_state::finish(std::optional<std::string> failure) {
   if (!config) return;
   auto tell = std::move(config->back.on_end);
   config.reset();
+  if (client) client->close();
   tell(failure ? std::optional(net::http::client_error{net::http::client_errc::closed, *failure}) : std::nullopt);
   self->quit();
 }
@@ -107,6 +137,9 @@ caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor
         self->state.input.grant(bytes);
         self->state.push();
       },
+      [=](write_atom, const std::string& plain) { self->state.from_client(plain); },
+      [=](tick_atom) { self->state.give_credit(); },
+      [=](exited_atom) { self->state.finish(std::nullopt); },
   };
 }
 

@@ -9,6 +9,9 @@
 
 namespace troupe::actors::outbound {
 
+/// Answers 101 with the server's fields, and gives the client's connection; null if that is gone.
+using hand_over = std::function<net::http::byte_stream_ptr(net::http::headers)>;
+
 struct tunnel_config {
   std::string ns;
   policies::routing::service_end end;
@@ -16,6 +19,7 @@ struct tunnel_config {
   std::string server_name;
   net::http::client_request request;
   net::http::stream_callbacks back;
+  hand_over upgraded; ///< empty unless the request asks for another protocol
 };
 
 /// One request to a pod by way of its kubelet, as the bytes of a port-forward go.
@@ -28,6 +32,9 @@ struct tunnel_state {
   void push();
   void received(const std::string& bytes);
   void read(std::string_view plain);
+  void join_client(const net::http::headers& fields);
+  void from_client(const std::string& plain);
+  void give_credit();
   void peer_ended();
   /// Without a failure the answer is whole.
   void finish(std::optional<std::string> failure);
@@ -40,6 +47,9 @@ struct tunnel_state {
   std::string complaint; ///< the kubelet's
   net::http::h1::head_reader heads{1 << 20};
   std::optional<net::http::h1::body_reader> body; ///< from the head on
+  net::http::byte_stream_ptr client;              ///< after an upgrade
+  bool paused = false;                            ///< the client is not read
+  std::uint32_t owed = 0;                         ///< bytes from the kubelet for which it has got no credit
 };
 
 caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor directory, tunnel_config config);

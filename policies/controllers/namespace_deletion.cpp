@@ -13,6 +13,8 @@ using api::array_at, api::string_at;
 
 const api::group_resource namespaces_type{"", "namespaces"};
 constexpr auto look_again = std::chrono::milliseconds(500);
+/// While only API services are waited for.
+constexpr auto ask_again = std::chrono::milliseconds(2000);
 
 /// What is left in a namespace.
 struct remains {
@@ -30,6 +32,17 @@ step remove_all(const api::group_resource& type, const std::string& ns) {
   return s;
 }
 
+/// That step for each type of an API service.
+batch for_remote(action what, const remote_content& remote, const std::string& ns) {
+  batch out;
+  for (auto& type : remote.types) {
+    auto& s = out.emplace_back(remove_all(type.name, ns));
+    s.what = what;
+    s.version = type.version;
+  }
+  return out;
+}
+
 remains look(const namespace_deletion_view& view, const std::string& ns) {
   remains out;
   for (auto& t : view.types) {
@@ -45,6 +58,7 @@ remains look(const namespace_deletion_view& view, const std::string& ns) {
     if (count > 0) out.by_type[fmt::format("{}.{}", t.type.resource, t.type.group)] = count;
     if (alive) out.removals.push_back(remove_all(t.type, ns));
   }
+  std::ranges::move(for_remote(action::remove_collection, view.remote, ns), std::back_inserter(out.removals));
   // Pods go first, while what they use is still there.
   if (out.by_type.contains("pods."))
     std::erase_if(out.removals, [](const step& s) { return s.type.resource != "pods"; });
@@ -57,21 +71,46 @@ std::string listed(const std::map<std::string, int>& counts, std::string_view be
   return fmt::format("{}", fmt::join(out, ", "));
 }
 
-void describe(json::object& status, const remains& left, api::time_point now) {
+/// A new message counts here: it says how much is left.
+void set_with_message(json::object& status, const condition_change& change, api::time_point now) {
+  auto* old = condition(status, change.type);
+  if (!old || string_at(*old, {"message"}) == change.message || string_at(*old, {"reason"}) != change.reason)
+    return void(set_condition(status, change, now));
+  auto since = std::string(string_at(*old, {"lastTransitionTime"}));
+  remove_condition(status, change.type);
+  set_condition(status, change, now);
+  status["conditions"].as_array().back().as_object()["lastTransitionTime"] = since;
+}
+
+/// Nothing if the namespace has that status already.
+batch write_status(const api::object& ns, json::object status) {
+  if (same_status(status, ns.status())) return {};
+  auto body = editable(ns);
+  body["status"] = std::move(status);
+  return {update(namespaces_type, std::move(body), "status")};
+}
+
+batch tell_failure(const api::object& ns, const std::string& error, api::time_point now) {
+  json::object status(ns.status(), json::storage_ptr());
+  set_with_message(status,
+                   {"NamespaceDeletionContentFailure", "True", "ContentDeletionFailed",
+                    "Failed to delete all resource types, 1 remaining: " + error},
+                   now);
+  return write_status(ns, std::move(status));
+}
+
+void describe(json::object& status, const remains& left, const remote_content& remote, api::time_point now) {
   auto set = [&](std::string type, bool bad, std::string reason, std::string message) {
-    auto* old = condition(status, type);
-    // A new message counts here: it says how much is left.
-    if (old && string_at(*old, {"message"}) != message && string_at(*old, {"reason"}) == reason) {
-      auto since = std::string(string_at(*old, {"lastTransitionTime"}));
-      remove_condition(status, type);
-      set_condition(status, {type, bad ? "True" : "False", reason, message}, now);
-      status["conditions"].as_array().back().as_object()["lastTransitionTime"] = since;
-      return;
-    }
-    set_condition(status, {type, bad ? "True" : "False", reason, message}, now);
+    set_with_message(status, {std::move(type), bad ? "True" : "False", std::move(reason), std::move(message)}, now);
   };
   status["phase"] = "Terminating";
-  set("NamespaceDeletionDiscoveryFailure", false, "ResourcesDiscovered", "All resources successfully discovered");
+  if (remote.unanswered.empty())
+    set("NamespaceDeletionDiscoveryFailure", false, "ResourcesDiscovered", "All resources successfully discovered");
+  else
+    set("NamespaceDeletionDiscoveryFailure", true, "DiscoveryFailed",
+        fmt::format("Discovery failed for some groups, {} failing: unable to retrieve the complete list of server "
+                    "APIs: {}: the server is currently unable to handle the request",
+                    remote.unanswered.size(), fmt::join(remote.unanswered, ", ")));
   set("NamespaceDeletionGroupVersionParsingFailure", false, "ParsedGroupVersions",
       "All legacy kube types successfully parsed");
   set("NamespaceDeletionContentFailure", false, "ContentDeleted",
@@ -105,22 +144,22 @@ plan plan_namespace_deletion(const namespace_deletion_view& view, const api::obj
   if (!finalizers || std::ranges::none_of(*finalizers, [](auto& f) { return f == "kubernetes"; })) return out;
   auto left = look(view, key.name);
   bool empty = left.by_type.empty();
-  if (empty && condition_reason(ns->status(), "NamespaceContentRemaining") == "ContentRemoved") {
+  const bool swept = empty && condition_reason(ns->status(), "NamespaceContentRemaining") == "ContentRemoved";
+  out.after_failure = [ns, now](const std::string& error) { return tell_failure(*ns, error, now); };
+  if (empty && !swept)
+    for (auto& t : view.types) left.removals.push_back(remove_all(t.type, key.name));
+  out.then(std::move(left.removals));
+  if (swept && view.remote.unanswered.empty()) {
+    out.then(for_remote(action::confirm_empty, view.remote, key.name));
     out.then(finalize(*ns));
+    if (!view.remote.types.empty()) out.look_again_after(ask_again);
     out.reason = "the namespace is empty";
     return out;
   }
-  if (empty)
-    for (auto& t : view.types) left.removals.push_back(remove_all(t.type, key.name));
-  out.then(std::move(left.removals));
   json::object status(ns->status(), json::storage_ptr());
-  describe(status, left, now);
-  if (!same_status(status, ns->status())) {
-    auto body = editable(*ns);
-    body["status"] = std::move(status);
-    out.then(update(namespaces_type, std::move(body), "status"));
-  }
-  out.look_again_after(look_again);
+  describe(status, left, view.remote, now);
+  out.then(write_status(*ns, std::move(status)));
+  out.look_again_after(swept ? ask_again : look_again);
   out.reason = empty ? "looks once more for content" : "removes what is left";
   return out;
 }

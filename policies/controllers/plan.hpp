@@ -51,6 +51,7 @@ struct step {
   bool exists_is_success = false; ///< of a creation: somebody else's object of that name will do
   std::string node = {};          ///< of a volume: whose kubelet is asked
   std::int64_t bytes = 0;         ///< of a volume to make or to grow; 0: no limit
+  std::string version = {};       ///< of a type that an API service has
   std::optional<event> on_success;
   std::optional<event> on_failure;
 };

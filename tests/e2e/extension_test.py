@@ -8,8 +8,23 @@ from collections.abc import Iterator
 
 from cluster import Cluster
 from cluster_test import beside
-from extensions import Document, Request, Server, backup, configuration, define, definition, reviewed, version, webhook
+from extensions import (
+    Document,
+    Request,
+    Server,
+    api_service,
+    backup,
+    configuration,
+    define,
+    definition,
+    local_service,
+    reviewed,
+    version,
+    webhook,
+)
 from harness import Kubectl, config_map, deployment, expect, expect_equal, expect_in, expect_not_in, wait_for
+from raw_client import RawClient
+from remote_things import Things, talk_after_upgrade
 
 RUNS = "clusters"
 
@@ -122,20 +137,10 @@ def test_api_service_and_external_metrics(outer: Kubectl) -> None:
         trusted = k.within("kube-system").json("get", "cm", "extension-apiserver-authentication")["data"]
         with Server(folder, "adapter.default.svc", adapter, trusted["requestheader-client-ca-file"]) as server:
             group, metadata = "external.metrics.k8s.io", {"name": "adapter"}
-            where = {"name": "adapter", "namespace": "default", "port": server.server_port}
-            spec = {"group": group, "version": "v1beta1", "groupPriorityMinimum": 100, "versionPriority": 1, "service": where}
-            service = {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": {"name": f"v1beta1.{group}"}}
-            k.apply({**service, "spec": {**spec, "caBundle": server.authority}})
+            k.apply(api_service(group, "v1beta1", "adapter", server))
             wait_for("the reason", lambda: "False (ServiceNotFound)" in k.run("get", "apiservices"))
             expect_in("ServiceUnavailable", k.fails("get", "--raw", f"/apis/{group}/v1beta1"))
-            k.apply(
-                {
-                    "apiVersion": "v1",
-                    "kind": "Service",
-                    "metadata": metadata,
-                    "spec": {"type": "ExternalName", "externalName": "localhost"},
-                }
-            )
+            k.apply(local_service("adapter"))
             k.run("wait", "--for=condition=Available", "apiservice", f"v1beta1.{group}")
             wait_for("its discovery", lambda: "ExternalMetricValueList" in k.call("api-resources", "--cached=false").stdout)
 
@@ -157,3 +162,27 @@ def test_api_service_and_external_metrics(outer: Kubectl) -> None:
                 {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": scaler},
             )
             wait_for("three replicas", lambda: k.json("get", "deployment", "web")["spec"]["replicas"] == 3)
+
+
+def test_api_service_with_objects_and_streams(outer: Kubectl) -> None:
+    things = Things("things/a", "singles/b", "singles/held")
+    with own_cluster(outer) as (_, k, folder), Server(folder, "things.default.svc", things.answer) as server:
+        k.apply(api_service("example.com", "v2", "things", server))
+        wait_for("the reason", lambda: "False (ServiceNotFound)" in k.run("get", "apiservices"))
+        k.run("create", "namespace", "shop")
+        k.run("delete", "namespace", "shop", "--wait=false")
+
+        def conditions() -> str:
+            return str(k.json("get", "namespace", "shop")["status"])
+
+        wait_for("the silent server to be named", lambda: "server APIs: example.com/v2" in conditions())
+        k.apply(local_service("things"))
+        wait_for("what is left to be named", lambda: "singles.example.com are still there" in conditions())
+        expect_equal(things.kept, {"singles/held"})
+        things.kept.clear()
+        k.run("wait", "--for=delete", "namespace/shop")
+
+        with RawClient(k) as client:
+            talk_after_upgrade(client)
+        with RawClient(k) as client:
+            expect_in("HTTP/1.1 404", client.ask("/apis/example.com/v2/none", Connection="Upgrade", Upgrade="other"))

@@ -13,7 +13,7 @@ from typing import Any
 from harness import Kubectl, expect, run_command
 
 Document = dict[str, Any]
-Handler = Callable[["Request"], Document]
+Handler = Callable[["Request"], Document]  # A Status is sent with its code.
 
 
 def version(name: str, spec: Document, *, storage: bool = True, **more: object) -> Document:
@@ -50,14 +50,26 @@ class Request(http.server.BaseHTTPRequestHandler):
     def answer(self) -> None:
         self.body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
         self.server.seen.append(self)
-        text = json.dumps(self.server.handler(self)).encode()
-        self.send_response(200)
+        if self.headers["Upgrade"] == "echo":
+            self.echo()
+            return
+        document = self.server.handler(self)
+        text = json.dumps(document).encode()
+        self.send_response(document.get("code", 200))
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
 
-    do_GET = do_POST = answer  # noqa: N815
+    def echo(self) -> None:
+        """Switches protocols, greets the user in the same packet, and gives lines back until it gets an empty one."""
+        head = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n"
+        self.wfile.write(f"{head}hello {self.headers['X-Remote-User']}\n".encode())
+        while (line := self.rfile.readline()).strip():
+            self.wfile.write(line)
+        self.close_connection = True
+
+    do_GET = do_POST = do_DELETE = answer  # noqa: N815
 
     def log_message(self, *_: object) -> None:
         pass
@@ -93,6 +105,23 @@ class Server(http.server.ThreadingHTTPServer):
 
     def client_config(self, path: str) -> Document:
         return {"url": f"https://localhost:{self.server_port}{path}", "caBundle": self.authority}
+
+
+def api_service(group: str, version_name: str, service: str, server: Server) -> Document:
+    where = {"name": service, "namespace": "default", "port": server.server_port}
+    ranks = {"groupPriorityMinimum": 100, "versionPriority": 1}
+    return {
+        "apiVersion": "apiregistration.k8s.io/v1",
+        "kind": "APIService",
+        "metadata": {"name": f"{version_name}.{group}"},
+        "spec": {"group": group, "version": version_name, "service": where, "caBundle": server.authority, **ranks},
+    }
+
+
+def local_service(name: str) -> Document:
+    """Leads to the machine of the test."""
+    spec = {"type": "ExternalName", "externalName": "localhost"}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}
 
 
 def reviewed(request: Request, **response: object) -> Document:

@@ -17,13 +17,13 @@ TEXT, BINARY, CLOSE = 1, 2, 8
 class RawClient:
     """One connection to the API server as its administrator; `with` ends it."""
 
-    def __init__(self, k: Kubectl) -> None:
+    def __init__(self, k: Kubectl, at: tuple[str, int] | None = None) -> None:
         with open(k.cluster.kubeconfig, encoding="utf-8") as f:
             found = re.search(r"server: https://(\S+):(\d+)", f.read())
         assert found
         context: ssl.SSLContext = tls_of(k.cluster.kubeconfig)
-        self.host = found.group(1)
-        plain = socket.create_connection((self.host, int(found.group(2))), 60)
+        self.host, port = at or (found.group(1), int(found.group(2)))
+        plain = socket.create_connection((self.host, port), 60)
         self.socket = context.wrap_socket(plain, server_hostname=self.host)
         self.file = self.socket.makefile("rb")
         self.head = ""

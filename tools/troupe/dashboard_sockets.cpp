@@ -1,29 +1,10 @@
 #include "tools/troupe/dashboard_sockets.hpp"
+#include "net/http/splice.hpp"
 #include "net/websocket/handshake.hpp"
 #include "net/websocket/session.hpp"
 #include <utility>
 
 namespace troupe::tools {
-
-namespace {
-
-void pipe_socket(const net::http::byte_stream_ptr& from, const net::http::byte_stream_ptr& into) {
-  constexpr std::size_t ahead_max = 256 << 10;
-  const std::weak_ptr<net::http::byte_stream> source = from;
-  into->on_drained([source] {
-    if (auto stream = source.lock()) stream->resume();
-  });
-  from->start(
-      [source, into](std::string_view bytes) {
-        auto stream = source.lock();
-        // Before the write, so that the news that it has drained comes after the pause.
-        if (stream && into->pending() > ahead_max) stream->pause();
-        into->write(std::string(bytes));
-      },
-      [into] { into->close(); });
-}
-
-} // namespace
 
 void relay_socket(net::http::client& server, net::http::client_request handshake, const net::http::responder& to) {
   handshake.fields.set("Connection", "Upgrade");
@@ -34,8 +15,7 @@ void relay_socket(net::http::client& server, net::http::client_request handshake
       to.respond(got->response.status, {{"Content-Type", got->response.fields.find("content-type")}},
                  std::move(got->response.body));
     } else if (auto browser = to.upgrade(got->response.fields)) {
-      pipe_socket(browser, got->stream);
-      pipe_socket(got->stream, browser);
+      net::http::splice(browser, got->stream);
     }
   });
 }

@@ -82,7 +82,7 @@ TEST_F(controller_test, dependents_go_when_their_owner_is_gone) {
 
 TEST_F(controller_test, a_deleted_namespace_is_emptied_and_goes) {
   start_api();
-  start(namespace_deletion());
+  start(namespace_deletion(env));
   call(apiserver::create(apiserver::admin(), config_maps, object(R"({"metadata":{"namespace":"a","name":"x"}})")));
   call(apiserver::remove(apiserver::admin(), namespaces, {"", "a"}));
   for (int i = 0; i < 40 && call(apiserver::get(apiserver::admin(), namespaces, {"", "a"})).code != 404; ++i)

@@ -6,7 +6,7 @@ troupe_test(NAME policies_controllers_test
           account_token_test.cpp bootstrap_token_test.cpp controller_revisions_test.cpp node_ttl_test.cpp signing_request_test.cpp
           unused_token_test.cpp daemon_set_backoff_test.cpp daemon_set_history_test.cpp daemon_set_pod_test.cpp daemon_set_rollout_test.cpp
           daemon_set_test.cpp custom_definition_test.cpp horizontal_sources_test.cpp flow_configuration_test.cpp policy_status_test.cpp
-          resource_claims_test.cpp service_addresses_test.cpp
+          remote_content_test.cpp resource_claims_test.cpp service_addresses_test.cpp
   APART cron_expression_test.cpp cron_job_history_test.cpp cron_job_test.cpp cron_starts_test.cpp
         cron_zone_rule_test.cpp cron_zone_test.cpp disruption_test.cpp horizontal_autoscaler_test.cpp horizontal_limits_test.cpp horizontal_replicas_test.cpp endpoint_slices_test.cpp endpoints_test.cpp mirrored_endpoints_test.cpp
         job_backoff_test.cpp job_census_test.cpp job_failure_policy_test.cpp job_indexes_test.cpp job_outcome_test.cpp

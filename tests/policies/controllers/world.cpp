@@ -157,7 +157,7 @@ void world::run(const plan& p) {
 
 std::string steps_of(const plan& p) {
   constexpr std::string_view words[] = {"create",      "update",        "remove",      "remove all",
-                                        "make volume", "remove volume", "confirm gone"};
+                                        "make volume", "remove volume", "confirm gone", "confirm empty"};
   std::string out;
   for (auto& b : p.batches) {
     if (!out.empty()) out += "; ";
