@@ -38,6 +38,20 @@ bool program::uses(std::string_view variable_name) const noexcept {
   return false;
 }
 
+bool program::selects(std::string_view variable_name, std::string_view field_name) const {
+  std::vector<const node*> open{body_->root.get()};
+  while (!open.empty()) {
+    const auto& n = *open.back();
+    open.pop_back();
+    if ((n.what == node_kind::select || n.what == node_kind::presence) && n.name == field_name &&
+        n.children[0]->what == node_kind::global && body_->globals[n.children[0]->slot].name == variable_name)
+      return true;
+    for (auto& child : n.children)
+      open.push_back(child.get());
+  }
+  return false;
+}
+
 tl::expected<program, std::string> compile(std::string_view source, std::span<const variable> variables,
                                            const options& how) {
   std::vector<diagnostic> errors;

@@ -38,6 +38,8 @@ public:
   /// Kubernetes' estimate of the most that one evaluation costs, by the declared sizes; `unbounded` at most.
   [[nodiscard]] std::uint64_t max_cost() const noexcept;
   [[nodiscard]] bool uses(std::string_view variable_name) const noexcept;
+  /// Whether `variable.field` is in it, also within `has` or as `variable.?field`.
+  [[nodiscard]] bool selects(std::string_view variable_name, std::string_view field_name) const;
   [[nodiscard]] const body& compiled() const noexcept { return *body_; }
 
 private:

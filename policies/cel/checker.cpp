@@ -158,7 +158,20 @@ private:
     return std::make_shared<const type>(type{.kind = kind::type, .parameters = {named}});
   }
 
+  /// In `has(variables.a)` and `variables.?a`, where `variables.a` is one name, the operand becomes a map with that
+  /// key.
+  void spread_dotted_variable(node& n) {
+    const auto space = qualified_name(*n.children[0]), whole = fmt::format("{}.{}", unrooted(space), n.name);
+    if (space.empty() || local_slot(std::string_view(space).substr(0, space.find('.'))) ||
+        std::ranges::find(variables_, whole, &variable::name) == variables_.end())
+      return;
+    auto entries = parse(fmt::format("{{'{}': 0}}", n.name));
+    entries->children[1] = std::make_unique<node>(node{.what = node_kind::name, .offset = n.offset, .name = whole});
+    n.children[0] = std::move(entries);
+  }
+
   type_ptr selection(node& n) {
+    if (n.what == node_kind::presence || n.optional_select) spread_dotted_variable(n);
     auto operand = visit(*n.children[0]);
     const bool optional = operand->kind == kind::optional;
     if (optional) operand = operand->parameters[0];

@@ -202,7 +202,8 @@ private:
 
   value alternative(const node& n) {
     const auto first = visit(*n.children[0]);
-    if (first.kind != kind::optional) return first.failed() ? first : no_overload();
+    // Published policies rely on cel-go's leniency: a dynamic value that is not optional stands for itself.
+    if (first.kind != kind::optional) return first;
     if (first.size == 0) return visit(*n.children[1]);
     return n.name == "or" ? first : *first.items;
   }

@@ -25,6 +25,19 @@ TEST(validating_policy, warns_and_audits_where_the_binding_says_so) {
               HasSubstr(R"("message":"m")"));
 }
 
+TEST(validating_policy, variables_are_fields_that_can_be_asked_for) {
+  auto refusal = [](const std::string& expression) {
+    const auto said = verdict_of(bound("variables: [{name: a, expression: '1'}, {name: b, expression: object.none}], "
+                                       "validations: [{expression: '" +
+                                       expression + "'}]"));
+    return said.refusal ? said.refusal->message : "";
+  };
+  EXPECT_EQ(refusal("has(variables.a) && variables.?a.orValue(2) + 1 == 2"), "");
+  EXPECT_EQ(refusal("[{\"b\": 1}].all(variables, !has(variables.a))"), "") << "a loop's variable goes first";
+  EXPECT_THAT(refusal("has(variables.b)"), HasSubstr("no such key: none"));
+  EXPECT_THAT(refusal("has(variables.c)"), HasSubstr("undefined field 'c'"));
+}
+
 TEST(validating_policy, errors_go_by_the_failure_policy) {
   const std::string broken = "validations: [{expression: object.none}]";
   EXPECT_THAT(verdict_of(bound(broken)).refusal->message, HasSubstr("resulted in error: no such key: none"));
