@@ -12,6 +12,7 @@ namespace authentication = policies::authentication;
 constexpr auto provider_timeout = std::chrono::seconds(10);
 /// Anybody can send tokens that no key fits, and a key that was withdrawn must not count for long.
 constexpr auto keys_age_min = std::chrono::seconds(5), keys_age_max = std::chrono::seconds(600);
+constexpr auto complaint_period = std::chrono::seconds(1);
 constexpr std::size_t answers_max = 4096, questions_max = 256;
 
 user as_sender(const authentication::user& who) { return {who.name, who.uid, who.groups, who.extra}; }
@@ -68,9 +69,16 @@ void provider_client::identify(std::string_view token, const on_user& then) {
   }
   auto& known = keys_[from->url()];
   auto is_signed = [this, &known, text, parts] { return known.keys.have_signed(*parts, whom_->algorithms); };
-  auto judge = [=, this](bool genuine) {
-    conclude(genuine ? from->user_of(claims, with_.now())
-                     : tl::unexpected<std::string>("oidc: failed to verify signature"));
+  auto judge = [=, this, &known](bool genuine) {
+    const auto found =
+        genuine ? from->user_of(claims, with_.now()) : tl::unexpected<std::string>("oidc: failed to verify signature");
+    // The sender is told nothing. Anybody can send tokens, so the log gets a sample of the reasons.
+    if (!found && with_.now() - known.complained >= complaint_period) {
+      known.complained = with_.now();
+      spdlog::warn("oidc: token_refused issuer={} why={}", from->url(),
+                   api::json::serialize(api::json::value(found.error())));
+    }
+    conclude(found);
   };
   const auto age = with_.now() - known.asked;
   const bool genuine = is_signed();

@@ -35,7 +35,7 @@ public:
 private:
   struct signing_keys {
     net::certificates::published_keys keys;
-    api::time_point asked{};
+    api::time_point asked{}, complained{};
     std::vector<std::function<void()>> waiting; ///< while they are being read
   };
   struct remembered {

@@ -101,7 +101,10 @@ tl::expected<user, std::string> issuer::user_of(const json::object& token_claims
         extra[api::string_at(each, {"key"})] = json::array(found.begin(), found.end());
         out.extra.emplace(api::string_at(each, {"key"}), std::move(found));
       }
-  if (failure.empty() && out.name.empty()) failure = "the token has no user name";
+  if (failure.empty() && out.name.empty())
+    failure = fmt::format("the token has no user name in '{}{}'",
+                          api::string_at(declared_, {"claimMappings", "username", "claim"}),
+                          api::string_at(declared_, {"claimMappings", "username", "expression"}));
   if (failure.empty())
     failure =
         broken_rule("userValidationRules", json::object{{"username", out.name},

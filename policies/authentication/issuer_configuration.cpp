@@ -1,6 +1,9 @@
+#include "policies/api/list_at.hpp"
 #include "policies/authentication/issuer.hpp"
 #include "policies/documents/document.hpp"
+#include "policies/validation/formats.hpp"
 #include <fmt/format.h>
+#include <set>
 
 // Reads strictly: a rule with a slip in its name would let in whom it is to keep out.
 namespace troupe::policies::authentication {
@@ -22,9 +25,21 @@ const json::value& form_of_entry() {
   return form;
 }
 
+cel::type_ptr user_type() {
+  const auto text = cel::string_type(), texts = cel::list_of(text);
+  return cel::object_type("kubernetes.UserInfo",
+                          {{"username", text}, {"uid", text}, {"groups", texts}, {"extra", cel::map_of(text, texts)}});
+}
+
+bool is_reserved(std::string_view extra_key) {
+  const auto domain = fmt::format(".{}", extra_key.substr(0, extra_key.find('/')));
+  return domain.ends_with(".k8s.io") || domain.ends_with(".kubernetes.io");
+}
+
 struct entry_reader {
   std::map<std::string, cel::program, std::less<>> programs;
   api::field_errors errors;
+  bool name_from_email = false, looks_at_verified = false;
 
   void visit(const json::value& given, const json::value& form, const std::string& at) {
     if (given.kind() != form.kind())
@@ -47,11 +62,17 @@ struct entry_reader {
   }
 
   void compile(std::string_view source, const std::string& at) {
-    const cel::variable about[] = {{at.starts_with("userValidationRules") ? "user" : "claims", cel::dyn_type()}};
-    if (auto made = cel::compile(source, about))
-      programs.emplace(source, std::move(*made));
-    else
-      errors.push_back(wrong_field(at, "compilation failed: " + made.error()));
+    const bool of_user = at.starts_with("userValidationRules"), is_rule = !at.starts_with("claimMappings");
+    const cel::variable about[] = {{of_user ? "user" : "claims", of_user ? user_type() : cel::dyn_type()}};
+    auto made = cel::compile(source, about);
+    if (!made) return errors.push_back(wrong_field(at, "compilation failed: " + made.error()));
+    if (const auto gives = made->result_type().kind; is_rule && gives != cel::kind::boolean && gives != cel::kind::dyn)
+      errors.push_back(wrong_field(at, "must evaluate to bool"));
+    const bool of_name = at.starts_with("claimMappings.username");
+    name_from_email |= of_name && made->selects("claims", "email");
+    if (is_rule || of_name || at.starts_with("claimMappings.extra"))
+      looks_at_verified |= made->selects("claims", "email_verified");
+    programs.emplace(source, std::move(*made));
   }
 
   /// Rules and mappings take a claim or an expression.
@@ -63,6 +84,50 @@ struct entry_reader {
                                                               : "an expression is required"));
     else if (form.contains("prefix") && has("claim") != given.contains("prefix"))
       errors.push_back(wrong_field(at + ".prefix", "is required with a claim, and with a claim only; it may be \"\""));
+    else if (has("requiredValue") && has("expression"))
+      errors.push_back(wrong_field(at + ".requiredValue", "may not be specified when expression is set"));
+  }
+
+  void check_issuer(const json::object& declared) {
+    for (std::string_view member : {"url", "discoveryURL"}) {
+      const auto url = api::string_at(declared, {"issuer", member}, member == "url" ? "" : "https://");
+      const auto at = fmt::format("issuer.{}", member);
+      if (!url.starts_with("https://"))
+        errors.push_back(wrong_field(at, "must be a URL that begins with https://"));
+      else if (url.find_first_of("?#") != url.npos || url.find('@') < url.find('/', sizeof "https:/"))
+        errors.push_back(wrong_field(at, "URL must not contain a username, a password, a query or a fragment"));
+    }
+    auto& audiences = api::list_at(declared, {"issuer", "audiences"});
+    if (audiences.empty() || api::has_text(declared, {"issuer", "audiences"}, ""))
+      errors.push_back(wrong_field("issuer.audiences", "at least one is required, and none may be empty"));
+    const auto policy = api::string_at(declared, {"issuer", "audienceMatchPolicy"});
+    if (policy != "MatchAny" && (audiences.size() > 1 || !policy.empty()))
+      errors.push_back(wrong_field("issuer.audienceMatchPolicy", "must be MatchAny, or empty for a single audience"));
+  }
+
+  void check_mappings(const json::object& declared) {
+    if (!api::find(declared, {"claimMappings", "username"}))
+      errors.push_back(wrong_field("claimMappings.username", "is required"));
+    // Anybody can claim an address.
+    if (name_from_email && !looks_at_verified)
+      errors.push_back(wrong_field("claimMappings.username.expression",
+                                   "claims.email_verified must be used in claimMappings.username.expression or "
+                                   "claimMappings.extra[*].valueExpression or claimValidationRules[*].expression when "
+                                   "claims.email is used in claimMappings.username.expression"));
+    std::set<std::string_view> keys;
+    auto& extra = api::list_at(declared, {"claimMappings", "extra"});
+    for (std::size_t i = 0; i < extra.size(); ++i) {
+      const auto key = api::string_at(extra[i], {"key"});
+      auto refuse = [&](const char* why) {
+        errors.push_back(wrong_field(fmt::format("claimMappings.extra[{}].key", i), why));
+      };
+      if (key.empty() || !validation::is_domain_prefixed_path(key).empty())
+        refuse(R"(must be a domain-prefixed path (such as "acme.io/foo"))");
+      if (std::ranges::any_of(key, [](char c) { return c >= 'A' && c <= 'Z'; })) refuse("must be lowercase");
+      // The cluster believes these keys: they say which node or pod a token is bound to.
+      if (is_reserved(key)) refuse("k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use");
+      if (!keys.insert(key).second) refuse("is there twice");
+    }
   }
 };
 
@@ -71,13 +136,8 @@ struct entry_reader {
 tl::expected<issuer, api::field_error> issuer::read(const json::object& declared) {
   entry_reader reader;
   reader.visit(declared, form_of_entry(), "");
-  for (std::string_view member : {"url", "discoveryURL"})
-    if (!api::string_at(declared, {"issuer", member}, member == "url" ? "" : "https://").starts_with("https://"))
-      reader.errors.push_back(wrong_field(fmt::format("issuer.{}", member), "must be a URL that begins with https://"));
-  if (auto* audiences = api::array_at(declared, {"issuer", "audiences"}); !audiences || audiences->empty())
-    reader.errors.push_back(wrong_field("issuer.audiences", "at least one is required"));
-  if (!api::find(declared, {"claimMappings", "username"}))
-    reader.errors.push_back(wrong_field("claimMappings.username", "is required"));
+  reader.check_issuer(declared);
+  reader.check_mappings(declared);
   if (!reader.errors.empty()) return tl::unexpected(reader.errors.front());
   issuer out;
   out.declared_ = json::object(declared, json::storage_ptr());
