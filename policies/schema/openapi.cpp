@@ -142,10 +142,12 @@ bool asks_for_protobuf(std::string_view accept) {
 openapi::openapi(const registry& types) : types_(types) {
   json::object paths;
   for (auto& gv : types.group_versions()) {
+    auto* remote = types.remote(gv.group, gv.version);
+    if (remote && !remote->resources) continue;
     auto name = name_of(gv);
     auto path = fmt::format("{}/{}", v3_path, name);
     // What another server has changes without a word: clients must not keep it.
-    auto address = types.remote(gv.group, gv.version) ? path : fmt::format("{}?hash={}", path, hash_of(types, name));
+    auto address = remote ? path : fmt::format("{}?hash={}", path, hash_of(types, name));
     paths[name] = json::object{{"serverRelativeURL", address}};
     documents_.try_emplace(path);
   }

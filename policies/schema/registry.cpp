@@ -67,7 +67,7 @@ struct registry::tables {
       if (d.storage_version) by_storage.emplace(d.resource, &d);
     }
     for (auto& r : remote)
-      hash = schema::fingerprint(r.service->name(), hash);
+      hash = schema::fingerprint(r.resources ? "+" : "-", schema::fingerprint(r.service->name(), hash));
     print = fmt::format("{:016x}", hash);
     versions = in_discovery_order(descriptors, remote);
   }

@@ -81,6 +81,18 @@ TEST(openapi, v3_says_what_kubectl_needs_to_apply) {
                                         "properties", "annotations"}));
 }
 
+TEST(openapi, lists_an_api_service_while_it_answers) {
+  auto index_with = [](std::shared_ptr<const json::object> resources) {
+    const auto service = api::object::parse(R"({"spec":{"group":"example.com","version":"v1"}})");
+    const auto types = registry::extended({.remote = {{service, std::move(resources)}}});
+    return openapi(*types).answer("/openapi/v3", "");
+  };
+  const auto silent = index_with(nullptr), answering = index_with(std::make_shared<const json::object>());
+  EXPECT_EQ(silent->body.find("example.com"), std::string::npos);
+  EXPECT_NE(answering->body.find("example.com"), std::string::npos);
+  EXPECT_NE(silent->etag, answering->etag);
+}
+
 TEST(openapi, v2_is_whole_in_both_encodings) {
   auto document = get("/openapi/v2");
   EXPECT_EQ(api::string_at(document, {"swagger"}), "2.0");
