@@ -22,6 +22,7 @@ troupe_library(NAME policies_schema
     restore.cpp
     type.cpp
     version_order.cpp
+    yaml_events.cpp
     yaml_reader.cpp
     zero.cpp
   APART scalar.cpp openapi_schema.cpp type_loader.cpp embedded_tables.cpp json_reader.cpp openapi_paths.cpp openapi_protobuf.cpp yaml_scalar.cpp

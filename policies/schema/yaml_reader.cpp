@@ -1,22 +1,16 @@
 #include "policies/schema/yaml_reader.hpp"
 #include "policies/schema/go_text.hpp"
 #include "policies/schema/json_reader.hpp"
+#include "policies/schema/yaml_events.hpp"
 #include "policies/schema/yaml_scalar.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <memory>
-#include <new>
 #include <unordered_map>
-#include <yaml.h>
 
-// libyaml is what go-yaml was ported from: it takes and refuses the same texts, with the same words.
 namespace troupe::policies::schema {
 
 namespace {
-
-text_place place_of(const yaml_mark_t& mark) {
-  return {static_cast<std::uint32_t>(mark.line + 1), static_cast<std::uint32_t>(mark.column + 1)};
-}
 
 /// A value as Go's %#v shows it, for keys that JSON cannot have.
 std::string go_syntax(const node& value) {
@@ -248,44 +242,6 @@ private:
   std::vector<frame> frames_;
   std::unordered_map<std::string, anchored> anchors_;
   std::size_t expanded_ = 0; ///< values that aliases stand for
-};
-
-/// The parser of the library, one event after the other.
-class yaml_events {
-public:
-  explicit yaml_events(std::string_view bytes) {
-    if (!yaml_parser_initialize(&parser_)) throw std::bad_alloc();
-    yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
-  }
-  yaml_events(const yaml_events&) = delete;
-  yaml_events& operator=(const yaml_events&) = delete;
-  ~yaml_events() { yaml_parser_delete(&parser_); }
-
-  struct event : yaml_event_t {
-    event() : yaml_event_t{} {}
-    event(const event&) = delete;
-    event& operator=(const event&) = delete;
-    ~event() { yaml_event_delete(this); }
-  };
-  bool next(event& out) { return yaml_parser_parse(&parser_, &out) != 0; }
-
-  /// What `(*parser).fail` of go-yaml says.
-  [[nodiscard]] yaml_fault fault() const {
-    if (parser_.error == YAML_MEMORY_ERROR) throw std::bad_alloc();
-    yaml_fault out{parser_.problem ? parser_.problem : "unknown problem parsing YAML content"};
-    // Errors of the reader have no place.
-    out.at = parser_.error == YAML_READER_ERROR ? text_place{} : place_of(parser_.problem_mark);
-    if (parser_.error == YAML_READER_ERROR) return out;
-    if (parser_.context) out.begin = place_of(parser_.context_mark);
-    if (parser_.problem_mark.line != 0)
-      out.go_line = static_cast<std::uint32_t>(parser_.problem_mark.line + (parser_.error == YAML_SCANNER_ERROR));
-    else
-      out.go_line = static_cast<std::uint32_t>(parser_.context_mark.line);
-    return out;
-  }
-
-private:
-  yaml_parser_t parser_{};
 };
 
 bool is_utf16(std::string_view bytes) { return bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"); }

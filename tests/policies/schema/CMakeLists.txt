@@ -5,5 +5,5 @@ troupe_test(DATA NAME policies_schema_test
           openapi_paths_test.cpp openapi_protobuf_test.cpp openapi_schema_test.cpp protobuf_decode_test.cpp
           protobuf_encode_test.cpp protobuf_wire_test.cpp registry_test.cpp restore_test.cpp scalar_test.cpp type_loader_test.cpp
           type_test.cpp version_order_test.cpp yaml_reader_test.cpp yaml_scalar_test.cpp zero_test.cpp
-  APART openapi_test.cpp
+  APART openapi_test.cpp yaml_events_test.cpp
   LINKS policies_schema tests_definitions)
