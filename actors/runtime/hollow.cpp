@@ -25,6 +25,8 @@ std::string hollow_digest(std::string_view text) {
 }
 
 constexpr std::uint64_t hollow_image_bytes = 10 * 1024 * 1024;
+/// Not root: pods with `runAsNonRoot` count on the user of their real image.
+constexpr std::int64_t hollow_image_user = 65532;
 
 using hollow_images_actor = image_actor::extend<caf::reacts_to<tick_atom, std::uint64_t>>;
 
@@ -42,6 +44,7 @@ struct hollow_images_state {
     if (!ref.tag.empty()) out.tags = {ref.name() + ":" + ref.tag};
     out.digests = {ref.name() + "@" + (ref.digest.empty() ? out.id : ref.digest)};
     out.size_bytes = hollow_image_bytes;
+    out.user = hollow_image_user;
     return images[ref.text()] = share(std::move(out));
   }
   shared<image_info> find(const std::string& text) const {

@@ -115,6 +115,7 @@ TEST_F(hollow_test, images_are_there_once_pulled) {
   auto image = answer<shared<image_info>>();
   ASSERT_TRUE(image && *image);
   EXPECT_EQ((*image)->tags, std::vector<std::string>{"docker.io/library/busybox:latest"});
+  EXPECT_GT((*image)->user, 0) << "pods with runAsNonRoot can start";
   auto found = ask<shared<image_info>>(rt.images, status_atom::value, (*image)->id);
   EXPECT_EQ((*found)->id, (*image)->id);
   EXPECT_EQ(ask<std::string>(caf::actor_cast<caf::actor>(rt.images), inspect_atom::value),
