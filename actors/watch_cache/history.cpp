@@ -9,41 +9,49 @@ void history::load(const std::vector<mvcc::key_value_ptr>& kvs, std::int64_t rev
   objects_.clear();
   sizes_.clear();
   events_.clear();
+  earlier_bytes_ = 0;
   for (auto& kv : kvs)
     if (auto object = shards::object_of(cipher_, *kv))
-      objects_.insert_or_assign(api::parse_storage_key(type_, kv->key), object_handle{std::move(object)});
+      objects_.insert_or_assign(api::parse_storage_key(type_, kv->key), stored{{std::move(object)}, kv->value->size()});
   for (auto& each : objects_) ++sizes_[each.first.ns];
   revision_ = oldest_ = revision;
 }
 
 void history::apply(const std::vector<mvcc::event>& events, std::int64_t revision) {
+  // Before the new ones come, so that all who keep up get them.
+  while (earlier_bytes_ > earlier_bytes_max && events_.size() > events_spared) drop_oldest();
   for (auto& e : events) apply_one(e);
   revision_ = std::max(revision_, revision);
-  while (events_.size() > capacity_) {
-    oldest_ = events_.front()->revision;
-    events_.pop_front();
-  }
+  while (events_.size() > capacity_) drop_oldest();
 }
 
 void history::forget(std::int64_t revision) {
-  while (!events_.empty() && events_.front()->revision <= revision) {
-    oldest_ = events_.front()->revision;
-    events_.pop_front();
-  }
+  while (!events_.empty() && events_.front().event->revision <= revision) drop_oldest();
+}
+
+void history::keep(cached_event_ptr event, std::size_t earlier_bytes) {
+  earlier_bytes_ += earlier_bytes;
+  events_.push_back({std::move(event), earlier_bytes});
+}
+
+void history::drop_oldest() {
+  oldest_ = events_.front().event->revision;
+  earlier_bytes_ -= events_.front().earlier_bytes;
+  events_.pop_front();
 }
 
 void history::apply_one(const mvcc::event& e) {
   auto key = api::parse_storage_key(type_, e.kv->key);
   auto at = objects_.find(key);
-  object_handle before = at == objects_.end() ? object_handle{} : at->second;
+  auto [before, bytes_before] = at == objects_.end() ? stored{} : at->second;
   if (e.type == mvcc::event_type::removal) {
     if (!before) return;
     // Watchers see the last state under the revision of its removal (API concepts, watch).
     object_handle last{api::object::make(api::json::object(before->body()), e.kv->mod_revision)};
     objects_.erase(at);
     if (auto size = sizes_.find(key.ns); --size->second == 0) sizes_.erase(size);
-    events_.push_back(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last),
-                                                           e.kv->mod_revision));
+    keep(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last), e.kv->mod_revision),
+         2 * bytes_before);
     return;
   }
   object_handle after{shards::object_of(cipher_, *e.kv)};
@@ -51,17 +59,16 @@ void history::apply_one(const mvcc::event& e) {
   auto kind = before ? event_type::modified : event_type::added;
   if (at == objects_.end()) {
     ++sizes_[key.ns];
-    objects_.emplace(std::move(key), after);
+    objects_.emplace(std::move(key), stored{after, e.kv->value->size()});
   } else {
-    at->second = after;
+    at->second = {after, e.kv->value->size()};
   }
-  events_.push_back(
-      std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision));
+  keep(std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision), bytes_before);
 }
 
 object_handle history::find(const api::object_key& key) const {
   auto at = objects_.find(key);
-  return at == objects_.end() ? object_handle{} : at->second;
+  return at == objects_.end() ? object_handle{} : at->second.object;
 }
 
 std::pair<std::vector<object_handle>, std::size_t> history::list(const scope& where, std::size_t limit) const {
@@ -81,7 +88,7 @@ std::pair<std::vector<object_handle>, std::size_t> history::list(const scope& wh
   for (; at != end; ++at) {
     if (!where.name.empty() && at->first.name != where.name) continue;
     if (limit > 0 && out.size() == limit) break;
-    out.push_back(at->second);
+    out.push_back(at->second.object);
   }
   if (at == end) return {std::move(out), 0};
   if (where.name.empty()) return {std::move(out), size - limit};
@@ -92,12 +99,12 @@ std::pair<std::vector<object_handle>, std::size_t> history::list(const scope& wh
 std::vector<cached_event_ptr> history::after(std::int64_t& revision, const scope& where, std::size_t limit) const {
   std::vector<cached_event_ptr> out;
   auto at = std::upper_bound(events_.begin(), events_.end(), revision,
-                             [](std::int64_t r, const cached_event_ptr& e) { return r < e->revision; });
+                             [](std::int64_t r, const kept_event& e) { return r < e.event->revision; });
   for (; at != events_.end(); ++at) {
     // A transaction may change several objects: its events leave together, or a watch resumed between them loses some.
-    if (out.size() >= limit && (*at)->revision != revision) return out;
-    revision = (*at)->revision;
-    if (where.contains(*(*at)->after)) out.push_back(*at);
+    if (out.size() >= limit && at->event->revision != revision) return out;
+    revision = at->event->revision;
+    if (where.contains(*at->event->after)) out.push_back(at->event);
   }
   revision = std::max(revision, revision_);
   return out;

@@ -11,6 +11,10 @@ namespace troupe::actors::watch_cache {
 /// The objects of one type as the store's events build them, and the latest of these events. Knows no actor.
 class history {
 public:
+  /// So many bytes of stored text may the earlier versions have that only events keep; in memory they take about three
+  /// times as much. The limit spares the latest events, so that watchers of large objects need not list again and again.
+  static constexpr std::size_t earlier_bytes_max = 32 << 20, events_spared = 32;
+
   /// At most `capacity` events are kept.
   explicit history(api::group_resource type, std::size_t capacity, shards::cipher_ptr cipher = nullptr)
     : type_(std::move(type)), capacity_(capacity), cipher_(std::move(cipher)) {}
@@ -39,14 +43,26 @@ public:
                                                     std::size_t limit) const;
 
 private:
+  struct stored {
+    object_handle object;
+    std::size_t bytes = 0;
+  };
+  struct kept_event {
+    cached_event_ptr event;
+    std::size_t earlier_bytes = 0;
+  };
+
   void apply_one(const storage::mvcc::event& e);
+  void keep(cached_event_ptr event, std::size_t earlier_bytes);
+  void drop_oldest();
 
   api::group_resource type_;
   std::size_t capacity_;
   shards::cipher_ptr cipher_;
-  std::map<api::object_key, object_handle> objects_;
+  std::map<api::object_key, stored> objects_;
   std::map<std::string, std::size_t, std::less<>> sizes_; ///< objects by namespace
-  std::deque<cached_event_ptr> events_; ///< by revision
+  std::deque<kept_event> events_; ///< by revision
+  std::size_t earlier_bytes_ = 0; ///< of all events
   std::int64_t revision_ = 0;
   std::int64_t oldest_ = 0;
 };

@@ -25,6 +25,23 @@ mvcc::event gone(std::string ns, std::string name, std::int64_t revision) {
   return {mvcc::event_type::removal, std::make_shared<const mvcc::key_value>(std::move(x)), {}};
 }
 
+TEST(history, keeps_few_earlier_versions_of_large_objects_but_all_of_the_last_batch) {
+  const auto text = mvcc::make_bytes(R"({"data":")" + std::string(600'000, 'x') + R"("})");
+  auto version = [&](std::int64_t revision) {
+    auto large = *kv("a", "large", revision);
+    large.value = text;
+    return mvcc::event{mvcc::event_type::put, std::make_shared<const mvcc::key_value>(std::move(large)), {}};
+  };
+  history h(pods, 4096);
+  std::vector<mvcc::event> burst;
+  for (std::int64_t revision = 1; revision <= 70; ++revision) burst.push_back(version(revision));
+  h.apply(burst, 70);
+  EXPECT_EQ(h.oldest(), 0);
+  h.apply({version(71)}, 71);
+  EXPECT_EQ(h.events(), history::earlier_bytes_max / text->size() + 1);
+  EXPECT_EQ(h.oldest(), 71 - std::int64_t(h.events()));
+}
+
 TEST(history, tells_additions_from_changes_and_shows_the_last_state_of_what_is_gone) {
   history h(pods, 10);
   h.load({kv("a", "old", 3)}, 5);
