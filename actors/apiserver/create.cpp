@@ -19,6 +19,11 @@ api::result<api::json::object> decode_body(const server_context& context, const 
                               : schema::decode(*format, c.body, kind, *validation, {}, *context.env->types());
   if (!decoded) return api::failure(decoded.error());
   op->notes.warnings = std::move(decoded->warnings);
+  // A scale, an eviction or a binding does not pass the steps of a write, which do this for objects.
+  if (kind != op->type->gvk)
+    if (auto ok = policies::pipeline::take_namespace(*op->type, c.ns, api::ensure_object(decoded->body, {"metadata"}));
+        !ok)
+      return api::failure(ok.error());
   return policies::pipeline::to_stored(*op->type, std::move(decoded->body));
 }
 

@@ -2,7 +2,9 @@
 #include "policies/managed_fields/check.hpp"
 #include "policies/managed_fields/merge.hpp"
 #include "policies/patch/json_patch.hpp"
+#include "policies/schema/decode.hpp"
 #include "policies/webhooks/admission_request.hpp"
+#include "policies/webhooks/patch_failure.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::admission_policy {
@@ -43,18 +45,8 @@ changed_object with_configuration(const json::value& object, const json::value& 
 changed_object with_operations(const json::value& object, const json::value& operations) {
   auto whole = patch::apply_json_patch(object, operations);
   if (whole) return std::move(*whole);
-  auto* each = operations.if_array();
-  if (!each || whole.error().code != 422) return tl::unexpected("JSON Patch: " + whole.error().message);
-  // The first that fails, by halves: all before `good` apply.
-  std::size_t good = 0;
-  for (std::size_t bad = each->size(); bad - good > 1;) {
-    const auto middle = (good + bad) / 2;
-    (patch::apply_json_patch(object, json::array(each->begin(), each->begin() + middle)) ? good : bad) = middle;
-  }
-  const auto operation = api::string_at((*each)[good], {"op"});
-  if (operation == "test") return object;
-  return tl::unexpected(
-      fmt::format("JSON Patch: {} operation does not apply: {}", operation, api::string_at((*each)[good], {"path"})));
+  const auto why = webhooks::why_not(object, operations, whole.error());
+  return why.of_test ? changed_object(object) : tl::unexpected("JSON Patch: " + why.text);
 }
 
 /// Changes the object in `request` by one run of the policy; the first error, if any.
@@ -66,7 +58,8 @@ std::string run_mutations(const evaluation& asked, json::value& request, const j
     const auto wanted = rules.conditions.hold_in(scope);
     if (!wanted || !*wanted) return wanted ? "" : wanted.error();
   }
-  const auto type = shape::of(webhooks::type_of_object(asked.of, asked.version));
+  auto& declared = webhooks::type_of_object(asked.of, asked.version);
+  const auto type = shape::of(declared);
   auto& object = request.at("object");
   std::string failure;
   for (std::size_t i = 0; i < rules.compiled.mutations.size(); ++i) {
@@ -76,6 +69,10 @@ std::string run_mutations(const evaluation& asked, json::value& request, const j
     auto next = !result.ok() ? changed_object(tl::unexpect, result.error)
                 : patch      ? with_operations(object, result.value)
                              : with_configuration(object, result.value, type);
+    // A field with a slip in its name would be dropped without a word.
+    if (next && patch && !declared.custom)
+      if (auto read = schema::conform(*next, declared); read && !read->strict_errors.empty())
+        next = tl::unexpected("strict decoding error: " + read->strict_errors.front());
     if (next)
       object = std::move(*next);
     else if (failure.empty())

@@ -1,6 +1,7 @@
 #include "policies/custom_resources/constraints.hpp"
 #include "policies/cel/formats.hpp"
 #include "policies/custom_resources/former_values.hpp"
+#include "policies/custom_resources/pruning.hpp"
 #include "policies/validation/metadata.hpp"
 #include <algorithm>
 #include <cmath>
@@ -17,11 +18,7 @@ using validation::field_path;
 /// Past so many complaints nobody reads on.
 constexpr std::size_t complaints_max = 1000;
 
-bool is_whole(const json::value& value) {
-  constexpr double exact_up_to = 9007199254740992.0;
-  if (!value.is_double()) return value.is_number();
-  return std::abs(value.get_double()) <= exact_up_to && std::trunc(value.get_double()) == value.get_double();
-}
+bool is_whole(const json::value& value) { return value.is_double() ? is_whole_double(value) : value.is_number(); }
 
 bool has_type(const json::value& value, const structural& of) {
   if (of.int_or_string) return value.is_string() || is_whole(value);
@@ -143,12 +140,20 @@ private:
           fmt::format("must have at most {} item{}", *allowed.most, *allowed.most == 1 ? "" : "s"));
   }
 
+  /// From before its schema forbade them: such a list can still be changed.
+  [[nodiscard]] bool had_duplicates() const {
+    std::unordered_set<std::string> seen;
+    auto* items = before_ ? before_->if_array() : nullptr;
+    return items && std::ranges::any_of(*items, [&](auto& item) { return !seen.insert(of_.identity_of(item)).second; });
+  }
+
   void check_items(const json::array& items) {
     const former_items former(of_, before_);
     std::unordered_set<std::string> seen;
+    const bool unique = of_.list != cel::list_type::atomic && !had_duplicates();
     for (std::size_t i = 0; i < items.size() && out_.size() < complaints_max; ++i) {
       if (of_.items) check_constraints(out_, at_[i], items[i], former.of(items[i]), *of_.items);
-      if (of_.list == cel::list_type::atomic) continue;
+      if (!unique) continue;
       if (auto [identity, fresh] = seen.insert(of_.identity_of(items[i])); !fresh)
         out_.push_back({field_error_type::duplicate, at_[i].text(), *identity, {}});
     }

@@ -1,4 +1,5 @@
 #include "policies/custom_resources/custom_version.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/custom_resources/constraints.hpp"
 #include "policies/custom_resources/field_types.hpp"
 #include "policies/custom_resources/pruning.hpp"
@@ -151,7 +152,9 @@ const schema::type_info& custom_version::fields() const { return in_use().fields
 
 tl::expected<schema::conformed, std::string> custom_version::conform(json::object body) const {
   auto out = prune(std::move(body), root());
-  if (out) set_defaults(out->body, root());
+  if (!out) return out;
+  set_defaults(out->body, root());
+  make_integers(out->body);
   return out;
 }
 
@@ -200,6 +203,19 @@ std::string custom_version::deprecation_warning() const {
   });
   auto out = fmt::format("{} {} is deprecated", kind_.api_version(), kind_.kind);
   return better == kind_.version ? out : fmt::format("{}; use {}/{} {}", out, kind_.group, better, kind_.kind);
+}
+
+std::vector<std::string> finalizer_warnings(const json::object& body, const json::object* old) {
+  std::vector<std::string> out;
+  validation::for_each_string(api::array_at(body, {"metadata", "finalizers"}), [&](std::size_t, std::string_view name) {
+    if (name.find('/') != name.npos || name == "orphan" || name == "foregroundDeletion" || name == "kubernetes" ||
+        (old && api::has_text(*old, {"metadata", "finalizers"}, name)))
+      return;
+    out.push_back(fmt::format(R"(metadata.finalizers: "{}": prefer a domain-qualified finalizer name {}to avoid )"
+                              "accidental conflicts with other finalizer writers",
+                              name, name.find('.') == name.npos ? "" : "including a path (/) "));
+  });
+  return out;
 }
 
 std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition) {

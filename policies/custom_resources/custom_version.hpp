@@ -53,6 +53,9 @@ private:
   return static_cast<const custom_version&>(*type.custom);
 }
 
+/// About finalizers without a domain that a custom object gets; `old` is null for a new one.
+[[nodiscard]] std::vector<std::string> finalizer_warnings(const api::json::object& body, const api::json::object* old);
+
 /// The types of a definition, one for each of its versions; none before its names were accepted.
 [[nodiscard]] std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition);
 

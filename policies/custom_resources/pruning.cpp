@@ -2,6 +2,7 @@
 #include "policies/schema/go_text.hpp"
 #include "policies/validation/field_path.hpp"
 #include <algorithm>
+#include <cmath>
 
 namespace troupe::policies::custom_resources {
 
@@ -73,10 +74,19 @@ void set_defaults_below(json::value& value, const structural& of) {
       set_defaults_below(item, *of.items);
 }
 
+void make_integers_in(json::value& value) {
+  if (auto* members = value.if_object()) return make_integers(*members);
+  if (is_whole_double(value)) value = static_cast<std::int64_t>(value.get_double());
+  if (auto* items = value.if_array())
+    for (auto& item : *items)
+      make_integers_in(item);
+}
+
 bool are_members_settled(const json::object& members, const structural& of, bool keeps);
 
 bool is_value_settled(const json::value& value, const structural& of, bool keeps) {
   if (auto* members = value.if_object()) return are_members_settled(*members, of, keeps);
+  if (is_whole_double(value)) return false;
   auto* items = of.items ? value.if_array() : nullptr;
   return !items || std::ranges::all_of(*items, [&](auto& item) {
     return is_value_settled(item, *of.items, keeps || of.keeps_unknown);
@@ -114,6 +124,17 @@ void set_defaults(json::object& body, const structural& root) {
     if (property.default_value) body.emplace(property.name, *property.default_value);
   for (auto& member : body)
     if (auto* known = root.member(member.key())) set_defaults_below(member.value(), *known);
+}
+
+bool is_whole_double(const json::value& value) noexcept {
+  constexpr double exact_up_to = 9007199254740992.0;
+  auto* number = value.if_double();
+  return number && std::abs(*number) <= exact_up_to && std::trunc(*number) == *number;
+}
+
+void make_integers(json::object& body) {
+  for (auto& member : body)
+    make_integers_in(member.value());
 }
 
 bool is_settled(const json::object& body, const structural& root) { return are_members_settled(body, root, false); }

@@ -17,4 +17,9 @@ void set_defaults(json::object& body, const structural& root);
 /// changed since it was written.
 [[nodiscard]] bool is_settled(const json::object& body, const structural& root);
 
+/// `80.0`, as Python writes a number that was computed.
+[[nodiscard]] bool is_whole_double(const json::value& value) noexcept;
+/// Makes integers of those: clients in Go cannot read them into a field of an integer type.
+void make_integers(json::object& body);
+
 } // namespace troupe::policies::custom_resources

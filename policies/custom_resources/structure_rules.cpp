@@ -102,7 +102,8 @@ bool is_int_or_string(const std::vector<structural>& any_of) {
 /// Where an alternative stands, and the level outside of all alternatives that it speaks of.
 struct alternative_place {
   const field_path &at, &outer_at;
-  const structural* outer;
+  const structural* outer; ///< null if there is none
+  bool of_root;            ///< only then Kubernetes demands that there is one
 };
 
 void check_alternatives_of(report& out, const structural& of, const alternative_place& place, bool may_name_types);
@@ -123,18 +124,21 @@ void check_alternative(report& out, const structural& of, const alternative_plac
       {"x-kubernetes-list-type", "undefined"},
       {"x-kubernetes-map-type", "undefined"},
       {"x-kubernetes-validations", "empty"}};
-  auto& [at, outer_at, outer] = place;
-  if (!outer) return out.required(outer_at, "because it is defined in " + at.text());
+  auto& [at, outer_at, outer, of_root] = place;
+  if (!outer && of_root) return out.required(outer_at, "because it is defined in " + at.text());
   check_keywords(out, at, of);
   for (auto& [keyword, word] : forbidden)
     if (says(of, keyword)) out.forbidden(at / keyword, fmt::format("must be {} to be structural", word));
   check_alternatives_of(out, of, place, may_name_types);
-  if (of.items) check_alternative(out, *of.items, {at / "items", outer_at / "items", outer->items.get()}, false);
+  if (of.items)
+    check_alternative(out, *of.items, {at / "items", outer_at / "items", outer ? outer->items.get() : nullptr, of_root},
+                      false);
   const auto members_at = at / "properties", outer_members_at = outer_at / "properties";
   if (of.property("metadata")) out.forbidden(members_at.key("metadata"), "must not be specified in a nested context");
   for (auto& member : of.properties)
     check_alternative(out, member,
-                      {members_at.key(member.name), outer_members_at.key(member.name), outer->property(member.name)},
+                      {members_at.key(member.name), outer_members_at.key(member.name),
+                       outer ? outer->property(member.name) : nullptr, of_root},
                       false);
 }
 
@@ -142,13 +146,14 @@ void check_alternatives_of(report& out, const structural& of, const alternative_
   auto check_all = [&](std::string_view keyword, const std::vector<structural>& all) {
     const auto list_at = place.at / keyword;
     for (std::size_t i = 0; i < all.size(); ++i)
-      check_alternative(out, all[i], {list_at[i], place.outer_at, place.outer},
+      check_alternative(out, all[i], {list_at[i], place.outer_at, place.outer, place.of_root},
                         &of == place.outer && &all == &of.all_of && i == 0);
   };
   if (!may_name_types || !is_int_or_string(of.any_of)) check_all("anyOf", of.any_of);
   check_all("allOf", of.all_of);
   check_all("oneOf", of.one_of);
-  if (of.negated) check_alternative(out, *of.negated, {place.at / "not", place.outer_at, place.outer}, false);
+  if (of.negated)
+    check_alternative(out, *of.negated, {place.at / "not", place.outer_at, place.outer, place.of_root}, false);
 }
 
 void check_common_members(report& out, const field_path& at, const structural& of, level_of level) {
@@ -192,7 +197,7 @@ void check_level(report& out, const field_path& at, const structural& of, level_
   check_keywords(out, at, of);
   check_own_type(out, at, of, level);
   check_topology(out, at, of);
-  check_alternatives_of(out, of, {at, at, &of}, true);
+  check_alternatives_of(out, of, {at, at, &of, level == level_of::root}, true);
   if (of.is_resource) check_common_members(out, at, of, level);
   const auto members_at = at / "properties";
   for (auto& member : of.properties)

@@ -1,6 +1,7 @@
 #include "policies/managed_fields/merge.hpp"
 #include "policies/managed_fields/path_element.hpp"
 #include <algorithm>
+#include <map>
 #include <unordered_map>
 
 namespace troupe::policies::managed_fields {
@@ -107,6 +108,23 @@ json::value remove_items(const json::array& items, const field_set& gone, const 
 
 json::value merged(const json::value& live, const json::value& config, const shape& type) {
   return merge_values(&live, &config, type);
+}
+
+void restore_empty(json::value& document, const json::value& config, const shape& declared) {
+  const auto type = declared.seen_in(config);
+  if (document.is_null() && (config == json::object() || config == json::array())) document = config;
+  if (type.is_leaf()) return;
+  if (document.is_object() && config.is_object())
+    for (auto& member : config.get_object())
+      if (auto* there = document.get_object().if_contains(member.key()))
+        restore_empty(*there, member.value(), type.member(member.key()));
+  if (!document.is_array() || !config.is_array()) return;
+  std::map<std::string, const json::value*> applied;
+  for (auto& item : config.get_array())
+    if (item.is_object()) applied.emplace(type.element_of(item), &item);
+  for (auto& item : document.get_array())
+    if (const auto found = applied.find(type.element_of(item)); found != applied.end() && !found->first.empty())
+      restore_empty(item, *found->second, type.item());
 }
 
 json::value removed(const json::value& from, const field_set& gone, const shape& declared) {

@@ -11,4 +11,8 @@ namespace troupe::policies::managed_fields {
 /// The document without these fields and list items. What is left of a list or map may be null.
 [[nodiscard]] json::value removed(const json::value& from, const field_set& gone, const shape& type);
 
+/// Where `removed` has left null of what the configuration names as `{}` or `[]`, that is put back: `selfSigned: {}`
+/// says something else than no such field.
+void restore_empty(json::value& document, const json::value& config, const shape& type);
+
 } // namespace troupe::policies::managed_fields

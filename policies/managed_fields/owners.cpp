@@ -114,7 +114,10 @@ tl::expected<applied, conflicts> apply(const kind_rules& kind, const versioned& 
   auto& own = managers[manager];
   const auto last = std::exchange(own, {kind.ownable(fields_of(config, type), live.version), live.version, true});
   if (!last.fields.empty())
-    if (auto pruned = pruning(kind, managers, last).run({out.body, live.version})) out.body = std::move(*pruned);
+    if (auto pruned = pruning(kind, managers, last).run({out.body, live.version})) {
+      out.body = std::move(*pruned);
+      restore_empty(out.body, config, type);
+    }
   version_differences changes(kind, live, out.body);
   auto lost = take_from_others(changes, managers, manager);
   if (!force && !lost.empty()) return tl::unexpected(std::move(lost));

@@ -35,18 +35,8 @@ admission::request admission_request(const write_context& ctx, admission::operat
   return req;
 }
 
-/// The namespace of the URL counts; a body may repeat it. What has none loses it.
 api::result<void> settle_namespace(const write_context& ctx, json::object& metadata) {
-  auto given = api::string_at(metadata, {"namespace"});
-  if (!ctx.type.namespaced) {
-    metadata.erase("namespace");
-    return {};
-  }
-  if (!given.empty() && given != ctx.ns)
-    return api::failure(
-        api::bad_request("the namespace of the provided object does not match the namespace sent on the request"));
-  metadata["namespace"] = ctx.ns;
-  return {};
+  return take_namespace(ctx.type, ctx.ns, metadata);
 }
 
 /// The name of the URL counts, too, and a body must repeat it.
@@ -117,13 +107,14 @@ void drop_double_owners(const write_context& ctx, json::object& body) {
 
 /// What the sender should know of a valid object.
 void advise(const write_context& ctx, const json::object& body, const json::object* old) {
-  if (!ctx.advise || !ctx.notes || ctx.type.custom) return;
+  if (!ctx.advise || !ctx.notes) return;
   auto& type = ctx.type.storage_kind;
   auto& kind = kinds::of(type);
   auto add = [&](std::vector<std::string> texts) {
     auto& all = ctx.notes->warnings;
     all.insert(all.end(), std::make_move_iterator(texts.begin()), std::make_move_iterator(texts.end()));
   };
+  if (ctx.type.custom) return add(custom_resources::finalizer_warnings(body, old));
   if (kind.advice_of_host) add({kind.advice_of_host(ctx.host, body)});
   if (!old)
     add(warnings::on_create(kind.warn, body));
@@ -156,7 +147,8 @@ api::result<void> begin_update(const write_context& ctx, json::object& metadata,
     return api::failure(conflicting_uid(ctx, uid, old.uid()));
   auto revision = api::string_at(metadata, {"resourceVersion"});
   bool versioned = !revision.empty() && revision != "0";
-  if (!versioned && !ctx.type.unconditional_update && ctx.subresource.empty())
+  const bool guarded = ctx.subresource.empty() || (ctx.type.custom && ctx.subresource == "status");
+  if (!versioned && !ctx.type.unconditional_update && guarded)
     return api::failure(missing_resource_version(ctx));
   if (versioned && revision != api::string_at(old.metadata(), {"resourceVersion"}))
     return api::failure(api::conflict(ctx.type.resource, ctx.name));
@@ -182,6 +174,19 @@ admission::request& request_of(const write_context& ctx, json::object& body, con
 }
 
 } // namespace
+
+api::result<void> take_namespace(const schema::descriptor& type, std::string_view ns, json::object& metadata) {
+  auto given = api::string_at(metadata, {"namespace"});
+  if (!type.namespaced) {
+    metadata.erase("namespace");
+    return {};
+  }
+  if (!given.empty() && given != ns)
+    return api::failure(
+        api::bad_request("the namespace of the provided object does not match the namespace sent on the request"));
+  metadata["namespace"] = ns;
+  return {};
+}
 
 api::result<void> begin(const write_context& ctx, json::object& body, const api::object* old) {
   drop_double_owners(ctx, body);

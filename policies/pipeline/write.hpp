@@ -32,6 +32,10 @@ struct write_context {
   mutable std::optional<admission::request> asked = {};
 };
 
+/// The namespace of the URL counts; a body may repeat it. What has none loses it.
+[[nodiscard]] api::result<void> take_namespace(const schema::descriptor& type, std::string_view ns,
+                                               api::json::object& metadata);
+
 // A write takes these steps, one after another; `old` is null for a new object. `body` is a decoded document, and each
 // step leaves it to the next. Failures are those that the client sees.
 

@@ -187,7 +187,8 @@ api::result<deletion_plan> plan_delete(const api::group_version_kind& kind, cons
   if (!has_finalizers(metadata)) return plan;
   if (!current.deleting()) {
     set_deadline(metadata, now, 0);
-    count_generation(metadata);
+    // A new generation of a definition is a new schema, which ends the watches that are to hear of the removals.
+    if (kind.group != "apiextensions.k8s.io") count_generation(metadata);
   }
   bool same = api::semantically_equal(metadata, current.metadata());
   plan.what = same ? deletion_plan::action::nothing : deletion_plan::action::mark;

@@ -4,6 +4,7 @@
 #include "policies/schema/scalar.hpp"
 #include "policies/validation/webhook_client.hpp"
 #include "policies/webhooks/admission_request.hpp"
+#include "policies/webhooks/patch_failure.hpp"
 #include <fmt/format.h>
 #include <ranges>
 
@@ -74,8 +75,8 @@ api::result<api::object_ptr> admission_review::patched(const json::value& operat
         hook_->name())));
   auto after = patch::apply_json_patch(before, operations);
   if (!after)
-    return api::failure(api::internal_error(
-        fmt::format(R"(patch of admission webhook "{}": {})", hook_->name(), after.error().message)));
+    return api::failure(api::internal_error(fmt::format(R"(patch of admission webhook "{}": {})", hook_->name(),
+                                                        why_not(before, operations, after.error()).text)));
   auto changed = read_back(before, *after, *type_);
   if (!changed) return api::failure(api::internal_error(changed.error()));
   return std::move(*changed);
@@ -94,6 +95,10 @@ tl::expected<verdict, std::string> admission_review::read(std::string_view answe
         got != version || kind != "AdmissionReview")
       return tl::unexpected(
           fmt::format("expected webhook response of {}, Kind=AdmissionReview, got {}, Kind={}", version, got, kind));
+    const bool patches = !api::string_at(*response, {"patch"}).empty();
+    if (hook_->mutates() && patches == api::string_at(*response, {"patchType"}).empty())
+      return tl::unexpected<std::string>(patches ? "webhook returned response.patch but not response.patchType"
+                                                 : "webhook returned response.patchType but not response.patch");
   }
   const auto encoded = api::string_at(*response, {"patch"});
   if (!encoded.empty() && !hook_->mutates())

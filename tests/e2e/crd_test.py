@@ -87,8 +87,28 @@ def test_options_of_a_deletion_may_name_its_group(k: Kubectl) -> None:
     expect_in("NotFound", k.fails("get", backups(k), "c"))
 
 
+def test_bodies_that_libraries_send(k: Kubectl) -> None:
+    def put(part: str, body: Document) -> str:
+        done = k.call("replace", "--validate=false", "--raw", f"{path}/d{part}", "-f", "-", stdin=body)
+        return done.stdout + done.stderr
+
+    path, mine = f"/apis/{group(k)}/v1/namespaces/{k.namespace}/backups", backup(f"{group(k)}/v1", "d", size=8.0)
+    mine["metadata"]["finalizers"] = ["mine"]
+    made = k.done("create", "--raw", path, "-f", "-", stdin=mine)
+    expect_in('"size":8,', made.stdout)
+    expect_in("prefer a domain-qualified finalizer name", made.stderr)
+    k.run("patch", backups(k), "d", "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
+    expect_in("must be specified for an update", put("/status", mine))
+    scale = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "d"}, "spec": {"replicas": 2}}
+    expect_in('"spec":{"replicas":2}', put("/scale", scale))
+    expect_in("does not match the namespace", put("/scale", {**scale, "metadata": {"name": "d", "namespace": "other"}}))
+
+
 def test_objects_go_with_their_definition(k: Kubectl) -> None:
-    k.run("delete", "crd", backups(k))
+    with k.stream("get", backups(k), "a", "--watch", "--output-watch-events") as watch:
+        watch.until("ADDED")
+        k.run("delete", "crd", backups(k))
+        watch.until("DELETED")
     wait_for("the group to go", lambda: group(k) not in k.run("api-versions"))
     define(k, backups_with(k))
     expect_equal(k.names(backups(k)), [])

@@ -23,6 +23,12 @@ TEST(mutating_policy, a_failed_test_changes_nothing_and_other_failures_refuse) {
   EXPECT_THAT(patched("add").refusal->message, HasSubstr("add operation does not apply: /spec/a/b"));
 }
 
+TEST(mutating_policy, refuses_a_field_that_the_type_does_not_have) {
+  const auto said = verdict_of(bound(R"(mutations: [{patchType: JSONPatch, jsonPatch: {expression:
+    "[JSONPatch{op: 'add', path: '/spec/prority', value: 1}]"}}])"));
+  EXPECT_THAT(said.refusal.value().message, HasSubstr(R"(unknown field "spec.prority")"));
+}
+
 TEST(mutating_policy, does_not_replace_what_is_atomic) {
   const auto said = verdict_of(bound(R"(mutations: [{applyConfiguration: {expression:
     "Object{spec: Object.spec{containers: [Object.spec.containers{name: 'a', args: ['x']}]}}"}}])"));

@@ -49,6 +49,8 @@ TEST(constraints, what_an_update_leaves_alone_stays_valid) {
       "{x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [k], items: {properties: {v: {maximum: 1}}}}";
   EXPECT_THAT(unmet(list, "[{k: new, v: 1}, {k: a, v: 5}]", "[{k: a, v: 5}]"), IsEmpty());
   EXPECT_THAT(unmet(list, "[{k: a, v: 6}]", "[{k: a, v: 5}]"), ElementsAre(HasSubstr("x[0].v: Invalid value: 6")));
+  EXPECT_THAT(unmet("{x-kubernetes-list-type: set}", "[a, a, b]", "[a, a]"), IsEmpty());
+  EXPECT_THAT(unmet("{x-kubernetes-list-type: set}", "[a, a]", "[a]"), ElementsAre(HasSubstr("Duplicate value")));
   // Items without keys cannot be told from each other.
   EXPECT_THAT(unmet("{items: {maximum: 1}}", "[5, 1]", "[5]"), ElementsAre(HasSubstr("x[0]: Invalid value: 5")));
 }

@@ -22,6 +22,17 @@ TEST(structure_rules, what_generators_write_is_structural) {
     EXPECT_THAT(faults_of_structure(member), IsEmpty()) << member;
 }
 
+TEST(structure_rules, only_alternatives_of_the_root_must_keep_to_declared_fields) {
+  EXPECT_THAT(faults_of_structure("x: {type: object, not: {properties: {a: {items: {properties: {b: {}}}}}}}"),
+              IsEmpty());
+  const test_schema s("{type: object, not: {properties: {a: {}}}}");
+  api::field_errors errors;
+  validation::report out(errors);
+  check_structure(out, validation::field_path("s"), s.root);
+  EXPECT_THAT(lines_of(errors),
+              ElementsAre("s.properties[a]: Required value: because it is defined in s.not.properties[a]"));
+}
+
 TEST(structure_rules, each_fault_is_named_at_its_place) {
   constexpr std::string_view cases[][2] = {
       {"x: {}", "s.properties[x].type: Required value: must not be empty for specified object fields"},
@@ -31,8 +42,6 @@ TEST(structure_rules, each_fault_is_named_at_its_place) {
       {"x: {type: string, pattern: '('}", "must be a valid regular expression"},
       {"x: {type: string, anyOf: [{description: a}]}",
        "s.properties[x].anyOf[0].description: Forbidden: must be empty to be structural"},
-      {"x: {type: object, not: {properties: {a: {}}}}",
-       "s.properties[x].properties[a]: Required value: because it is defined in s.properties[x].not.properties[a]"},
       {"x: {type: object, properties: {a: {type: string}}, additionalProperties: {type: string}}", "mutual exclusive"},
       {"x: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [k], items: {type: object, "
        "properties: {k: {type: string}}}}",

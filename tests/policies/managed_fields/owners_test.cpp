@@ -46,6 +46,13 @@ TEST_F(owners_test, remove_what_nobody_names_any_more) {
   EXPECT_FALSE(managers.contains("a"));
 }
 
+TEST_F(owners_test, leave_a_map_that_is_applied_empty) {
+  EXPECT_EQ(apply("a", R"({"x":"1"})"), "");
+  EXPECT_EQ(apply("a", "{}"), "");
+  EXPECT_EQ(data(), "{}");
+  EXPECT_EQ(apply("a", "{}"), "same");
+}
+
 TEST_F(owners_test, forget_versions_that_are_gone) {
   managers["old"] = {set_of(R"({"f:data":{"f:x":{}}})"), "v0", false};
   EXPECT_EQ(apply("a", R"({"x":"1"})"), "");

@@ -17,7 +17,7 @@ std::string response(std::string_view members) {
 
 // [{"op":"add","path":"/data/c","value":"d"}]
 constexpr std::string_view patch =
-    "uid: id, allowed: true, patch: W3sib3AiOiJhZGQiLCJwYXRoIjoiL2RhdGEvYyIsInZhbHVlIjoiZCJ9XQ==";
+    "uid: id, allowed: true, patchType: JSONPatch, patch: W3sib3AiOiJhZGQiLCJwYXRoIjoiL2RhdGEvYyIsInZhbHVlIjoiZCJ9XQ==";
 
 TEST(admission_review, a_patch_changes_the_object_if_the_webhook_may) {
   const auto review = review_by(hook_with("failurePolicy: Fail"));
@@ -37,8 +37,10 @@ TEST(admission_review, a_denial_has_the_webhook_s_words_and_never_the_code_of_a_
 
 TEST(admission_review, the_failure_policy_decides_where_no_fit_answer_comes) {
   using answer = tl::expected<std::string, std::string>;
-  for (auto& got : {answer(tl::unexpected<std::string>("refused")), answer("<html>"),
-                    answer(response("uid: other, allowed: true"))}) {
+  for (auto& got :
+       {answer(tl::unexpected<std::string>("refused")), answer("<html>"), answer(response("uid: other, allowed: true")),
+        answer(response("uid: id, allowed: true, patch: W10=")),
+        answer(response("uid: id, allowed: true, patchType: JSONPatch"))}) {
     EXPECT_FALSE(review_by(hook_with("failurePolicy: Ignore")).judge(got).refusal);
     EXPECT_THAT(review_by(hook_with("failurePolicy: Fail")).judge(got).refusal->message,
                 testing::StartsWith(R"(Internal error occurred: failed calling webhook "a.b.c": )"));
