@@ -162,6 +162,7 @@ struct pod_state {
   std::set<std::string> stopping;          ///< containers that were told to stop
   std::map<std::string, std::string> unpulled; ///< by container: the image whose pull has failed
   std::map<policies::node::token_need, std::pair<std::string, api::time_point>> tokens; ///< with their refresh times
+  std::set<std::string> left_to_informers; ///< "secrets/NAME" that the API did not have when it was asked
   policies::node::claimed_places claimed;  ///< volumes of claims that plugins have brought here
   std::set<std::string> growing;           ///< those of them whose file systems a plugin is making larger
   api::time_point adopt_next{};            ///< plugins are not asked before for what they had brought here

@@ -21,8 +21,10 @@ void pod_state::make_sandbox() {
     sync();
   };
   admit_devices([this, go_on] {
+    if (!mounted) refresh_again = false;
     mount_volumes([this, go_on] {
       mounted = true;
+      if (refresh_again) refresh_volumes();
       record.ending ? go_on() : prepare_resource_claims(*this, go_on);
     });
   });

@@ -35,18 +35,6 @@ node::object_source pod_state::source_of(const shared<found_objects>& found) con
   return out;
 }
 
-void pod_state::read_sources(std::function<void(const shared<found_objects>&)> done,
-                             std::function<void(caf::error&)> failed) {
-  if (!ctx->config.sources) return done({});
-  auto refs = node::references_of(*pod);
-  wanted_objects wanted{std::string(pod->ns()), {refs.config_maps.begin(), refs.config_maps.end()},
-                        {refs.secrets.begin(), refs.secrets.end()}, {refs.claims.begin(), refs.claims.end()}};
-  wanted.at_once = node::is_static(*pod);
-  self->request(ctx->config.sources, ctx->config.call_timeout, read_atom::value, share(std::move(wanted)))
-    .then([done = std::move(done)](const shared<found_objects>& found) { done(found); },
-          [failed = std::move(failed)](caf::error& e) { failed(e); });
-}
-
 void pod_state::mount_failed(std::string message) {
   if (!record.ending || mounted)
     event(true, message.starts_with("MapVolume.") ? "FailedMapVolume" : "FailedMount", std::move(message));
@@ -159,9 +147,10 @@ void pod_state::mount_volumes(std::function<void()> done) {
 }
 
 void pod_state::refresh_volumes() {
-  if (!mounted || record.ending || !ctx->config.disk) return;
-  refresh_again = refreshing;
-  if (refreshing) return;
+  if (record.ending || !ctx->config.disk) return;
+  // A mount that is under way, also the first, may have read its objects already.
+  refresh_again = refreshing || !mounted;
+  if (refresh_again) return;
   refreshing = true;
   mount_volumes([this] {
     refreshing = false;

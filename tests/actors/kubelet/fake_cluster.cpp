@@ -66,6 +66,7 @@ apiserver::reply fake_cluster::answer(const apiserver::call& c) {
   auto found = objects.find(where);
   if (c.what == apiserver::verb::create && c.subresource == "token") {
     ++tokens;
+    if (at_token) at_token();
     r.object = api::object::parse(fmt::format(
         R"({{"status":{{"token":"token-{}","expirationTimestamp":"2026-11-22T{}:00:00Z"}}}})", tokens, 16 + tokens));
   } else if (c.what == apiserver::verb::create) {

@@ -2,6 +2,7 @@
 #include "actors/apiserver/interface.hpp"
 #include "actors/informer/interface.hpp"
 #include <caf/actor.hpp>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@ struct fake_cluster {
   std::int64_t revision = 100;
   int fail_next = 0;                    ///< so many calls are answered with 500
   int tokens = 0;
+  std::function<void()> at_token;       ///< happens while a request for a token is under way
 
   void put(const std::string& resource, api::json::object body);
   void remove(const std::string& resource, const api::object_key& key);

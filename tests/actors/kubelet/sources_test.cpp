@@ -42,6 +42,26 @@ TEST_F(pod_objects, a_volume_follows_its_config_map) {
   EXPECT_EQ(volumes["v"].back().at("k").bytes, "2");
 }
 
+constexpr auto with_optional_volume = R"({"volumes":[{"name":"v","configMap":{"name":"cm","optional":true}},
+  {"name":"t","projected":{"sources":[{"serviceAccountToken":{"path":"token","expirationSeconds":3600}}]}}]})";
+
+TEST_F(pod_objects, a_change_while_the_volumes_are_first_written_is_not_lost) {
+  start();
+  cluster.at_token = [this] {
+    cluster.put("configmaps", {{"metadata", {{"name", "cm"}, {"namespace", "default"}}}, {"data", {{"k", "1"}}}});
+  };
+  create_pod(with_optional_volume);
+  EXPECT_TRUE(volumes["v"].back().contains("k"));
+}
+
+TEST_F(pod_objects, an_optional_object_that_the_informer_does_not_show_yet_is_there_from_the_start) {
+  start();
+  cluster.objects["configmaps/default/cm"] =
+      api::object::parse(R"({"metadata":{"name":"cm","namespace":"default"},"data":{"k":"1"}})");
+  create_pod(with_optional_volume);
+  EXPECT_TRUE(volumes["v"].front().contains("k"));
+}
+
 TEST_F(pod_objects, an_environment_that_is_missing_is_a_config_error_until_it_appears) {
   start();
   create_pod(with_env);
