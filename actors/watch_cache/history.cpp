@@ -50,7 +50,8 @@ void history::apply_one(const mvcc::event& e) {
     object_handle last{api::object::make(api::json::object(before->body()), e.kv->mod_revision)};
     objects_.erase(at);
     if (auto size = sizes_.find(key.ns); --size->second == 0) sizes_.erase(size);
-    keep(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last), e.kv->mod_revision),
+    keep(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last),
+                                              e.kv->mod_revision),
          2 * bytes_before);
     return;
   }
@@ -63,7 +64,8 @@ void history::apply_one(const mvcc::event& e) {
   } else {
     at->second = {after, e.kv->value->size()};
   }
-  keep(std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision), bytes_before);
+  keep(std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision),
+       bytes_before);
 }
 
 object_handle history::find(const api::object_key& key) const {

@@ -11,8 +11,8 @@ namespace troupe::actors::watch_cache {
 /// The objects of one type as the store's events build them, and the latest of these events. Knows no actor.
 class history {
 public:
-  /// So many bytes of stored text may the earlier versions have that only events keep; in memory they take about three
-  /// times as much. The limit spares the latest events, so that watchers of large objects need not list again and again.
+  /// The limit on earlier versions that only events keep, as stored text; in memory they take about three times as
+  /// much. It spares the latest events, so that watchers of large objects need not list again and again.
   static constexpr std::size_t earlier_bytes_max = 32 << 20, events_spared = 32;
 
   /// At most `capacity` events are kept.

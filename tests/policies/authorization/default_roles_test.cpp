@@ -87,7 +87,9 @@ TEST(default_objects, are_complete_and_each_binding_follows_its_role) {
 /// The manifests of metrics-server and kube-prometheus have this role too. Other rules would make a conflict.
 TEST(default_objects, share_the_role_for_metrics_with_those_who_bring_it) {
   const auto all = default_objects();
-  const auto role = std::ranges::find(all, "system:aggregated-metrics-reader", [](auto& each) { return api::string_at(each, {"metadata", "name"}); });
+  const auto role = std::ranges::find(all, "system:aggregated-metrics-reader", [](auto& each) {
+    return api::string_at(each, {"metadata", "name"});
+  });
   ASSERT_NE(role, all.end());
   EXPECT_EQ(role->at("rules"), api::json::parse(R"([{"apiGroups":["metrics.k8s.io"],"resources":["pods","nodes"],"verbs":["get","list","watch"]}])"));
 }

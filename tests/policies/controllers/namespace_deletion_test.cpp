@@ -64,7 +64,8 @@ TEST_F(namespace_deletion, waits_for_the_objects_of_api_services) {
   EXPECT_EQ(next().batches.at(0).at(0).version, "v2");
   w.run(next());
   const auto last = next();
-  EXPECT_EQ(steps_of(last), "remove all things.example.com/; confirm empty things.example.com/; update namespaces/n finalize");
+  EXPECT_EQ(steps_of(last),
+            "remove all things.example.com/; confirm empty things.example.com/; update namespaces/n finalize");
   w.run({.batches = {last.after_failure("it is there")}});
   EXPECT_EQ(condition_reason(status(), "NamespaceDeletionContentFailure"), "ContentDeletionFailed");
   EXPECT_TRUE(next().after_failure("it is there").empty()) << "it is told once";
