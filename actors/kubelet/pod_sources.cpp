@@ -1,6 +1,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/kubelet/pod.hpp"
 #include "policies/node/references.hpp"
+#include <fmt/format.h>
 
 /// How a pod gets the objects that it names.
 namespace troupe::actors::kubelet {
@@ -15,7 +16,7 @@ void ask_for_missing(pod_state& p, const shared<wanted_objects>& wanted, const s
                      const on_found& done) {
   for (const bool secret : {false, true})
     for (auto& name : secret ? wanted->secrets : wanted->config_maps) {
-      const std::string resource = secret ? "secrets" : "configmaps", key = resource + "/" + name;
+      const std::string resource = secret ? "secrets" : "configmaps", key = fmt::format("{}/{}", resource, name);
       if ((secret ? found->secrets : found->config_maps).contains(name) || p.left_to_informers.contains(key)) continue;
       auto take = [=, &p](const object_handle& object) {
         auto more = *found;
