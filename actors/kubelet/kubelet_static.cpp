@@ -155,7 +155,8 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
   auto running = s.running ? pods.find(std::string(s.running->uid())) : pods.end();
   auto* pod = running == pods.end() ? nullptr : running->second.pod.pointer().get();
   apiserver::call_ptr call;
-  bool removes = s.mirror && (!pod || s.mirror->deleting() || !static_pods::shows(*s.mirror, *pod));
+  // A pod that is wanted may not be found yet, as after a restart: its mirror stays.
+  bool removes = s.mirror && (s.mirror->deleting() || (pod ? !static_pods::shows(*s.mirror, *pod) : !s.wanted));
   if (removes) {
     call = apiserver::remove(who, pods_path, key,
                              {{"gracePeriodSeconds", 0}, {"preconditions", {{"uid", s.mirror->uid()}}}});

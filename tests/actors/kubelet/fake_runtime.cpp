@@ -87,7 +87,8 @@ fake_pods::behavior_type pods_behavior(stateful<fake_state, fake_pods::base>* se
           d->log.push_back(fmt::format("resize {} {}", c.config.name, limits.cpu_quota_us));
         }
       },
-      [d](list_atom) {
+      [d](list_atom) -> caf::result<shared<runtime::inventory>> {
+        if (!d->lists) return caf::make_error(caf::sec::request_timeout);
         runtime::inventory all;
         for (auto& [id, s] : d->sandboxes)
           all.sandboxes.push_back(s);

@@ -22,6 +22,7 @@ struct fake_runtime {
   std::set<std::string> slow_pulls;               ///< images whose pulls never end
   std::vector<caf::typed_response_promise<shared<runtime::image_info>>> never;
   runtime::pull_progress progress;                ///< of all pulls
+  bool lists = true;                                ///< false: it cannot tell yet what runs
   std::string run_error, create_error, start_error; ///< texts of the next failures; taken when used
   std::map<std::string, runtime::exec_result> exec_results; ///< by first word of the command; others succeed
   std::set<std::string> stubborn;                 ///< containers that only die by KILL when their grace is over

@@ -63,6 +63,19 @@ TEST_F(static_pods, a_file_is_a_pod_that_the_api_shows) {
   EXPECT_TRUE(rt.sandboxes.empty());
 }
 
+TEST_F(static_pods, a_mirror_stays_while_the_next_process_looks_for_its_pod) {
+  write();
+  follow();
+  kill_agent();
+  rt.lists = false;
+  start();
+  run();
+  rt.lists = true;
+  advance(60s);
+  EXPECT_EQ(phase("web-n1"), "Running");
+  EXPECT_EQ(cluster.count(apiserver::verb::remove, "pods"), 0);
+}
+
 TEST_F(static_pods, they_need_no_api_server) {
   caf::anon_send_exit(dir, caf::exit_reason::kill);
   dir = sys.spawn(directory::directory); // Nobody is in this one.
