@@ -119,7 +119,15 @@ export class World {
     context.setDefaultTimeout(patience);
     context.on("weberror", (e) => this.complaints.push(String(e.error().stack)));
     context.on("console", (m) => m.text().includes("Content Security Policy") && this.complaints.push(m.text()));
-    return context.newPage();
+    const page = await context.newPage();
+    // Chromium drops connections that it is opening when the host gets an address, as from a cluster of another test.
+    const goto = page.goto.bind(page);
+    page.goto = (address, triesLeft = 3) =>
+      goto(address).catch((failure) => {
+        if (triesLeft === 0 || !failure.message.includes("ERR_NETWORK_CHANGED")) throw failure;
+        return page.waitForURL(/^chrome-error:/).then(() => page.goto(address, triesLeft - 1));
+      });
+    return page;
   }
 
   /** As the administrator, by `troupe dashboard`. */

@@ -136,7 +136,9 @@ def clear(home):
             instance = json.loads(file.read_text())["instance"]
         except (OSError, ValueError, KeyError):
             continue
-        for top in pathlib.Path("/sys/fs/cgroup").glob("**/kubepods-" + instance):
+        name = "kubepods-" + instance
+        # Not by glob, which fails where a group of another cluster goes meanwhile.
+        for top in [os.path.join(folder, name) for folder, below, _ in os.walk("/sys/fs/cgroup") if name in below]:
             for folder, _, _ in os.walk(top, topdown=False):
                 try:
                     os.rmdir(folder)
