@@ -335,10 +335,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         self->state.network_message = message;
         self->state.look_at_node();
       },
-      [self](status_atom, const node_rules::node_pressure& now) {
-        self->state.pressure = now;
-        self->state.look_at_node();
-      },
+      [self](status_atom, const node_rules::node_pressure& now) { self->state.pressure_changed(now); },
       [self](status_atom, bool down) {
         self->state.going_down = down;
         self->state.look_at_node();

@@ -92,6 +92,7 @@ struct kubelet_state {
   // kubelet_node.cpp: the node
   void register_node();
   void registered(const object_handle& node);
+  void pressure_changed(const policies::node::node_pressure& now);
   void look_at_node();
   void see(const api::json::object& status);
   void judge_node();

@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
+#include "actors/events/recorder.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "policies/node/node_object.hpp"
 #include <caf/send.hpp>
@@ -72,6 +73,18 @@ void kubelet_state::registered(const object_handle& object) {
 
 /// The node as the API has it, not as it was told last: a control plane that missed the leases, or whose clock jumped,
 /// has called it unreachable, and only its kubelet can take that back.
+void kubelet_state::pressure_changed(const rules::node_pressure& now) {
+  auto& host = ctx->config.facts.name;
+  for (auto& cause : now.begun_since(pressure)) {
+    spdlog::warn("kubelet: eviction_threshold_met node={} why=\"{}\"", host, cause.text());
+    if (node)
+      events::record(ctx->config.recorder, apiserver::node(host), "kubelet", host, *node, true, "EvictionThresholdMet",
+                     cause.text());
+  }
+  pressure = now;
+  look_at_node();
+}
+
 void kubelet_state::look_at_node() {
   if (!node || !api || status_busy) return;
   status_busy = true;

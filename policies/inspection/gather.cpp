@@ -1,5 +1,6 @@
 #include "policies/inspection/gather.hpp"
 #include "policies/dra/claim.hpp"
+#include "policies/inspection/taint_trouble.hpp"
 #include "policies/inspection/webhook_trouble.hpp"
 #include "policies/schema/registry.hpp"
 #include <algorithm>
@@ -12,6 +13,8 @@ namespace {
 namespace json = api::json;
 constexpr std::size_t children_max = 20; ///< of one object, looked into
 constexpr int depth_max = 3;             ///< Deployment, ReplicaSet, Pod
+constexpr std::size_t nodes_max = 500;   ///< looked through for taints
+constexpr std::size_t tainted_max = 5;   ///< of those, named for one pod
 
 bool owned_by(const json::object& o, std::string_view uid) {
   auto* owners = api::array_at(o, {"metadata", "ownerReferences"});
@@ -129,6 +132,13 @@ struct reader {
     return out;
   }
 
+  std::vector<evidence> tainted_nodes(const json::object& pod) {
+    std::vector<evidence> out;
+    for (auto& node : list({find_type("nodes"), {}, {}, {}, {}, nodes_max}))
+      if (out.size() < tainted_max && !taints_against(pod, node).empty()) out.push_back(read(node, {}, depth_max));
+    return out;
+  }
+
   evidence read(json::object o, const std::string& ns, int depth) {
     evidence e;
     auto kind = api::string_at(o, {"kind"});
@@ -142,6 +152,7 @@ struct reader {
         e.node = object("nodes", {}, node).value_or(json::object());
     if (auto controller = controller_of(kind); !controller.empty()) e.controlled = notes.runs(controller);
     if (auto failed = failed_webhook(o, e.events); !failed.empty()) e.webhook = webhook(failed);
+    if (kind == "Pod" && waits_for_taints(o)) e.tainted = tainted_nodes(o);
     if (kind != "Namespace" && depth < depth_max)
       for (auto& child : e.children) {
         if (e.below.size() == children_max) break;

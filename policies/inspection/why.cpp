@@ -1,6 +1,7 @@
 #include "policies/inspection/why.hpp"
 #include "policies/coverage/missing.hpp"
 #include "policies/dra/claim.hpp"
+#include "policies/inspection/taint_trouble.hpp"
 #include "policies/inspection/webhook_trouble.hpp"
 #include <algorithm>
 #include <array>
@@ -24,6 +25,8 @@ bool has(const json::object& o, std::string_view type, std::string_view status) 
   return c && api::string_at(*c, {"status"}) == status;
 }
 bool is(const json::object& o, std::string_view kind) { return api::string_at(o, {"kind"}) == kind; }
+
+constexpr std::array node_troubles{"MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"};
 
 /// Collects what one object says; says the same only once.
 struct witness {
@@ -273,8 +276,9 @@ void data_out_of_reach(witness& w) {
 void node(witness& w) {
   if (!w.say_condition("Ready", "False") && !w.say_condition("Ready", "Unknown") && !condition(w.e.object, "Ready"))
     w.say("NotReady", "its kubelet has never reported");
-  for (auto* type : {"MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"})
-    w.say_condition(type, "True");
+  bool troubled = false;
+  for (auto* type : node_troubles) troubled = w.say_condition(type, "True") || troubled;
+  if (troubled) w.say_warning();
   if (api::bool_at(w.e.object, {"spec", "unschedulable"})) w.say("Unschedulable", "it is cordoned");
 }
 
@@ -298,6 +302,11 @@ void add(const evidence& e, std::vector<reason>& out) {
   else if (is(o, "ResourceClaim")) resource_claim(w);
   else if (is(o, "Node")) node(w);
   else workload(w);
+  for (auto& each : e.tainted) {
+    for (auto& taint : taints_against(o, each.object))
+      witness{each, out}.say("Tainted", fmt::format("it takes only pods that tolerate {}", taint));
+    add(each, out);
+  }
   for (auto& each : e.below) add(each, out);
   if (!e.webhook) return;
   const auto cause = webhook_reason(o, *e.webhook);
@@ -342,7 +351,9 @@ bool settled(const json::object& o) {
     return phase == "Bound" || phase == "Available";
   }
   if (is(o, "ResourceClaim")) return api::find(o, {"status", "allocation"}) != nullptr;
-  if (is(o, "Node")) return has(o, "Ready", "True") && !api::bool_at(o, {"spec", "unschedulable"});
+  if (is(o, "Node"))
+    return has(o, "Ready", "True") && !api::bool_at(o, {"spec", "unschedulable"}) &&
+           std::ranges::none_of(node_troubles, [&](auto* type) { return has(o, type, "True"); });
   if (is(o, "Job")) return has(o, "Complete", "True");
   if (is(o, "DaemonSet"))
     return api::int_at(o, {"metadata", "generation"}) <= api::int_at(o, {"status", "observedGeneration"}) &&

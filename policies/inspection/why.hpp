@@ -22,6 +22,7 @@ struct evidence {
   api::json::object node = {};
   std::optional<bool> controlled = {};     ///< whether a controller for its kind runs; nothing if that is not known
   std::optional<webhook_evidence> webhook = {}; ///< that stands in the way of its pods
+  std::vector<evidence> tainted = {};           ///< of a pod that waits: some nodes whose taints keep it away
 };
 
 /// One thing that an object waits for.

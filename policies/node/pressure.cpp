@@ -112,10 +112,22 @@ std::vector<shortage> shortages(const std::vector<eviction_threshold>& threshold
   return out;
 }
 
+std::string shortage::text() const {
+  return fmt::format("Attempting to reclaim {}: {} is {}, and --eviction-hard asks for {}", row_of(what).resource,
+                     row_of(what).name, available, threshold);
+}
+
 void node_pressure::see(const std::vector<shortage>& now_short, api::time_point now) {
   for (auto& s : now_short)
-    seen_[row_of(s.what).condition] = now;
-  std::erase_if(seen_, [&](auto& each) { return now - each.second >= pressure_lasts; });
+    seen_[row_of(s.what).condition] = {now, s};
+  std::erase_if(seen_, [&](auto& each) { return now - each.second.at >= pressure_lasts; });
+}
+
+std::vector<shortage> node_pressure::begun_since(const node_pressure& before) const {
+  std::vector<shortage> out;
+  for (auto& [condition, last] : seen_)
+    if (!before.seen_.contains(condition)) out.push_back(last.cause);
+  return out;
 }
 
 std::optional<refusal> node_pressure::refuse(const api::object& pod) const {

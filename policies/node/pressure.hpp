@@ -31,6 +31,8 @@ struct eviction_threshold {
 struct shortage {
   signal what = signal::memory;
   std::string threshold, available; ///< for the user
+  /// Kubernetes' words for the event EvictionThresholdMet, and the figures that it leaves out.
+  [[nodiscard]] std::string text() const;
 };
 /// What the machine has too little of now, in the order in which it is dealt with.
 [[nodiscard]] std::vector<shortage> shortages(const std::vector<eviction_threshold>& thresholds,
@@ -43,6 +45,8 @@ public:
   [[nodiscard]] bool memory() const { return seen_.contains("MemoryPressure"); }
   [[nodiscard]] bool disk() const { return seen_.contains("DiskPressure"); }
   [[nodiscard]] bool processes() const { return seen_.contains("PIDPressure"); }
+  /// What has caused the conditions that were not there before.
+  [[nodiscard]] std::vector<shortage> begun_since(const node_pressure& before) const;
   /// Why the node takes no such pod now.
   [[nodiscard]] std::optional<refusal> refuse(const api::object& pod) const;
   friend bool operator==(const node_pressure& a, const node_pressure& b) {
@@ -50,7 +54,11 @@ public:
   }
 
 private:
-  std::map<std::string_view, api::time_point> seen_; ///< by condition: when there was too little the last time
+  struct sighting {
+    api::time_point at;
+    shortage cause;
+  };
+  std::map<std::string_view, sighting> seen_; ///< by condition: when there was too little the last time
 };
 
 /// Static pods and those of the highest priorities: they are neither evicted nor refused.

@@ -173,6 +173,10 @@ TEST(why, claims_and_nodes_say_what_they_wait_for) {
      R"([{"type": "Warning", "reason": "ProvisioningFailed", "message": "storageclass not found"}])"},
     {"a node that is cordoned", R"({"kind": "Node", "spec": {"unschedulable": true}, "status": {"conditions": [
       {"type": "Ready", "status": "True"}]}})", {"Unschedulable"}, "cordoned"},
+    {"a node that is ready, and whose disk is full", R"({"kind": "Node", "status": {"conditions": [
+      {"type": "Ready", "status": "True"}, {"type": "DiskPressure", "status": "True"}]}})",
+     {"DiskPressure", "EvictionThresholdMet"}, "nodefs.available",
+     R"([{"type": "Warning", "reason": "EvictionThresholdMet", "message": "nodefs.available is 1Gi"}])"},
     {"a node that was lost", R"({"kind": "Node", "status": {"conditions": [{"type": "Ready", "status": "Unknown",
       "reason": "NodeStatusUnknown", "message": "Kubelet stopped posting node status."}]}})",
      {"NodeStatusUnknown"}, "stopped posting"},
