@@ -1,9 +1,10 @@
 // What the tests in a browser stand on: a cluster of hollow nodes, `troupe dashboard`, and one Chromium for all.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
 /** For machines many times slower than a developer's: waiting longer costs nothing when a test passes. */
@@ -84,9 +85,7 @@ export class World {
   }
 
   async start() {
-    const executablePath = process.env.PATH.split(delimiter)
-      .map((folder) => join(folder, "chromium"))
-      .find(existsSync);
+    const executablePath = fileURLToPath(new URL("steady_chromium.py", import.meta.url));
     [this.browser] = await Promise.all([chromium.launch({ executablePath, args: quietFlags }), this.startCluster()]);
   }
 
@@ -119,15 +118,7 @@ export class World {
     context.setDefaultTimeout(patience);
     context.on("weberror", (e) => this.complaints.push(String(e.error().stack)));
     context.on("console", (m) => m.text().includes("Content Security Policy") && this.complaints.push(m.text()));
-    const page = await context.newPage();
-    // Chromium drops connections that it is opening when the host gets an address, as from a cluster of another test.
-    const goto = page.goto.bind(page);
-    page.goto = (address, triesLeft = 3) =>
-      goto(address).catch((failure) => {
-        if (triesLeft === 0 || !failure.message.includes("ERR_NETWORK_CHANGED")) throw failure;
-        return page.waitForURL(/^chrome-error:/).then(() => page.goto(address, triesLeft - 1));
-      });
-    return page;
+    return context.newPage();
   }
 
   /** As the administrator, by `troupe dashboard`. */
