@@ -20,7 +20,6 @@ def test_an_api_service_on_a_worker(c: Any) -> None:
         fleet = Fleet(c, hosts)
         fleet.up(first)
         fleet.runtime = "embedded"
-        fleet.flags += ["--image-gc-high-threshold", "100"]
         fleet.join(worker, roles="worker")
         loading = worker.start(c.troupe, "image", "load", "--data-dir", worker.data, c.image())
         expect(loading.wait(180) == 0, loading.text())

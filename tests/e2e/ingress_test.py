@@ -276,7 +276,8 @@ def test_ingresses_are_served_by_both_nodes(c: Any) -> None:
             expect(set(proxies(worker)) <= set(before), "the proxy has been replaced")
 
         for pid in proxies(worker):
-            os.kill(pid, signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError):  # Workers end with their master.
+                os.kill(pid, signal.SIGKILL)
         client.comes_to("one", "first.test")
         take_down(fleet, worker)
         expect_equal(proxies(worker), [])

@@ -2,12 +2,12 @@
 
   python3 tests/e2e/run.py --troupe build/release/troupe [--only WORD] [--clients all] [--kubectl BINARY] [--jobs N]
 
-Clients are the oldest kubectl, 1.32 and the newest of those found; with --clients all every one.
+Clients are the oldest kubectl and the newest of those found; with --clients all every one.
 
 Every *_test.py says in RUNS where it belongs:
   objects     with each client, on a cluster of hollow nodes
   nodes       with each client, one after another, on such a cluster for them alone: draining a node takes the pods of others
-  containers  with the oldest client, 1.32 and the newest, on a cluster that runs containers
+  containers  with the oldest client and the newest, on a cluster that runs containers
   once        with 1.32 alone, on that cluster: what no client can change
   alone       as containers, one after another at the end: these disturb the node or the whole cluster
   clusters    with 1.32; they start clusters of their own
@@ -32,17 +32,29 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent / "support"))
 import clients
 import cluster
-from harness import Failure, Kubectl, Skipped
+from harness import Failure, Kubectl, Skipped, run_command
 from hosts import HostFailure
 
 HOLLOW_NODES = 20
+# All nodes of the tests share the machine with the builds and with whatever else is on its disk. They keep their pods
+# and images however full it is; a test of eviction says otherwise with flags.
+NODE_SETTINGS = {"TROUPE_EVICTION_HARD": "none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD": "100"}
 
 
 class Results:
     """Counts and prints what the threads report."""
 
-    def __init__(self):
+    def __init__(self, failures_max):
         self.passed, self.failures, self.skipped, self.lock = 0, [], 0, threading.Lock()
+        self.failures_max, self.left_out = failures_max, 0
+
+    def has_given_up(self):
+        """Each failure may wait for minutes: with a common cause, the run would not end in time to tell of it."""
+        return 0 < self.failures_max <= len(self.failures)
+
+    def leave_out(self, count):
+        with self.lock:
+            self.left_out += count
 
     def ok(self, name, seconds):
         with self.lock:
@@ -59,7 +71,9 @@ class Results:
             self.failures.append((name, text))
             print(f"FAILED  {name}\n        " + text.replace("\n", "\n        "), flush=True)
 
-    def run(self, name, function, *args):
+    def run(self, name, function, *args, context=lambda: ""):
+        if self.has_given_up():
+            return self.leave_out(1)
         begin = time.monotonic()
         try:
             function(*args)
@@ -67,9 +81,9 @@ class Results:
         except Skipped as e:
             self.skip(name, e)
         except (Failure, HostFailure) as e:
-            self.fail(name, str(e))
+            self.fail(name, str(e) + context())
         except Exception:  # A broken test must not end the others.
-            self.fail(name, traceback.format_exc())
+            self.fail(name, traceback.format_exc() + context())
 
 
 def parse():
@@ -82,6 +96,7 @@ def parse():
                         help="what runs the containers of the tests: embedded, or the socket of a runtime, as "
                              "tests/support/containerd.py prints it")
     parser.add_argument("--jobs", type=int, default=2 * (os.cpu_count() or 1), help="test modules that run at once")
+    parser.add_argument("--max-failures", type=int, default=6, help="begin no test after so many have failed; 0: no limit")
     return parser.parse_args()
 
 
@@ -92,6 +107,18 @@ def modules():
 
 def tests_of(module):
     return [(name, f) for name, f in vars(module).items() if name.startswith("test_")]
+
+
+def ailments(k):
+    """What is wrong with the nodes of a shared cluster, for the report of a failure that may not be the test's own."""
+    try:
+        nodes = k.json("get", "nodes", "--request-timeout=10s")["items"]
+        ill = [n for n in nodes if any(t["key"].startswith("node.kubernetes.io/") for t in n["spec"].get("taints", []))]
+        told = [run_command([k.cluster.troupe, "inspect", "why", f"node/{n['metadata']['name']}", "--data-dir", k.cluster.dir],
+                            timeout=20).stdout for n in ill[:3]]
+    except Failure as e:
+        told = [f"{e}\n"]
+    return f"\nThe shared cluster {k.cluster.name} is ill:\n{''.join(told)}{k.cluster.log_tail()[-1000:]}" if told else ""
 
 
 class Bench:
@@ -121,13 +148,11 @@ class Bench:
 
 class Run:
     def __init__(self, options, home):
-        self.options, self.home, self.results = options, home, Results()
+        self.options, self.home, self.results = options, home, Results(options.max_failures)
         self.root = os.geteuid() == 0
         self.hollow = cluster.Cluster(options.troupe, home, "hollow", "hollow", "--hollow-nodes", str(HOLLOW_NODES))
         self.nodes = cluster.Cluster(options.troupe, home, "nodes", "hollow", "--hollow-nodes", str(HOLLOW_NODES))
-        # The images of the tests stay, however full the machine's disk is.
-        keep = ("--image-gc-high-threshold", "100")
-        self.real = cluster.Cluster(options.troupe, home, "real", options.runtime, *keep) if self.root else None
+        self.real = cluster.Cluster(options.troupe, home, "real", options.runtime) if self.root else None
         self.clients = []
 
     def wanted(self, minor, module):
@@ -142,8 +167,8 @@ class Run:
         """All tests of a module with one client, in a namespace of their own, in the order of the file."""
         minor, binary = client
         tests = self.wanted(minor, module)
-        if not tests:
-            return
+        if not tests or self.results.has_given_up():
+            return self.results.leave_out(len(tests))
         home = os.path.join(self.home, f"kubectl-1.{minor}-{where.name}")
         os.makedirs(home, exist_ok=True)
         namespace = f"{module.__name__.removesuffix('_test')}-{minor}"
@@ -153,15 +178,19 @@ class Run:
         except Failure as e:
             return self.results.fail(f"1.{minor} {module.__name__} set-up", str(e))
         for name, function in tests:
-            self.results.run(name, function, k)
+            self.results.run(name, function, k, context=lambda: ailments(k))
         k.within(None).call("delete", "namespace", namespace, "--wait=false")
 
     def chosen(self):
-        """The clients for containers: the oldest, 1.32 and the newest; and the one for what no client can change."""
+        """The clients for containers: the oldest and the newest; and the one for what no client can change."""
         by_minor = dict(self.clients)
-        few = sorted({self.clients[0][0], self.clients[-1][0]} | ({32} & by_minor.keys()))
+        few = sorted({self.clients[0][0], self.clients[-1][0]})
         one = 32 if 32 in by_minor else few[-1]
         return [(m, by_minor[m]) for m in few], (one, by_minor[one])
+
+    def each(self, few):
+        """The clients for objects."""
+        return self.clients if self.options.clients == "all" or self.options.kubectl else few
 
     def in_parallel(self, jobs, at_once=None):
         with concurrent.futures.ThreadPoolExecutor(at_once or self.options.jobs) as pool:
@@ -183,10 +212,11 @@ class Run:
     def jobs(self, few, one):
         """What runs in parallel, and what runs alone: pairs of the cluster and a function."""
         jobs, alone = [], []
+        each = self.each(few)
         for module in modules():
             if module.RUNS in ("plain", "hosts"):
                 continue
-            versions = {"objects": self.clients, "nodes": self.clients, "containers": few, "alone": few}.get(module.RUNS, [one])
+            versions = {"objects": each, "nodes": each, "containers": few, "alone": few}.get(module.RUNS, [one])
             versions = [v for v in versions if self.wanted(v[0], module)]
             where = {"objects": self.hollow, "nodes": self.nodes}.get(module.RUNS, self.real)
             if versions and not where:
@@ -204,8 +234,9 @@ class Run:
         self.by_themselves("plain", 1)
         if not self.clients:
             return self.results.fail("set-up", "no kubectl was found")
-        print("kubectl:", ", ".join(f"1.{minor} ({binary})" for minor, binary in self.clients), flush=True)
         few, one = self.chosen()
+        used = sorted({*self.each(few), one})
+        print("kubectl:", ", ".join(f"1.{minor} ({binary})" for minor, binary in used), flush=True)
         jobs, alone = self.jobs(few, one)
         for c in (self.hollow, self.nodes, self.real):
             if any(where is c for where, _ in jobs + alone):
@@ -241,6 +272,7 @@ class Run:
 
 def main():
     options = parse()
+    os.environ.update(NODE_SETTINGS)
     home = tempfile.mkdtemp(prefix="troupe-e2e-")
     # Other users, as the one of the test without root, look into it.
     os.chmod(home, 0o755)
@@ -251,8 +283,6 @@ def main():
         found, notes = clients.find(home)
     run = Run(options, home)
     run.clients = sorted(found)
-    if options.clients == "few" and found and not options.kubectl:
-        run.clients, _ = run.chosen()
     for note in notes:
         run.results.skip("kubectl", note)
     try:
@@ -267,6 +297,8 @@ def main():
         print("\nFailed:")
         for name, text in failures:
             print(f"  {name}: " + text.replace("\n", "\n    "))
+    if run.results.left_out:
+        print(f"\n{run.results.left_out} tests were not begun after {options.max_failures} failures (--max-failures)")
     print(f"\n{run.results.skipped} skipped, {time.monotonic() - begin:.0f} s")
     print(f"{run.results.passed} passed, {len(failures)} failed")
     return 1 if failures else 0

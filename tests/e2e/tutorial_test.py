@@ -47,7 +47,7 @@ class Reader:
         command = (self.exports + step.command).replace("/tmp/web.tar", f"{host.folder}/web.tar")
         command = command.replace("/var/lib/troupe", host.data).replace("TOKEN", self.token)
         command = command.replace("$PWD/build/release", os.path.dirname(self.bench.troupe))
-        settings = {"TROUPE_DATA_DIR": host.data, "TROUPE_IMAGE_GC_HIGH_THRESHOLD": "100", "HOME": host.folder}
+        settings = {"TROUPE_DATA_DIR": host.data, "HOME": host.folder}
         shell = host.start("sh", "-c", f"cd '{ROOT}' && {command}", env=settings)
         code, self.output = shell.wait(180), shell.text()
         return code == 0 and step.shown_by(self.output)

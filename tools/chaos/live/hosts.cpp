@@ -191,6 +191,9 @@ done hosts::start(std::uint64_t node, const words& arguments) {
   what.argv = {program_};
   what.argv.insert(what.argv.end(), arguments.begin(), arguments.end());
   what.env = {path_variable(), "HOME=" + place};
+  // How full the machine's disk is must not decide a run.
+  if (std::ranges::find(state_.mounts, data(node)) == state_.mounts.end())
+    what.env.insert(what.env.end(), {"TROUPE_EVICTION_HARD=none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD=100"});
   what.files = {{log.number(), 1}, {log.number(), 2}};
   what.new_session = true;
   auto made = h.first.start(what);
