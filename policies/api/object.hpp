@@ -45,7 +45,7 @@ public:
   /// The owner reference with `controller: true`, or null.
   [[nodiscard]] const json::object* controller_owner() const noexcept;
 
-  /// The document as compact JSON, encoded at the first call and kept for the next ones.
+  /// The document as compact JSON, encoded at the first call and, unless it is large, kept for the next ones.
   [[nodiscard]] std::shared_ptr<const std::string> encoded() const;
 
   /// What `body` has taken from `memory` lives as long as the object.

@@ -10,6 +10,7 @@
 #include "policies/schema/fingerprint.hpp"
 #include "policies/schema/scalar.hpp"
 #include "policies/schema/version_order.hpp"
+#include "policies/validation/metadata.hpp"
 #include "policies/validation/validate.hpp"
 #include <fmt/format.h>
 #include <limits>
@@ -208,7 +209,7 @@ std::string custom_version::deprecation_warning() const {
 std::vector<std::string> finalizer_warnings(const json::object& body, const json::object* old) {
   std::vector<std::string> out;
   validation::for_each_string(api::array_at(body, {"metadata", "finalizers"}), [&](std::size_t, std::string_view name) {
-    if (name.find('/') != name.npos || name == "orphan" || name == "foregroundDeletion" || name == "kubernetes" ||
+    if (validation::is_standard_or_qualified_finalizer(name) ||
         (old && api::has_text(*old, {"metadata", "finalizers"}, name)))
       return;
     out.push_back(fmt::format(R"(metadata.finalizers: "{}": prefer a domain-qualified finalizer name {}to avoid )"

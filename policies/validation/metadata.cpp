@@ -57,8 +57,7 @@ void check_finalizers(report& out, const json::array* finalizers) {
 void check_finalizer_domains(report& out, const json::array* finalizers) {
   auto at = metadata_at / "finalizers";
   for_each_string(finalizers, [&](std::size_t i, std::string_view name) {
-    bool standard = name == "kubernetes" || name == "orphan" || name == "foregroundDeletion";
-    if (name.find('/') == std::string_view::npos && !standard)
+    if (!is_standard_or_qualified_finalizer(name))
       out.invalid(at[i], name, "name is neither a standard finalizer name nor is it fully qualified");
   });
 }
@@ -132,10 +131,13 @@ void check_annotations(report& out, const field_path& at, const json::object* an
   if (bytes > annotations_bytes_max) out.too_long(at, annotations_bytes_max);
 }
 
+bool is_standard_or_qualified_finalizer(std::string_view name) {
+  return name.find('/') != name.npos || name == "kubernetes" || name == "orphan" || name == "foregroundDeletion";
+}
+
 void check_finalizer_name(report& out, const field_path& at, std::string_view name) {
   out.invalid(at, name, is_qualified_name(name));
-  bool standard = name == "kubernetes" || name == "orphan" || name == "foregroundDeletion";
-  if (name.find('/') == std::string_view::npos && !standard)
+  if (!is_standard_or_qualified_finalizer(name))
     out.invalid(at, name, "name is neither a standard finalizer name nor is it fully qualified");
 }
 

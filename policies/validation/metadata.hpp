@@ -20,6 +20,7 @@ void check_metadata_update(report& out, const json::object& metadata, const json
 
 void check_labels(report& out, const field_path& at, const json::object* labels);
 void check_annotations(report& out, const field_path& at, const json::object* annotations);
+[[nodiscard]] bool is_standard_or_qualified_finalizer(std::string_view name);
 void check_finalizer_name(report& out, const field_path& at, std::string_view name);
 /// A meta/v1 LabelSelector; null is fine.
 void check_label_selector(report& out, const field_path& at, const json::object* selector);
