@@ -2,6 +2,7 @@
 include_guard()
 include(Archives)
 include(Units)
+include(SharedTests)
 # Libraries are compiled together, whoever looked for what they need.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 
@@ -25,18 +26,21 @@ add_library(troupe_rocksdb INTERFACE)
 troupe_link_archives(troupe_rocksdb ARCHIVES rocksdb NEEDING snappy lz4 zstd bz2 z)
 # Of the programs; tests take the C library's, sanitizers bring their own (docs/decisions/0010-jemalloc.md).
 add_library(troupe_allocator INTERFACE)
+find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
 if(NOT TROUPE_SANITIZE)
-  find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
   target_link_libraries(troupe_allocator INTERFACE ${JEMALLOC_LIBRARY})
 endif()
 
+# With jemalloc on huge pages GCC needs a twentieth less time, and Clang a fifth.
+set(CMAKE_CXX_COMPILER_LAUNCHER
+    ${CMAKE_COMMAND} -E env LD_PRELOAD=${JEMALLOC_LIBRARY} MALLOC_CONF=thp:always,dirty_decay_ms:-1)
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
   # Paths below the source folder count relative to it: another clone finds what this one has compiled. What is not
   # found is not preprocessed for a second look.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true ${CCACHE_PROGRAM})
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER
+       CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true ${CCACHE_PROGRAM})
 endif()
 find_program(MOLD_PROGRAM mold)
 find_program(LLD_PROGRAM ld.lld)
@@ -200,39 +204,57 @@ function(troupe_library)
   endif()
 endfunction()
 
+# What every program of tests is compiled and linked with.
+function(_troupe_test_program target pch links)
+  target_link_libraries(${target} PRIVATE troupe_flags ${links} GTest::gmock)
+  target_compile_options(${target} PRIVATE ${TROUPE_TEST_OPTIONS})
+  if(TROUPE_PCH AND NOT pch STREQUAL "none")
+    target_precompile_headers(${target} REUSE_FROM troupe_pch_test_${pch})
+  endif()
+endfunction()
+
+set(TROUPE_TEST_FILES_TOGETHER 12)
+
 # troupe_test(NAME policies_api_test PCH … SOURCES … LINKS … LABELS unit)
-# One Google Test program per folder of tests; ctest runs it as one entry, tests/run counts its cases. DATA: it reads
-# tests/data, whose place its sources are then compiled with.
+# The Google Test cases of a folder; ctest runs them as one entry, tests/run counts them. With units, folders of
+# policies and of actors share programs (SharedTests.cmake), unless they say ALONE: they need a target of their own, or
+# have fixtures that are named as others'. DATA: it reads tests/data, whose place its sources are then compiled with.
 function(troupe_test)
-  cmake_parse_arguments(ARG "DATA" "NAME;PCH;TIMEOUT" "SOURCES;APART;LINKS;LABELS" ${ARGN})
-  set(own ${ARG_SOURCES})
-  list(FILTER own EXCLUDE REGEX "^\\.\\.")
-  list(LENGTH own count)
-  if(TROUPE_UNITS AND count GREATER 1)
-    list(REMOVE_ITEM ARG_SOURCES ${own})
-    file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-    list(TRANSFORM own PREPEND ${folder}/)
-    _troupe_write_units(${ARG_NAME} "${own}" 12 own)
-    list(APPEND ARG_SOURCES ${own})
+  cmake_parse_arguments(ARG "DATA;ALONE" "NAME;PCH;TIMEOUT" "SOURCES;APART;LINKS;LABELS" ${ARGN})
+  if(NOT ARG_PCH)
+    set(ARG_PCH pure)
   endif()
-  add_executable(${ARG_NAME} ${ARG_SOURCES} ${ARG_APART})
-  _troupe_include_root(${ARG_NAME} PUBLIC)
-  target_link_libraries(${ARG_NAME} PRIVATE troupe_flags ${ARG_LINKS} GTest::gmock GTest::gtest_main)
-  target_compile_options(${ARG_NAME} PRIVATE ${TROUPE_TEST_OPTIONS})
-  if(ARG_DATA)
-    target_compile_definitions(${ARG_NAME} PRIVATE TROUPE_TEST_DATA="${CMAKE_SOURCE_DIR}/tests/data")
-  endif()
-  if(TROUPE_PCH AND NOT ARG_PCH STREQUAL "none")
-    if(NOT ARG_PCH)
-      set(ARG_PCH pure)
-    endif()
-    target_precompile_headers(${ARG_NAME} REUSE_FROM troupe_pch_test_${ARG_PCH})
-  endif()
-  add_test(NAME ${ARG_NAME} COMMAND ${ARG_NAME} --gtest_brief=1
-           --gtest_output=json:${CMAKE_BINARY_DIR}/test-results/${ARG_NAME}.json)
   if(NOT ARG_LABELS)
     set(ARG_LABELS unit)
   endif()
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  set(own ${ARG_SOURCES})
+  list(FILTER own EXCLUDE REGEX "^\\.\\.")
+  if(TROUPE_UNITS AND NOT ARG_ALONE AND NOT ARG_DATA AND folder MATCHES "^tests/(policies|actors)/")
+    # Files of other folders are in the program already.
+    string(JOIN _ program shared ${CMAKE_MATCH_1} ${ARG_LABELS} tests)
+    _troupe_share_test(${program} ${folder} ${ARG_PCH} "${own}" "${ARG_APART}" "${ARG_LINKS}")
+    add_custom_target(${ARG_NAME})
+    add_dependencies(${ARG_NAME} ${program})
+    set(command ${program} --folder=${folder})
+  else()
+    list(LENGTH own count)
+    if(TROUPE_UNITS AND count GREATER 1)
+      list(REMOVE_ITEM ARG_SOURCES ${own})
+      list(TRANSFORM own PREPEND ${folder}/)
+      _troupe_write_units(${ARG_NAME} "${own}" ${TROUPE_TEST_FILES_TOGETHER} own)
+      list(APPEND ARG_SOURCES ${own})
+    endif()
+    add_executable(${ARG_NAME} ${ARG_SOURCES} ${ARG_APART})
+    _troupe_include_root(${ARG_NAME} PUBLIC)
+    _troupe_test_program(${ARG_NAME} ${ARG_PCH} "${ARG_LINKS};GTest::gtest_main")
+    if(ARG_DATA)
+      target_compile_definitions(${ARG_NAME} PRIVATE TROUPE_TEST_DATA="${CMAKE_SOURCE_DIR}/tests/data")
+    endif()
+    set(command ${ARG_NAME})
+  endif()
+  add_test(NAME ${ARG_NAME} COMMAND ${command} --gtest_brief=1
+           --gtest_output=json:${CMAKE_BINARY_DIR}/test-results/${ARG_NAME}.json)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()

@@ -1,28 +1,46 @@
 # Many files in one unit of the compiler, which shortens a whole build (docs/decisions/0011).
 include_guard()
 
-# Writes files below the source folder together into units `name`_1, …, of at most so many; `result` has the units.
+# Divides files evenly into parts of at most so many; commas separate those of a part.
+function(_troupe_divide files most result)
+  set(parts "")
+  if(files) # Not if all of it is APART.
+    list(LENGTH files count)
+    math(EXPR units "(${count} + ${most} - 1) / ${most}")
+    foreach(unit RANGE 1 ${units})
+      math(EXPR begin "${count} * (${unit} - 1) / ${units}")
+      math(EXPR length "${count} * ${unit} / ${units} - ${begin}")
+      list(SUBLIST files ${begin} ${length} part)
+      list(JOIN part "," part)
+      list(APPEND parts ${part})
+    endforeach()
+  endif()
+  set(${result} ${parts} PARENT_SCOPE)
+endfunction()
+
+# Writes files below the source folder together into one unit; `result` has its path.
+function(_troupe_write_unit name files result)
+  list(TRANSFORM files REPLACE "^.+$" "#include \"\\0\"\n")
+  list(JOIN files "" text)
+  set(file ${CMAKE_BINARY_DIR}/units/${name}.cpp)
+  file(CONFIGURE OUTPUT ${file} CONTENT "${text}" @ONLY)
+  # What seems to hide another name, or to show an unnamed one, is in another file.
+  set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "-Wno-shadow;-Wno-subobject-linkage")
+  set(${result} ${file} PARENT_SCOPE)
+endfunction()
+
+# The same into units `name`_1, …, of at most so many files; `result` has the units.
 function(_troupe_write_units name files most result)
   set(written "")
-  if(NOT files) # All of it is APART.
-    set(${result} "" PARENT_SCOPE)
-    return()
-  endif()
-  list(LENGTH files count)
-  math(EXPR units "(${count} + ${most} - 1) / ${most}")
-  foreach(unit RANGE 1 ${units})
-    math(EXPR begin "${count} * (${unit} - 1) / ${units}")
-    math(EXPR length "${count} * ${unit} / ${units} - ${begin}")
-    list(SUBLIST files ${begin} ${length} part)
-    list(TRANSFORM part REPLACE "^.+$" "#include \"\\0\"\n")
-    list(JOIN part "" text)
-    set(file ${CMAKE_BINARY_DIR}/units/${name}_${unit}.cpp)
-    file(CONFIGURE OUTPUT ${file} CONTENT "${text}" @ONLY)
+  set(number 0)
+  _troupe_divide("${files}" ${most} parts)
+  foreach(part ${parts})
+    math(EXPR number "${number} + 1")
+    string(REPLACE "," ";" part ${part})
+    _troupe_write_unit(${name}_${number} "${part}" file)
     list(APPEND written ${file})
   endforeach()
-  # What seems to hide another name, or to show an unnamed one, is in another file.
-  set_source_files_properties(${written} PROPERTIES COMPILE_OPTIONS "-Wno-shadow;-Wno-subobject-linkage")
-  set(${result} ${written} PARENT_SCOPE)
+  set(${result} "${written}" PARENT_SCOPE)
 endfunction()
 
 # Compiles the files of a library together with those of others of its floor that have the same flags, which saves a

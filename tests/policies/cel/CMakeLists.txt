@@ -1,4 +1,4 @@
-troupe_test(NAME policies_cel_test
+troupe_test(NAME policies_cel_test ALONE
   SOURCES authorizer_functions_test.cpp cel_test.cpp checker_test.cpp conversion_functions_test.cpp cost_test.cpp diagnostics_test.cpp
     document_view_test.cpp equality_test.cpp estimate_test.cpp evaluator_test.cpp examples.cpp
     format_functions_test.cpp formats_test.cpp lexer_test.cpp list_functions_test.cpp literals_test.cpp

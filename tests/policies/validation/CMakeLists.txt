@@ -1,4 +1,4 @@
-troupe_test(NAME policies_validation_test
+troupe_test(NAME policies_validation_test ALONE
   SOURCES webhook_client_test.cpp access_review_test.cpp addresses_test.cpp autoscaler_test.cpp config_data_test.cpp container_test.cpp
           cron_job_test.cpp cron_schedule_test.cpp csi_test.cpp daemon_set_test.cpp deployment_test.cpp device_capacity_test.cpp device_claim_status_test.cpp device_claim_test.cpp device_slice_test.cpp
           device_test.cpp difference_test.cpp disruption_budget_test.cpp

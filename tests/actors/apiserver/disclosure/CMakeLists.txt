@@ -1,4 +1,4 @@
-troupe_test(NAME actors_disclosure_test PCH actor
+troupe_test(NAME actors_disclosure_test ALONE PCH actor
   SOURCES chance.cpp disclosure_test.cpp oracle.cpp
   LINKS actors_apiserver actors_informer actors_watch_cache policies_defaulting policies_mutations tests_support
   LABELS actor)

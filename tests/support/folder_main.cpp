@@ -1,0 +1,41 @@
+// The start of a program that has the tests of many folders. With --folder=tests/actors/dns it runs those of one.
+#include <filesystem>
+#include <gmock/gmock.h>
+#include <iostream>
+#include <string>
+#include <string_view>
+
+namespace {
+
+/// The names of the folder's tests as a filter; empty if it has none.
+std::string tests_in(std::string_view folder) {
+  std::string names;
+  const auto& all = *testing::UnitTest::GetInstance();
+  for (int s = 0; s < all.total_test_suite_count(); ++s) {
+    const auto& suite = *all.GetTestSuite(s);
+    for (int t = 0; t < suite.total_test_count(); ++t) {
+      const auto& test = *suite.GetTestInfo(t);
+      if (!std::filesystem::path(test.file()).parent_path().native().ends_with(folder)) continue;
+      names.append(names.empty() ? "" : ":").append(suite.name()).append(".").append(test.name());
+    }
+  }
+  return names;
+}
+
+} // namespace
+
+int main(int argc, char** argv) {
+  testing::InitGoogleMock(&argc, argv);
+  constexpr std::string_view flag = "--folder=";
+  if (argc > 1) {
+    const std::string_view given = argv[1];
+    const auto names = argc == 2 && given.starts_with(flag) ? tests_in(given.substr(flag.size())) : std::string();
+    if (names.empty()) {
+      std::cerr << "no tests for " << given << "; name one folder, as in --folder=tests/actors/dns\n";
+      return 2;
+    }
+    // A filter that the user gave is more exact.
+    if (GTEST_FLAG_GET(filter) == "*") GTEST_FLAG_SET(filter, names);
+  }
+  return RUN_ALL_TESTS();
+}
