@@ -255,7 +255,10 @@ function(troupe_test)
   endif()
   add_test(NAME ${ARG_NAME} COMMAND ${command} --gtest_brief=1
            --gtest_output=json:${CMAKE_BINARY_DIR}/test-results/${ARG_NAME}.json)
-  if(NOT ARG_TIMEOUT)
+  if(ARG_TIMEOUT)
+    # Long ones begin first, or they would end the run on one core.
+    set_tests_properties(${ARG_NAME} PROPERTIES COST ${ARG_TIMEOUT})
+  else()
     set(ARG_TIMEOUT 300)
   endif()
   foreach(label ${ARG_LABELS})
