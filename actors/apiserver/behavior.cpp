@@ -32,6 +32,8 @@ bool set(const call& c, const char* name) { return policies::pipeline::flag(c.qu
 bool worker_state::ready() const {
   if (!store || !references.complete() || !access.complete() || !hooks.complete()) return false;
   if (!context->env->types()->complete()) return false;
+  // Who has waited for a new cluster writes here at once. It is the last of the namespaces that a cluster begins with.
+  if (!view.find(namespaces_type, {"", "default"})) return false;
   return std::ranges::all_of(cache_follower::always(), [this](auto& type) {
     auto cache = caches.find(type.text());
     return cache != caches.end() && cache->second;

@@ -91,6 +91,15 @@ TEST_F(api_bench, kept_objects_are_there_afterwards) {
   EXPECT_EQ(troupe::api::array_at(*list, {"items"})->size(), 20U);
 }
 
+TEST_F(api_bench, a_cluster_that_is_ready_has_its_default_namespace) {
+  // It is a race of a few milliseconds.
+  for (int start = 0; start < 30; ++start) {
+    const auto made = api_->post(collection("configmaps", "default"), R"({"metadata":{"name":"first"}})");
+    ASSERT_TRUE(made) << made.error().message;
+    ASSERT_NO_FATAL_FAILURE(SetUp());
+  }
+}
+
 TEST_F(api_bench, objects_of_others_stay) {
   const auto path = collection("configmaps", "default");
   ASSERT_TRUE(api_->post(path, R"({"metadata":{"name":"mine"}})"));
