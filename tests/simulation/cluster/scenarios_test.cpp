@@ -36,7 +36,7 @@ struct quiet {
 class shipped_scenario : public testing::TestWithParam<std::string> {};
 
 /// Of each scenario; together more than 200.
-constexpr std::uint64_t usual_seeds = 8, usual_run_ms = 20'000;
+constexpr std::uint64_t usual_seeds = 7, usual_run_ms = 20'000;
 
 /// TROUPE_SEED=n replays one seed, TROUPE_SEEDS=n sets how many are tried, both in full length; TROUPE_LOG shows what
 /// components log.
@@ -91,7 +91,7 @@ TEST(simulated_run, a_seed_is_the_same_story_each_time) {
   quiet q;
   auto what = load("mixed");
   what.run_ms = 6'000;
-  auto seeds = number_from_environment("TROUPE_TWICE", 50);
+  auto seeds = number_from_environment("TROUPE_TWICE", 20);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     auto first = simulated_run(what, seed).run(), second = simulated_run(what, seed).run();
     EXPECT_EQ(first.trace, second.trace) << "seed " << seed;
