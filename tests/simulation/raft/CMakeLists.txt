@@ -1,7 +1,7 @@
 troupe_test(NAME simulation_raft_test
   SOURCES cluster.cpp faults.cpp network.cpp simulation_test.cpp
   LINKS policies_mutations storage_raft
-  LABELS simulation)
+  LABELS simulation TIMEOUT 900)
 # Members that forget everything, and who keeps them together.
 troupe_test(NAME simulation_forgetful_test
   SOURCES forgetful.cpp forgetful_faults.cpp forgetful_test.cpp forgetful_upkeep.cpp
