@@ -1,7 +1,9 @@
 troupe_test(NAME simulation_raft_test
   SOURCES cluster.cpp faults.cpp network.cpp simulation_test.cpp
   LINKS policies_mutations storage_raft
-  LABELS simulation TIMEOUT 900)
+  LABELS simulation)
+# It is the longest of its kind, and so begins first.
+set_tests_properties(simulation_raft_test PROPERTIES COST 1000)
 # Members that forget everything, and who keeps them together.
 troupe_test(NAME simulation_forgetful_test
   SOURCES forgetful.cpp forgetful_faults.cpp forgetful_test.cpp forgetful_upkeep.cpp
