@@ -12,6 +12,26 @@ namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
 
+namespace {
+
+/// A record that was never saved has an empty path, which names the cgroup of every process on the host.
+bool is_root_cgroup(const std::string& path) { return path.find_first_not_of('/') == std::string::npos; }
+
+std::vector<int> pids_in(const std::string& procs_file) {
+  std::vector<int> out;
+  auto text = files::read(procs_file).value_or("");
+  for (const char* at = text.data(); at < text.data() + text.size();) {
+    int pid = 0;
+    auto [end, ec] = std::from_chars(at, text.data() + text.size(), pid);
+    if (ec != std::errc{}) break;
+    out.push_back(pid);
+    at = end + 1;
+  }
+  return out;
+}
+
+} // namespace
+
 cgroups::cgroups(std::string mount) : mount_(std::move(mount)) {
   version_ = files::exists(mount_ + "/cgroup.controllers") ? oci::cgroup_version::v2 : oci::cgroup_version::v1;
   if (version_ == oci::cgroup_version::v2) {
@@ -64,7 +84,7 @@ cgroups::outcome cgroups::open_top() const {
   // Some may start others meanwhile.
   constexpr int tries = 10;
   for (int i = 0; i < tries && !done; ++i) {
-    for (int pid : processes("")) (void)enter("/init", pid); // Who has ended has moved, too.
+    for (int pid : pids_in(mount_ + "/cgroup.procs")) (void)enter("/init", pid);
     done = open();
   }
   return done;
@@ -100,16 +120,8 @@ cgroups::outcome cgroups::enter(const std::string& path, int pid) const {
 }
 
 std::vector<int> cgroups::processes(const std::string& path) const {
-  std::vector<int> out;
-  auto text = files::read(file("pids", path, "cgroup.procs")).value_or("");
-  for (const char* at = text.data(); at < text.data() + text.size();) {
-    int pid = 0;
-    auto [end, ec] = std::from_chars(at, text.data() + text.size(), pid);
-    if (ec != std::errc{}) break;
-    out.push_back(pid);
-    at = end + 1;
-  }
-  return out;
+  if (is_root_cgroup(path)) return {};
+  return pids_in(file("pids", path, "cgroup.procs"));
 }
 
 usage cgroups::read(const std::string& path, detail wanted) const {
@@ -126,6 +138,7 @@ std::uint64_t cgroups::oom_kills(const std::string& path) const {
 
 std::vector<std::string> cgroups::remove(const std::string& path) const {
   std::vector<std::string> stay;
+  if (is_root_cgroup(path)) return stay;
   for (auto& h : hierarchies_) {
     auto top = h + path;
     std::vector<std::string> found;

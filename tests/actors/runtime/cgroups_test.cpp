@@ -46,6 +46,17 @@ TEST_F(cgroups_test, version_1_is_read_from_its_hierarchies) {
   EXPECT_EQ(c.read("/none").cpu_ns, 0u);
 }
 
+TEST_F(cgroups_test, the_root_cgroup_has_no_processes_of_ours_and_is_never_removed) {
+  put("pids/cgroup.procs", "1\n2\n");
+  fs::create_directories(mount / "pids/bystander");
+  cgroups c(mount.string());
+  for (auto* root : {"", "/", "//"}) {
+    EXPECT_EQ(c.processes(root), std::vector<int>{});
+    (void)c.remove(root);
+    EXPECT_TRUE(fs::exists(mount / "pids/bystander"));
+  }
+}
+
 TEST_F(cgroups_test, version_2_is_read_from_its_one_tree) {
   put("cgroup.controllers", "cpu memory pids");
   put("p/c/pids.current", "5\n");
