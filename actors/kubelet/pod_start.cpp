@@ -92,11 +92,7 @@ void pod_state::prepare_container(const start_ptr& job) {
   if (!environment) return config_error(environment.error());
   for (auto& text : environment->complaints) event(true, "InvalidEnvironmentVariableNames", text);
   in.env = std::move(environment->variables);
-  auto mounts =
-      node::volume_mounts(*container.spec, *places, [&in](std::string_view wanted) -> std::optional<std::string> {
-        auto found = std::find_if(in.env.begin(), in.env.end(), [&](auto& v) { return v.first == wanted; });
-        return found == in.env.end() ? std::nullopt : std::optional(found->second);
-      });
+  auto mounts = node::volume_mounts(*container.spec, *places, node::lookup_in(in.env));
   if (!mounts) return config_error(mounts.error());
   auto devices = node::volume_devices(*container.spec, claimed);
   if (!devices) return config_error(devices.error());

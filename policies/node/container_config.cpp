@@ -70,6 +70,22 @@ or_text<std::string> seccomp_of(const api::object& pod, const api::json::object&
   return fmt::format("{}{}/{}", oci::seccomp_file_prefix, directory, file);
 }
 
+or_text<void> expand_command_line(const api::object& pod, const api::json::object& container,
+                                  oci::container_config& config) {
+  const auto lookup = lookup_in(config.env);
+  auto bytes_left = expansion_limit(pod);
+  for (auto [member, words] : {std::pair{"command", &config.command}, {"args", &config.args}})
+    for (auto& word : strings(api::array_at(container, {member}))) {
+      auto expanded = expand(word, lookup, bytes_left);
+      if (!expanded)
+        return tl::unexpected(
+            fmt::format("command and args are larger than the limit of {} bytes", expansion_limit(pod)));
+      bytes_left -= expanded->size();
+      words->push_back(std::move(*expanded));
+    }
+  return {};
+}
+
 /// Kubernetes' VerifyRunAsNonRoot.
 std::string root_complaint(const api::object& pod, const container_ref& c, const container_inputs& in) {
   auto* rule = setting(pod, *c.spec, "runAsNonRoot");
@@ -158,12 +174,7 @@ or_text<oci::container_config> container_config_of(const api::object& pod, const
   c.image = api::string_at(spec, {"image"});
   c.image_ref = std::move(in.image_ref);
   c.env = std::move(in.env);
-  auto lookup = [&](std::string_view name) -> std::optional<std::string> {
-    auto found = std::find_if(c.env.begin(), c.env.end(), [&](auto& v) { return v.first == name; });
-    return found == c.env.end() ? std::nullopt : std::optional(found->second);
-  };
-  for (auto& word : strings(api::array_at(spec, {"command"}))) c.command.push_back(expand(word, lookup));
-  for (auto& word : strings(api::array_at(spec, {"args"}))) c.args.push_back(expand(word, lookup));
+  if (auto done = expand_command_line(pod, spec, c); !done) return tl::unexpected(done.error());
   c.working_dir = api::string_at(spec, {"workingDir"});
   c.mounts = std::move(in.mounts);
   c.devices = std::move(in.devices);

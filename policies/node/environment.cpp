@@ -6,25 +6,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <map>
+#include <unordered_map>
 
 namespace troupe::policies::node {
 
 namespace {
 
 using variables = std::vector<std::pair<std::string, std::string>>;
-
-void set(variables& list, std::string_view name, std::string value) {
-  auto found = std::find_if(list.begin(), list.end(), [&](auto& v) { return v.first == name; });
-  if (found == list.end())
-    list.emplace_back(name, std::move(value));
-  else
-    found->second = std::move(value);
-}
-
-std::optional<std::string> value_of(const variables& list, std::string_view name) {
-  auto found = std::find_if(list.begin(), list.end(), [&](auto& v) { return v.first == name; });
-  return found == list.end() ? std::nullopt : std::optional(found->second);
-}
 
 /// Any printable ASCII but '=' (RelaxedEnvironmentVariableValidation, on since 1.32).
 bool is_variable_name(std::string_view name) {
@@ -54,6 +42,25 @@ struct builder {
   const pod_facts& facts;
   container_environment out;
   variables services;
+  variable_lookup service_value = {};
+  std::unordered_map<std::string, std::size_t> positions = {}; ///< in `out.variables`
+  /// Values that are overwritten later count too, so that the limit also bounds the work.
+  std::size_t bytes_left = expansion_limit(pod);
+
+  tl::unexpected<std::string> too_large(std::string_view name) const {
+    return tl::unexpected(fmt::format("the environment is larger than the limit of {} bytes at variable \"{}\"",
+                                      expansion_limit(pod), name));
+  }
+
+  or_text<void> set(std::string_view name, std::string value) {
+    const auto bytes = name.size() + value.size();
+    if (bytes > bytes_left) return too_large(name);
+    bytes_left -= bytes;
+    const auto [position, fresh] = positions.emplace(name, out.variables.size());
+    if (fresh) out.variables.emplace_back(name, std::string());
+    out.variables[position->second].second = std::move(value);
+    return {};
+  }
 
   or_text<api::object_ptr> find(bool secret, std::string_view name, bool optional) const {
     auto& get = secret ? source.secret : source.config_map;
@@ -74,10 +81,10 @@ struct builder {
       std::vector<std::string> skipped;
       for (auto& [key, value] : pairs_of(**object, secret)) {
         auto variable = std::string(api::string_at(entry, {"prefix"})) + key;
-        if (is_variable_name(variable))
-          set(out.variables, variable, value);
-        else
+        if (!is_variable_name(variable))
           skipped.push_back(key);
+        else if (auto done = set(variable, value); !done)
+          return done;
       }
       if (!skipped.empty())
         out.complaints.push_back(
@@ -131,15 +138,16 @@ struct builder {
     if (from) {
       auto value = referenced(*from);
       if (!value) return tl::unexpected(value.error());
-      if (*value) set(out.variables, name, std::move(**value));
-      return {};
+      return *value ? set(name, std::move(**value)) : or_text<void>();
     }
-    auto lookup = [&](std::string_view wanted) {
-      auto value = value_of(out.variables, wanted);
-      return value ? value : value_of(services, wanted);
+    auto lookup = [&](std::string_view wanted) -> std::optional<std::string_view> {
+      const auto found = positions.find(std::string(wanted));
+      if (found == positions.end()) return service_value(wanted);
+      return out.variables[found->second].second;
     };
-    set(out.variables, name, expand(api::string_at(entry, {"value"}), lookup));
-    return {};
+    auto value = expand(api::string_at(entry, {"value"}), lookup, bytes_left);
+    if (!value) return too_large(name);
+    return set(name, std::move(*value));
   }
 };
 
@@ -177,6 +185,7 @@ or_text<container_environment> environment_of(const api::object& pod, const api:
                                               const object_source& source, const pod_facts& facts) {
   builder b{pod, container, source, facts, {}, {}};
   b.services = service_variables(source.services, pod.ns(), api::bool_at(pod.spec(), {"enableServiceLinks"}, true));
+  b.service_value = lookup_in(b.services);
   if (auto* from = api::array_at(container, {"envFrom"}))
     for (auto& entry : *from)
       if (auto* e = entry.if_object())
@@ -186,7 +195,7 @@ or_text<container_environment> environment_of(const api::object& pod, const api:
       if (auto* e = entry.if_object())
         if (auto done = b.add_one(*e); !done) return tl::unexpected(done.error());
   for (auto& [name, value] : b.services)
-    if (!value_of(b.out.variables, name)) b.out.variables.emplace_back(name, value);
+    if (b.positions.emplace(name, b.out.variables.size()).second) b.out.variables.emplace_back(name, value);
   return std::move(b.out);
 }
 

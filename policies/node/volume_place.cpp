@@ -5,6 +5,7 @@
 #include "policies/node/volume.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <unordered_map>
 #include <utility>
 
 namespace troupe::policies::node {
@@ -17,6 +18,20 @@ std::string_view plugin_of(const api::json::object& volume) {
   if (volume.contains("downwardAPI")) return "kubernetes.io~downward-api";
   if (volume.contains("projected")) return "kubernetes.io~projected";
   return "kubernetes.io~empty-dir";
+}
+
+or_text<std::string> expand_sub_path(std::string_view expression, const variable_lookup& lookup) {
+  constexpr std::size_t path_bytes_max = 4096; // PATH_MAX of Linux.
+  std::string missing;
+  const auto note_missing = [&](std::string_view variable) {
+    auto value = lookup(variable);
+    if (!value) missing = variable;
+    return value;
+  };
+  auto path = expand(expression, note_missing, path_bytes_max);
+  if (!missing.empty()) return tl::unexpected(fmt::format("missing value for \"{}\"", missing));
+  if (!path) return tl::unexpected(fmt::format("the path is longer than {} bytes", path_bytes_max));
+  return std::move(*path);
 }
 
 bool holds_secrets(const api::json::object& volume) {
@@ -93,10 +108,13 @@ or_text<std::vector<planned_mount>> volume_mounts(const api::json::object& conta
   std::vector<planned_mount> out;
   auto* mounts = api::array_at(container, {"volumeMounts"});
   if (!mounts) return out;
+  std::unordered_map<std::string_view, const volume_place*> by_name;
+  for (auto& place : places)
+    by_name.emplace(place.name, &place);
   for (auto& m : *mounts) {
     auto name = api::string_at(m, {"name"});
-    auto place = std::find_if(places.begin(), places.end(), [&](auto& p) { return p.name == name; });
-    if (place == places.end())
+    const auto* place = by_name[name];
+    if (!place)
       return tl::unexpected(fmt::format("cannot find volume \"{}\" to mount into container \"{}\"", name,
                                         api::string_at(container, {"name"})));
     planned_mount out_mount;
@@ -116,15 +134,11 @@ or_text<std::vector<planned_mount>> volume_mounts(const api::json::object& conta
                                                     : oci::read_only_below::no;
     out_mount.sub_path = api::string_at(m, {"subPath"});
     if (auto expression = api::string_at(m, {"subPathExpr"}); !expression.empty()) {
-      std::string missing;
-      out_mount.sub_path = expand(expression, [&](std::string_view variable) {
-        auto v = lookup(variable);
-        if (!v) missing = variable;
-        return v;
-      });
-      if (!missing.empty())
+      auto expanded = expand_sub_path(expression, lookup);
+      if (!expanded)
         return tl::unexpected(
-            fmt::format("failed to expand subPathExpr of volumeMount \"{}\": missing value for \"{}\"", name, missing));
+            fmt::format("failed to expand subPathExpr of volumeMount \"{}\": {}", name, expanded.error()));
+      out_mount.sub_path = std::move(*expanded);
     }
     if (!is_safe_sub_path(out_mount.sub_path))
       return tl::unexpected(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"",

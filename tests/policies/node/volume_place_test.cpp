@@ -8,7 +8,7 @@ const auto pod = make_pod(
     R"({"containers":[],"volumes":[{"name":"c","configMap":{"name":"x"}},{"name":"s","secret":{"secretName":"x"}},
   {"name":"e","emptyDir":{}},{"name":"m","emptyDir":{"medium":"Memory","sizeLimit":"1Mi"}},{"name":"h",
       "hostPath":{"path":"/srv","type":"Directory"}}]})");
-const auto nothing = [](std::string_view) { return std::optional<std::string>{}; };
+const auto nothing = [](std::string_view) { return std::optional<std::string_view>{}; };
 
 TEST(volume_place, each_volume_has_its_place_below_the_pod) {
   auto p = *volume_places(*pod, pod_directory("/d/pods", *pod));
@@ -30,7 +30,7 @@ TEST(volume_place, mounts) {
       "mountPropagation":"HostToContainer"},
     {"name":"e","mountPath":"/e","subPathExpr":"logs/$(POD)"}]})x");
   auto m = *volume_mounts(
-      c, places, [](std::string_view n) { return n == "POD" ? std::optional<std::string>("web") : std::nullopt; });
+      c, places, [](std::string_view n) { return n == "POD" ? std::optional<std::string_view>("web") : std::nullopt; });
   EXPECT_TRUE(m[0].mount.read_only) << "containers cannot change what the kubelet writes";
   EXPECT_EQ(m[1].mount.container_path, "/data");
   EXPECT_EQ(m[1].mount.host_path, "/srv");
