@@ -1,0 +1,86 @@
+#include "net/owned/mounts.hpp"
+#include "net/owned/walk.hpp"
+#include <algorithm>
+#include <cerrno>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <sys/mount.h>
+
+namespace troupe::net::owned {
+
+namespace {
+
+/// The fifth field of a line of mountinfo, where white space and backslashes are octal escapes.
+std::string mount_point_in(std::string_view line) {
+  for (int field = 1; field < 5; ++field)
+    line.remove_prefix(std::min(line.size(), line.find(' ') + 1));
+  line = line.substr(0, line.find(' '));
+  std::string out;
+  for (std::size_t i = 0; i < line.size(); ++i) {
+    if (line[i] == '\\' && i + 3 < line.size()) {
+      out += static_cast<char>((line[i + 1] - '0') * 64 + (line[i + 2] - '0') * 8 + (line[i + 3] - '0'));
+      i += 3;
+    } else {
+      out += line[i];
+    }
+  }
+  return out;
+}
+
+bool is_inside(std::string_view path, std::string_view parent) {
+  return path.size() > parent.size() && path.starts_with(parent) && path[parent.size()] == '/';
+}
+
+} // namespace
+
+std::vector<std::string> mount_points(const std::string& path) {
+  std::vector<std::string> out;
+  std::ifstream table("/proc/thread-self/mountinfo");
+  for (std::string line; std::getline(table, line);)
+    if (auto point = mount_point_in(line); point == path || is_inside(point, path)) out.push_back(std::move(point));
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+outcome directory::detach(std::string_view path, bool has_submounts) const {
+  const auto parent = parent_of(path);
+  if (!parent.handle_) return parent.not_open();
+  const std::string name(path.substr(path.rfind('/') + 1));
+  const auto whole = fmt::format("{}/{}", path_, path);
+  // The submounts of a recursive bind mount share unmount events with their originals, which belong to the host. Other
+  // mounts are not opened, because that can block on an unreachable file server.
+  if (has_submounts) {
+    const auto top = open_below(parent.handle_.number(), name, O_PATH, true);
+    if (!top || ::mount(nullptr, path_of_descriptor(top.number()).c_str(), nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
+      return system_failure("unmount", whole);
+  }
+  const auto target = fmt::format("{}/{}", path_of_descriptor(parent.handle_.number()), name);
+  if (::umount2(target.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0) return system_failure("unmount", whole);
+  return {};
+}
+
+outcome directory::unmount(std::string_view path) const {
+  const auto parent = parent_of(path);
+  if (!parent.handle_) return parent.error_ == ENOENT ? outcome() : parent.not_open();
+  std::error_code error;
+  const auto root = std::filesystem::read_symlink(path_of_descriptor(handle_.number()), error).string();
+  if (error) return tl::unexpected(fmt::format("resolve {}: {}", path_, error.message()));
+  const auto top = fmt::format("{}/{}", root, path);
+  // Each round uncovers the mounts that were stacked below those of the round before.
+  for (auto points = mount_points(top); !points.empty();) {
+    outcome result;
+    for (auto& point : points) {
+      if (std::ranges::any_of(points, [&](auto& other) { return is_inside(point, other); })) continue;
+      const bool has_submounts = std::ranges::any_of(points, [&](auto& other) { return is_inside(other, point); });
+      if (auto done = detach(std::string_view(point).substr(root.size() + 1), has_submounts); !done) result = done;
+    }
+    auto left = mount_points(top);
+    if (left.size() >= points.size()) return result ? tl::unexpected("cannot unmount " + left.front()) : result;
+    points = std::move(left);
+  }
+  return {};
+}
+
+} // namespace troupe::net::owned

@@ -1,0 +1,11 @@
+#pragma once
+#include <string>
+#include <vector>
+
+namespace troupe::net::owned {
+
+/// The mount points at and below a canonical path, sorted, so that each comes before those inside it. A path appears
+/// once for each mount that is stacked on it.
+[[nodiscard]] std::vector<std::string> mount_points(const std::string& path);
+
+} // namespace troupe::net::owned
