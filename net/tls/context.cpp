@@ -5,6 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 namespace troupe::net::tls {
 
@@ -44,7 +45,9 @@ step trust(SSL_CTX* ctx, std::string_view ca_pem, bool announce) {
   const auto source = memory(ca_pem);
   auto* store = SSL_CTX_get_cert_store(ctx);
   int count = 0;
-  while (const auto ca = x509_ptr(PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr))) {
+  while (BIO_pending(source.get()) > 0) {
+    const x509_ptr ca(PEM_read_bio_X509(source.get(), nullptr, nullptr, nullptr));
+    if (!ca) continue; // Go skips a damaged block too, so that it does not hide the certificates after it.
     if (X509_STORE_add_cert(store, ca.get()) != 1 || (announce && SSL_CTX_add_client_CA(ctx, ca.get()) != 1))
       return failure(fmt::format("cannot use the CA certificate: {}", take_error()));
     ++count;
@@ -111,6 +114,8 @@ std::shared_ptr<SSL_CTX> make(const SSL_METHOD* method) {
   std::shared_ptr<SSL_CTX> ctx(SSL_CTX_new(method), SSL_CTX_free);
   if (!ctx) return ctx;
   SSL_CTX_set_min_proto_version(ctx.get(), TLS1_2_VERSION);
+  // As in Go, every trusted certificate is a trust anchor. By default OpenSSL accepts only self-signed roots.
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(ctx.get()), X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_mode(ctx.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                                   SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_options(ctx.get(), SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |

@@ -2,6 +2,7 @@
 #include "net/tls/channel.hpp"
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <openssl/pem.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -60,6 +61,43 @@ struct pair {
 const authority& ours() {
   static const authority made;
   return made;
+}
+
+/// Turns a self-signed CA certificate into an intermediate of `root`.
+std::string cross_signed(const std::string& certificate_pem, const certificates::credential& root) {
+  const auto text = certificate_pem + root.certificate_pem + root.key.private_pem();
+  const std::unique_ptr<BIO, decltype(&BIO_free)> in(BIO_new_mem_buf(text.c_str(), -1), BIO_free),
+      out(BIO_new(BIO_s_mem()), BIO_free);
+  const auto next = [&] {
+    return std::shared_ptr<X509>(PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr), X509_free);
+  };
+  const auto subject = next(), issuer = next();
+  const std::shared_ptr<EVP_PKEY> key(PEM_read_bio_PrivateKey(in.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  X509_set_issuer_name(subject.get(), X509_get_subject_name(issuer.get()));
+  X509_sign(subject.get(), key.get(), EVP_sha256());
+  PEM_write_bio_X509(out.get(), subject.get());
+  char* data = nullptr;
+  const auto size = BIO_get_mem_data(out.get(), &data);
+  return {data, static_cast<std::size_t>(size)};
+}
+
+TEST(channel, every_certificate_of_a_bundle_is_a_trust_anchor) {
+  const auto root = certificates::make_authority("root", ours().when, ours().random).value();
+  const auto intermediate = cross_signed(ours().ca.certificate_pem, root);
+  const auto trusts = [&](const std::string& bundle, const std::string& chain, const std::string& name = "localhost") {
+    auto serving = ours().serving();
+    serving.certificate_pem += chain;
+    return pair(serving, {.ca_pem = bundle}, name).shake();
+  };
+  const auto& leaf = ours().server.certificate_pem;
+  for (const auto& chain : {std::string(), intermediate, ours().ca.certificate_pem}) {
+    EXPECT_TRUE(trusts(intermediate, chain));
+    EXPECT_TRUE(trusts(leaf, chain));
+  }
+  EXPECT_TRUE(trusts("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" + leaf + "text", ""));
+  EXPECT_FALSE(trusts(leaf, "", "other.test"));
+  const auto sibling = ours().make({.common_name = "s", .dns_names = {"localhost"}, .server = true});
+  EXPECT_FALSE(trusts(sibling.certificate_pem, intermediate));
 }
 
 TEST(channel, carries_bytes_and_the_chosen_protocol) {
