@@ -1,5 +1,6 @@
 #include "actors/apiserver/providers.hpp"
 #include "net/certificates/digest.hpp"
+#include "policies/authentication/issuer_claim.hpp"
 #include "policies/authentication/reviews.hpp"
 #include <spdlog/spdlog.h>
 
@@ -61,7 +62,8 @@ void provider_client::identify(std::string_view token, const on_user& then) {
   const auto text = std::make_shared<const std::string>(token);
   const auto parts = net::certificates::split_token(*text);
   const auto claims = (parts ? parts->claims() : std::nullopt).value_or(api::json::object());
-  const auto from = std::ranges::find(whom_->issuers, api::string_at(claims, {"iss"}), &authentication::issuer::url);
+  const auto issuer_url = authentication::issuer_url_of(api::string_at(claims, {"iss"}));
+  const auto from = std::ranges::find(whom_->issuers, issuer_url, &authentication::issuer::url);
   if (from == whom_->issuers.end()) {
     if (!whom_->of_tokens) return then(tl::unexpected<std::string>("invalid bearer token"));
     return review(*whom_->of_tokens, authentication::token_review(token, whom_->of_tokens->version),

@@ -1,4 +1,5 @@
 #include "policies/authentication/issuer.hpp"
+#include "policies/authentication/issuer_claim.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -51,7 +52,7 @@ std::string issuer::broken_rule(std::string_view list, const json::value& about)
 }
 
 std::string issuer::objection(const json::value& claims, api::time_point now) const {
-  if (api::string_at(claims, {"iss"}) != url()) return "the token is of another issuer";
+  if (issuer_url_of(api::string_at(claims, {"iss"})) != url()) return "the token is of another issuer";
   const auto seconds = std::chrono::duration<double>(now.time_since_epoch()).count();
   if (seconds_at(claims, "exp").value_or(0) <= seconds) return "the token has expired";
   if (seconds_at(claims, "nbf").value_or(0) > seconds + not_before_leeway) return "the token is not valid yet";

@@ -24,6 +24,12 @@ TEST_F(oidc_issuer, takes_only_tokens_for_this_cluster_and_this_time) {
     EXPECT_THAT(name_by(from, wrong), testing::StartsWith("oidc: ")) << wrong;
 }
 
+TEST_F(oidc_issuer, only_google_may_omit_the_scheme) {
+  const auto google = issuer_of({"https://accounts.google.com", "troupe"}, "").value();
+  EXPECT_EQ(name_by(google, R"({"iss":"accounts.google.com"})"), "https://accounts.google.com#7 system:authenticated");
+  EXPECT_THAT(name_by(issuer_of({"https://a", "troupe"}, "").value(), R"({"iss":"a"})"), testing::StartsWith("oidc: "));
+}
+
 TEST_F(oidc_issuer, takes_an_address_as_it_is_unless_it_is_not_verified) {
   const auto from = issuer_of({"https://a", "troupe", "email"}, "").value();
   EXPECT_EQ(name_by(from, R"({"email":"j@a"})"), "j@a system:authenticated");
