@@ -8,14 +8,16 @@ namespace troupe::actors::dns {
 namespace wire = net::dns;
 using policies::services::dns_outcome;
 
-std::vector<std::uint32_t> upstreams_of(std::string_view resolv_conf, std::uint32_t except) {
-  std::vector<std::uint32_t> out;
+wire::upstream_list upstreams_of(std::string_view resolv_conf, std::uint32_t except) {
+  wire::upstream_list out;
   std::istringstream lines{std::string(resolv_conf)};
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words(line);
     std::string key, value;
     if (!(words >> key >> value) || key != "nameserver") continue;
-    if (auto a = policies::services::parse_ipv4(value); a && *a != except) out.push_back(*a);
+    boost::system::error_code malformed;
+    const auto address = boost::asio::ip::make_address(value, malformed);
+    if (!malformed && address != boost::asio::ip::address_v4(except)) out.push_back(address);
   }
   return out;
 }

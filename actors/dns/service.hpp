@@ -18,15 +18,15 @@ struct service_config {
   std::uint32_t address = 0; ///< where it listens; added to the loopback interface
   std::uint16_t port = 53;
   bool own_address = true;              ///< false: the address is there already
-  std::vector<std::uint32_t> upstreams; ///< for names outside the cluster
+  net::dns::upstream_list upstreams;    ///< for names outside the cluster
   /// Who they are by now: asked from time to time on the service's thread. Null: they stay.
-  std::function<std::vector<std::uint32_t>()> look;
+  std::function<net::dns::upstream_list()> look;
   std::chrono::milliseconds look_every{5000};
   std::uint16_t upstream_port = 53;
 };
 
 /// The name servers of a resolv.conf's text, without `except`, which would be asked in a circle.
-[[nodiscard]] std::vector<std::uint32_t> upstreams_of(std::string_view resolv_conf, std::uint32_t except);
+[[nodiscard]] net::dns::upstream_list upstreams_of(std::string_view resolv_conf, std::uint32_t except);
 
 /// The DNS server with its thread. The actor puts an index in, the thread reads the last one: nothing else is shared.
 class service {
@@ -55,7 +55,7 @@ private:
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   net::dns::forwarder forwarder_;
-  std::function<std::vector<std::uint32_t>()> look_;
+  std::function<net::dns::upstream_list()> look_;
   std::chrono::milliseconds look_every_;
   boost::asio::steady_timer timer_;
   std::optional<net::dns::server> server_;

@@ -40,22 +40,30 @@ struct reader {
 /// How many bytes stand before the first name of the data, how many names there are; the rest is copied.
 struct names_in_data {
   std::size_t before = 0, names = 0;
+  bool compress = false; ///< RFC 3597 allows compression only in the types of RFC 1035.
 };
 names_in_data names_of(type t) {
   switch (t) {
   case type::ns:
   case type::cname:
   case type::ptr:
-    return {0, 1};
+    return {0, 1, true};
   case type::soa:
-    return {0, 2};
+    return {0, 2, true};
   case type::mx:
-    return {2, 1};
+    return {2, 1, true};
   case type::srv:
     return {6, 1};
   default:
-    return {};
+    break;
   }
+  // Some servers compress these too, and a copied pointer would lead to the wrong place in the new message.
+  enum : unsigned { md = 3, mf = 4, mb = 7, mg = 8, mr = 9, minfo = 14, rp = 17, afsdb = 18, rt = 21, dname = 39 };
+  const auto n = static_cast<unsigned>(t);
+  if (n == md || n == mf || n == mb || n == mg || n == mr || n == dname) return {0, 1};
+  if (n == minfo || n == rp) return {0, 2};
+  if (n == afsdb || n == rt) return {2, 1};
+  return {};
 }
 
 record read_record(reader& r) {
@@ -94,13 +102,31 @@ void read_records(reader& r, unsigned count, std::vector<record>& out, message& 
   }
 }
 
+bool write_data(bytes& out, const record& r, name_offsets& offsets) {
+  const auto layout = names_of(r.kind);
+  std::size_t at = 0;
+  if (layout.compress && r.data.size() > layout.before) {
+    at = layout.before;
+    out.insert(out.end(), r.data.begin(), r.data.begin() + static_cast<std::ptrdiff_t>(at));
+    for (std::size_t i = 0; i < layout.names; ++i) {
+      const auto name = read_name(r.data, at);
+      if (!name || !write_name(out, *name, &offsets)) return false;
+    }
+  }
+  out.insert(out.end(), r.data.begin() + static_cast<std::ptrdiff_t>(at), r.data.end());
+  return true;
+}
+
 bool write_record(bytes& out, const record& r, name_offsets& offsets) {
   if (!write_name(out, r.name, &offsets) || r.data.size() > 65535) return false;
   put16(out, static_cast<unsigned>(r.kind));
   put16(out, r.klass);
   put32(out, r.ttl);
-  put16(out, static_cast<unsigned>(r.data.size()));
-  out.insert(out.end(), r.data.begin(), r.data.end());
+  put16(out, 0);
+  const auto begin = out.size();
+  if (!write_data(out, r, offsets)) return false;
+  out[begin - 2] = static_cast<std::uint8_t>((out.size() - begin) >> 8);
+  out[begin - 1] = static_cast<std::uint8_t>((out.size() - begin) & 255);
   return true;
 }
 

@@ -56,7 +56,7 @@ TEST(service_test, other_names_and_external_names_come_from_upstream) {
       R"({"apiVersion":"v1","kind":"Service","metadata":{"name":"web","namespace":"shop"},
         "spec":{"clusterIP":"10.97.0.9"}})"));
   upstream->publish(policies::services::make_dns_index("other.test", services, none, none));
-  auto s = start({.upstreams = {loopback}, .upstream_port = upstream->port()});
+  auto s = start({.upstreams = {boost::asio::ip::address_v4(loopback)}, .upstream_port = upstream->port()});
   s->publish(index_with(R"({"type":"ExternalName","externalName":"web.shop.svc.other.test"})"));
   EXPECT_EQ(ask(s->port(), "web.shop.svc.other.test").answers.size(), 1u);
   EXPECT_EQ(ask(s->port(), "x.shop.svc.other.test").code, wire::rcode::name_error);
@@ -72,7 +72,7 @@ TEST(service_test, other_upstreams_are_asked_once_the_host_has_them) {
   auto upstream = start({});
   upstream->publish(index_with(R"({"clusterIP":"10.97.0.9"})"));
   std::atomic<bool> connected{false};
-  auto look = [&] { return std::vector<std::uint32_t>(connected ? 1 : 0, loopback); };
+  auto look = [&] { return wire::upstream_list(connected ? 1 : 0, boost::asio::ip::address_v4(loopback)); };
   auto s = start({.look = look,
                   .look_every = std::chrono::milliseconds(5),
                   .upstream_port = upstream->port()});
@@ -86,11 +86,12 @@ TEST(service_test, other_upstreams_are_asked_once_the_host_has_them) {
 }
 
 TEST(service_test, upstreams_are_those_of_resolv_conf_but_never_itself) {
+  using boost::asio::ip::make_address;
   EXPECT_EQ(
       upstreams_of(
           "# x\nnameserver 10.0.0.1\nsearch a b\nnameserver 10.96.0.10\nnameserver fd00::1\n nameserver\t10.0.0.2\n",
           0x0a60000a),
-      (std::vector<std::uint32_t>{0x0a000001, 0x0a000002}));
+      (wire::upstream_list{make_address("10.0.0.1"), make_address("fd00::1"), make_address("10.0.0.2")}));
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 #include "net/dns/message.hpp"
+#include <algorithm>
 #include <gtest/gtest.h>
 #include <random>
 
@@ -55,6 +56,28 @@ TEST(message_test, what_does_not_fit_is_left_out_and_marked) {
   EXPECT_GT(back->answers.size(), 10u);
   EXPECT_TRUE(back->udp_size) << "EDNS has its room";
   EXPECT_FALSE(decode(encode(m))->truncated);
+}
+
+TEST(message_test, names_in_record_data_are_compressed) {
+  message m;
+  std::string owner = "login.example.test";
+  m.questions = {{owner, type::a, 1}};
+  for (char label = 'a'; label < 'u'; ++label) {
+    const auto target = label + std::string(".westeurope.privatelink.cloudservices.example.test");
+    m.answers.push_back({owner, type::cname, 1, 30, name_data(target)});
+    owner = target;
+  }
+  const auto back = decode(encode(m, 512));
+  ASSERT_TRUE(back);
+  EXPECT_FALSE(back->truncated);
+  ASSERT_EQ(back->answers.size(), m.answers.size());
+  for (std::size_t i = 0; i < m.answers.size(); ++i)
+    EXPECT_EQ(back->answers[i].data, m.answers[i].data);
+}
+
+TEST(message_test, srv_targets_are_not_compressed) {
+  const auto bytes = encode(sample()), data = sample().answers[0].data;
+  EXPECT_FALSE(std::ranges::search(bytes, data).empty());
 }
 
 TEST(message_test, long_text_is_several_strings) {
