@@ -2,6 +2,7 @@
 #include "actors/base/error.hpp"
 #include "actors/kubelet/pod.hpp"
 #include "policies/node/container_config.hpp"
+#include "policies/node/memory_volume.hpp"
 #include "policies/node/references.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -98,6 +99,8 @@ void pod_state::write_volumes(const found_objects& found, std::function<void()> 
   auto* volumes = api::array_at(pod->spec(), {"volumes"});
   for (auto& place : *places) {
     volume_order v{place, {}};
+    if (place.kind == node::volume_kind::memory && place.page_size.empty())
+      v.place.size_limit = node::memory_volume_size(*pod, place.size_limit, ctx->allocatable);
     if (v.place.kind == node::volume_kind::content) {
       auto spec = std::ranges::find_if(*volumes, [&](auto& x) { return api::string_at(x, {"name"}) == place.name; });
       auto content = node::volume_content(*pod, spec->get_object(), source, facts(), table);
