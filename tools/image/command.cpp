@@ -41,8 +41,9 @@ std::function<std::optional<int>()> declare(CLI::App& app, const std::string& de
   image->footer("Examples:\n  troupe image load web.tar\n  troupe image ls\n  troupe image pull 127.0.0.1:5000/web:1");
 
   auto* load_it = with_dir(image->add_subcommand("load", "Load OCI layouts, OCI archives or docker archives"), *o);
-  load_it->add_option("path", o->names, "files and directories")->required();
-  load_it->footer("Examples:\n  troupe image load web.tar\n  troupe image load ./oci-layout");
+  load_it->add_option("path", o->names, "Files and directories; - reads an archive from standard input")->required();
+  load_it->footer("Examples:\n  troupe image load web.tar\n  troupe image load ./oci-layout\n"
+                  "  docker save web:1 | troupe image load -");
 
   auto* list_them = with_dir(image->add_subcommand("ls", "List images"), *o);
   declare_output(*list_them, o->format);

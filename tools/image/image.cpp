@@ -1,8 +1,12 @@
 #include "tools/image/image.hpp"
+#include "actors/runtime/work_directory.hpp"
 #include "policies/api/json.hpp"
 #include "tools/image/place.hpp"
 #include "tools/options/output.hpp"
+#include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
 #include <ostream>
 #include <unistd.h>
 
@@ -25,6 +29,26 @@ std::string human_size(std::uint64_t bytes) {
   return fmt::format("{:.3g}GB", n);
 }
 
+/// Loads an archive from standard input ("-") or a pipe. It goes to a file first, because containerd's `ctr` runs as
+/// another process and cannot read this one's descriptors.
+place::outcome<std::vector<std::string>> load_stream(place& to, const std::string& data_dir, const std::string& path) {
+  namespace files = actors::runtime::files;
+  const net::process::fd from(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!from) return files::failure("open");
+  if (::isatty(from.number()))
+    return tl::unexpected<std::string>("the input is a terminal; try: docker save IMAGE | troupe image load -");
+  const actors::runtime::work_directory work(data_dir + "/images");
+  const auto file = work.path() + "/input";
+  std::ofstream copy(file, std::ios::binary);
+  std::vector<char> buffer(256 * 1024);
+  ssize_t size = 0;
+  while (copy && (size = ::read(from.number(), buffer.data(), buffer.size())) > 0) copy.write(buffer.data(), size);
+  if (size < 0) return files::failure("read");
+  if (!copy.flush()) return files::failure("write " + file);
+  if (copy.tellp() == 0) return tl::unexpected<std::string>("the input is empty");
+  return to.load(file);
+}
+
 } // namespace
 
 int load(const std::string& data_dir, const std::vector<std::string>& paths, std::ostream& out, std::ostream& err) {
@@ -32,7 +56,9 @@ int load(const std::string& data_dir, const std::vector<std::string>& paths, std
   auto there = images_of(data_dir);
   int code = 0;
   for (auto& path : paths) {
-    auto names = there->load(path);
+    std::error_code ignored;
+    const bool stream = path == "-" || path == "/dev/stdin" || std::filesystem::is_other(path, ignored);
+    auto names = stream ? load_stream(*there, data_dir, path == "/dev/stdin" ? "-" : path) : there->load(path);
     if (!names) {
       err << fmt::format("error: {}: {}\n", path, names.error());
       code = 1;
