@@ -1,6 +1,7 @@
 #include "actors/cri/backend.hpp"
 #include "actors/cri/cri.hpp"
 #include "actors/cri/image_volume.hpp"
+#include "actors/runtime/confinement.hpp"
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/log_rotation.hpp"
 #include "actors/runtime/machine.hpp"
@@ -36,9 +37,9 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
   config.limits = cgroups_.supported(std::move(config.limits));
   v1::CreateContainerRequest r;
   r.set_pod_sandbox_id(s.status.id);
-  *r.mutable_config() =
-      container_message(config, s.status.config,
-                        {config_.node.instance, known.user, limits_.oom_score_min, s.status.config.log_directory});
+  *r.mutable_config() = container_message(config, s.status.config,
+                                          {config_.node.instance, known.user, limits_.oom_score_min,
+                                           s.status.config.log_directory, runtime::thermal_throttle_paths()});
   *r.mutable_sandbox_config() = sandbox_message(s.status.config, config_.node.instance, s.cgroup);
   // Runtimes make the file, not its directory.
   if (auto slash = config.log_path.rfind('/'); slash != std::string::npos)

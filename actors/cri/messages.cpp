@@ -88,6 +88,8 @@ void set_security(const runtime::container_config& c, const runtime::sandbox_con
   if (secure.privileged || secure.unmasked_proc) return;
   for (auto& path : oci::masked_paths())
     to.add_masked_paths(path);
+  for (auto& path : facts.masked_paths)
+    to.add_masked_paths(path);
   for (auto& path : oci::read_only_paths())
     to.add_readonly_paths(path);
 }

@@ -18,9 +18,10 @@ inline constexpr const char* instance_label = "troupe.dev/instance";
 /// What the container gets beyond its configuration.
 struct container_facts {
   std::string instance;
-  std::int64_t image_user = -1;       ///< numeric user of the image; -1: none or a name
-  std::int64_t oom_score_min = -1000; ///< lowest that this machine lets a process have
-  std::string log_directory;          ///< of the sandbox
+  std::int64_t image_user = -1;               ///< numeric user of the image; -1: none or a name
+  std::int64_t oom_score_min = -1000;         ///< lowest that this machine lets a process have
+  std::string log_directory;                  ///< of the sandbox
+  std::vector<std::string> masked_paths = {}; ///< Specific to this machine.
 };
 [[nodiscard]] v1::ContainerConfig container_message(const runtime::container_config& config,
                                                     const runtime::sandbox_config& pod, const container_facts& facts);

@@ -3,7 +3,9 @@
 #include "actors/runtime/files.hpp"
 #include "net/process/process.hpp"
 #include "policies/oci/app_armor.hpp"
+#include <atomic>
 #include <cerrno>
+#include <cstdlib>
 #include <fmt/format.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
@@ -16,10 +18,20 @@ namespace oci = policies::oci;
 namespace {
 
 constexpr const char* profiles_file = "/sys/kernel/security/apparmor/profiles";
-constexpr std::string_view own_profile = "localhost/";
 
 bool is_loaded(std::string_view name) {
   return oci::has_app_armor_profile(files::read(profiles_file).value_or(""), name);
+}
+
+/// The first call replaces the profile that an earlier release may have loaded.
+tl::expected<std::string, std::string> load_default_app_armor() {
+  static std::atomic<bool> replaced = false;
+  std::string name(oci::default_app_armor);
+  if (replaced && is_loaded(name)) return name;
+  auto loaded = net::process::run({.argv = {"apparmor_parser", "-Kr"}, .input = oci::default_app_armor_text()});
+  if (!loaded.ok()) return tl::unexpected(fmt::format("load apparmor profile {}: {}", name, loaded.err));
+  replaced = true;
+  return name;
 }
 
 } // namespace
@@ -39,23 +51,24 @@ bool has_app_armor() {
 }
 
 tl::expected<std::string, std::string> app_armor_for(const oci::security& secure) {
-  auto& wanted = secure.app_armor;
-  if (wanted.empty() || wanted == "unconfined") return std::string();
-  if (!has_app_armor()) return tl::unexpected(std::string("apparmor is not supported"));
-  if (wanted.starts_with(own_profile)) {
-    auto name = wanted.substr(own_profile.size());
-    if (!is_loaded(name))
-      return tl::unexpected(fmt::format("failed to get container spec opts: failed to generate apparmor spec opts: "
-                                        "apparmor profile not found {}",
-                                        name));
-    return name;
-  }
-  if (secure.privileged) return std::string();
-  std::string name(oci::default_app_armor);
-  if (is_loaded(name)) return name;
-  auto loaded = net::process::run({.argv = {"apparmor_parser", "-Kr"}, .input = oci::default_app_armor_text()});
-  if (!loaded.ok()) return tl::unexpected(fmt::format("load apparmor profile {}: {}", name, loaded.err));
-  return name;
+  // Inside a container, the profiles belong to the outer host.
+  const bool enabled = has_app_armor();
+  const bool can_load = enabled && !std::getenv("container") && !net::process::find_program("apparmor_parser").empty();
+  auto name = oci::app_armor_profile_for(secure, enabled, can_load);
+  if (!name || name->empty()) return name;
+  if (*name == oci::default_app_armor) return load_default_app_armor();
+  if (is_loaded(*name)) return name;
+  return tl::unexpected(fmt::format("failed to get container spec opts: failed to generate apparmor spec opts: "
+                                    "apparmor profile not found {}",
+                                    *name));
+}
+
+std::vector<std::string> thermal_throttle_paths() {
+  constexpr const char* cpus = "/sys/devices/system/cpu";
+  std::vector<std::string> out;
+  for (auto& name : files::names(cpus))
+    if (auto path = fmt::format("{}/{}/thermal_throttle", cpus, name); files::exists(path)) out.push_back(path);
+  return out;
 }
 
 std::string se_linux_complaint(const oci::security& secure) {

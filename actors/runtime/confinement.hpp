@@ -8,7 +8,7 @@
 namespace troupe::actors::runtime {
 
 /// The name of the AppArmor profile that the kernel shall apply, loaded if it is ours; empty: none. Fails where the
-/// container asks for one that this machine cannot enforce.
+/// container asks for one that this machine cannot enforce. A container that asks for none gets the default profile.
 [[nodiscard]] tl::expected<std::string, std::string> app_armor_for(const policies::oci::security& secure);
 
 /// Why this machine cannot give the container the SELinux label that it asks for; empty if it can, and where the kernel
@@ -18,6 +18,9 @@ namespace troupe::actors::runtime {
 /// Leaves `below` where mounts can be read-only with all below them, which kernels know since 5.12. Fails for a mount
 /// that must have it and cannot.
 [[nodiscard]] tl::expected<void, std::string> settle_read_only(std::vector<policies::oci::mount_point>& mounts);
+
+/// The throttling counters of this machine's CPUs. They are a side channel, so containers do not see them.
+[[nodiscard]] std::vector<std::string> thermal_throttle_paths();
 
 /// Whether the kernel can make all mounts below another one read-only.
 [[nodiscard]] bool knows_recursive_attributes();

@@ -69,6 +69,7 @@ public:
   /// Removes what processes that are gone left unfinished.
   void clean();
 
+  [[nodiscard]] const layer_store& layers() const noexcept { return layers_; }
   /// Directory that the layers' short names are relative to, and the short name of a layer.
   [[nodiscard]] std::string layer_root() const { return layers_.root(); }
   [[nodiscard]] static std::string layer_name(const std::string& diff_id) { return layer_store::name_of(diff_id); }
@@ -105,7 +106,8 @@ using net::registry::digest_of;
 /// Unpacks a layer archive, in any compression, into an empty directory as an overlay's lower directory. Nothing is
 /// written outside of it, whatever the archive says. An empty digest is not checked.
 [[nodiscard]] tl::expected<void, std::string> unpack_layer(const block_source& from, const std::string& diff_id,
-                                                           const std::string& directory);
+                                                           const std::string& directory,
+                                                           implied_directories* implied = nullptr);
 /// Unpacks the regular files of a tar archive that holds an image, in any compression.
 [[nodiscard]] tl::expected<void, std::string> unpack_archive(const std::string& file, const std::string& directory);
 

@@ -1,5 +1,6 @@
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/image_store.hpp"
+#include "actors/runtime/layer_writer.hpp"
 #include "net/registry/digest.hpp"
 #include "policies/oci/layer.hpp"
 #include <archive.h>
@@ -10,8 +11,6 @@
 #include <memory>
 #include <sched.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <sys/xattr.h>
 #include <thread>
 #include <utility>
 
@@ -143,24 +142,6 @@ struct plain_source {
   }
 };
 
-outcome make_parents(const std::string& path) {
-  auto slash = path.rfind('/');
-  return slash == std::string::npos ? outcome{} : files::make_directories("/" + path.substr(0, slash));
-}
-
-/// Overlay's own marks: a character device 0:0 hides a name, an attribute hides what lies below a directory.
-outcome make_mark(const oci::layer_entry& e) {
-  auto path = "/" + e.path;
-  if (auto made = make_parents(e.path); !made) return made;
-  if (e.kind == oci::entry_kind::opaque) {
-    if (auto made = files::make_directories(path); !made) return made;
-    if (::setxattr(path.c_str(), "trusted.overlay.opaque", "y", 1, 0) != 0) return files::failure("mark " + path);
-    return {};
-  }
-  if (::mknod(path.c_str(), S_IFCHR, ::makedev(0, 0)) != 0 && errno != EEXIST) return files::failure("mark " + path);
-  return {};
-}
-
 outcome write_entry(archive* from, archive* to, archive_entry* entry) {
   auto r = archive_write_header(to, entry);
   if (r < ARCHIVE_WARN) return tl::unexpected(text_of(to));
@@ -176,39 +157,15 @@ outcome write_entry(archive* from, archive* to, archive_entry* entry) {
   return {};
 }
 
-/// Runs with the target directory as root directory, so that no path and no link leads out of it.
-outcome unpack_here(archive* from) {
-  writer to(archive_write_disk_new());
-  archive_write_disk_set_options(to.get(), ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
-                                             ARCHIVE_EXTRACT_XATTR | ARCHIVE_EXTRACT_UNLINK |
-                                             ARCHIVE_EXTRACT_SECURE_NODOTDOT);
+/// Runs in the "C" locale, where libarchive leaves names as they are. In a UTF-8 locale it would normalize them.
+outcome unpack_entries(archive* from, layer_writer& to) {
   archive_entry* entry = nullptr;
   while (true) {
     auto r = archive_read_next_header(from, &entry);
-    if (r == ARCHIVE_EOF) break;
-    if (r < ARCHIVE_WARN) return tl::unexpected(text_of(from));
-    auto* name = archive_entry_pathname(entry);
-    if (!name) name = archive_entry_pathname_utf8(entry);
-    if (!name) return tl::unexpected(std::string("an entry of the layer has no readable name"));
-    auto safe = oci::safe_path(name);
-    if (!safe) return tl::unexpected(fmt::format("the layer has an entry outside of its root: \"{}\"", name));
-    auto what = oci::classify(*safe);
-    if (what.kind == oci::entry_kind::reserved) continue;
-    if (what.kind != oci::entry_kind::plain) {
-      if (auto made = make_mark(what); !made) return made;
-      continue;
-    }
-    archive_entry_set_pathname(entry, safe->empty() ? "/" : ("/" + *safe).c_str());
-    if (auto* link = archive_entry_hardlink(entry)) {
-      auto target = oci::safe_path(link);
-      if (!target) return tl::unexpected(fmt::format("the layer has a link outside of its root: \"{}\"", link));
-      archive_entry_set_hardlink(entry, ("/" + *target).c_str());
-    }
-    if (auto done = write_entry(from, to.get(), entry); !done)
-      return tl::unexpected(fmt::format("unpack \"{}\": {}", *safe, done.error()));
+    if (r == ARCHIVE_EOF) return {};
+    if (r < ARCHIVE_WARN || r == ARCHIVE_RETRY) return tl::unexpected(text_of(from));
+    if (auto done = to.write(from, entry); !done) return done;
   }
-  if (archive_write_close(to.get()) < ARCHIVE_WARN) return tl::unexpected(text_of(to.get()));
-  return {};
 }
 
 /// A thread of its own gives the work its own root directory and its own locale.
@@ -231,16 +188,20 @@ outcome in_own_root(const std::string& directory, const std::function<outcome()>
 
 } // namespace
 
-outcome unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory) {
+outcome unpack_layer(const block_source& from, const std::string& diff_id, const std::string& directory,
+                     implied_directories* implied) {
   auto source = std::make_unique<plain_source>();
   source->pads = !diff_id.empty(); // Only the digest tells such a layer from one that was cut off.
   if (auto opened = source->open(from); !opened) return opened;
   auto tar = source->tar();
   if (!tar) return tl::unexpected(std::string("the layer is not a tar archive"));
-  if (auto done = in_own_root(directory, [&] { return unpack_here(tar.get()); }); !done) return done;
+  layer_writer to(directory);
+  if (auto done = unpack_entries(tar.get(), to); !done) return done;
   if (auto done = source->read_rest(); !done) return done;
   if (auto found = source->plain.text(); !diff_id.empty() && found != diff_id)
     return tl::unexpected(fmt::format("the unpacked layer's digest is {}, not {}", found, diff_id));
+  auto created = to.finish();
+  if (implied) *implied = std::move(created);
   return {};
 }
 

@@ -2,8 +2,10 @@
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/image_store.hpp"
 #include "actors/runtime/work_directory.hpp"
+#include "policies/oci/layer.hpp"
 #include <charconv>
 #include <fcntl.h>
+#include <sstream>
 
 namespace troupe::actors::runtime {
 
@@ -40,6 +42,23 @@ net::process::fd layer_store::lock_file() const {
 
 bool layer_store::has(const std::string& diff_id) const { return files::exists(root() + "/" + name_of(diff_id)); }
 
+implied_directories layer_store::implied_in(const std::string& diff_id) const {
+  implied_directories out;
+  std::istringstream paths(files::read(implied_file(name_of(diff_id))).value_or(""));
+  for (std::string path; std::getline(paths, path, '\0');)
+    if (!path.empty() && policies::oci::safe_path(path) == path) out.insert(path);
+  return out;
+}
+
+layer_store::outcome layer_store::record_implied(const std::string& name, const implied_directories& implied) const {
+  if (implied.empty()) return {};
+  std::string text;
+  for (auto& path : implied)
+    text += path + '\0';
+  if (auto made = files::make_directories(directory_ + "/implied", 0700); !made) return made;
+  return files::write(implied_file(name), text);
+}
+
 layer_store::hold::hold(const layer_store& s) : file_(s.lock_file()) {}
 
 void layer_store::hold::add(const std::string& layer) const {
@@ -59,7 +78,9 @@ layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_i
   work_directory work(directory_);
   auto fresh = work.path() + "/layer";
   if (auto made = files::make_directories(fresh); !made) return made;
-  if (auto done = unpack_layer(*source, diff_id, fresh); !done) return done;
+  implied_directories implied;
+  if (auto done = unpack_layer(*source, diff_id, fresh, &implied); !done) return done;
+  if (auto done = record_implied(name, implied); !done) return done;
   // The layer must be whole on disk before it has its name: a name is trusted after a crash.
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   ::syncfs(directory.number());
@@ -78,6 +99,7 @@ void layer_store::sweep(const std::set<std::string>& names) {
     // Without its name first: a half removed layer must not be taken for one.
     work_directory work(directory_);
     ::rename((root() + "/" + name).c_str(), (work.path() + "/layer").c_str());
+    ::unlink(implied_file(name).c_str());
   }
 }
 

@@ -8,6 +8,9 @@
 
 namespace troupe::actors::runtime {
 
+/// Directories that a layer needs for its files but has no entry for, relative to the layer's root.
+using implied_directories = std::set<std::string>;
+
 /// Unpacked layers, each ready to be a lower directory of an overlay, shared by images. Threads and processes may use
 /// one store at once: who wants a layer that another one unpacks waits for it.
 class layer_store {
@@ -19,6 +22,8 @@ public:
   [[nodiscard]] std::string root() const { return directory_ + "/l"; }
   [[nodiscard]] static std::string name_of(const std::string& diff_id) { return diff_id.substr(7, 20); }
   [[nodiscard]] bool has(const std::string& diff_id) const;
+  /// Empty for a layer that a release without this record unpacked.
+  [[nodiscard]] implied_directories implied_in(const std::string& diff_id) const;
 
   /// Keeps layers of an image that is not in the list yet from being swept. May be shared by threads.
   class hold {
@@ -38,6 +43,8 @@ public:
 
 private:
   [[nodiscard]] net::process::fd lock_file() const;
+  [[nodiscard]] std::string implied_file(const std::string& name) const { return directory_ + "/implied/" + name; }
+  [[nodiscard]] outcome record_implied(const std::string& name, const implied_directories& implied) const;
   std::string directory_;
 };
 

@@ -1,21 +1,21 @@
 #include "actors/runtime/confinement.hpp"
+#include "actors/runtime/declared_volumes.hpp"
 #include "actors/runtime/devices.hpp"
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/json_codec.hpp"
+#include "actors/runtime/layer_stack.hpp"
 #include "actors/runtime/machine.hpp"
 #include "actors/runtime/user_map.hpp"
 #include "policies/oci/seccomp.hpp"
+#include <boost/asio/ip/host_name.hpp>
 #include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <sched.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <thread>
 
 namespace troupe::actors::runtime {
 
@@ -30,7 +30,9 @@ tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
                           .major = ::major(s.st_rdev),
                           .minor = ::minor(s.st_rdev),
                           .mode = s.st_mode & 07777u,
-                          .permissions = d.permissions};
+                          .permissions = d.permissions,
+                          .uid = s.st_uid,
+                          .gid = s.st_gid};
 }
 
 std::vector<oci::device_node> all_devices() {
@@ -78,17 +80,16 @@ backend::outcome machine::save(const container_record& c) const {
   return files::write(where_.container(c.status.id) + "/state.json", to_json(c));
 }
 
-/// Relative names keep the list of lower directories short: the kernel takes one page of mount options.
 backend::outcome machine::mount_root(const sandbox_record& s, const container_record& c, const stored_image& image) {
   auto layer = where_.layer(c.status.id);
   auto root = where_.container(c.status.id) + "/rootfs";
   for (auto& path : {layer + "/upper", layer + "/work", root})
     if (auto made = files::make_directories(path); !made) return made;
+  auto lowers = stack_layers(images_.layers(), image.layers, layer + "/implied");
+  if (!lowers) return tl::unexpected(lowers.error());
   if (auto first = s.status.config.first_user; first != 0) {
-    std::vector<std::string> layers;
-    for (auto at = image.layers.rbegin(); at != image.layers.rend(); ++at)
-      layers.push_back(images_.layer_root() + "/" + image_store::layer_name(*at));
-    return mount_mapped_root({.layers = std::move(layers),
+    for (auto& path : *lowers) path = std::filesystem::path(images_.layer_root()) / path;
+    return mount_mapped_root({.layers = std::move(*lowers),
                               .upper = layer + "/upper",
                               .work = layer + "/work",
                               .root = root,
@@ -96,25 +97,11 @@ backend::outcome machine::mount_root(const sandbox_record& s, const container_re
                               .users = where_.sandbox(s.status.id) + "/user",
                               .first_user = first});
   }
-  std::string lower;
-  for (auto at = image.layers.rbegin(); at != image.layers.rend(); ++at) {
-    if (!lower.empty()) lower += ':';
-    lower += image_store::layer_name(*at);
-  }
-  if (lower.empty()) {
-    // An image of no layers: an empty directory stands for them.
-    if (auto made = files::make_directories(images_.layer_root() + "/empty"); !made) return made;
-    lower = "empty";
-  }
-  auto options = fmt::format("lowerdir={},upperdir={}/upper,workdir={}/work", lower, layer, layer);
-  outcome out;
-  std::thread([&] {
-    if (::unshare(CLONE_FS) != 0 || ::chdir(images_.layer_root().c_str()) != 0)
-      out = files::failure("enter " + images_.layer_root());
-    else if (::mount("overlay", root.c_str(), "overlay", 0, options.c_str()) != 0)
-      out = files::failure("mount the root file system of container " + c.status.id);
-  }).join();
-  return out;
+  return mount_overlay({.base = images_.layer_root(),
+                        .lowers = std::move(*lowers),
+                        .upper = layer + "/upper",
+                        .work = layer + "/work",
+                        .target = root});
 }
 
 std::string machine::pid_namespace(const sandbox_record& s, const container_record& c) const {
@@ -152,8 +139,20 @@ backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, co
         !done)
       return tl::unexpected(done.error());
   }
+  auto volumes = create_declared_volumes({.paths = image.volumes,
+                                          .root = root,
+                                          .storage = where_.layer(c.status.id) + "/volumes",
+                                          .first_user = pod.first_user,
+                                          .mount_points = where_.container(c.status.id) + "/mounts"},
+                                         in.container.mounts);
+  if (!volumes) return tl::unexpected(volumes.error());
+  in.container.mounts.insert(in.container.mounts.begin(), volumes->begin(), volumes->end());
+  if (in.pod.hostname.empty()) in.pod.hostname = boost::asio::ip::host_name();
   in.files = {directory + "/resolv.conf", directory + "/hostname", pod.host_ipc ? "/dev/shm" : directory + "/shm"};
   in.machine = limits_;
+  in.machine.masked_paths = thermal_throttle_paths();
+  static const auto cgroup_options = oci::unified_cgroup_options(files::read("/proc/self/mounts").value_or(""));
+  in.machine.unified_cgroup_options = cgroup_options;
   auto& secure = c.status.config.secure;
   if (auto why = se_linux_complaint(secure); !why.empty()) return tl::unexpected(why);
   if (auto settled = settle_read_only(in.container.mounts); !settled) return tl::unexpected(settled.error());

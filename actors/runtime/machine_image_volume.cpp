@@ -1,17 +1,14 @@
 #include "actors/runtime/files.hpp"
+#include "actors/runtime/layer_stack.hpp"
 #include "actors/runtime/machine.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <thread>
 
 namespace troupe::actors::runtime {
 
 namespace {
-
-constexpr unsigned long image_flags = MS_RDONLY | MS_NOEXEC | MS_NOSUID | MS_NODEV;
 
 /// A file or directory of an image, as a mount of its own: what the image's links say does not count outside of it.
 backend::outcome pin_below(const std::string& root, const std::string& path, const std::string& at) {
@@ -30,21 +27,9 @@ backend::outcome pin_below(const std::string& root, const std::string& path, con
 
 backend::outcome machine::mount_layers(const stored_image& image, const std::string& at) {
   if (auto made = files::make_directories(at); !made) return made;
-  auto below = images_.layer_root();
-  if (auto made = files::make_directories(below + "/empty"); !made) return made;
-  std::string lower;
-  for (auto layer = image.layers.rbegin(); layer != image.layers.rend(); ++layer)
-    lower += image_store::layer_name(*layer) + ":";
-  // The kernel wants two layers at least where nothing can be written.
-  auto options = fmt::format("lowerdir={}{}", lower, image.layers.empty() ? "empty:empty" : "empty");
-  outcome out;
-  std::thread([&] {
-    if (::unshare(CLONE_FS) != 0 || ::chdir(below.c_str()) != 0)
-      out = files::failure("enter " + below);
-    else if (::mount("overlay", at.c_str(), "overlay", image_flags, options.c_str()) != 0)
-      out = files::failure("mount the image volume");
-  }).join();
-  return out;
+  auto lowers = stack_layers(images_.layers(), image.layers, at + ".implied");
+  if (!lowers) return tl::unexpected(lowers.error());
+  return mount_overlay({.base = images_.layer_root(), .lowers = *lowers, .upper = {}, .work = {}, .target = at});
 }
 
 backend::outcome machine::mount_image_volumes(container_record& c) {

@@ -1,13 +1,12 @@
 #include "actors/runtime/user_map.hpp"
 #include "actors/runtime/files.hpp"
+#include "actors/runtime/layer_stack.hpp"
 #include "net/netlink/namespace.hpp"
 #include <cerrno>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <thread>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -45,19 +44,6 @@ outcome mount_mapped(const std::string& from, const std::string& to, const std::
   return {};
 }
 
-outcome mount_overlay(const mapped_root& r, const std::string& lower) {
-  auto options = fmt::format("lowerdir={},upperdir={},workdir={}", lower, r.upper, r.work);
-  outcome out;
-  std::thread([&] { // Short names: the kernel takes one page of options.
-    if (::unshare(CLONE_FS) != 0 || ::chdir(r.scratch.c_str()) != 0)
-      out = files::failure("enter " + r.scratch);
-    else if (::mount("overlay", r.root.c_str(), "overlay", 0, options.c_str()) != 0)
-      out = files::failure("mount the root file system at " + r.root);
-  })
-      .join();
-  return out;
-}
-
 } // namespace
 
 bool can_map_users(const std::string& directory, const std::string& scratch) {
@@ -84,7 +70,7 @@ outcome let_through(const std::string& run, const std::string& containers, const
 outcome mount_mapped_root(const mapped_root& r) {
   const auto owner = static_cast<uid_t>(r.first_user);
   if (::chown(r.upper.c_str(), owner, owner) != 0) return files::failure("chown " + r.upper);
-  std::string lower;
+  overlay_mount overlay{.base = r.scratch, .lowers = {}, .upper = r.upper, .work = r.work, .target = r.root};
   std::vector<std::string> mounted;
   auto mount_all = [&]() -> outcome {
     for (std::size_t i = 0; i < r.layers.size(); ++i) {
@@ -92,13 +78,9 @@ outcome mount_mapped_root(const mapped_root& r) {
       if (auto done = files::make_directories(r.scratch + "/" + name); !done) return done;
       if (auto done = mount_mapped(r.layers[i], r.scratch + "/" + name, r.users); !done) return done;
       mounted.push_back(r.scratch + "/" + name);
-      lower += (lower.empty() ? "" : ":") + name;
+      overlay.lowers.push_back(name);
     }
-    if (lower.empty()) { // An image of no layers: an empty directory stands for them.
-      if (auto done = files::make_directories(r.scratch + "/empty"); !done) return done;
-      lower = "empty";
-    }
-    return mount_overlay(r, lower);
+    return mount_overlay(overlay);
   };
   auto out = mount_all();
   for (auto& path : mounted)

@@ -101,6 +101,8 @@ tl::expected<identity, std::string> resolve_identity(std::string_view image_user
   }
   if (found && !secure.only_these_groups) out.groups = groups_of(group, found->name);
   for (auto g : secure.supplemental_groups) out.groups.push_back(static_cast<std::uint32_t>(g));
+  // A setgid program replaces the primary group. Without this entry it would escape rules that deny that group access.
+  out.groups.push_back(out.gid);
   std::sort(out.groups.begin(), out.groups.end());
   out.groups.erase(std::unique(out.groups.begin(), out.groups.end()), out.groups.end());
   return out;

@@ -11,7 +11,7 @@ namespace troupe::policies::oci {
 /// As whom a process runs.
 struct identity {
   std::uint32_t uid = 0, gid = 0;
-  std::vector<std::uint32_t> groups; ///< supplementary, without duplicates, sorted
+  std::vector<std::uint32_t> groups; ///< supplementary and primary, without duplicates, sorted
 };
 
 /// Works out the user: the security context goes before the image's `user` ("name", "uid", either with ":group").

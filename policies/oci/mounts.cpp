@@ -1,5 +1,6 @@
 #include "policies/oci/mounts.hpp"
 #include <algorithm>
+#include <sstream>
 
 namespace troupe::policies::oci {
 
@@ -31,13 +32,32 @@ std::string trimmed(std::string path) {
   return path;
 }
 
-bool covers(const std::string& above, const std::string& path) {
+} // namespace
+
+bool is_at_or_above(const std::string& above, const std::string& path) {
   return above == path || above == "/" || (path.starts_with(above) && path[above.size()] == '/');
 }
 
-} // namespace
+std::optional<std::vector<std::string>> unified_cgroup_options(const std::string& mounts) {
+  std::optional<std::vector<std::string>> out;
+  std::istringstream lines(mounts);
+  for (std::string line; std::getline(lines, line);) {
+    std::string source, path, type, options;
+    std::istringstream(line) >> source >> path >> type >> options;
+    if (path != "/sys/fs/cgroup") continue;
+    out.reset(); // A later mount hides an earlier one.
+    if (type != "cgroup2") continue;
+    out.emplace();
+    std::istringstream list(options);
+    for (std::string o; std::getline(list, o, ',');)
+      if (o == "nsdelegate" || o == "favordynmods" || o.starts_with("memory_") || o.starts_with("pids_"))
+        out->push_back(o);
+  }
+  return out;
+}
 
-json::array spec_mounts(const sandbox_config& pod, const container_config& container, const sandbox_files& files) {
+json::array spec_mounts(const container_config& container, const sandbox_files& files,
+                        const std::vector<std::string>& cgroup_options) {
   bool privileged = container.secure.privileged;
   std::vector<json::object> defaults;
   defaults.push_back(entry("/proc", "proc", "proc", {"nosuid", "noexec", "nodev"}));
@@ -45,23 +65,20 @@ json::array spec_mounts(const sandbox_config& pod, const container_config& conta
   defaults.push_back(entry("/dev/pts", "devpts", "devpts",
                            {"nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"}));
   defaults.push_back(entry("/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}));
-  // A sysfs of another network namespace than the container's cannot be mounted, so a host-network pod binds the
-  // node's. What is mounted below it would stay writable: only privileged containers see that.
-  if (pod.host_network)
-    defaults.push_back(entry("/sys", "bind", "/sys", {privileged ? "rbind" : "bind", "rprivate", "nosuid", "noexec",
-                                                      "nodev", privileged ? "rw" : "ro"}));
-  else
-    defaults.push_back(entry("/sys", "sysfs", "sysfs", {"nosuid", "noexec", "nodev", privileged ? "rw" : "ro"}));
+  defaults.push_back(entry("/sys", "sysfs", "sysfs", {"nosuid", "noexec", "nodev", privileged ? "rw" : "ro"}));
   defaults.push_back(entry("/sys/fs/cgroup", "cgroup", "cgroup",
                            {"nosuid", "noexec", "nodev", "relatime", privileged ? "rw" : "ro"}));
-  if (!files.shm.empty()) defaults.push_back(bind_mount("/dev/shm", files.shm, false, propagation::none));
-  bool ro = container.secure.read_only_root;
-  if (!files.hostname.empty()) defaults.push_back(bind_mount("/etc/hostname", files.hostname, ro, propagation::none));
-  if (!files.resolv_conf.empty())
-    defaults.push_back(bind_mount("/etc/resolv.conf", files.resolv_conf, ro, propagation::none));
+  for (auto& option : cgroup_options) defaults.back().at("options").as_array().emplace_back(option);
 
   auto own = container.mounts;
   for (auto& m : own) m.container_path = trimmed(m.container_path);
+  auto add_unless_replaced = [&](const std::string& from, const std::string& to, bool read_only) {
+    if (!from.empty() && std::none_of(own.begin(), own.end(), [&](auto& m) { return m.container_path == to; }))
+      own.push_back({.host_path = from, .container_path = to, .read_only = read_only});
+  };
+  add_unless_replaced(files.shm, "/dev/shm", false);
+  add_unless_replaced(files.hostname, "/etc/hostname", container.secure.read_only_root);
+  add_unless_replaced(files.resolv_conf, "/etc/resolv.conf", container.secure.read_only_root);
   std::stable_sort(own.begin(), own.end(), [](auto& a, auto& b) {
     auto depth = [](auto& m) { return std::count(m.container_path.begin(), m.container_path.end(), '/'); };
     return depth(a) < depth(b);
@@ -69,7 +86,7 @@ json::array spec_mounts(const sandbox_config& pod, const container_config& conta
   json::array out;
   for (auto& d : defaults) {
     std::string at(d["destination"].as_string());
-    bool replaced = std::any_of(own.begin(), own.end(), [&](auto& m) { return covers(m.container_path, at); });
+    bool replaced = std::any_of(own.begin(), own.end(), [&](auto& m) { return is_at_or_above(m.container_path, at); });
     if (!replaced) out.push_back(std::move(d));
   }
   for (auto& m : own) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/oci/config.hpp"
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,10 +12,17 @@ struct sandbox_files {
   std::string resolv_conf, hostname, shm;
 };
 
-/// The `mounts` of an OCI runtime configuration: the kernel's file systems, the sandbox's files, then the container's
-/// own, parents before children. A mount of the container at or above a default one replaces it.
-[[nodiscard]] api::json::array spec_mounts(const sandbox_config& pod, const container_config& container,
-                                           const sandbox_files& files);
+/// Whether `path` is `above` or lies below it. Both are absolute and have no trailing slash.
+[[nodiscard]] bool is_at_or_above(const std::string& above, const std::string& path);
+
+/// The `mounts` of an OCI runtime configuration: the kernel's file systems, then the sandbox's files and the
+/// container's own mounts, parents before children. A mount of the container replaces the kernel's file systems at or
+/// below it, and a file of the sandbox at the same path. `cgroup_options` are added to the cgroup mount.
+[[nodiscard]] api::json::array spec_mounts(const container_config& container, const sandbox_files& files,
+                                           const std::vector<std::string>& cgroup_options = {});
+
+/// The file system options of /sys/fs/cgroup, given the text of /proc/self/mounts; nothing if it is not cgroup v2.
+[[nodiscard]] std::optional<std::vector<std::string>> unified_cgroup_options(const std::string& mounts);
 
 /// `rootfsPropagation` that the mounts need.
 [[nodiscard]] std::string root_propagation(const std::vector<mount_point>& mounts);

@@ -48,7 +48,8 @@ constexpr std::string_view for_all =
   "timer_create timer_delete timer_getoverrun timer_gettime timer_gettime64 timer_settime timer_settime64 "
   "timerfd_create timerfd_gettime timerfd_gettime64 timerfd_settime timerfd_settime64 times tkill truncate "
   "truncate64 ugetrlimit umask uname unlink unlinkat utime utimensat utimensat_time64 utimes vfork vmsplice wait4 "
-  "waitid waitpid write writev";
+  "waitid waitpid write writev epoll_ctl_old epoll_wait_old getxattrat listxattrat name_to_handle_at process_vm_readv "
+  "process_vm_writev recv removexattrat send setxattrat uretprobe";
 
 struct privilege {
   std::string_view capability, calls;
@@ -58,7 +59,7 @@ constexpr privilege privileges[] = {
   {"CAP_DAC_READ_SEARCH", "open_by_handle_at"},
   {"CAP_SYS_ADMIN",
    "bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr move_mount "
-   "name_to_handle_at open_tree perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount "
+   "open_tree perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount "
    "umount2 unshare"},
   {"CAP_BPF", "bpf"},
   {"CAP_PERFMON", "perf_event_open"},
@@ -66,10 +67,9 @@ constexpr privilege privileges[] = {
   {"CAP_SYS_BOOT", "reboot"},
   {"CAP_SYS_CHROOT", "chroot"},
   {"CAP_SYS_MODULE", "delete_module finit_module init_module"},
-  {"CAP_SYS_NICE",
-   "get_mempolicy mbind migrate_pages move_pages set_mempolicy set_mempolicy_home_node"},
+  {"CAP_SYS_NICE", "get_mempolicy mbind set_mempolicy set_mempolicy_home_node"},
   {"CAP_SYS_PACCT", "acct"},
-  {"CAP_SYS_PTRACE", "kcmp pidfd_getfd process_madvise process_vm_readv process_vm_writev"},
+  {"CAP_SYS_PTRACE", "kcmp pidfd_getfd process_madvise"},
   {"CAP_SYS_RAWIO", "ioperm iopl"},
   {"CAP_SYS_TIME", "clock_settime clock_settime64 settimeofday stime"},
   {"CAP_SYS_TTY_CONFIG", "vhangup"},
@@ -79,6 +79,7 @@ constexpr std::int64_t not_permitted = 1, not_implemented = 38; // EPERM, ENOSYS
 /// CLONE_NEW* flags of new namespaces, with CLONE_NEWTIME left out: clone cannot make one.
 constexpr std::int64_t namespace_flags = 0x7e020000;
 constexpr std::int64_t vm_sockets = 40; // AF_VSOCK: it reaches the hypervisor
+constexpr std::int64_t crypto_sockets = 38; // AF_ALG exposes much kernel code that few programs need.
 /// Linux, 32-bit Linux, both with the legacy layout of addresses, and the question which one it is.
 constexpr std::array<std::int64_t, 5> personalities{0, 8, 0x20000, 0x20008, 0xffffffff};
 
@@ -106,7 +107,10 @@ json::object default_seccomp(const std::vector<std::string>& capabilities) {
   auto has = [&](std::string_view name) {
     return std::find(capabilities.begin(), capabilities.end(), name) != capabilities.end();
   };
-  json::array rules{allow(for_all), allow_if("socket", "SCMP_CMP_NE", vm_sockets)};
+  // A rule can compare an argument only once, so three rules allow the families around the two denied ones.
+  json::array rules{allow(for_all), allow_if("socket", "SCMP_CMP_LT", crypto_sockets),
+                    allow_if("socket", "SCMP_CMP_EQ", crypto_sockets + 1),
+                    allow_if("socket", "SCMP_CMP_GT", vm_sockets)};
   for (auto p : personalities) rules.push_back(allow_if("personality", "SCMP_CMP_EQ", p));
   for (auto& p : privileges)
     if (has(p.capability)) rules.push_back(allow(p.calls));

@@ -31,11 +31,14 @@ json::array environment(const spec_input& in) {
       found->second = std::move(value);
   };
   set("PATH", std::string(default_path));
-  if (!in.pod.hostname.empty()) set("HOSTNAME", in.pod.hostname);
   if (in.container.tty) set("TERM", "xterm");
+  if (!in.pod.hostname.empty()) set("HOSTNAME", in.pod.hostname);
   for (auto& line : in.image.env) {
     auto eq = line.find('=');
-    set(line.substr(0, eq), eq == std::string::npos ? "" : line.substr(eq + 1));
+    if (eq == std::string::npos) // A name without a value unsets the variable.
+      std::erase_if(list, [&](auto& e) { return e.first == line; });
+    else
+      set(line.substr(0, eq), line.substr(eq + 1));
   }
   for (auto& [name, value] : in.container.env) set(name, value);
   json::array out;
@@ -76,6 +79,11 @@ json::object process(const spec_input& in, const std::vector<std::string>& args)
   return out;
 }
 
+/// Privileged containers, such as monitoring agents, see the cgroups of the host (KEP-2254). So do all with cgroup v1.
+bool has_cgroup_namespace(const spec_input& in) {
+  return in.machine.unified_cgroup_options && !in.container.secure.privileged;
+}
+
 json::array namespaces(const spec_input& in) {
   json::array out;
   auto add = [&](std::string_view type, const std::string& path) {
@@ -84,7 +92,7 @@ json::array namespaces(const spec_input& in) {
     out.push_back(std::move(ns));
   };
   add("mount", "");
-  add("cgroup", "");
+  if (has_cgroup_namespace(in)) add("cgroup", "");
   if (!in.namespaces.pid.empty() || !in.pod.host_pid) add("pid", in.namespaces.pid);
   if (!in.namespaces.net.empty()) add("network", in.namespaces.net);
   if (!in.namespaces.ipc.empty()) add("ipc", in.namespaces.ipc);
@@ -129,7 +137,7 @@ json::array device_nodes(const std::vector<device_node>& list) {
   json::array out;
   for (auto& d : list)
     out.push_back(json::object{{"path", d.path}, {"type", std::string(1, d.type)}, {"major", d.major},
-                               {"minor", d.minor}, {"fileMode", d.mode}});
+                               {"minor", d.minor}, {"fileMode", d.mode}, {"uid", d.uid}, {"gid", d.gid}});
   return out;
 }
 
@@ -150,7 +158,9 @@ json::object linux_part(const spec_input& in) {
   else if (secure.seccomp == "RuntimeDefault" && !secure.privileged)
     out["seccomp"] = default_seccomp(capabilities(in));
   if (!in.container.secure.privileged && !in.container.secure.unmasked_proc) {
-    out["maskedPaths"] = strings(masked_paths());
+    auto masked = masked_paths();
+    masked.insert(masked.end(), in.machine.masked_paths.begin(), in.machine.masked_paths.end());
+    out["maskedPaths"] = strings(masked);
     out["readonlyPaths"] = strings(read_only_paths());
   }
   return out;
@@ -159,10 +169,10 @@ json::object linux_part(const spec_input& in) {
 } // namespace
 
 const std::vector<std::string>& masked_paths() {
-  static const std::vector<std::string> all{"/proc/acpi",         "/proc/asound",      "/proc/kcore",
-                                            "/proc/keys",         "/proc/latency_stats", "/proc/timer_list",
-                                            "/proc/timer_stats",  "/proc/sched_debug", "/proc/scsi",
-                                            "/sys/firmware",      "/sys/devices/virtual/powercap"};
+  static const std::vector<std::string> all{
+      "/proc/acpi",        "/proc/asound",        "/proc/interrupts", "/proc/kcore",
+      "/proc/keys",        "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats",
+      "/proc/sched_debug", "/proc/scsi",          "/sys/firmware",    "/sys/devices/virtual/powercap"};
   return all;
 }
 
@@ -174,6 +184,8 @@ const std::vector<std::string>& read_only_paths() {
 tl::expected<std::vector<std::string>, std::string> arguments(const container_config& container,
                                                               const image_config& image) {
   auto out = !container.command.empty() ? container.command : image.entrypoint;
+  // ENTRYPOINT [""] clears the entry point of a base image.
+  if (container.command.empty() && out.size() == 1 && out.front().empty()) out.clear();
   auto& rest = !container.args.empty() || !container.command.empty() ? container.args : image.cmd;
   out.insert(out.end(), rest.begin(), rest.end());
   if (out.empty()) return tl::unexpected(std::string("no command specified"));
@@ -186,11 +198,14 @@ tl::expected<json::object, std::string> container_spec(const spec_input& in) {
   for (auto& m : in.container.mounts)
     if (!m.container_path.starts_with('/'))
       return tl::unexpected("mount path \"" + m.container_path + "\" must be absolute");
+  // A cgroup v2 mount in the host's cgroup namespace sets the options for the whole host, so it must repeat them.
+  const bool shares_mount = in.machine.unified_cgroup_options && !has_cgroup_namespace(in);
+  const auto cgroup_options = shares_mount ? *in.machine.unified_cgroup_options : std::vector<std::string>();
   // The hostname belongs to the pinned uts namespace: naming it here would rename the pod, or fail on the node's.
   return json::object{{"ociVersion", "1.0.2-dev"},
                       {"process", process(in, *args)},
                       {"root", json::object{{"path", "rootfs"}, {"readonly", in.container.secure.read_only_root}}},
-                      {"mounts", spec_mounts(in.pod, in.container, in.files)},
+                      {"mounts", spec_mounts(in.container, in.files, cgroup_options)},
                       {"linux", linux_part(in)}};
 }
 

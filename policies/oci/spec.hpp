@@ -17,6 +17,7 @@ struct device_node {
   std::int64_t major = 0, minor = 0;
   std::uint32_t mode = 0666;
   std::string permissions = "rwm";
+  std::uint32_t uid = 0, gid = 0;
 };
 
 /// What the process that starts containers may give to them.
@@ -25,6 +26,9 @@ struct machine_limits {
   std::int64_t oom_score_min = -1000;    ///< lowest that it may set
   bool huge_pages = false;               ///< control groups limit them
   bool oom_groups = false;               ///< control groups of version 2 with memory: a container ends as a whole
+  std::vector<std::string> masked_paths = {}; ///< Masked in addition to `masked_paths()`.
+  /// The options of the host's cgroup v2 mount; nothing on a host with cgroup v1.
+  std::optional<std::vector<std::string>> unified_cgroup_options = {};
 };
 
 /// Files that pin the namespaces of the sandbox. Empty: the node's own for net, ipc and uts; a new one for pid.

@@ -11,6 +11,8 @@ struct entry {
   std::string content = {};
   char type = 'f'; ///< f, d, l (symbolic link), h (hard link), p (pipe)
   std::string target = {};
+  unsigned mode = 0; ///< 0: 755 for a directory, else 644
+  unsigned owner = 0;
 };
 
 enum class packing { none, gzip, zstd, xz };
@@ -44,7 +46,8 @@ inline void add_entry(archive* a, const entry& e) {
                                 : e.type == 'l' ? AE_IFLNK
                                 : e.type == 'p' ? AE_IFIFO
                                                 : AE_IFREG);
-  archive_entry_set_perm(x, e.type == 'd' ? 0755 : 0644);
+  archive_entry_set_uid(x, e.owner);
+  archive_entry_set_perm(x, e.mode != 0 ? e.mode : e.type == 'd' ? 0755 : 0644);
   if (e.type == 'l') archive_entry_set_symlink(x, e.target.c_str());
   if (e.type == 'h') archive_entry_set_hardlink(x, e.target.c_str());
   archive_entry_set_size(x, static_cast<la_int64_t>(e.content.size()));

@@ -8,7 +8,8 @@ TEST(memory_volume, has_the_smallest_of_its_own_the_pods_and_the_nodes_limit) {
   constexpr std::int64_t mib = 1 << 20;
   const api::json::object allocatable{{"memory", "1Gi"}};
   const auto limited = make_pod(R"({"containers":[{"name":"a","resources":{"limits":{"memory":"64Mi"}}}]})");
-  const auto partly = make_pod(R"({"containers":[{"name":"a","resources":{"limits":{"memory":"64Mi"}}},{"name":"b"}]})");
+  const auto partly =
+      make_pod(R"({"containers":[{"name":"a","resources":{"limits":{"memory":"64Mi"}}},{"name":"b"}]})");
   EXPECT_EQ(memory_volume_size(*limited, 32 * mib, allocatable), 32 * mib);
   EXPECT_EQ(memory_volume_size(*limited, 0, allocatable), 64 * mib);
   EXPECT_EQ(memory_volume_size(*limited, 512 * mib, allocatable), 64 * mib);

@@ -14,19 +14,19 @@ TEST(identity, the_security_context_goes_before_the_image) {
     std::uint32_t uid, gid;
     std::vector<std::uint32_t> groups;
   } cases[] = {
-    {"nothing said: root", "", {}, 0, 0, {29}},
-    {"a name of the image", "web", {}, 1000, 100, {29, 44}},
-    {"a number of the image", "1000", {}, 1000, 100, {29, 44}},
-    {"a number that the image does not know", "4711", {}, 4711, 0, {}},
+    {"nothing said: root", "", {}, 0, 0, {0, 29}},
+    {"a name of the image", "web", {}, 1000, 100, {29, 44, 100}},
+    {"a number of the image", "1000", {}, 1000, 100, {29, 44, 100}},
+    {"a number that the image does not know", "4711", {}, 4711, 0, {0}},
     {"name and group", "web:audio", {}, 1000, 29, {29, 44}},
-    {"numbers", "5:6", {}, 5, 6, {}},
-    {"runAsUser", "web", {.run_as_user = 0}, 0, 0, {29}},
-    {"runAsUser takes the group of its account", "", {.run_as_user = 1000}, 1000, 100, {29, 44}},
-    {"runAsUser forgets the image's group", "root:video", {.run_as_user = 7}, 7, 0, {}},
-    {"runAsGroup alone", "web", {.run_as_group = 5}, 1000, 5, {29, 44}},
+    {"numbers", "5:6", {}, 5, 6, {6}},
+    {"runAsUser", "web", {.run_as_user = 0}, 0, 0, {0, 29}},
+    {"runAsUser takes the group of its account", "", {.run_as_user = 1000}, 1000, 100, {29, 44, 100}},
+    {"runAsUser forgets the image's group", "root:video", {.run_as_user = 7}, 7, 0, {0}},
+    {"runAsGroup alone", "web", {.run_as_group = 5}, 1000, 5, {5, 29, 44}},
     {"only the groups that the pod names", "web", {.supplemental_groups = {2000}, .only_these_groups = true}, 1000, 100,
-     {2000}},
-    {"supplemental groups are added once", "web", {.supplemental_groups = {44, 2000}}, 1000, 100, {29, 44, 2000}},
+     {100, 2000}},
+    {"supplemental groups are added once", "web", {.supplemental_groups = {44, 2000}}, 1000, 100, {29, 44, 100, 2000}},
   };
   for (auto& c : cases) {
     auto got = resolve_identity(c.image_user, c.secure, passwd, group);

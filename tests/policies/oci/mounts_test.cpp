@@ -24,19 +24,19 @@ std::string options(const api::json::array& mounts, std::string_view destination
 
 TEST(mounts, the_sandboxs_files_are_there_unless_the_container_brings_its_own) {
   container_config c;
-  auto all = spec_mounts({}, c, {"/s/resolv.conf", "/s/hostname", "/s/shm"});
+  auto all = spec_mounts(c, {"/s/resolv.conf", "/s/hostname", "/s/shm"});
   EXPECT_EQ(text(all), "proc>/proc tmpfs>/dev devpts>/dev/pts mqueue>/dev/mqueue sysfs>/sys cgroup>/sys/fs/cgroup "
                        "/s/shm>/dev/shm /s/hostname>/etc/hostname /s/resolv.conf>/etc/resolv.conf ");
   c.mounts = {{"/h/r", "/etc/resolv.conf"}, {"/h/e/", "/etc/"}, {"/h/s", "/dev/shm"}};
-  EXPECT_EQ(text(spec_mounts({}, c, {"/s/resolv.conf", "/s/hostname", "/s/shm"})),
+  EXPECT_EQ(text(spec_mounts(c, {"/s/resolv.conf", "/s/hostname", "/s/shm"})),
             "proc>/proc tmpfs>/dev devpts>/dev/pts mqueue>/dev/mqueue sysfs>/sys cgroup>/sys/fs/cgroup "
-            "/h/e/>/etc /h/r>/etc/resolv.conf /h/s>/dev/shm ");
+            "/h/e/>/etc /h/r>/etc/resolv.conf /h/s>/dev/shm /s/hostname>/etc/hostname ");
 }
 
 TEST(mounts, parents_come_before_children) {
   container_config c;
   c.mounts = {{"/3", "/a/b/c"}, {"/1", "/a"}, {"/2", "/a/b"}, {"/1b", "/z"}};
-  auto all = text(spec_mounts({}, c, {}));
+  auto all = text(spec_mounts(c, {}));
   EXPECT_NE(all.find("/1>/a /1b>/z /2>/a/b /3>/a/b/c "), std::string::npos) << all;
 }
 
@@ -45,7 +45,7 @@ TEST(mounts, options_follow_the_mount) {
   c.mounts = {{"/1", "/ro", true}, {"/2", "/slave", false, propagation::host_to_container},
               {"/3", "/shared", false, propagation::bidirectional},
               {"/4", "/deep", true, propagation::none, read_only_below::yes}};
-  auto all = spec_mounts({}, c, {});
+  auto all = spec_mounts(c, {});
   EXPECT_EQ(options(all, "/ro"), R"(["rbind","rprivate","ro"])");
   EXPECT_EQ(options(all, "/deep"), R"(["rbind","rprivate","rro"])");
   EXPECT_EQ(options(all, "/slave"), R"(["rbind","rslave","rw"])");
@@ -57,18 +57,22 @@ TEST(mounts, options_follow_the_mount) {
 TEST(mounts, nothing_of_an_image_is_executed) {
   container_config c;
   c.mounts = {{.host_path = "/i", .container_path = "/model", .read_only = true, .image = "model:1"}};
-  EXPECT_EQ(options(spec_mounts({}, c, {}), "/model"), R"(["rbind","rprivate","ro","noexec","nosuid","nodev"])");
+  EXPECT_EQ(options(spec_mounts(c, {}), "/model"), R"(["rbind","rprivate","ro","noexec","nosuid","nodev"])");
 }
 
-TEST(mounts, host_network_binds_the_nodes_sysfs_and_privilege_makes_it_writable) {
-  sandbox_config pod;
-  pod.host_network = true;
+TEST(mounts, only_a_privileged_container_can_write_to_sysfs) {
   container_config c;
-  EXPECT_EQ(api::string_at(*at(spec_mounts(pod, c, {}), "/sys"), {"source"}), "/sys");
-  EXPECT_EQ(options(spec_mounts(pod, c, {}), "/sys"), R"(["bind","rprivate","nosuid","noexec","nodev","ro"])")
-      << "what is mounted below it would be writable";
+  EXPECT_EQ(options(spec_mounts(c, {}), "/sys"), R"(["nosuid","noexec","nodev","ro"])");
   c.secure.privileged = true;
-  EXPECT_NE(options(spec_mounts({}, c, {}), "/sys").find("\"rw\""), std::string::npos);
+  EXPECT_EQ(options(spec_mounts(c, {}), "/sys"), R"(["nosuid","noexec","nodev","rw"])");
+}
+
+TEST(mounts, the_hosts_cgroup_options_come_from_its_mount_table) {
+  const std::string v1 = "tmpfs /sys/fs/cgroup tmpfs ro 0 0\ncgroup2 /sys/fs/cgroup/unified cgroup2 rw 0 0\n";
+  const std::string v2 = "cgroup2 /sys/fs/cgroup cgroup2 rw,nosuid,nsdelegate,memory_recursiveprot 0 0\n";
+  EXPECT_FALSE(unified_cgroup_options(v1));
+  EXPECT_FALSE(unified_cgroup_options(v2 + v1));
+  EXPECT_EQ(unified_cgroup_options(v1 + v2), (std::vector<std::string>{"nsdelegate", "memory_recursiveprot"}));
 }
 
 } // namespace

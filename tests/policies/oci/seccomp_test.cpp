@@ -44,7 +44,8 @@ TEST(default_seccomp, harmless_calls_pass_and_dangerous_ones_go_with_capabilitie
      .capabilities = {"CAP_SYS_ADMIN"}},
     {.name = "the clock needs one", .calls = {"settimeofday", "clock_settime", "stime"}, .verdict = ""},
     {.name = "with it the clock may be set", .calls = {"settimeofday"}, .capabilities = {"CAP_SYS_TIME"}},
-    {.name = "other processes' memory needs one", .calls = {"process_vm_readv", "kcmp"}, .verdict = ""},
+    {.name = "debuggers work", .calls = {"ptrace", "process_vm_readv", "process_vm_writev"}},
+    {.name = "other processes' descriptors need one", .calls = {"pidfd_getfd", "kcmp"}, .verdict = ""},
     {.name = "a clone must not make namespaces", .calls = {"clone", "personality", "socket"}, .verdict = "conditional"},
     {.name = "clone3 does not exist, so that clone is used", .calls = {"clone3"}, .verdict = "SCMP_ACT_ERRNO"},
   };

@@ -42,16 +42,17 @@ TEST(spec, command_and_args_combine_with_the_image_as_kubernetes_says) {
     config.command = c.command, config.args = c.args;
     EXPECT_EQ(*arguments(config, image), c.expected) << c.name;
   }
+  EXPECT_EQ(*arguments({}, {.entrypoint = {""}, .cmd = {"sh"}}), std::vector<std::string>{"sh"});
   EXPECT_EQ(arguments({}, {}).error(), "no command specified");
 }
 
 TEST(spec, the_environment_starts_with_the_image_and_later_values_win) {
   auto in = input();
-  in.image.env = {"PATH=/bin", "A=image", "EMPTY="};
+  in.image.env = {"PATH=/bin", "A=image", "EMPTY=", "GONE=1", "GONE"};
   in.container.env = {{"A", "pod"}, {"B", "1"}, {"B", "2"}};
   in.container.tty = true;
   EXPECT_EQ(show(spec(in), {"process", "env"}),
-            R"(["PATH=/bin","HOSTNAME=web-0","TERM=xterm","A=pod","EMPTY=","B=2"])");
+            R"(["PATH=/bin","TERM=xterm","HOSTNAME=web-0","A=pod","EMPTY=","B=2"])");
 }
 
 TEST(spec, a_container_without_memory_ends_as_a_whole_where_the_kernel_can_do_that) {
@@ -61,8 +62,29 @@ TEST(spec, a_container_without_memory_ends_as_a_whole_where_the_kernel_can_do_th
   EXPECT_EQ(show(spec(in), {"linux", "resources", "unified"}), R"({"memory.oom.group":"1"})");
 }
 
+TEST(spec, only_unprivileged_containers_on_cgroup_v2_get_a_cgroup_namespace) {
+  auto in = input();
+  auto has_namespace = [&] { return show(spec(in), {"linux", "namespaces"}).find("cgroup") != std::string::npos; };
+  auto repeats_options = [&] { return show(spec(in), {"mounts"}).find("nsdelegate") != std::string::npos; };
+  EXPECT_FALSE(has_namespace());
+  in.machine.unified_cgroup_options = std::vector<std::string>{"nsdelegate"};
+  EXPECT_TRUE(has_namespace());
+  EXPECT_FALSE(repeats_options());
+  in.container.secure.privileged = true;
+  EXPECT_FALSE(has_namespace());
+  EXPECT_TRUE(repeats_options());
+}
+
+TEST(spec, interrupt_and_throttling_counters_are_masked) {
+  auto in = input();
+  in.machine.masked_paths = {"/sys/devices/system/cpu/cpu0/thermal_throttle"};
+  for (auto* path : {"/proc/interrupts", "cpu0/thermal_throttle"})
+    EXPECT_NE(show(spec(in), {"linux", "maskedPaths"}).find(path), std::string::npos) << path;
+}
+
 TEST(spec, namespaces_follow_the_pod) {
   auto in = input();
+  in.machine.unified_cgroup_options.emplace();
   EXPECT_EQ(show(spec(in), {"linux", "namespaces"}),
             R"([{"type":"mount"},{"type":"cgroup"},{"type":"pid"},{"type":"network","path":"/n/net"},)"
             R"({"type":"ipc","path":"/n/ipc"},{"type":"uts","path":"/n/uts"}])");
