@@ -1,4 +1,4 @@
-"""Every command of docs/tutorial.md, on two hosts. One whose output the page shows is repeated until it prints that."""
+"""Every command of docs/guide/tutorial.md, on two hosts. One whose output the page shows is repeated until it prints that."""
 
 import os
 import pathlib
@@ -28,7 +28,7 @@ class Step:
 
 def steps() -> list[Step]:
     found: list[Step] = []
-    for block in re.findall(r"```console\n(.*?)```", (ROOT / "docs/tutorial.md").read_text(), re.S):
+    for block in re.findall(r"```console\n(.*?)```", (ROOT / "docs/guide/tutorial.md").read_text(), re.S):
         for line in block.splitlines():
             if prompt := re.match(r"(host2)?# (.*)", line):
                 found.append(Step(bool(prompt[1]), prompt[2]))

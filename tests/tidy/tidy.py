@@ -70,10 +70,10 @@ def unbuilt():
 
 
 def actor_folders():
-    page = (root / "docs/actors.md").read_text()
+    page = (root / "docs/internals/actors.md").read_text()
     for folder in sorted({f.split("/")[1] for f in cpp if f.startswith("actors/")} - {"base"}):
         if f"`{folder}`" not in page and f"actors/{folder}" not in page:
-            yield f"actors/{folder} is not in docs/actors.md"
+            yield f"actors/{folder} is not in docs/internals/actors.md"
 
 
 pure = ("policies/",)

@@ -1,4 +1,4 @@
-// Keeps the list in docs/coverage/missing.md equal to the table. TROUPE_REWRITE=1 writes it anew.
+// Keeps the list in docs/reference/differences.md equal to the table. TROUPE_REWRITE=1 regenerates it.
 #include "policies/coverage/missing.hpp"
 #include "policies/schema/registry.hpp"
 #include <algorithm>
@@ -50,7 +50,7 @@ TEST(missing_table, every_row_is_about_a_field_that_the_api_has) {
 }
 
 std::string rows() {
-  std::string out = "| object | field | what happens | what Kubernetes does |\n|---|---|---|---|\n";
+  std::string out = "| Kind | Field | Troupe | Kubernetes |\n|---|---|---|---|\n";
   for (auto& m : all_missing()) {
     auto field = fmt::format("`{}`", m.path);
     if (!m.only.empty()) field += fmt::format("{}{}", field.empty() ? "" : ": ", m.only);
@@ -61,7 +61,7 @@ std::string rows() {
 
 TEST(missing_table, page_is_current) {
   constexpr std::string_view begin = "<!-- from policies/coverage/missing_table.cpp -->\n", end = "<!-- end -->\n";
-  auto path = std::filesystem::path(TROUPE_TEST_DATA) / "../../docs/coverage/missing.md";
+  auto path = std::filesystem::path(TROUPE_TEST_DATA) / "../../docs/reference/differences.md";
   std::ifstream in(path);
   std::string page{std::istreambuf_iterator<char>(in), {}};
   auto from = page.find(begin), to = page.find(end);

@@ -1,4 +1,4 @@
-// Keeps docs/coverage/api.md equal to what the registry serves. TROUPE_REWRITE=1 writes the page anew.
+// Keeps docs/reference/api-resources.md in sync with the registry. TROUPE_REWRITE=1 regenerates it.
 #include "policies/schema/registry.hpp"
 #include "tests/policies/schema/captures.hpp"
 #include <cstdlib>
@@ -33,18 +33,15 @@ std::string notes(const descriptor& d) {
 
 std::string page() {
   std::string out =
-      "# API coverage\n\n"
-      "Resources that the API server serves, with the forms and rules of Kubernetes 1.36. Generated from the registry "
-      "of\n"
-      "resources (`policies/schema`); a test keeps it current, and `TROUPE_REWRITE=1` lets that test write it.\n"
-      "\"all\" verbs: create, delete, deletecollection, get, list, patch, update, watch. Every object can also be "
-      "selected by\n"
-      "`metadata.name` and `metadata.namespace`.\n";
+      "# API resources\n\n"
+      "The API server serves these Kubernetes 1.36 resources. A test generates this page from `policies/schema`.\n\n"
+      "The verb \"all\" means create, delete, deletecollection, get, list, patch, update and watch. Every resource\n"
+      "also supports the field selectors `metadata.name` and `metadata.namespace`.\n";
   std::size_t resources = 0, subresources = 0;
   for (auto& gv : registry::builtin().group_versions()) {
     out +=
         "\n## " + (gv.group.empty() ? std::string(gv.version) : std::string(gv.group) + "/" + std::string(gv.version));
-    out += "\n\n| resource | kind | short | scope | verbs | subresources | notes |\n|---|---|---|---|---|---|---|\n";
+    out += "\n\n| Resource | Kind | Short | Scope | Verbs | Subresources | Notes |\n|---|---|---|---|---|---|---|\n";
     for (auto& d : registry::builtin().all()) {
       if (d.gvk.group != gv.group || d.gvk.version != gv.version) continue;
       std::vector<std::string> subs;
@@ -62,7 +59,7 @@ std::string page() {
 }
 
 TEST(coverage, page_is_current) {
-  auto path = std::filesystem::path(TROUPE_TEST_DATA) / "../../docs/coverage/api.md";
+  auto path = std::filesystem::path(TROUPE_TEST_DATA) / "../../docs/reference/api-resources.md";
   if (std::getenv("TROUPE_REWRITE")) std::ofstream(path) << page();
   EXPECT_EQ(testing::read_file(path), page()) << "run this test with TROUPE_REWRITE=1";
 }
