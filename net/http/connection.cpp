@@ -3,7 +3,10 @@
 #include <boost/asio/post.hpp>
 #include <cerrno>
 #include <cstring>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <utility>
 
 namespace troupe::net::http {
 
@@ -19,11 +22,13 @@ constexpr std::size_t copy_max = 1024;
 constexpr std::size_t burst_max = 128 * 1024;
 /// TLS does not make larger records.
 constexpr std::size_t record_max = 16 * 1024;
-constexpr auto linger_limit = std::chrono::seconds(2);
+/// How often a closing connection checks whether the peer has received everything.
+constexpr auto linger_interval = std::chrono::seconds(2);
 /// In Go's words, to a client that speaks HTTP where TLS is spoken.
 constexpr std::string_view plain_to_tls =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
-constexpr std::size_t linger_bytes_max = 8 * 1024 * 1024;
+/// Reads of one step on a closing connection before others get their turn.
+constexpr int linger_reads_max = 16;
 
 } // namespace
 
@@ -230,7 +235,7 @@ void connection::flush() {
   if (phase_ == phase::ending && queued_ == 0) {
     channel_->shutdown();
     phase_ = phase::lingering;
-    driver_deadline_ = io_.now() + linger_limit;
+    driver_deadline_ = io_.now() + linger_interval;
     refresh_deadline();
     linger_read();
   }
@@ -238,12 +243,30 @@ void connection::flush() {
 
 void connection::linger_read() {
   // The bytes are of no interest any more, not even their decryption.
-  for (;;) {
+  for (int reads = 0; reads < linger_reads_max; ++reads) {
     const auto n = ::recv(socket_.native_handle(), io_.input().data(), io_.input().size(), 0);
-    if (n > 0 && (lingered_ += static_cast<std::size_t>(n)) < linger_bytes_max) continue;
-    if (n < 0 && (errno == EAGAIN || errno == EINTR)) return wait_readable();
-    return end(ending::finished);
+    if (n < 0 && (errno == EAGAIN || errno == EINTR)) break;
+    if (n <= 0) return end(ending::finished);
   }
+  wait_readable();
+}
+
+/// A closed socket replies to any incoming byte, such as a ping, with a reset and discards its send queue. That queue
+/// can hold megabytes for a slow reader, so the socket stays open while the queue shrinks.
+void connection::check_delivery() {
+  if (delivered_) return end(ending::finished);
+  int left = 0;
+  if (::ioctl(socket_.native_handle(), SIOCOUTQ, &left) != 0) left = 0;
+  if (left > 0) {
+    if (left != std::exchange(unacknowledged_, left)) write_deadline_ = io_.now() + write_timeout_;
+    return set_deadline(io_.now() + linger_interval);
+  }
+  delivered_ = true;
+  unacknowledged_ = 0;
+  write_deadline_ = clock::time_point::max();
+  const auto longer = driver_->delivered();
+  if (longer == clock::duration::zero()) return end(ending::finished);
+  set_deadline(io_.now() + longer);
 }
 
 void connection::end_after_flush() {
@@ -282,12 +305,12 @@ void connection::refresh_deadline() { io_.expire_at(*this, std::min(driver_deadl
 
 void connection::expired() {
   if (phase_ == phase::over) return;
-  if (write_deadline_ <= io_.now() && queued_ > 0) return end(ending::timed_out);
+  if (write_deadline_ <= io_.now() && (queued_ > 0 || unacknowledged_ > 0)) return end(ending::timed_out);
   if (driver_deadline_ > io_.now()) return refresh_deadline();
   driver_deadline_ = clock::time_point::max();
   switch (phase_) {
     case phase::handshake: return end(ending::timed_out);
-    case phase::lingering: return end(ending::finished);
+    case phase::lingering: return check_delivery();
     case phase::open: return driver_->deadline_passed();
     default: return;
   }

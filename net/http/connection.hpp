@@ -31,6 +31,9 @@ public:
   /// The output queue has run empty.
   virtual void drained() {}
   virtual void deadline_passed() = 0;
+  /// The connection is ending and the peer's kernel has acknowledged all output. Returns how much longer the socket
+  /// stays open for the peer to close it first.
+  virtual clock::duration delivered() { return {}; }
   /// The owner is shutting down: end as soon as what is in progress is done.
   virtual void retire() {}
   /// The last call. The connection is unusable.
@@ -71,8 +74,8 @@ public:
   }
   /// Ends the connection now.
   void end(ending why);
-  /// Ends it when the queue is empty: says goodbye and for a short time reads and drops what the peer still sends, so
-  /// that the last answer is not lost to a TCP reset.
+  /// Ends it when the queue is empty: shuts down the sending side, then reads and drops what the peer still sends until
+  /// the peer has received everything, so that the last bytes are not lost to a TCP reset.
   void end_after_flush();
   [[nodiscard]] bool ended() const noexcept { return phase_ == phase::over; }
   [[nodiscard]] bool ending_soon() const noexcept { return phase_ == phase::ending || phase_ == phase::lingering; }
@@ -105,6 +108,7 @@ private:
   void await_room();
   void on_readable();
   void linger_read();
+  void check_delivery();
   bool write_some();
   [[nodiscard]] std::string_view next_output();
   void consume(std::size_t bytes);
@@ -122,7 +126,8 @@ private:
   clock::time_point driver_deadline_ = clock::time_point::max();
   clock::time_point write_deadline_ = clock::time_point::max();
   clock::duration write_timeout_ = std::chrono::seconds(60);
-  std::size_t lingered_ = 0;
+  int unacknowledged_ = 0; ///< bytes in the kernel's send queue at the last check while lingering
+  bool delivered_ = false;
   phase phase_ = phase::idle;
   bool paused_ = false, reading_ = false, writing_ = false;
 };

@@ -7,6 +7,12 @@ namespace {
 
 /// Bytes kept for a consumer that has not started or has paused; then the socket is not read.
 constexpr std::size_t early_max = 64 * 1024;
+/// A reader may pause for long, as in `kubectl exec ... | less`, and SPDY clients report a dropped connection as
+/// success. The value is the kubelet's default for idle streaming connections.
+constexpr auto stall_timeout = std::chrono::hours(4);
+/// Clients send pings while they work through their receive buffer. Proxies, and some operating systems, drop that
+/// buffer when a ping causes a reset, so the peer gets this long to close first.
+constexpr auto peer_close_timeout = std::chrono::minutes(5);
 
 class upgraded_driver final : public driver {
 public:
@@ -16,6 +22,10 @@ public:
   void peer_ended() override { stream_->peer_ended(); }
   void sent(std::size_t bytes) override { stream_->sent(bytes); }
   void deadline_passed() override { stream_->expired(); }
+  clock::duration delivered() override {
+    stream_->ended();
+    return peer_close_timeout;
+  }
   void closed(ending) override { stream_->ended(); }
 
 private:
@@ -104,6 +114,7 @@ void upgraded_stream::attach(connection& link, std::string early) {
   link_ = &link;
   early_ = std::move(early);
   link.set_deadline(clock::time_point::max());
+  link.set_write_timeout(stall_timeout);
   link.replace(std::make_unique<upgraded_driver>(shared_from_this()));
   if (early_.size() >= early_max) link.pause_reading();
   else link.resume_reading();
@@ -139,7 +150,7 @@ void upgraded_stream::ended() {
   backlog_.on_drained({});
   if (!callbacks_) return;
   const auto last = std::move(callbacks_);
-  if (!early_.empty() && !paused_) last->on_data(std::exchange(early_, {}));
+  if (!early_.empty()) last->on_data(std::exchange(early_, {}));
   last->on_close();
 }
 

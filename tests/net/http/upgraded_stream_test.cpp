@@ -89,6 +89,21 @@ TEST(upgraded_stream, a_peer_that_does_not_read_is_closed_at_the_bound) {
   EXPECT_TRUE(w.closed.wait());
 }
 
+TEST(upgraded_stream, a_slow_peer_that_sends_pings_receives_everything_after_close) {
+  world w;
+  raw_peer peer(w.net.server->port(), 4096);
+  peer.send(ask);
+  ASSERT_TRUE(w.upgraded.wait());
+  peer.read("\r\n\r\n");
+  // More than the peer's receive buffer and less than the server's send buffer.
+  const std::string output(32 * 1024, 'x');
+  ASSERT_TRUE(w.serving->write(output));
+  w.serving->close();
+  EXPECT_FALSE(w.closed.wait(std::chrono::milliseconds(2200))) << "the output is still in the send buffer";
+  EXPECT_TRUE(peer.send("ping"));
+  EXPECT_EQ(peer.read().size(), output.size());
+}
+
 TEST(upgraded_stream, may_be_given_an_end) {
   world w;
   raw_peer peer(w.net.server->port());
