@@ -4,9 +4,13 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <functional>
+#include <string_view>
 
 /// What all sessions share that have a client's connection to themselves.
 namespace troupe::actors::apiserver {
+
+/// The error for a session whose kubelet end exited before it closed the `status` channel.
+inline constexpr std::string_view node_lost_message = "lost the connection to the node; the output may be incomplete";
 
 /// Sends to the actor if it still lives: callbacks of connections must not keep sessions alive.
 template <class... Ts> void tell(const caf::actor_addr& whom, Ts&&... xs) {

@@ -98,7 +98,10 @@ caf::behavior connection(connection_state::self_pointer self, session_config con
   self->state.wire_end = std::move(end);
   auto me = caf::actor_cast<caf::actor_addr>(self);
   self->state.wire_end->on_drained([me] { tell(me, tick_atom::value); });
-  self->set_down_handler([=](caf::down_msg&) { self->state.close(); });
+  self->set_down_handler([=](caf::down_msg&) {
+    if (self->state.failure.empty()) self->state.failure = node_lost_message;
+    self->state.close();
+  });
   self->state.open(port);
   tell_state(self, [self, port] { return describe(self->state, port); });
   return {

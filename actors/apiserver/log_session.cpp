@@ -77,12 +77,19 @@ api::json::object describe(const log_session_state& s) {
 
 caf::behavior log_session(log_session_state::self_pointer self, session_config config) {
   self->state.config = std::move(config);
-  self->set_down_handler([=](caf::down_msg&) { self->state.close(); });
+  self->set_down_handler([=](caf::down_msg&) {
+    // The log is incomplete, so the response must not end like a complete one.
+    self->state.stream.abort();
+    self->quit();
+  });
   self->state.open();
   tell_state(self, [self] { return describe(self->state); });
   return {
+    // As with the kubelet, an error on `status` follows the lines in the response body.
     [=](data_atom, streams::channel, const std::string& bytes) { self->state.data(bytes); },
-    [=](close_atom, streams::channel) { self->state.close(); },
+    [=](close_atom, streams::channel which) {
+      if (which == streams::channel::status) self->state.close();
+    },
     [=](credit_atom, std::uint32_t) {},
     [=](tick_atom) { self->state.drained(); },
   };

@@ -231,7 +231,10 @@ api::json::object describe(const proxy_session_state& s) {
 
 caf::behavior proxy_session(proxy_session_state::self_pointer self, proxy_config config) {
   self->state.config = std::move(config);
-  self->set_down_handler([=](caf::down_msg&) { self->state.node_ended(); });
+  self->set_down_handler([=](caf::down_msg&) {
+    if (self->state.client) self->state.client->abort();
+    self->state.fail_to_reach(node_lost_message);
+  });
   self->state.open();
   tell_state(self, [self] { return describe(self->state); });
   return {

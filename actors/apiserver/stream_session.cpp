@@ -18,6 +18,12 @@ wire::remote_callbacks callbacks_of(const caf::actor_addr& me) {
   return c;
 }
 
+/// Sends a failure Status. Dropping the connection is not enough: SPDY clients would exit with code 0.
+void report_lost_node(stream_session_state& s) {
+  s.remote->finish(api::json::serialize(api::internal_error(node_lost_message).document()));
+  s.self->quit();
+}
+
 } // namespace
 
 void stream_session_state::refuse(const api::status& s) {
@@ -97,9 +103,7 @@ void stream_session_state::settled() {
   for (auto& [to, bytes] : std::exchange(early, {}))
     if (to == streams::channel::status) return node_closed(to);
     else from_node(to, bytes);
-  if (!node_gone) return;
-  remote->abort();
-  self->quit();
+  if (node_gone) report_lost_node(*this);
 }
 
 void stream_session_state::from_client(streams::channel from, std::string bytes) {
@@ -147,9 +151,7 @@ caf::behavior stream_session(stream_session_state::self_pointer self, session_co
   self->state.config = std::move(config);
   self->set_down_handler([=](caf::down_msg&) {
     self->state.node_gone = true;
-    if (self->state.settling) return;
-    self->state.remote->abort();
-    self->quit();
+    if (!self->state.settling) report_lost_node(self->state);
   });
   self->state.open();
   tell_state(self, [self] { return describe(self->state); });

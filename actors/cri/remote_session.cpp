@@ -117,7 +117,7 @@ void remote_session::received(spdy::stream_id from, std::string_view bytes) {
 /// The runtime closes the connection behind the status.
 void remote_session::ended() {
   if (std::exchange(over_, true)) return;
-  finish(status_.empty() ? runtime::success_status() : status_);
+  finish(status_.empty() ? runtime::failure_status("the runtime closed the stream without an exit status") : status_);
 }
 
 void remote_session::flush_input() {

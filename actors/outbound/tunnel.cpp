@@ -118,7 +118,7 @@ caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor
   const auto node = config.end.node;
   const caf::timespan timeout = config.request.timeout;
   self->state.config.emplace(std::move(config));
-  self->set_down_handler([=](caf::down_msg&) { self->state.peer_ended(); });
+  self->set_down_handler([=](caf::down_msg&) { self->state.finish("lost the connection to node " + node); });
   self->request(directory, timeout, lookup_atom::value, "kubelet/" + node)
       .then([=](const caf::strong_actor_ptr& kubelet) { self->state.open(kubelet); },
             [=](caf::error&) { self->state.finish("no kubelet of node " + node + " is connected"); });

@@ -140,7 +140,6 @@ caf::behavior hollow_session(stateful<hollow_session_state>* self, shared<sessio
         }
       }
       close(channel::status);
-      self->quit();
     },
     [](data_atom, channel, const std::string&) {},
     [](credit_atom, std::uint32_t) {},

@@ -45,7 +45,7 @@ void on_event(stateful<session_state>* self, const caf::actor& client, const pum
   }
   if (!e.bytes.empty()) self->send(client, data_atom::value, channel::status, e.bytes);
   self->send(client, close_atom::value, channel::status);
-  self->quit();
+  // The session exits only after the client's end has. Across a link, the notice of an exit can overtake the last data.
 }
 
 std::pair<int, int> parse_size(const std::string& text) {

@@ -4,6 +4,7 @@ import json
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, pod, service, wait_for
 from hosts import Hosts
+from stream_checks import streams_deliver_every_byte
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -75,6 +76,7 @@ def test_pods_of_all_hosts_reach_each_other(c):
         for at in (one, far):
             for caller in callers:
                 expect_equal(fleet.kubectl(at).run("exec", caller, "--", "hostname").strip(), caller)
+        streams_deliver_every_byte(k, worker.name)
         the_sender_is_the_pod(k, ips)
         a_node_less(fleet, k, worker, callers, names)
         for host in (worker, far, one):

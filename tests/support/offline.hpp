@@ -10,7 +10,7 @@ struct offline_answer final : net::http::exchange_sink {
   int status = 0;
   net::http::headers fields;
   std::string body;
-  bool streamed = false, complete = false;
+  bool streamed = false, complete = false, aborted = false;
   bool reads = true;      ///< false: what is streamed stays on its way, see `offline::read`
   std::size_t unread = 0; ///< bytes of the stream
 
@@ -31,7 +31,10 @@ struct offline_answer final : net::http::exchange_sink {
       unread += bytes->size();
   }
   void finish(net::http::exchange& of) override { end(of); }
-  void abort(net::http::exchange& of) override { end(of); }
+  void abort(net::http::exchange& of) override {
+    aborted = true;
+    end(of);
+  }
   void upgrade(net::http::exchange& of, const net::http::headers&,
                std::shared_ptr<net::http::upgraded_stream>) override {
     end(of);
