@@ -8,7 +8,8 @@ void charge_quota(worker_state& w, const write_ptr& x) {
   auto& op = x->op;
   auto& ns = op->what->ns;
   const bool removes = x->outcome == policies::pipeline::update_outcome::remove;
-  if (removes || !op->type->namespaced || op->sub || w.view.list(quota_type, ns).empty()) return proceed(w, x);
+  const bool exempt = op->sub && op->sub->name != "resize";
+  if (removes || !op->type->namespaced || exempt || w.view.list(quota_type, ns).empty()) return proceed(w, x);
   if (!op->holds_quota) {
     op->done = [&w, ns, done = std::move(op->done)](reply r) {
       done(std::move(r));

@@ -152,7 +152,7 @@ outcome apply_limit_ranges(request& req, const lookup& view) {
 }
 
 outcome check_limit_ranges(const request& req, const lookup& view) {
-  bool pod = about_pod(req) && req.what == operation::create;
+  bool pod = (about_pod(req) && req.what == operation::create) || resizes_pod(req);
   if (!pod && !(about_claim(req) && (req.what == operation::create || req.what == operation::update))) return {};
   for (auto& range : view.list(types::limit_ranges, req.ns)) {
     strings errors;

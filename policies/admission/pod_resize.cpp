@@ -4,22 +4,18 @@
 
 namespace troupe::policies::admission {
 
-namespace {
-
-bool resizes(const request& req) {
+bool resizes_pod(const request& req) {
   return req.resource.group.empty() && req.resource.resource == "pods" && req.subresource == "resize" &&
          req.what == operation::update && req.old;
 }
 
-} // namespace
-
 void find_resized_node(const request& req, references& out) {
-  auto name = resizes(req) ? api::string_at(*req.object, {"spec", "nodeName"}) : std::string_view();
+  auto name = resizes_pod(req) ? api::string_at(*req.object, {"spec", "nodeName"}) : std::string_view();
   if (!name.empty()) out.push_back({types::nodes, {"", std::string(name)}});
 }
 
 outcome check_pod_resize(const request& req, const lookup& view) {
-  if (!resizes(req)) return {};
+  if (!resizes_pod(req)) return {};
   auto name = api::string_at(*req.object, {"spec", "nodeName"});
   bool same = api::int_at(*req.object, {"metadata", "generation"}) == api::int_at(*req.old, {"metadata", "generation"});
   if (name.empty() || same) return {};

@@ -39,6 +39,34 @@ bool holds_compute(const json::object& pod, api::time_point now) {
   return !end || now <= *end + grace;
 }
 
+void raise_to(json::object& container, std::string_view list, const json::object* held) {
+  auto wanted = read_amounts(api::object_at(container, {"resources", list}));
+  for (auto& [name, amount] : read_amounts(held))
+    if (wanted[name] < amount) api::ensure_object(container, {"resources", list})[name] = amount.text();
+}
+
+/// Only a pod whose spec has changed can hold other amounts than it asks for.
+bool may_be_resized(const json::object& pod) { return api::int_at(pod, {"metadata", "generation"}) > 1; }
+
+/// Until the kubelet has applied a resize, each container counts with the larger of its spec and its status.
+json::object with_held_resources(json::object pod) {
+  for (auto [list, status_list] :
+       {std::pair{"containers", "containerStatuses"}, {"initContainers", "initContainerStatuses"}}) {
+    auto* statuses = api::array_at(pod, {"status", status_list});
+    if (!statuses || !api::array_at(pod, {"spec", list})) continue;
+    std::map<std::string_view, const json::value*> by_name;
+    for (auto& status : *statuses) by_name[api::string_at(status, {"name"})] = &status;
+    for (auto& container : pod.at("spec").at(list).get_array()) {
+      auto found = by_name.find(api::string_at(container, {"name"}));
+      if (found == by_name.end() || !container.is_object()) continue;
+      raise_to(container.get_object(), "requests", api::object_at(*found->second, {"allocatedResources"}));
+      for (auto amounts : {"requests", "limits"})
+        raise_to(container.get_object(), amounts, api::object_at(*found->second, {"resources", amounts}));
+    }
+  }
+  return pod;
+}
+
 void add_pod(resource_amounts& out, const json::object& pod, api::time_point now) {
   if (!holds_compute(pod, now)) return;
   out["pods"] = one();
@@ -71,7 +99,30 @@ void add_claim(resource_amounts& out, const json::object& claim) {
   if (size) out[fmt::format("{}.storageclass.storage.k8s.io/requests.storage", type)] = *size;
 }
 
-bool in_scope(std::string_view scope, const json::object* selector, const json::object& pod) {
+/// Whether a class name, which may be empty, satisfies a scope selector. No selector means `Exists`.
+bool selects_class(const json::object* selector, std::string_view name) {
+  auto operation = selector ? api::string_at(*selector, {"operator"}) : "Exists";
+  if (operation == "Exists") return !name.empty();
+  if (operation == "DoesNotExist") return name.empty();
+  auto* values = selector ? api::array_at(*selector, {"values"}) : nullptr;
+  bool listed = values && std::any_of(values->begin(), values->end(),
+                                      [&](const json::value& v) { return v.is_string() && v.get_string() == name; });
+  return operation == "In" ? listed : operation == "NotIn" && !listed;
+}
+
+/// While a volume is being modified, its PVC counts for the old class and for the new one.
+bool claim_in_scope(std::string_view scope, const json::object* selector, const json::object& claim) {
+  if (scope != "VolumeAttributesClass") return false;
+  std::vector<std::string_view> names{
+      api::string_at(claim, {"spec", "volumeAttributesClassName"}),
+      api::string_at(claim, {"status", "currentVolumeAttributesClassName"}),
+      api::string_at(claim, {"status", "modifyVolumeStatus", "targetVolumeAttributesClassName"})};
+  std::erase(names, std::string_view());
+  if (names.empty()) return selects_class(selector, {});
+  return std::ranges::any_of(names, [&](auto name) { return selects_class(selector, name); });
+}
+
+bool pod_in_scope(std::string_view scope, const json::object* selector, const json::object& pod) {
   static const json::object none;
   auto* spec = api::object_at(pod, {"spec"});
   auto best_effort = strategy::qos_class(spec ? *spec : none) == "BestEffort";
@@ -92,15 +143,7 @@ bool in_scope(std::string_view scope, const json::object* selector, const json::
           }
     return false;
   }
-  if (scope != "PriorityClass") return false;
-  auto name = api::string_at(pod, {"spec", "priorityClassName"});
-  auto operation = selector ? api::string_at(*selector, {"operator"}) : "Exists";
-  if (operation == "Exists") return !name.empty();
-  if (operation == "DoesNotExist") return name.empty();
-  auto* values = selector ? api::array_at(*selector, {"values"}) : nullptr;
-  bool listed = values && std::any_of(values->begin(), values->end(),
-                                      [&](const json::value& v) { return v.is_string() && v.get_string() == name; });
-  return operation == "In" ? listed : operation == "NotIn" && !listed;
+  return scope == "PriorityClass" && selects_class(selector, api::string_at(pod, {"spec", "priorityClassName"}));
 }
 
 /// What a quota limits and each container has to say. Empty, or the text of what is missing.
@@ -122,9 +165,26 @@ std::string missing_amounts(const json::object& pod, const resource_amounts& har
 }
 
 bool covered(const request& req) {
-  if (req.ns.empty() || !req.object || !req.subresource.empty()) return false;
+  if (req.ns.empty() || !req.object) return false;
+  if (!req.subresource.empty()) return resizes_pod(req);
   if (req.what == operation::create) return true;
-  return req.what == operation::update && (is(req.resource, "services") || is(req.resource, "persistentvolumeclaims"));
+  if (req.what != operation::update) return false;
+  // Setting a deadline moves a pod into the Terminating scope.
+  auto has_deadline = [](const json::object& pod) { return api::find(pod, {"spec", "activeDeadlineSeconds"}); };
+  if (is(req.resource, "pods")) return req.old && has_deadline(*req.object) && !has_deadline(*req.old);
+  return is(req.resource, "services") || is(req.resource, "persistentvolumeclaims");
+}
+
+/// What a write adds to one quota. An update that moves an object into the quota's scope is charged in full.
+resource_amounts added_usage(const request& req, const api::object& quota) {
+  auto delta = usage_of(req.resource, *req.object, req.now);
+  if (req.what != operation::update || !req.old || !in_scopes(quota.body(), req.resource, *req.old)) return delta;
+  for (auto& [name, amount] : usage_of(req.resource, *req.old, req.now)) {
+    auto& left = delta[name];
+    left -= amount;
+    if (left.negative()) left = {};
+  }
+  return delta;
 }
 
 json::object charged_body(const api::object& quota, const resource_amounts& used) {
@@ -143,7 +203,8 @@ resource_amounts usage_of(const api::group_resource& type, const json::object& b
   if (type.group.empty() && type.resource != "pods" &&
       std::find(named_counts.begin(), named_counts.end(), type.resource) != named_counts.end())
     out[type.resource] = one();
-  if (is(type, "pods")) add_pod(out, body, now);
+  if (is(type, "pods") && may_be_resized(body)) add_pod(out, with_held_resources(body), now);
+  else if (is(type, "pods")) add_pod(out, body, now);
   if (is(type, "services")) add_service(out, body);
   if (is(type, "persistentvolumeclaims")) add_claim(out, body);
   return out;
@@ -170,7 +231,8 @@ bool in_scopes(const json::object& quota, const api::group_resource& type, const
        *selectors = api::array_at(quota, {"spec", "scopeSelector", "matchExpressions"});
   bool scoped = (scopes && !scopes->empty()) || (selectors && !selectors->empty());
   if (!scoped) return true;
-  if (!is(type, "pods")) return false;
+  if (!is(type, "pods") && !is(type, "persistentvolumeclaims")) return false;
+  auto* in_scope = is(type, "pods") ? pod_in_scope : claim_in_scope;
   if (scopes)
     for (auto& scope : *scopes)
       if (!scope.is_string() || !in_scope(scope.get_string(), nullptr, body)) return false;
@@ -184,13 +246,6 @@ bool in_scopes(const json::object& quota, const api::group_resource& type, const
 api::result<std::vector<quota_charge>> charge_quota(const request& req, const lookup& view) {
   std::vector<quota_charge> charges;
   if (!covered(req)) return charges;
-  auto delta = usage_of(req.resource, *req.object, req.now);
-  if (req.what == operation::update && req.old)
-    for (auto& [name, amount] : usage_of(req.resource, *req.old, req.now)) {
-      auto& left = delta[name];
-      left -= amount;
-      if (left.negative()) left = {};
-    }
   for (auto& quota : view.list(types::quotas, req.ns)) {
     if (!in_scopes(quota->body(), req.resource, *req.object)) continue;
     auto hard = read_amounts(api::object_at(quota->status(), {"hard"})),
@@ -200,7 +255,7 @@ api::result<std::vector<quota_charge>> charge_quota(const request& req, const lo
         return refuse(req, fmt::format("failed quota: {}: must specify {}", quota->name(), missing));
     resource_amounts requested, next, exceeded_request, exceeded_used, exceeded_hard;
     std::string unknown;
-    for (auto& [name, amount] : delta) {
+    for (auto& [name, amount] : added_usage(req, *quota)) {
       auto limit = hard.find(name);
       if (limit == hard.end()) continue;
       if (!used.contains(name)) unknown += (unknown.empty() ? "" : ",") + name;

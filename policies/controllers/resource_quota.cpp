@@ -45,6 +45,22 @@ bool lowers(const json::object* before, const admission::resource_amounts& used)
   });
 }
 
+/// True if the pod has left the NotTerminating scope, or if a resize has lowered its usage.
+bool pod_update_frees(const api::object& before, const api::object& after) {
+  if (api::int_at(after.body(), {"metadata", "generation"}) <= 1) return false;
+  if (before.spec().contains("activeDeadlineSeconds") != after.spec().contains("activeDeadlineSeconds")) return true;
+  const api::group_resource pod_type{"", "pods"};
+  auto left = admission::usage_of(pod_type, after.body(), {});
+  return std::ranges::any_of(admission::usage_of(pod_type, before.body(), {}),
+                             [&](auto& had) { return left[had.first] < had.second; });
+}
+
+/// The VolumeAttributesClasses in a PVC's status, which decide its quota scopes together with the spec.
+std::pair<std::string_view, std::string_view> attributes_classes(const api::object& claim) {
+  return {api::string_at(claim.status(), {"currentVolumeAttributesClassName"}),
+          api::string_at(claim.status(), {"modifyVolumeStatus", "targetVolumeAttributesClassName"})};
+}
+
 } // namespace
 
 bool frees_quota(const api::group_resource& type, const api::object* before, const api::object* after) {
@@ -55,10 +71,10 @@ bool frees_quota(const api::group_resource& type, const api::object* before, con
     auto phase = api::string_at(pod.status(), {"phase"});
     return phase == "Succeeded" || phase == "Failed";
   };
-  if (type.resource == "pods") return ended(*after) && !ended(*before);
-  if (type.resource == "services" || type.resource == "persistentvolumeclaims")
-    return !api::semantically_equal(before->spec(), after->spec());
-  return false;
+  if (type.resource == "pods") return (ended(*after) && !ended(*before)) || pod_update_frees(*before, *after);
+  if (type.resource != "services" && type.resource != "persistentvolumeclaims") return false;
+  return !api::semantically_equal(before->spec(), after->spec()) ||
+         attributes_classes(*before) != attributes_classes(*after);
 }
 
 plan plan_resource_quota(const resource_quota_view& view, const api::object_key& key, api::time_point now) {

@@ -7,8 +7,9 @@ namespace troupe::policies::validation {
 
 namespace {
 
-constexpr std::array<std::string_view, 6> scopes{"Terminating",   "NotTerminating", "BestEffort",
-                                                 "NotBestEffort", "PriorityClass",  "CrossNamespacePodAffinity"};
+constexpr std::array<std::string_view, 7> scopes{"Terminating",          "NotTerminating", "BestEffort",
+                                                 "NotBestEffort",        "PriorityClass",  "CrossNamespacePodAffinity",
+                                                 "VolumeAttributesClass"};
 
 bool known(std::string_view scope) {
   for (auto one : scopes)
@@ -16,8 +17,9 @@ bool known(std::string_view scope) {
   return false;
 }
 
-/// Best-effort pods have nothing but their number; the other scopes are of pods too.
+/// Whether a quota with this scope may limit the resource.
 bool fits(std::string_view scope, std::string_view resource) {
+  if (scope == "VolumeAttributesClass") return resource == "persistentvolumeclaims" || resource == "requests.storage";
   if (scope == "BestEffort") return resource == "pods";
   for (auto one : {"pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"})
     if (resource == one) return true;
@@ -56,7 +58,7 @@ void check_selector(report& out, const json::object& spec) {
     auto* values = api::array_at(requirement, {"values"});
     bool has_values = values && !values->empty();
     if (!known(scope)) out.invalid(at / "scopeName", scope, "unsupported scope");
-    if (scope != "PriorityClass" && known(scope) && operation != "Exists")
+    if (scope != "PriorityClass" && scope != "VolumeAttributesClass" && known(scope) && operation != "Exists")
       out.invalid(at / "operator", operation,
                   "must be 'Exist' when scope is any of ResourceQuotaScopeTerminating, "
                   "ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or "

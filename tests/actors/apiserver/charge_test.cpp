@@ -66,6 +66,47 @@ TEST_F(charge_test, concurrent_creations_stop_exactly_at_the_limit) {
   EXPECT_EQ(used("configmaps"), "11");
 }
 
+TEST_F(charge_test, a_resize_is_charged_and_bounded) {
+  start_counting(R"({"cpu":"800m"})");
+  ASSERT_EQ(call(create(admin(), ranges, object(R"({"metadata":{"namespace":"a","name":"l"},"spec":{"limits":[
+    {"type":"Container","min":{"cpu":"50m"}}]}})"))).code, 201);
+  pass(1s);
+  auto sized = [](const std::string& cpu) { return pod("x", R"({"requests":{"cpu":")" + cpu + R"("}})"); };
+  ASSERT_EQ(call(create(admin(), pods, object(sized("300m")))).code, 201);
+  auto resize = [&](const std::string& cpu) {
+    auto body = call(get(admin(), pods, {"a", "x"})).object->body();
+    body.at("spec").at("containers").at(0).at("resources").at("requests").at("cpu") = cpu;
+    return call(update(admin(), pods, std::move(body), "resize"));
+  };
+  EXPECT_EQ(resize("900m").message(),
+            "pods \"x\" is forbidden: exceeded quota: q, requested: cpu=600m, used: cpu=300m, limited: cpu=800m");
+  EXPECT_EQ(resize("10m").message(),
+            "pods \"x\" is forbidden: minimum cpu usage per Container is 50m, but request is 10m");
+  EXPECT_EQ(resize("800m").code, 200);
+  EXPECT_EQ(used("cpu"), "800m");
+  EXPECT_EQ(resize("100m").code, 200);
+  pass(2s);
+  EXPECT_EQ(used("cpu"), "100m");
+}
+
+TEST_F(charge_test, a_deadline_moves_a_pod_to_the_terminating_scope) {
+  start_counting(R"({"pods":"2"},"scopes":["NotTerminating"])");
+  ASSERT_EQ(call(create(admin(), quotas, object(R"({"metadata":{"namespace":"a","name":"t"},"spec":{"hard":{"pods":"1"},
+    "scopeSelector":{"matchExpressions":[{"scopeName":"Terminating","operator":"Exists"}]}}})"))).code, 201);
+  pass(1s);
+  for (auto* name : {"x", "y"}) ASSERT_EQ(call(create(admin(), pods, object(pod(name)))).code, 201);
+  auto set_deadline = [&](const char* name) {
+    auto body = call(get(admin(), pods, {"a", name})).object->body();
+    body.at("spec").as_object()["activeDeadlineSeconds"] = 3600;
+    return call(update(admin(), pods, std::move(body)));
+  };
+  EXPECT_EQ(set_deadline("x").code, 200);
+  EXPECT_EQ(set_deadline("y").message(),
+            "pods \"y\" is forbidden: exceeded quota: t, requested: pods=1, used: pods=1, limited: pods=1");
+  pass(2s);
+  EXPECT_EQ(used("pods"), "1");
+}
+
 TEST_F(charge_test, a_dry_run_is_checked_but_not_charged) {
   start_counting(R"({"pods":"1"})");
   auto dry = [&](const std::string& name) {

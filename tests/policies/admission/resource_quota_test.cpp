@@ -86,6 +86,28 @@ TEST(resource_quota, scopes_choose_pods) {
   EXPECT_FALSE(in_scopes(quota("{}", "{}", R"({"scopes":["BestEffort"]})")->body(), {"", "configmaps"}, parse("{}")));
 }
 
+TEST(resource_quota, a_container_counts_with_its_old_size_until_a_resize_is_applied) {
+  auto pod = parse(R"({"metadata":{"generation":2},"spec":{"containers":[{"name":"c",
+"resources":{"requests":{"cpu":"100m","memory":"2Gi"},"limits":{"cpu":"200m"}}}]},"status":{"containerStatuses":[
+{"name":"c","resources":{"requests":{"cpu":"500m","memory":"1Gi"},"limits":{"cpu":"1"}}}]}})");
+  EXPECT_EQ(text_of(usage_of({"", "pods"}, pod, {})),
+            "count/pods=1,cpu=500m,limits.cpu=1,memory=2Gi,pods=1,requests.cpu=500m,requests.memory=2Gi");
+}
+
+TEST(resource_quota, a_pvc_is_in_the_scopes_of_its_old_and_new_attributes_class) {
+  auto selected = [](const std::string& name, std::string_view claim) {
+    auto spec = R"({"scopeSelector":{"matchExpressions":[{"scopeName":"VolumeAttributesClass","operator":"In",
+"values":[")" + name + R"("]}]}})";
+    return in_scopes(quota("{}", "{}", spec)->body(), {"", "persistentvolumeclaims"}, parse(claim));
+  };
+  constexpr std::string_view modified =
+      R"({"spec":{"volumeAttributesClassName":"gold"},"status":{"currentVolumeAttributesClassName":"silver"}})";
+  EXPECT_TRUE(selected("gold", modified));
+  EXPECT_TRUE(selected("silver", modified));
+  EXPECT_FALSE(selected("bronze", modified));
+  EXPECT_FALSE(selected("gold", "{}"));
+}
+
 TEST(resource_quota, an_update_is_charged_for_the_difference) {
   world w;
   w.about("", "services", "Service");
