@@ -125,6 +125,17 @@ json::value with_last_applied(json::value object) {
   return object;
 }
 
+json::value without_null_members(json::value object) {
+  if (auto* items = object.if_array())
+    for (auto& item : *items)
+      item = without_null_members(std::move(item));
+  if (!object.is_object()) return object;
+  json::object kept;
+  for (auto& member : object.get_object())
+    if (!member.value().is_null()) kept[member.key()] = without_null_members(std::move(member.value()));
+  return kept;
+}
+
 json::value inherited_fields(view object, std::string_view manager) {
   json::array kept;
   json::value inherited = json::object();

@@ -25,6 +25,9 @@ struct object_patch {
 /// The object with itself in the annotation that the next apply compares with.
 [[nodiscard]] json::value with_last_applied(json::value object);
 
+/// The object without members whose value is null, at any depth. Null items of lists stay.
+[[nodiscard]] json::value without_null_members(json::value object);
+
 /// The object's managedFields with those of client-side apply given to the server-side `manager`, so that it can remove
 /// them; null if there are none.
 [[nodiscard]] json::value inherited_fields(view object, std::string_view manager);

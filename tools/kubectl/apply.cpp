@@ -40,11 +40,12 @@ void apply_on_server(session& s, item& what, int attempts = 5) {
 }
 
 void create_applied(session& s, item& what, const json::value& modified) {
+  // In an update, null removes a key. On creation the server would read it as a zero value, such as a quota of 0.
+  const auto object = without_null_members(modified);
   try {
     what.object =
-        s.offline()
-            ? modified
-            : s.server().send("POST", s.write_path(what.type.path(what.ns), client_side_manager, true), modified);
+        s.offline() ? object
+                    : s.server().send("POST", s.write_path(what.type.path(what.ns), client_side_manager, true), object);
   } catch (const failure& why) {
     throw why.during("creating", what.source);
   }

@@ -22,6 +22,11 @@ TEST(KubectlThreeWay, RemovesOnlyWhatWasApplied) {
   EXPECT_TRUE(three_way_patch(original, original, original).empty());
 }
 
+TEST(KubectlThreeWay, NullMembersAreLeftOutAtAnyDepth) {
+  EXPECT_EQ(without_null_members(pod_with("{hostname: null, containers: [{name: a, tty: null, args: [null]}]}")),
+            pod_with("{containers: [{name: a, args: [null]}]}"));
+}
+
 TEST(KubectlThreeWay, AVolumeKeepsOneSource) {
   const auto current = pod_with("{volumes: [{name: v, emptyDir: {}}]}"),
              modified = pod_with("{volumes: [{name: v, secret: {}}]}");
