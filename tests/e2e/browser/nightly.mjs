@@ -96,6 +96,27 @@ export async function yaml_is_checked_at_the_line_and_keeps_what_others_change(w
   assert.deepEqual([metadata.labels.by, spec.replicas], ["another", 2]);
 }
 
+export async function yaml_merges_concurrent_changes_of_a_list_or_reports_a_conflict(world) {
+  const ns = await namespace(world, "merging");
+  await deploy(world, ns, "web", 0);
+  const container = async () => (await world.api("GET", deployments(ns, "web"))).spec.template.spec.containers[0];
+  const page = await world.open(`/object/deployments.apps/${ns}/web?tab=yaml`);
+  const editWhileImageChanges = async (from, to, otherImage) => {
+    await until("the current version", async () => (await editor(page).inputValue()).includes(from));
+    await editor(page).fill((await editor(page).inputValue()).replace(from, to));
+    const containers = [{ ...(await container()), image: otherImage }];
+    await world.api("PATCH", deployments(ns, "web"), { spec: { template: { spec: { containers } } } });
+    await press(page, "Save");
+  };
+  await editWhileImageChanges("/dev/termination-log", "/tmp/last-words", "app:2");
+  await sees(page, "Saved");
+  const merged = await container();
+  assert.deepEqual([merged.image, merged.terminationMessagePath], ["app:2", "/tmp/last-words"]);
+  await editWhileImageChanges("image: app:2", "image: app:3", "app:4");
+  await sees(page.getByRole("alert"), /Conflict: .*image/);
+  assert.equal((await container()).image, "app:4");
+}
+
 export async function a_file_of_which_a_part_is_refused_can_be_mended(world) {
   const ns = await namespace(world, "files");
   const page = await world.open(`/create?ns=${ns}`);

@@ -64,11 +64,11 @@ export function writeOptions(dryRun: boolean): string {
   return `?fieldManager=troupe-dashboard&fieldValidation=Strict${dryRun ? "&dryRun=All" : ""}`;
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
+export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The merge patch from one value to another: what others change meanwhile in other fields stays. */
+/** The merge patch from one value to another. It replaces changed lists as a whole. */
 export function changeBetween(before: unknown, after: unknown): unknown {
   if (!isRecord(before) || !isRecord(after)) return after;
   const changed = Object.keys({ ...before, ...after }).filter(

@@ -1,7 +1,8 @@
 import { useState } from "preact/hooks";
 import { get } from "../../api/http";
 import { kindNamed, nameOf, pathOf } from "../../api/kinds";
-import { changeBetween, patch, writeOptions, type Place, type Thing } from "../../api/objects";
+import { saveEdit } from "../../api/edit";
+import type { Place, Thing } from "../../api/objects";
 import { podsQuery } from "../../api/pods";
 import { historyIn } from "../../api/revisions";
 import { pods } from "../../api/rights";
@@ -54,7 +55,7 @@ function Yaml({ place, thing }: { place: Place; thing: Thing }) {
       change={(text) => setDraft({ base: current.base, text })}
       action={mayEdit ? t("save") : undefined}
       touched={draft !== undefined}
-      write={(edited, dryRun) => patch(place, changeBetween(current.base, edited), "", writeOptions(dryRun))}
+      write={(edited, dryRun) => saveEdit(place, current.base, edited, dryRun)}
       done={() => {
         tell(t("saved"));
         setDraft(undefined);
