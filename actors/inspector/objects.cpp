@@ -1,5 +1,6 @@
 #include "actors/base/error.hpp"
 #include "actors/inspector/asked.hpp"
+#include "policies/inspection/checks.hpp"
 #include "policies/inspection/follow.hpp"
 #include "policies/inspection/gather.hpp"
 
@@ -94,9 +95,16 @@ void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
 void inspector_state::tell_reasons(const inquiry& i) {
   if (!i.found) return refuse(*i.x, status_of(i.found.error()));
   json::array out;
-  for (auto& r : inspection::why(*i.found))
+  const auto reasons = inspection::why(*i.found);
+  for (auto& r : reasons)
     out.push_back(json::object{{"object", r.object}, {"reason", r.code}, {"message", r.text}});
-  respond(*i.x, 200, {{"object", inspection::name_of(i.found->object)}, {"reasons", std::move(out)}});
+  const auto scope = inspection::scope_of_checks(i.found->object);
+  respond(*i.x, 200,
+          {{"object", inspection::name_of(i.found->object)},
+           {"reasons", std::move(out)},
+           {"checked", scope.checked},
+           {"notChecked", scope.not_checked},
+           {"healthy", scope.has_rules && inspection::settled(i.found->object) && reasons.empty()}});
 }
 
 void inspector_state::tell_way(const std::shared_ptr<inquiry>& i) {

@@ -81,7 +81,7 @@ def test_why_and_follow_tell_what_components_say(c):
         k = fleet.kubectl(host)
         k.run("create", "deployment", "web", "--image=i:1", "--replicas=2")
         k.run("rollout", "status", "deployment/web", "--timeout=90s")
-        expect_equal(fleet.of(host, "inspect", "why", "deploy/web"), "Nothing blocks deployment/web.\n")
+        expect_in("deployment/web: no problem found.\nChecked: ", fleet.of(host, "inspect", "why", "deploy/web"))
         def complete():  # Events are written apart from what they tell of.
             way = inspect(fleet, host, "follow", "deploy/web")
             told = [s["what"] for s in way]

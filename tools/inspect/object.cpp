@@ -1,3 +1,4 @@
+#include "policies/inspection/checks.hpp"
 #include "policies/inspection/table.hpp"
 #include "tools/inspect/gather.hpp"
 #include "tools/inspect/output.hpp"
@@ -37,7 +38,7 @@ int show_why(const inspect_settings& s) {
     return 0;
   }
   if (reasons.empty()) {
-    fmt::print("Nothing blocks {}.\n", inspection::name_of(e->object));
+    fmt::print("{}", inspection::no_reasons_text(e->object));
     return 0;
   }
   inspection::cells rows{{"OBJECT", "REASON", "MESSAGE"}};

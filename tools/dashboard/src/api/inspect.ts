@@ -9,6 +9,10 @@ export interface OfNodes<Told> {
 
 export interface Why {
   reasons: { object: string; reason: string; message: string }[];
+  /** These three are missing in responses of older servers. */
+  checked?: string;
+  notChecked?: string;
+  healthy?: boolean;
 }
 
 /** What is wrong with a pod is the cause of what is wrong with its owners, and goes first. */

@@ -24,7 +24,15 @@ function Reasons({ place, thing }: { place: Place; thing: Thing }) {
   );
   if (code === 403) return <p class="faint">{t("whyRefused")}</p>;
   if (!value || (!value.reasons.length && !thing.status)) return null;
-  if (!value.reasons.length) return <p class="callout good">{t("nothingBlocks")}</p>;
+  if (!value.reasons.length) {
+    if (!value.checked) return null;
+    return (
+      <p class={value.healthy ? "callout good" : "callout"}>
+        {value.healthy && <b>{t("noProblemFound")} </b>}
+        {t("checked", value.checked)} {t("notChecked", value.notChecked ?? "")}
+      </p>
+    );
+  }
   return (
     <section class="callout busy reasons">
       <h2>{t("whyNot")}</h2>
