@@ -103,6 +103,9 @@ export async function yaml_merges_concurrent_changes_of_a_list_or_reports_a_conf
   const page = await world.open(`/object/deployments.apps/${ns}/web?tab=yaml`);
   const editWhileImageChanges = async (from, to, otherImage) => {
     await until("the current version", async () => (await editor(page).inputValue()).includes(from));
+    // The first key starts a draft, which no longer follows the server.
+    await editor(page).press("Control+End");
+    await editor(page).press("Enter");
     await editor(page).fill((await editor(page).inputValue()).replace(from, to));
     const containers = [{ ...(await container()), image: otherImage }];
     await world.api("PATCH", deployments(ns, "web"), { spec: { template: { spec: { containers } } } });
