@@ -47,6 +47,9 @@ static int confine(void) {
 }
 
 /* Signals are waited for instead of handled: a handler would need a return trampoline. */
+#if defined(__x86_64__)
+__attribute__((force_align_arg_pointer)) /* No call has aligned the stack as the compiler assumes. */
+#endif
 void _start(void) {
   unsigned long set = (1ul << (2 - 1)) | (1ul << (15 - 1)) | (1ul << (17 - 1)); /* INT, TERM, CHLD */
   call(SYS_rt_sigprocmask, 0 /* SIG_BLOCK */, (long)&set, 0, sizeof set, 0);
