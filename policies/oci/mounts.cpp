@@ -98,14 +98,9 @@ json::array spec_mounts(const container_config& container, const sandbox_files& 
 }
 
 std::string root_propagation(const std::vector<mount_point>& mounts) {
-  auto strongest = propagation::none;
-  for (auto& m : mounts) strongest = std::max(strongest, m.spread);
-  switch (strongest) {
-    case propagation::none: return "private";
-    case propagation::host_to_container: return "rslave";
-    case propagation::bidirectional: return "rshared";
-  }
-  return "private";
+  // Anything weaker than "rslave" leaves nested mounts shared, so mounts of the container could reach the host.
+  const bool shared = std::ranges::any_of(mounts, [](auto& m) { return m.spread == propagation::bidirectional; });
+  return shared ? "rshared" : "rslave";
 }
 
 } // namespace troupe::policies::oci

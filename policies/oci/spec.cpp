@@ -33,12 +33,13 @@ json::array environment(const spec_input& in) {
   set("PATH", std::string(default_path));
   if (in.container.tty) set("TERM", "xterm");
   if (!in.pod.hostname.empty()) set("HOSTNAME", in.pod.hostname);
+  const std::map<std::string, std::string> defaults(list.begin(), list.end());
   for (auto& line : in.image.env) {
     auto eq = line.find('=');
-    if (eq == std::string::npos) // A name without a value unsets the variable.
-      std::erase_if(list, [&](auto& e) { return e.first == line; });
-    else
+    if (eq != std::string::npos)
       set(line.substr(0, eq), line.substr(eq + 1));
+    else if (defaults.contains(line)) // A name without a value unsets a default.
+      std::erase_if(list, [&](auto& e) { return e.first == line; });
   }
   for (auto& [name, value] : in.container.env) set(name, value);
   json::array out;

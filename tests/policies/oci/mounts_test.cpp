@@ -51,7 +51,7 @@ TEST(mounts, options_follow_the_mount) {
   EXPECT_EQ(options(all, "/slave"), R"(["rbind","rslave","rw"])");
   EXPECT_EQ(options(all, "/shared"), R"(["rbind","rshared","rw"])");
   EXPECT_EQ(root_propagation(c.mounts), "rshared");
-  EXPECT_EQ(root_propagation({}), "private");
+  EXPECT_EQ(root_propagation({}), "rslave");
 }
 
 TEST(mounts, nothing_of_an_image_is_executed) {

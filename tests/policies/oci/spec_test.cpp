@@ -48,7 +48,7 @@ TEST(spec, command_and_args_combine_with_the_image_as_kubernetes_says) {
 
 TEST(spec, the_environment_starts_with_the_image_and_later_values_win) {
   auto in = input();
-  in.image.env = {"PATH=/bin", "A=image", "EMPTY=", "GONE=1", "GONE"};
+  in.image.env = {"PATH=/bin", "A=image", "EMPTY=", "A", "NO_VALUE"};
   in.container.env = {{"A", "pod"}, {"B", "1"}, {"B", "2"}};
   in.container.tty = true;
   EXPECT_EQ(show(spec(in), {"process", "env"}),
