@@ -1,39 +1,58 @@
 #include "net/nftables/client.hpp"
+#include "net/process/process.hpp"
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
+#include <fmt/format.h>
+#include <limits>
 #include <linux/capability.h>
-#include <nftables/libnftables.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 namespace troupe::net::nftables {
 
-void client::close::operator()(nft_ctx* c) const noexcept { nft_ctx_free(c); }
+namespace {
 
-client::client() : context_(nft_ctx_new(NFT_CTX_DEFAULT)) {
-  if (!context_) return;
-  nft_ctx_buffer_output(context_.get());
-  nft_ctx_buffer_error(context_.get());
+constexpr std::chrono::minutes nft_timeout{5};
+constexpr std::size_t nft_error_bytes_max = 2000; ///< nft repeats the failed command, which can be megabytes long
+
+tl::expected<std::string, std::string> run_nft(std::vector<std::string> argv) {
+  auto done = process::run(
+      {.argv = std::move(argv), .limit = nft_timeout, .output_limit = std::numeric_limits<std::size_t>::max()});
+  if (done.ok()) return std::move(done.out);
+  if (done.timed_out) return tl::unexpected(fmt::format("nft did not finish in {} minutes", nft_timeout.count()));
+  if (done.code < 0) return tl::unexpected("cannot run nft (package nftables): " + done.err);
+  if (done.err.empty()) return tl::unexpected(fmt::format("nft exited with status {}", done.code));
+  // Skip the name of the input file, which differs from call to call.
+  const auto begin = done.err.find("Error: ");
+  return tl::unexpected(done.err.substr(begin == std::string::npos ? 0 : begin, nft_error_bytes_max));
 }
 
-client::~client() = default;
+} // namespace
 
+/// The commands are passed in a file. Through a pipe, nft would commit the first part of a transaction if this process
+/// were killed while writing it.
 tl::expected<std::string, std::string> client::run(const std::string& commands) {
-  if (!context_) return tl::unexpected(std::string("no context of libnftables"));
-  auto failed = nft_run_cmd_from_buffer(context_.get(), commands.c_str()) != 0;
-  std::string output = nft_ctx_get_output_buffer(context_.get());
-  std::string error = nft_ctx_get_error_buffer(context_.get());
-  if (!failed) return output;
-  return tl::unexpected(error.empty() ? std::string(std::strerror(errno)) : error);
+  auto failed = [](std::string_view reason) {
+    return tl::unexpected(fmt::format("cannot pass commands to nft: {}", reason));
+  };
+  process::fd file(::memfd_create("nft-commands", MFD_CLOEXEC));
+  if (!file) return failed(std::strerror(errno));
+  const auto text = commands + '\n';
+  for (std::string_view rest = text; !rest.empty();) {
+    const auto written = ::write(file.number(), rest.data(), rest.size());
+    if (written < 0) return failed(std::strerror(errno));
+    rest.remove_prefix(static_cast<std::size_t>(written));
+  }
+  std::error_code error;
+  const auto self = std::filesystem::read_symlink("/proc/self", error);
+  if (error) return failed(error.message());
+  return run_nft({"nft", "--file", fmt::format("/proc/{}/fd/{}", self.string(), file.number())});
 }
 
 tl::expected<std::string, std::string> client::list_rules() {
-  if (!context_) return tl::unexpected(std::string("no context of libnftables"));
-  auto flags = nft_ctx_output_get_flags(context_.get());
-  nft_ctx_output_set_flags(context_.get(), flags | NFT_CTX_OUTPUT_HANDLE | NFT_CTX_OUTPUT_TERSE);
-  auto out = run("list ruleset");
-  nft_ctx_output_set_flags(context_.get(), flags);
-  return out;
+  return run_nft({"nft", "--handle", "--terse", "list", "ruleset"});
 }
 
 bool permitted() noexcept {
