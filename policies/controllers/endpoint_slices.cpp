@@ -62,16 +62,18 @@ json::object endpoint(const api::object& service, const backend& b, json::array 
 std::map<group_key, endpoints> wanted_endpoints(const endpoint_slices_view& view, const api::object& service) {
   std::map<group_key, endpoints> out;
   auto backends = service_backends(service, view.pods, terminating::included);
-  for (auto& family : families(service))
+  for (auto& family : families(service)) {
+    std::map<const std::vector<backend_port>*, endpoints*> groups;
     for (auto& b : backends) {
       json::array addresses;
       for (auto ip : pod_ips(*b.pod))
         if (family_of(ip) == family) addresses.push_back(json::value(ip));
       if (addresses.empty()) continue;
-      auto ports = b.ports;
-      std::ranges::sort(ports);
-      out[{family, std::move(ports)}].emplace(b.pod->uid(), endpoint(service, b, std::move(addresses), view.nodes));
+      auto& group = groups[b.ports.get()];
+      if (!group) group = &out[{family, *b.ports}];
+      group->emplace(b.pod->uid(), endpoint(service, b, std::move(addresses), view.nodes));
     }
+  }
   return out;
 }
 

@@ -22,7 +22,7 @@ bool is_own(const api::object& endpoints) {
 /// A pod that serves none of the ports is no endpoint. Only headless services may do without ports.
 bool serves(const api::object& service, const backend& b) {
   auto* ports = api::array_at(service.spec(), {"ports"});
-  if (ports && !ports->empty()) return !b.ports.empty();
+  if (ports && !ports->empty()) return !b.ports->empty();
   return string_at(service.spec(), {"clusterIP"}) == "None";
 }
 
@@ -63,13 +63,13 @@ json::array ports_of(const std::vector<backend_port>& ports) {
 json::array subsets_of(std::vector<backend>& backends, std::string_view service, bool& over_capacity) {
   std::ranges::stable_partition(backends, [](auto& b) { return b.ready; });
   over_capacity = backends.size() > endpoints_addresses_max;
-  std::map<std::vector<backend_port>, subset> by_ports;
+  using port_list = const std::vector<backend_port>*;
+  auto before = [](port_list a, port_list b) { return a != b && *a < *b; };
+  std::map<port_list, subset, decltype(before)> by_ports;
   std::size_t count = 0;
   for (auto& b : backends) {
     if (count++ == endpoints_addresses_max) break;
-    auto ports = b.ports;
-    std::ranges::sort(ports);
-    auto& s = by_ports[std::move(ports)];
+    auto& s = by_ports[b.ports.get()];
     (b.ready ? s.ready : s.not_ready).push_back(&b);
   }
   json::array out;
@@ -77,7 +77,7 @@ json::array subsets_of(std::vector<backend>& backends, std::string_view service,
     json::object one;
     if (!s.ready.empty()) one["addresses"] = addresses(s.ready, service);
     if (!s.not_ready.empty()) one["notReadyAddresses"] = addresses(s.not_ready, service);
-    if (!ports.empty()) one["ports"] = ports_of(ports);
+    if (!ports->empty()) one["ports"] = ports_of(*ports);
     out.push_back(std::move(one));
   }
   return out;

@@ -1,6 +1,8 @@
 #include "policies/controllers/service_backends.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/controllers/pods.hpp"
+#include <algorithm>
+#include <map>
 
 namespace troupe::policies::controllers {
 
@@ -28,8 +30,36 @@ std::vector<backend_port> ports_at(const api::object& service, const api::object
       out.push_back({std::string(string_at(p, {"name"})), number, std::string(string_at(p, {"protocol"}, "TCP")),
                      std::string(string_at(p, {"appProtocol"}))});
     }
+  std::ranges::sort(out);
   return out;
 }
+
+/// Computes the ports of a Service once for all pods that declare the same named ports.
+class shared_ports {
+public:
+  using list = std::shared_ptr<const std::vector<backend_port>>;
+
+  list of(const api::object& service, const api::object& pod) {
+    std::vector<declared_port> declared;
+    for (auto member : {"containers", "initContainers"})
+      if (auto* containers = array_at(pod.spec(), {member}))
+        for (auto& container : *containers)
+          if (auto* ports = array_at(container, {"ports"}))
+            for (auto& p : *ports)
+              if (auto name = string_at(p, {"name"}); !name.empty())
+                declared.emplace_back(name, string_at(p, {"protocol"}, "TCP"), int_at(p, {"containerPort"}));
+    auto& known = by_declared_[std::move(declared)];
+    if (known) return known;
+    auto [distinct, fresh] = by_value_.try_emplace(ports_at(service, pod));
+    if (fresh) distinct->second = std::make_shared<const std::vector<backend_port>>(distinct->first);
+    return known = distinct->second;
+  }
+
+private:
+  using declared_port = std::tuple<std::string_view, std::string_view, std::int64_t>;
+  std::map<std::vector<declared_port>, list> by_declared_;
+  std::map<std::vector<backend_port>, list> by_value_;
+};
 
 } // namespace
 
@@ -69,12 +99,13 @@ std::vector<backend> service_backends(const api::object& service, const api::obj
   auto selector = api::label_selector::from_map(*object_at(service.spec(), {"selector"}));
   bool publish_all = bool_at(service.spec(), {"publishNotReadyAddresses"});
   bool with_leaving = publish_all || pods_that_leave == terminating::included;
+  shared_ports ports;
   for_each_in(pods, std::string(service.ns()), [&](const api::object_ptr& pod) {
     if (pod_ip(*pod).empty() || is_finished(*pod) || (pod->deleting() && !with_leaving)) return;
     if (!selector.matches(pod->labels())) return;
     backend b;
     b.pod = pod;
-    b.ports = ports_at(service, *pod);
+    b.ports = ports.of(service, *pod);
     b.terminating = pod->deleting();
     b.serving = is_ready(*pod);
     b.ready = publish_all || (b.serving && !b.terminating);

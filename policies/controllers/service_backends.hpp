@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/object_table.hpp"
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,9 @@ struct backend_port {
 /// One pod behind a service.
 struct backend {
   api::object_ptr pod;
-  std::vector<backend_port> ports; ///< in the service's order; ports whose name the pod does not have are missing
+  /// Sorted; ports whose name the pod does not have are missing. Pods with equal ports have the same pointer, so that
+  /// the cost of a Service is that of its ports plus its pods, not their product.
+  std::shared_ptr<const std::vector<backend_port>> ports;
   bool ready = false;              ///< the pod is ready, or the service publishes pods that are not
   bool serving = false;            ///< the pod is ready, going away or not
   bool terminating = false;

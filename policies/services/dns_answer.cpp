@@ -24,18 +24,19 @@ struct asking {
   std::string name; ///< as it was asked
   std::uint16_t type;
   dns_answer out{dns_outcome::no_name, {}, {}, {}};
+  std::set<std::pair<std::string, ipv4>> targets{}; ///< those in `out.additionals`
 
+  /// A message of 64 KiB holds fewer SRV records than this, so the response is truncated anyway.
+  [[nodiscard]] bool takes_servers() const { return asks(type, dns_type::srv) && out.answers.size() < 4096; }
   void address(ipv4 a) {
     out.outcome = dns_outcome::found;
     if (asks(type, dns_type::a)) out.answers.push_back({name, dns_type::a, a, 0, 0, {}});
   }
   void server(const std::string& target, ipv4 a, std::uint16_t port, std::uint16_t weight) {
     out.outcome = dns_outcome::found;
-    if (!asks(type, dns_type::srv)) return;
+    if (!takes_servers()) return;
     out.answers.push_back({name, dns_type::srv, 0, port, weight, target});
-    dns_record extra{target, dns_type::a, a, 0, 0, {}};
-    auto same = [&](const dns_record& r) { return r.name == extra.name && r.address == extra.address; };
-    if (std::none_of(out.additionals.begin(), out.additionals.end(), same)) out.additionals.push_back(std::move(extra));
+    if (targets.emplace(target, a).second) out.additionals.push_back({target, dns_type::a, a, 0, 0, {}});
   }
 };
 
@@ -59,8 +60,10 @@ void answer_service(asking& q, const dns_service& s, const std::string& full) {
       static_cast<std::uint16_t>(std::max<std::size_t>(1, 100 / std::max<std::size_t>(1, s.endpoints.size())));
   for (auto& e : s.endpoints) {
     q.address(e.address);
-    for (auto& p : e.ports)
+    for (auto& p : *e.ports) {
+      if (!q.takes_servers()) break;
       q.server(e.host + "." + full, e.address, p.number, weight);
+    }
   }
 }
 
@@ -72,8 +75,8 @@ void answer_port(asking& q, const dns_service& s, const std::string& full, const
   auto weight =
       static_cast<std::uint16_t>(std::max<std::size_t>(1, 100 / std::max<std::size_t>(1, s.endpoints.size())));
   for (auto& e : s.endpoints)
-    for (auto& p : e.ports)
-      if (p.key == key) q.server(e.host + "." + full, e.address, p.number, weight);
+    for (auto& p : std::ranges::equal_range(*e.ports, key, {}, &dns_port::key))
+      q.server(e.host + "." + full, e.address, p.number, weight);
 }
 
 /// `labels` are those before ".svc.<domain>".
@@ -96,10 +99,12 @@ void answer_below_svc(asking& q, const std::vector<std::string>& labels) {
   if (labels.size() == 2) return answer_service(q, s, full);
   if (labels.size() == 4) return answer_port(q, s, full, labels[0] + "." + labels[1]);
   if (labels.size() != 3) return;
+  std::set<const std::vector<dns_port>*> seen;
   for (auto& e : s.endpoints) {
     if (e.host == labels[0]) q.address(e.address);
+    if (!seen.insert(e.ports.get()).second) continue;
     // "_tcp.svc": nothing by itself, but names below it exist.
-    for (auto& p : e.ports)
+    for (auto& p : *e.ports)
       if (p.key.ends_with("." + labels[0])) q.out.outcome = dns_outcome::found;
   }
   for (auto& p : s.ports)

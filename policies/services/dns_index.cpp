@@ -36,7 +36,8 @@ std::string dashed(ipv4 address) {
 void add_endpoints(std::vector<dns_endpoint>& out, const api::object& slice) {
   auto* endpoints = api::array_at(slice.body(), {"endpoints"});
   if (!endpoints || api::string_at(slice.body(), {"addressType"}) != "IPv4") return;
-  auto ports = ports_of(api::array_at(slice.body(), {"ports"}));
+  auto ports = std::make_shared<std::vector<dns_port>>(ports_of(api::array_at(slice.body(), {"ports"})));
+  std::ranges::stable_sort(*ports, {}, &dns_port::key);
   for (auto& e : *endpoints) {
     auto* addresses = api::array_at(e, {"addresses"});
     if (!addresses || !api::bool_at(e, {"conditions", "ready"}, true)) continue;

@@ -23,7 +23,7 @@ struct dns_port {
 struct dns_endpoint {
   std::string host; ///< its hostname, or its address with dashes
   ipv4 address = 0;
-  std::vector<dns_port> ports;
+  std::shared_ptr<const std::vector<dns_port>> ports; ///< sorted by key; shared by the endpoints of one slice
 };
 
 /// What the DNS knows of one service.

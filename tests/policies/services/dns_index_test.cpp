@@ -12,8 +12,8 @@ TEST(dns_index_test, a_headless_service_has_its_ready_endpoints_by_host_name_or_
   ASSERT_EQ(s->endpoints.size(), 2u);
   EXPECT_EQ(s->endpoints[0].host, "10-1-0-1");
   EXPECT_EQ(s->endpoints[1].host, "db-0");
-  EXPECT_EQ(s->endpoints[1].ports[0].key, "_http._tcp");
-  EXPECT_EQ(s->endpoints[1].ports[0].number, 8080);
+  EXPECT_EQ(s->endpoints[1].ports->at(0).key, "_http._tcp");
+  EXPECT_EQ(s->endpoints[1].ports->at(0).number, 8080);
   EXPECT_FALSE(s->cluster_ip);
 }
 
