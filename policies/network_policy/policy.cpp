@@ -1,4 +1,5 @@
 #include "policies/network_policy/policy.hpp"
+#include "policies/validation/network_limits.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -100,6 +101,7 @@ policy read_policy(const api::object& object) {
   if (auto* document = api::object_at(object.spec(), {"podSelector"}))
     out.pods = api::label_selector::from_document(document).value_or(api::label_selector::nothing());
   auto* types = api::array_at(object.spec(), {"policyTypes"});
+  std::size_t budget = validation::network_product_max;
   for (auto way : directions) {
     auto* entries = api::array_at(object.spec(), {way == inbound ? "ingress" : "egress"});
     const api::json::value type(way == inbound ? "Ingress" : "Egress");
@@ -107,9 +109,17 @@ policy read_policy(const api::object& object) {
                                              : way == inbound || (entries && !entries->empty());
     if (!isolates) continue;
     auto& rules = out.rules[way].emplace();
-    if (entries)
-      for (auto& entry : *entries)
-        rules.push_back(read_rule(entry, way, object.ns()));
+    if (!entries) continue;
+    for (auto& entry : *entries) {
+      // Validation rejects such a policy, but an older one may be stored. Skipping a rule only allows less traffic.
+      const auto cost = validation::policy_rule_combinations(entry, way == inbound ? "from" : "to");
+      if (cost > budget) {
+        ++out.skipped_rules;
+        continue;
+      }
+      budget -= cost;
+      rules.push_back(read_rule(entry, way, object.ns()));
+    }
   }
   return out;
 }

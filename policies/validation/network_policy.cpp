@@ -1,5 +1,6 @@
 #include "policies/validation/kinds.hpp"
 #include "policies/validation/metadata.hpp"
+#include "policies/validation/network_limits.hpp"
 #include "policies/validation/template.hpp"
 
 namespace troupe::policies::validation {
@@ -80,6 +81,7 @@ void check_network_policy(report& out, const json::object& body) {
   check_label_selector(out, spec_at / "podSelector", api::object_at(*spec, {"podSelector"}));
   check_rules(out, *spec, "ingress", "from");
   check_rules(out, *spec, "egress", "to");
+  check_network_policy_size(out, body);
   auto at = spec_at / "policyTypes";
   auto* types = api::array_at(*spec, {"policyTypes"});
   if (types && types->size() > 2)

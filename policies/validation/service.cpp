@@ -1,6 +1,7 @@
 #include "policies/validation/service.hpp"
 #include "policies/validation/kinds.hpp"
 #include "policies/validation/metadata.hpp"
+#include "policies/validation/network_limits.hpp"
 #include "policies/validation/pod_spec.hpp"
 #include <fmt/format.h>
 #include <set>
@@ -204,6 +205,7 @@ void check_service(report& out, const json::object& body) {
   check_source_ranges(out, body, spec);
   check_balancer(out, spec);
   check_traffic(out, spec);
+  check_service_size(out, body);
 }
 
 void check_service_update(report& out, const json::object& body, const json::object& old) {

@@ -46,5 +46,18 @@ TEST(policy, ports_are_ranges_by_protocol) {
   EXPECT_TRUE(read.any_peer && !read.any_port);
 }
 
+TEST(policy, a_stored_rule_above_the_limit_allows_nothing) {
+  std::string peers = R"({"podSelector": {}})", ports = R"({"port": "web"})";
+  for (int i = 0; i < 100; ++i) {
+    peers += R"(, {"podSelector": {}})";
+    ports += R"(, {"port": "web"})";
+  }
+  auto found = read_policy(*policy_object(R"({"ingress": [{"from": [)" + peers + R"(], "ports": [)" + ports +
+                                          R"(]}, {"ports": [{"port": 80}]}]})"));
+  EXPECT_EQ(found.skipped_rules, 1u);
+  ASSERT_EQ(found.rules[inbound].value().size(), 1u);
+  EXPECT_TRUE(found.rules[inbound]->at(0).any_peer);
+}
+
 } // namespace
 } // namespace troupe::policies::network_policy

@@ -4,7 +4,7 @@ troupe_test(NAME policies_validation_test ALONE
           device_test.cpp difference_test.cpp disruption_budget_test.cpp
           endpoints_test.cpp environment_test.cpp event_test.cpp field_path_test.cpp flow_control_test.cpp formats_test.cpp ingress_test.cpp
           job_policies_test.cpp job_status_test.cpp job_test.cpp limit_range_test.cpp metadata_test.cpp mount_test.cpp
-          namespace_test.cpp network_policy_test.cpp node_test.cpp object_class_test.cpp options_test.cpp
+          namespace_test.cpp network_limits_test.cpp network_policy_test.cpp node_test.cpp object_class_test.cpp options_test.cpp
           persistent_volume_claim_test.cpp persistent_volume_test.cpp placement_test.cpp pod_resize_test.cpp pod_resources_test.cpp
           pod_spec_test.cpp           pod_status_test.cpp pod_test.cpp pod_update_test.cpp probe_test.cpp replica_rules_test.cpp report_test.cpp
           resource_quota_test.cpp resources_test.cpp role_test.cpp security_context_test.cpp selector_test.cpp
