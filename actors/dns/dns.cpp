@@ -1,6 +1,7 @@
 #include "actors/dns/dns.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/informer/apply.hpp"
+#include "net/dns/loopback_address.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
@@ -18,18 +19,30 @@ void dns_state::changed(const informer::update& u) {
 void dns_state::rebuild() {
   armed = false;
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces);
-  if (publish) publish(index);
+  if (server.publish) server.publish(index);
 }
 
 void dns_state::open() {
-  auto started = start();
-  if (!started) {
-    spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, started.error());
-    self->delayed_send(self, config.retry, retry_atom::value);
-    return;
+  tl::expected<void, std::string> result;
+  if (!server.publish)
+    result = start().map([this](running_server started) {
+      server = std::move(started);
+      if (index) server.publish(index);
+      announce_port();
+    });
+  else if (server.restore_address)
+    result = server.restore_address();
+  if (result) {
+    unavailable.clear();
+  } else {
+    spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, result.error());
+    unavailable.set("ListenFailed", fmt::format("the cluster DNS cannot use {}: {}", config.address, result.error()));
   }
-  publish = std::move(*started);
-  if (index) publish(index);
+  if (!result || server.restore_address) self->delayed_send(self, config.retry, retry_atom::value);
+}
+
+void dns_state::announce_port() {
+  if (proxy && server.port != 0) self->send(proxy, open_atom::value, server.port);
 }
 
 namespace {
@@ -37,7 +50,8 @@ namespace {
 api::json::object describe(const dns_state& s) {
   return {{"domain", s.config.domain},
           {"address", s.config.address},
-          {"listening", bool(s.publish)},
+          {"listening", bool(s.server.publish)},
+          {"port", s.server.port},
           {"synced", listed(s.synced, [](auto& type) { return type; })},
           {"services", s.services.size()},
           {"endpointSlices", s.slices.size()},
@@ -51,12 +65,18 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
                   starter start) {
   self->state.config = std::move(config);
   self->state.start = std::move(start);
-  for (auto* role : {"informer/services", "informer/endpointslices.discovery.k8s.io", "informer/namespaces"})
+  for (auto* role : {"informer/services", "informer/endpointslices.discovery.k8s.io", "informer/namespaces",
+                     "service_proxy", events::node_conditions_role})
     self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
   self->state.open();
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
+      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
+        if (role == events::node_conditions_role) return self->state.unavailable.connect(player);
+        if (role == "service_proxy") {
+          self->state.proxy = caf::actor_cast<caf::actor>(player);
+          return self->state.announce_port();
+        }
         if (!player) return; // Names stay as they are until the informer is back.
         self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
                    caf::actor_cast<caf::actor>(self), std::string{});
@@ -70,19 +90,20 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
 caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
                      const dns_config& config) {
   auto seed = env->random()();
-  return parent.spawn(dns, directory, config, [config, seed]() -> tl::expected<publisher, std::string> {
+  return parent.spawn(dns, directory, config, [config, seed]() -> tl::expected<running_server, std::string> {
     auto address = policies::services::parse_ipv4(config.address);
     if (!address) return tl::unexpected("not an address: " + config.address);
-    service_config how{.address = *address};
+    service_config how{.address = *address, .port = 0};
     if (config.resolv_conf) {
       how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
       how.upstreams = how.look();
     }
     auto made = service::start(how, seed);
     if (!made) return tl::unexpected(made.error());
-    spdlog::info("dns: listening address={}", config.address);
-    return [s = std::shared_ptr<service>(std::move(*made))](
-               std::shared_ptr<const policies::services::dns_index> index) { s->publish(std::move(index)); };
+    const std::shared_ptr<service> running = std::move(*made);
+    spdlog::info("dns: listening address={} port={}", config.address, running->port());
+    return running_server{[running](auto index) { running->publish(std::move(index)); }, running->port(),
+                          [own = *address] { return net::dns::add_loopback_address(own); }};
   });
 }
 

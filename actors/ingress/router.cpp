@@ -3,6 +3,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/events/node_conditions.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
 #include "net/certificates/base64.hpp"
@@ -38,6 +39,7 @@ struct router_state {
   void write();
   void written(net::haproxy::outcome result);
   void check();
+  [[nodiscard]] std::uint16_t taken_port();
   void report();
   void announce();
 
@@ -45,6 +47,7 @@ struct router_state {
   router_config config;
   apiserver::apiserver_actor server;
   events::recorder_actor recorder;
+  events::node_condition unavailable{"IngressProxyUnavailable"};
   driver_actor driver;                                     ///< null while no proxy is to run
   std::map<api::group_resource, api::object_table> tables; ///< of the types that have been seen
   model::translation wanted;
@@ -63,7 +66,9 @@ struct router_state {
 };
 
 void router_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "events") {
+  if (role == events::node_conditions_role) {
+    unavailable.connect(player);
+  } else if (role == "events") {
     recorder = caf::actor_cast<events::recorder_actor>(player);
   } else if (role == "apiserver") {
     server = caf::actor_cast<apiserver::apiserver_actor>(player);
@@ -135,6 +140,7 @@ void router_state::write() {
 void router_state::written(net::haproxy::outcome result) {
   asking = false;
   known = result.reason.empty();
+  unavailable.set(result.reason, result.error);
   if (!known && (!outcome || outcome->error != result.error))
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
@@ -169,6 +175,14 @@ void router_state::check() {
   self->request(driver, config.timeout, status_atom::value).then(answered, [=](caf::error&) { answered(false); });
 }
 
+std::uint16_t router_state::taken_port() {
+  auto node = tables[node_type].find({"", config.node_name});
+  if (!node || !wanted.table.has_routes || !given) return 0;
+  for (auto& service : tables[service_type])
+    if (auto port = model::port_taken_by(*service, *node, {config.http_port, config.https_port})) return port;
+  return 0;
+}
+
 /// One event for each problem when it begins.
 void router_state::report() {
   if (!recorder || !outcome) return;
@@ -182,6 +196,12 @@ void router_state::report() {
   if (!outcome->reason.empty())
     for (auto& each : served)
       problems.insert({each->key(), outcome->reason, fmt::format("node {}: {}", config.node_name, outcome->error)});
+  if (auto port = taken_port())
+    for (auto& each : served)
+      if (each->kind() != "Gateway")
+        problems.insert({each->key(), "PortInUse",
+                         fmt::format("node {}: a Service of type LoadBalancer has port {}, and gets its requests",
+                                     config.node_name, port)});
   if (told.empty()) told_since = self->clock().now();
   std::set<std::string> present;
   for (auto& [key, reason, message] : problems) {
@@ -232,7 +252,7 @@ api::json::object describe(const router_state& s) {
 caf::behavior router(router_state::self_pointer self, directory::directory_actor directory, router_config config) {
   self->state.config = std::move(config);
   auto me = caf::actor_cast<caf::actor>(self);
-  for (auto* role : {"events", "apiserver"})
+  for (auto* role : {"events", "apiserver", events::node_conditions_role})
     self->send(directory, watch_atom::value, std::string(role), me);
   for (auto& type : {model::served_type, service_type, slice_type, node_type})
     self->send(directory, watch_atom::value, "informer/" + type.text(), me);

@@ -49,6 +49,7 @@ links_state::peer_link* links_state::link_to(std::uint64_t node) {
 void links_state::nodes_changed(const shared<node_list>& fresh) {
   if (!fresh || (nodes && *nodes == *fresh)) return;
   nodes = fresh;
+  if (service_proxy) caf::anon_send(service_proxy, nodes_atom::value, nodes);
   if (!config.nodes_file.empty())
     if (auto ok = save_nodes(config.nodes_file, *nodes); !ok)
       spdlog::warn("link: roster_not_saved why=\"{}\"", ok.error());
@@ -280,7 +281,8 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   self->send(s.directory, offer_atom::value, "node/" + std::to_string(s.config.self.id),
              caf::actor_cast<caf::strong_actor_ptr>(s.presence));
   self->send(s.directory, watch_atom::value, caf::actor_cast<caf::actor>(self));
-  self->send(s.directory, watch_atom::value, std::string("membership"), caf::actor_cast<caf::actor>(self));
+  for (auto* role : {"membership", "service_proxy"})
+    self->send(s.directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
   s.outside->set(links_actor(self));
   if (!s.config.nodes_file.empty()) {
     auto known = load_nodes(s.config.nodes_file);
@@ -301,10 +303,14 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
           [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.own_role(role, player);
           },
-          [=](peer_atom, const std::string&, const caf::strong_actor_ptr& members) {
-            if (members)
-              caf::anon_send(caf::actor_cast<caf::actor>(members), watch_atom::value,
-                             caf::actor_cast<caf::actor>(self));
+          [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
+            auto peer = caf::actor_cast<caf::actor>(player);
+            if (role == "service_proxy") {
+              self->state.service_proxy = peer;
+              if (peer && self->state.nodes) caf::anon_send(peer, nodes_atom::value, self->state.nodes);
+            } else if (peer) {
+              caf::anon_send(peer, watch_atom::value, caf::actor_cast<caf::actor>(self));
+            }
           },
           [=](retry_atom, std::uint64_t node) { self->state.dial(node); },
           [=](remove_atom) { self->state.drop_removed(); }};

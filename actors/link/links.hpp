@@ -85,6 +85,7 @@ struct links_state {
   std::shared_ptr<claimed_ids> claims;
   std::optional<random_source> random;
   shared<node_list> nodes;
+  caf::actor service_proxy; ///< gets `nodes`, so that no Service captures the traffic between them
   std::map<std::uint64_t, peer_link> links;   ///< by number
   std::map<std::uint64_t, dialing> dials;     ///< by node
   std::map<std::string, caf::strong_actor_ptr> own; ///< roles of this process

@@ -4,12 +4,25 @@
 #include "actors/informer/apply.hpp"
 #include "policies/cloud/protocol.hpp"
 #include "policies/cloud/provider_url.hpp"
+#include "policies/ingress/served.hpp"
 #include "policies/services/balanced_service.hpp"
 #include <caf/actor_cast.hpp>
 
 namespace troupe::actors::load_balancer {
 
+void provider_state::gateways_changed(const informer::update& u) {
+  informer::apply(served, u);
+  std::map<std::int64_t, std::string> protocols;
+  for (auto& each : served)
+    if (auto* listeners = api::array_at(each->body(), {"listeners"}))
+      for (auto& listener : *listeners)
+        protocols[api::int_at(listener, {"proxyPort"})] = api::string_at(listener, {"protocol"});
+  book.set_gateway_ports(std::move(protocols));
+  tell();
+}
+
 void provider_state::changed(const informer::update& u) {
+  if (u.type == policies::ingress::served_type) return gateways_changed(u);
   using policies::services::is_balanced;
   const auto before = services;
   informer::apply(services, u);
@@ -72,6 +85,8 @@ caf::behavior provider(provider_state::self_pointer self, directory::directory_a
   self->state.book = policies::load_balancer::address_book(std::move(pool));
   for (auto* role : {"informer/services", "membership"})
     self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  self->send(directory, watch_atom::value, "informer/" + policies::ingress::served_type.text(),
+             caf::actor_cast<caf::actor>(self));
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"serving", s.offered}, {"granted", s.book.granted()}, {"waiting", s.book.waiting()}};
@@ -83,7 +98,7 @@ caf::behavior provider(provider_state::self_pointer self, directory::directory_a
         if (role == "membership")
           self->send(caf::actor_cast<caf::actor>(player), watch_atom::value, me);
         else
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
+          self->send(caf::actor_cast<caf::actor>(player), watch_atom::value, me, std::string{});
       },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },

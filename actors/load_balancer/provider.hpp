@@ -13,6 +13,7 @@ struct provider_state {
   explicit provider_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
+  void gateways_changed(const informer::update& u);
   void members_changed(const node_list& members);
   [[nodiscard]] api::json::object answer(std::string_view operation, const std::string& document);
   /// Takes up its role when it knows enough, and tells the controller who is to ask again.
@@ -21,7 +22,7 @@ struct provider_state {
   self_pointer self;
   directory::directory_actor directory;
   policies::load_balancer::address_book book;
-  api::object_table services;
+  api::object_table services, served;
   caf::actor controller;
   bool knows_services = false, knows_members = false, offered = false;
 };

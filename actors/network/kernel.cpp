@@ -2,8 +2,6 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/network/machine.hpp"
-#include "net/nftables/client.hpp"
-#include <spdlog/spdlog.h>
 
 namespace troupe::actors::network {
 
@@ -23,10 +21,6 @@ kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_a
 
 kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const routes_config& config) {
   if (config.hollow) return parent.spawn(hollow_kernel);
-  if (!net::nftables::permitted()) {
-    spdlog::error("routes: not_permitted reason=\"pods of other nodes are not reached: CAP_NET_ADMIN is missing\"");
-    return parent.spawn(hollow_kernel);
-  }
   return spawn_blocking(parent, env, kernel);
 }
 

@@ -91,11 +91,11 @@ void routes_state::done(const kernel_report& r) {
   auto all = node_problems;
   all.insert(all.end(), r.problems.begin(), r.problems.end());
   tell(std::move(all));
-  if (r.host != host_problems) {
-    host_problems = r.host;
-    for (auto& p : host_problems) spdlog::warn("routes: host_problem reason={} message=\"{}\"", p.reason, p.message);
-    report_host();
-  }
+  auto host = r.host;
+  // A single failed step is usually a race with another program, and the retry repairs it.
+  if (!r.errors.empty() && retry_after != caf::timespan{0}) host.push_back({"RoutesNotWritten", r.errors.front()});
+  if (!r.problems.empty()) host.push_back({"PodsUnreachable", r.problems.front()});
+  set_host_problems(std::move(host));
   if (again) return write();
   known = r.errors.empty();
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
@@ -105,6 +105,7 @@ void routes_state::done(const kernel_report& r) {
 void routes_state::failed(const caf::error& e) {
   writing = false;
   known = false;
+  if (retry_after != caf::timespan{0}) set_host_problems({{"RoutesNotWritten", text_of(e)}});
   retry_after = std::clamp(retry_after * 2, config.retry_min, config.retry_max);
   spdlog::error("routes: kernel_failed error=\"{}\" retry_ms={}", text_of(e),
                 std::chrono::duration_cast<std::chrono::milliseconds>(retry_after).count());
@@ -117,6 +118,13 @@ void routes_state::tell(std::vector<std::string> fresh) {
   if (fresh == problems) return;
   problems = std::move(fresh);
   for (auto& p : problems) spdlog::warn("routes: pods_unreachable reason=\"{}\"", p);
+}
+
+void routes_state::set_host_problems(std::vector<host_problem> now) {
+  if (now == host_problems) return;
+  host_problems = std::move(now);
+  for (auto& p : host_problems) spdlog::warn("routes: host_problem reason={} message=\"{}\"", p.reason, p.message);
+  report_host();
 }
 
 void routes_state::report_host() {

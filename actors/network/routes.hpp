@@ -51,6 +51,7 @@ struct routes_state {
 
 private:
   void next(caf::timespan after);
+  void set_host_problems(std::vector<host_problem> now);
   void tell(std::vector<std::string> fresh);
 };
 

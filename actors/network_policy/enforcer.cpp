@@ -3,6 +3,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/events/node_conditions.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
 #include "policies/network_policy/peer.hpp"
@@ -47,6 +48,7 @@ struct enforcer_state {
   self_pointer self;
   enforcer_config config;
   events::recorder_actor recorder;
+  events::node_condition unavailable{"NetworkPolicyUnavailable"};
   kernel_actor kernel; ///< null while there is no table
   model::planner plan;
   std::set<model::input> synced;
@@ -59,7 +61,9 @@ struct enforcer_state {
 };
 
 void enforcer_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "events") {
+  if (role == events::node_conditions_role) {
+    unavailable.connect(player);
+  } else if (role == "events") {
     recorder = caf::actor_cast<events::recorder_actor>(player);
   } else if (player) { // Without an informer the rules stay as they are.
     caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
@@ -77,6 +81,14 @@ void enforcer_state::changed(const informer::update& u) {
   }
   for (auto& c : u.changes)
     plan.put(what, (c.after ? c.after : c.before)->key(), c.after);
+  if (what == model::input::policies)
+    for (auto& c : u.changes)
+      if (auto skipped = c.after ? model::read_policy(*c.after).skipped_rules : 0)
+        events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, *c.after, true,
+                       "TooManyRules",
+                       fmt::format("{} rules allow no traffic, because the policy has too many combinations of peers "
+                                   "and ports; split it into smaller policies",
+                                   skipped));
   synced.insert(what);
   if (known && !kernel && plan.objects(model::input::policies).empty()) return;
   dirty = true;
@@ -120,6 +132,7 @@ void enforcer_state::answered(bool was_write, bool there) {
   known = was_write || there;
   retry_after = caf::timespan{0};
   if (!known) spdlog::warn("network_policy: table_lost");
+  if (was_write) unavailable.clear();
   if (was_write && !there) {
     self->unlink_from(kernel);
     caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
@@ -130,6 +143,7 @@ void enforcer_state::answered(bool was_write, bool there) {
 
 void enforcer_state::failed(const caf::error& e) {
   // A change fails where the table has just been flushed; only a whole table that is refused is worth telling.
+  if (!known) unavailable.set("RulesNotWritten", "NetworkPolicies may not be enforced: " + text_of(e));
   if (!known && recorder) {
     std::size_t told = 0;
     for (auto& policy : plan.objects(model::input::policies)) {
@@ -158,7 +172,8 @@ caf::behavior enforcer(enforcer_state::self_pointer self, directory::directory_a
                        enforcer_config config) {
   self->state.config = std::move(config);
   auto me = caf::actor_cast<caf::actor>(self);
-  self->send(directory, watch_atom::value, std::string("events"), me);
+  for (auto* role : {"events", events::node_conditions_role})
+    self->send(directory, watch_atom::value, std::string(role), me);
   for (auto& [type, what] : followed_types())
     self->send(directory, watch_atom::value, "informer/" + type.text(), me);
   tell_state(self, [self] { return describe(self->state); });

@@ -14,7 +14,7 @@ struct proxy_config {
   std::string pod_cidr;     ///< of this node's pods, whose masquerading is kept; empty: nobody's is
   std::string dns_address;  ///< the node answers it itself while its service has no endpoints
   std::string node_ip{};
-  std::vector<std::uint16_t> own_ports{}; ///< TCP ports of the cluster itself at that address, which no service gets
+  std::vector<std::uint16_t> own_ports{}; ///< TCP ports of this process, which no Service may capture
   bool answers_health_checks = false;     ///< it listens at the `healthCheckNodePort`s of services
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction

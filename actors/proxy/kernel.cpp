@@ -53,7 +53,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     if (auto done = client->run(script); !done) return make_error(errc::unavailable, "packet filter: " + done.error());
   }
   forget_clients(*job.what);
-  auto cut = net::nftables::forget(net::nftables::cut_flows(*job.what));
+  auto cut = net::nftables::forget(net::nftables::cut_flows(*job.what), net::nftables::first_targets(*job.what));
   if (!cut) {
     // Rules are in place; such flows end by themselves when their clients fall silent.
     spdlog::warn("proxy: udp_flows_stay error=\"{}\"", cut.error());
@@ -84,7 +84,7 @@ kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config
   self->state.config = config;
   self->state.table = net::nftables::table_name(config.instance);
   self->state.writer = std::make_unique<net::nftables::script_writer>(net::nftables::table_config{
-    self->state.table, config.service_cidr, config.cluster_cidr});
+    self->state.table, config.service_cidr, config.cluster_cidr, config.own_ports});
   tell_state(self, [self] {
     return api::json::object{{"table", self->state.table}, {"used", bool(self->state.client)}};
   });
@@ -99,10 +99,6 @@ kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_a
 
 kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const proxy_config& config) {
   if (config.hollow) return parent.spawn(hollow_kernel);
-  if (!net::nftables::permitted()) {
-    spdlog::error("proxy: not_permitted reason=\"services have no addresses on this node: CAP_NET_ADMIN is missing\"");
-    return parent.spawn(hollow_kernel);
-  }
   return spawn_blocking(parent, env, kernel, config);
 }
 

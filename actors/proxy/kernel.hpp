@@ -35,7 +35,7 @@ struct hollow_kernel_state {
 /// Accepts every job and does nothing.
 kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_actor::base>* self);
 
-/// The kernel's programmer as the configuration and the process's rights allow.
+/// The kernel's programmer that the configuration asks for.
 [[nodiscard]] kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const proxy_config& config);
 
 } // namespace troupe::actors::proxy

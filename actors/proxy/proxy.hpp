@@ -2,12 +2,16 @@
 #include "actors/base/environment.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/directory/interface.hpp"
+#include "actors/directory/nodes.hpp"
+#include "actors/events/interface.hpp"
+#include "actors/events/node_conditions.hpp"
 #include "actors/informer/interface.hpp"
 #include "actors/proxy/config.hpp"
 #include "actors/proxy/health_ports.hpp"
 #include "actors/proxy/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/services/outlying_addresses.hpp"
+#include "policies/services/reserved_addresses.hpp"
 #include "policies/services/route_table.hpp"
 
 namespace troupe::actors::proxy {
@@ -18,6 +22,8 @@ struct proxy_state {
   explicit proxy_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
+  void members_changed(const node_list& now);
+  void dns_port_changed(std::uint16_t port);
   void settle();
   void flush();
   void write(bool replace);
@@ -28,7 +34,13 @@ struct proxy_state {
   environment_ptr env;
   proxy_config config;
   kernel_actor kernel;
-  api::object_table services, slices;
+  events::recorder_actor recorder;
+  events::node_condition unavailable{"ServiceProxyUnavailable"};
+  api::object_table services, slices, nodes;
+  node_list members; ///< includes control-plane nodes that have no Node object
+  policies::services::reserved_addresses reserved;
+  bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
+  std::map<api::object_key, std::map<std::string, std::string>> problems; ///< those that already have an event
   bool services_synced = false, slices_synced = false;
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; exactly the labelled ones of `slices`
   std::set<api::object_key> dirty; ///< services whose rules may have changed
@@ -42,11 +54,15 @@ struct proxy_state {
   caf::timespan retry_after{0};
 
 private:
+  void nodes_changed(const informer::update& u);
+  void update_reserved();
+  std::size_t plan_service(const api::object_key& key);
   void touch_service(const informer::change& c);
   void touch_slice(const informer::change& c);
 };
 
-/// Keeps the kernel's rules for services like the cluster's services and endpoint slices.
+/// Keeps the kernel's rules for services like the cluster's services and endpoint slices. Under the directory role
+/// "service_proxy" it accepts `(nodes_atom, shared<node_list>)` and `(open_atom, port of the node's DNS server)`.
 caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
                     proxy_config config, kernel_actor kernel);
 

@@ -1,6 +1,7 @@
 #include "actors/simulation/node_network.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/dns/dns.hpp"
+#include "actors/events/node_conditions.hpp"
 #include "actors/ingress/router.hpp"
 #include "actors/network_policy/enforcer.hpp"
 #include "actors/proxy/proxy.hpp"
@@ -63,9 +64,9 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
   dns::dns_config d;
   d.domain = c.domain;
   d.address = c.dns_address;
-  auto start = [view]() -> tl::expected<dns::publisher, std::string> {
-    return dns::publisher(
-        [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); });
+  auto start = [view]() -> tl::expected<dns::running_server, std::string> {
+    return dns::running_server{
+        [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); }};
   };
   network_policy::enforcer_config e{c.node_name, [view](caf::local_actor& parent) {
     return caf::actor_cast<network_policy::kernel_actor>(parent.spawn(policy_kernel, view));
@@ -85,6 +86,9 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
            }},
           {.name = "ingress", .make = [=](caf::event_based_actor* parent) {
              return ingress::spawn_router(*parent, directory, r);
+           }},
+          {.name = events::node_conditions_role, .make = [=, name = c.node_name](caf::event_based_actor* parent) {
+             return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });
            }}};
 }
 

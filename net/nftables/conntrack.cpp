@@ -1,8 +1,8 @@
 #include "net/nftables/conntrack.hpp"
-#include <algorithm>
 #include <arpa/inet.h>
 #include <cerrno>
 #include <cstring>
+#include <ifaddrs.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 #include <memory>
 #include <netinet/in.h>
@@ -22,8 +22,28 @@ using entry = std::unique_ptr<nf_conntrack, free_entry>;
 
 struct search {
   const std::set<udp_flow>& wanted;
+  const udp_targets& targets;
+  std::set<std::uint32_t> local_addresses;
   std::vector<entry> found;
+
+  [[nodiscard]] bool misses_target(const udp_flow& flow) const {
+    auto target = targets.find({flow.address, flow.port});
+    // Flows to other hosts may use the number of a node port.
+    if (target == targets.end() && local_addresses.contains(flow.address)) target = targets.find({0, flow.port});
+    return target != targets.end() && !target->second.contains(flow.to);
+  }
 };
+
+std::set<std::uint32_t> local_ipv4_addresses() {
+  std::set<std::uint32_t> out;
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return out;
+  for (auto* each = all; each; each = each->ifa_next)
+    if (each->ifa_addr && each->ifa_addr->sa_family == AF_INET)
+      out.insert(ntohl(reinterpret_cast<const sockaddr_in*>(each->ifa_addr)->sin_addr.s_addr));
+  ::freeifaddrs(all);
+  return out;
+}
 
 int visit(nf_conntrack_msg_type, nf_conntrack* flow, void* data) {
   auto& s = *static_cast<search*>(data);
@@ -33,7 +53,7 @@ int visit(nf_conntrack_msg_type, nf_conntrack* flow, void* data) {
              {ntohl(nfct_get_attr_u32(flow, ATTR_REPL_IPV4_SRC)), ntohs(nfct_get_attr_u16(flow, ATTR_REPL_PORT_SRC))}};
   auto any = f;
   any.address = 0;
-  if (s.wanted.contains(f) || s.wanted.contains(any)) s.found.emplace_back(nfct_clone(flow));
+  if (s.wanted.contains(f) || s.wanted.contains(any) || s.misses_target(f)) s.found.emplace_back(nfct_clone(flow));
   return NFCT_CB_CONTINUE;
 }
 
@@ -48,19 +68,29 @@ std::set<udp_flow> cut_flows(const change& c) {
   for (auto& [f, before] : c.removed) {
     if (!f.udp) continue;
     auto now = c.added.find(f);
+    std::set<endpoint> kept;
+    if (now != c.added.end()) kept.insert(now->second.endpoints.begin(), now->second.endpoints.end());
     for (auto& e : before.endpoints)
-      if (now == c.added.end() ||
-          std::find(now->second.endpoints.begin(), now->second.endpoints.end(), e) == now->second.endpoints.end())
-        out.insert({f.address, f.port, e});
+      if (!kept.contains(e)) out.insert({f.address, f.port, e});
   }
   return out;
 }
 
-tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows) {
-  if (flows.empty()) return 0;
+udp_targets first_targets(const change& c) {
+  udp_targets out;
+  for (auto& [f, now] : c.added) {
+    auto before = c.removed.find(f);
+    if (f.udp && !now.endpoints.empty() && (before == c.removed.end() || before->second.endpoints.empty()))
+      out[{f.address, f.port}].insert(now.endpoints.begin(), now.endpoints.end());
+  }
+  return out;
+}
+
+tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows, const udp_targets& targets) {
+  if (flows.empty() && targets.empty()) return 0;
   handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
   if (!reader || !writer) return failed("cannot open the connection table");
-  search s{flows, {}};
+  search s{flows, targets, local_ipv4_addresses(), {}};
   nfct_callback_register(reader.get(), NFCT_T_ALL, visit, &s);
   std::uint32_t family = AF_INET;
   if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) return failed("cannot read the connection table");

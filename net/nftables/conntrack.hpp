@@ -13,12 +13,20 @@ struct udp_flow {
   auto operator<=>(const udp_flow&) const = default;
 };
 
-/// The flows that a change cuts off: those to endpoints that a frontend loses. Where a frontend gets its first
-/// endpoints, there is nothing to forget: refused packets leave no flow behind.
+/// The flows that a change cuts off: those to endpoints that a frontend loses.
 [[nodiscard]] std::set<udp_flow> cut_flows(const change& c);
 
-/// Makes the kernel forget these flows, as UDP has no end: else a client with a fixed source port goes on to talk to an
-/// endpoint that is gone. Blocks for the time of one walk through the table of connections. How many went.
-[[nodiscard]] tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows);
+/// The endpoints of UDP frontends, by address and port. Address 0 stands for every address of the node.
+using udp_targets = std::map<std::pair<std::uint32_t, std::uint16_t>, std::set<endpoint>>;
+
+/// The frontends that get their first endpoints. Flows that began earlier bypass the new rules: the kernel translates
+/// only the first packet of a flow.
+[[nodiscard]] udp_targets first_targets(const change& c);
+
+/// Deletes the conntrack entries of `flows`, and of flows to `targets` that lead to none of their endpoints. UDP has no
+/// close, so a client with a fixed source port would keep its stale entry forever. Blocks for one scan of the conntrack
+/// table. Returns the number of deleted entries.
+[[nodiscard]] tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows,
+                                                            const udp_targets& targets = {});
 
 } // namespace troupe::net::nftables

@@ -1,6 +1,7 @@
 #include "net/nftables/ruleset.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 
 namespace troupe::net::nftables {
 
@@ -44,6 +45,14 @@ std::string for_both(std::string_view text) {
   return fmt::format(fmt::runtime(text), "tcp") + fmt::format(fmt::runtime(text), "udp");
 }
 
+/// A rule that leaves the chain for packets to the node's own ports.
+std::string skip_own_ports(const table_config& c) {
+  std::set<std::uint16_t> ports(c.own_ports.begin(), c.own_ports.end());
+  ports.erase(0);
+  if (ports.empty()) return {};
+  return fmt::format("\n    tcp dport {{ {} }} fib daddr type local return", fmt::join(ports, ", "));
+}
+
 } // namespace
 
 std::string table_name(std::string_view instance) {
@@ -78,7 +87,7 @@ std::string fresh_table(const table_config& c) {
                      c.cluster_cidr, c.service_cidr);
   out += for_both(inside_of_protocol);
   out += "\n  chain inside {\n    meta l4proto tcp goto inside_tcp\n    meta l4proto udp goto inside_udp\n  }";
-  out += "\n  chain services {" + for_both(guard_of_protocol);
+  out += "\n  chain services {" + skip_own_ports(c) + for_both(guard_of_protocol);
   out += "\n    ip saddr != @inside ip daddr @vips meta mark set meta mark or 0x4000"
          "\n    ip saddr @inside jump inside\n    fib saddr type local jump inside";
   for (auto proto : {"tcp", "udp"})
@@ -86,13 +95,14 @@ std::string fresh_table(const table_config& c) {
         fmt::format("\n    ip daddr . {0} dport vmap @svc_{0}\n    fib daddr type local {0} dport vmap @np_{0}", proto);
   out += "\n  }";
   // The address of the cluster's DNS is inside the range and is local to the node.
-  out += "\n  chain refusals {" + for_both(refusals_of_protocol) +
+  out += "\n  chain refusals {" + skip_own_ports(c) + for_both(refusals_of_protocol) +
          "\n    ct state new ip daddr @vips fib daddr type != local goto refuse\n  }";
   out += "\n  chain learn {" + for_both(learn_of_protocol) + "\n  }";
   // Node ports on 127.0.0.1 need route_localnet, which by itself would let neighbours send to loopback addresses.
+  // Services go before hostPort rules, which match every local address and so also that of the cluster DNS.
   out += R"(
-  chain pre { type nat hook prerouting priority dstnat; jump services; }
-  chain out { type nat hook output priority -100; jump services; }
+  chain pre { type nat hook prerouting priority dstnat - 1; jump services; }
+  chain out { type nat hook output priority -101; jump services; }
   chain post { type nat hook postrouting priority srcnat;
     meta mark and 0x4000 == 0x4000 meta mark set meta mark xor 0x4000 masquerade fully-random
     ip saddr . ip daddr @hairpin masquerade

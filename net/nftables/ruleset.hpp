@@ -25,6 +25,7 @@ struct table_config {
   std::string table;        ///< `table_name(instance)`
   std::string service_cidr; ///< what is sent there and matches no rule is refused
   std::string cluster_cidr; ///< clients with these addresses are inside the cluster
+  std::vector<std::uint16_t> own_ports{}; ///< TCP ports that no rule captures on any address of this node
 };
 
 /// "troupe_" and the instance with '_' for '-'.

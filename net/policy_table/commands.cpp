@@ -84,7 +84,11 @@ void script::make_table() {
     add_rule(name, "ct state established,related accept");
     if (hook == "input") {
       add_rule(name, "iifname \"lo\" accept");
-      add_rule(name, fmt::format("ip daddr {} meta l4proto {{ tcp, udp }} th dport 53 accept", config_.dns_address));
+      // The Service proxy has already translated port 53 to the port of the node's DNS server.
+      for (auto transport : {"tcp", "udp"})
+        add_rule(name,
+                 fmt::format("ip daddr {0} meta l4proto {1} ct original ip daddr {0} ct original proto-dst 53 accept",
+                             config_.dns_address, transport));
     }
     add_rule(name, fmt::format("ip {} vmap @{}", address, way));
     add_rule(name, fmt::format("jump unknown_{}", way));

@@ -3,6 +3,7 @@
 #include "policies/controllers/condition.hpp"
 #include "policies/schema/fingerprint.hpp"
 #include "policies/services/balanced_service.hpp"
+#include "policies/services/reserved_addresses.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -42,6 +43,11 @@ std::optional<json::object> balancer_node(const api::object& node) {
                    {"kubeletPort", api::int_at(node.status(), {"daemonEndpoints", "kubeletEndpoint", "Port"})},
                    {"ready", is_ready(node)}};
   if (node.labels().contains("troupe.dev/hollow")) out["hollow"] = true;
+  if (auto ports = services::ingress_ports_of(node); !ports.empty()) {
+    auto& list = out["ingressPorts"].emplace_array();
+    for (auto port : ports)
+      list.push_back(std::int64_t{port});
+  }
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include "policies/controllers/plan.hpp"
 #include "policies/services/balanced_service.hpp"
 #include "policies/services/routes.hpp"
+#include "policies/services/served_ports.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -85,7 +86,7 @@ std::int64_t proxy_port(const resolved_gateway& gateway, const resolved_listener
 
 bool balancer_lacks(const resolved_gateway& gateway, std::int64_t port) {
   return gateway.service && std::ranges::any_of(services::ingress_of(*gateway.service), [&](auto& entry) {
-           return !services::ingress_serves(entry, "TCP", port);
+           return !services::served_ports(entry).contains("TCP", port);
          });
 }
 

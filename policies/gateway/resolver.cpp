@@ -30,10 +30,23 @@ std::set<std::string_view> hosts_at(const resolved_listener& listener, const res
   return out;
 }
 
+/// The proxy has a rule for each combination of listener, hostname, match and backend.
+constexpr std::size_t route_combinations_max = 10'000;
+
+std::size_t combinations_per_host(const resolved_route& route) {
+  std::size_t sum = 0;
+  for (auto& rule : list_at(route.object->spec(), {"rules"}))
+    sum += std::max<std::size_t>(1, list_at(rule, {"matches"}).size()) *
+           std::max<std::size_t>(1, list_at(rule, {"backendRefs"}).size());
+  return std::max<std::size_t>(1, sum);
+}
+
 /// Adds the route to the listeners that the reference means and that take it.
 objection attach(const cluster_view& view, const resolved_route& route, std::size_t place, const json::value& ref,
-                 resolved_gateway& gateway) {
-  bool meant = false, allowed = false, attached = false;
+                 resolved_gateway& gateway, std::size_t& hosts_left) {
+  bool meant = false, allowed = false;
+  std::vector<std::pair<resolved_listener*, std::set<std::string_view>>> attached;
+  std::size_t host_count = 0;
   for (auto& listener : gateway.listeners) {
     if (api::string_at(ref, {"sectionName"}, listener.name) != listener.name ||
         api::int_at(ref, {"port"}, listener.port) != listener.port)
@@ -45,12 +58,18 @@ objection attach(const cluster_view& view, const resolved_route& route, std::siz
     allowed = true;
     auto hosts = hosts_at(listener, route);
     if (hosts.empty()) continue;
-    attached = true;
-    listener.routes[place] = std::move(hosts);
+    host_count += hosts.size();
+    attached.emplace_back(&listener, std::move(hosts));
   }
   if (!meant) return {"NoMatchingParent", "the Gateway has no listener of this name and port"};
   if (!allowed) return {"NotAllowedByListeners", "no listener takes routes of this kind from this namespace"};
-  if (!attached) return {"NoMatchingListenerHostname", "no listener is for one of the route's hostnames"};
+  if (attached.empty()) return {"NoMatchingListenerHostname", "no listener is for one of the route's hostnames"};
+  if (host_count > hosts_left)
+    return {"UnsupportedValue", "the route has more than " + std::to_string(route_combinations_max) +
+                                    " combinations of listener, hostname, match and backend; split it"};
+  hosts_left -= host_count;
+  for (auto& [listener, hosts] : attached)
+    listener->routes[place] = std::move(hosts);
   return {};
 }
 
@@ -182,6 +201,7 @@ resolution resolver::resolve(const cluster_view& view) {
   out.routes = routes_by_age(view);
   for (std::size_t place = 0; place < out.routes.size(); ++place) {
     auto& route = out.routes[place];
+    auto hosts_left = route_combinations_max / combinations_per_host(route);
     for (auto& ref : list_at(route.object->spec(), {"parentRefs"})) {
       auto parent = out.gateways.find({std::string(api::string_at(ref, {"namespace"}, route.object->ns())),
                                        std::string(api::string_at(ref, {"name"}))});
@@ -191,7 +211,7 @@ resolution resolver::resolve(const cluster_view& view) {
       json::object whole(ref.get_object(), json::storage_ptr());
       whole["group"] = group;
       whole["kind"] = "Gateway";
-      route.parents.emplace_back(std::move(whole), attach(view, route, place, ref, parent->second));
+      route.parents.emplace_back(std::move(whole), attach(view, route, place, ref, parent->second, hosts_left));
     }
     if (!route.parents.empty()) read_rules(view, route);
   }

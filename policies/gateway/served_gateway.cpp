@@ -1,6 +1,7 @@
 #include "policies/gateway/served_gateway.hpp"
 #include "policies/gateway/entrance.hpp"
 #include "policies/gateway/route_rule.hpp"
+#include "policies/ingress/service_lookup.hpp"
 #include "policies/services/balanced_service.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -28,47 +29,45 @@ bool goes_first(const http_routes::rule& one, const http_routes::rule& other) {
 class copy_reader {
 public:
   copy_reader(const api::object& copy, const node_view& view, ingress::translation& to)
-      : copy_(copy), view_(view), to_(to) {}
+      : copy_(copy), view_(view), to_(to), lookup_(view.services, view.slices) {}
   [[nodiscard]] http_routes::listener read_listener(const json::value& listener);
   [[nodiscard]] bool has_node_address() const;
 
 private:
-  [[nodiscard]] http_routes::backend read_backend(const json::value& ref);
+  [[nodiscard]] http_routes::backend read_backend(const json::value& ref, const std::string& route);
   [[nodiscard]] std::vector<http_routes::weighted_backend>
-  add_backends(const std::string& name, bool grpc, const route_rule& rule, const json::array& refs);
+  add_backends(const std::string& route, std::size_t place, const route_rule& rule, const json::array& refs);
   [[nodiscard]] const std::vector<http_routes::rule>& rules_of(std::string_view route);
 
   const api::object& copy_;
   const node_view& view_;
   ingress::translation& to_;
   std::map<std::string_view, std::vector<http_routes::rule>> rules_; ///< by route, without hosts
-  std::map<api::object_key, std::vector<api::object_ptr>> slices_;   ///< by Service
+  ingress::service_lookup lookup_;
 };
 
-http_routes::backend copy_reader::read_backend(const json::value& ref) {
+http_routes::backend copy_reader::read_backend(const json::value& ref, const std::string& route) {
   const api::object_key key{std::string(api::string_at(ref, {"namespace"})),
                             std::string(api::string_at(ref, {"name"}))};
   to_.services.insert(key);
-  auto [slices, fresh] = slices_.try_emplace(key);
-  if (fresh) slices->second = services::slices_of(view_.slices, key);
-  if (auto service = view_.services.find(key))
-    for (auto& port : list_at(service->spec(), {"ports"}))
-      if (api::int_at(port, {"port"}) == api::int_at(ref, {"port"}) &&
-          api::string_at(port, {"protocol"}, "TCP") == "TCP")
-        return {services::backends_of(slices->second, api::string_at(port, {"name"}), "TCP", {}).cluster,
-                api::string_at(port, {"appProtocol"}) == "kubernetes.io/h2c"};
-  return {};
+  auto* port = lookup_.tcp_port(key, std::to_string(api::int_at(ref, {"port"})));
+  if (!port) return {};
+  auto backend = lookup_.backend_of(key, *port, route);
+  if (lookup_.exhausted(route))
+    to_.problems.insert({copy_.key(), "TooManyEndpoints", fmt::format("{}: {}", route, ingress::too_many_endpoints)});
+  return backend;
 }
 
 /// What cannot be served is refused: its requests must not get to another rule.
-std::vector<http_routes::weighted_backend> copy_reader::add_backends(const std::string& name, bool grpc,
+std::vector<http_routes::weighted_backend> copy_reader::add_backends(const std::string& route, std::size_t place,
                                                                      const route_rule& rule, const json::array& refs) {
+  const bool grpc = route.starts_with("GRPCRoute ");
   http_routes::backend refusing;
   refusing.treats.tcp = rule.own.tcp;
   refusing.treats.refusal = grpc ? 503 : 500; // Clients of gRPC read the first as UNAVAILABLE.
   std::vector<http_routes::weighted_backend> out;
   auto add = [&](http_routes::backend backend, std::int64_t weight) {
-    out.push_back({fmt::format("{} {}", name, out.size()), weight});
+    out.push_back({fmt::format("{} {} {}", route, place, out.size()), weight});
     to_.table.backends[out.back().name] = std::move(backend);
   };
   if (rule.complaint.empty() && rule.own.redirect) {
@@ -77,7 +76,7 @@ std::vector<http_routes::weighted_backend> copy_reader::add_backends(const std::
     for (std::size_t i = 0; i < refs.size(); ++i) {
       auto backend = refusing;
       if (api::bool_at(refs[i], {"resolved"})) {
-        backend = read_backend(refs[i]);
+        backend = read_backend(refs[i], route);
         backend.http2 = grpc || (backend.http2 && !rule.own.tcp);
         backend.treats = rule.of_backends[i];
       }
@@ -95,8 +94,7 @@ const std::vector<http_routes::rule>& copy_reader::rules_of(std::string_view rou
   std::size_t place = 0;
   for (auto& written : list_at(copy_.body(), {"routes", route})) {
     auto rule = read_rule(kind, written);
-    auto backends = add_backends(fmt::format("{} {}", route, place++), kind == "GRPCRoute", rule,
-                                 list_at(written, {"backendRefs"}));
+    auto backends = add_backends(std::string(route), place++, rule, list_at(written, {"backendRefs"}));
     for (auto& match : rule.matches)
       known->second.push_back({{}, std::move(match), backends});
   }

@@ -1,7 +1,30 @@
 #include "policies/ingress/served.hpp"
+#include "policies/ingress/access_annotations.hpp"
 #include <algorithm>
 
 namespace troupe::policies::ingress {
+
+namespace {
+
+/// Nodes of every release respond with 503 for a backend that names no Service.
+void remove_backends(api::json::object& spec) {
+  if (spec.contains("defaultBackend")) spec["defaultBackend"].emplace_object();
+  if (!api::array_at(spec, {"rules"})) return;
+  for (auto& rule : spec["rules"].get_array()) {
+    if (!api::array_at(rule, {"http", "paths"})) continue;
+    for (auto& entry : rule.at("http").at("paths").get_array()) {
+      auto* path = entry.if_object();
+      if (!path) continue;
+      (*path)["backend"].emplace_object();
+      if (api::string_at(*path, {"pathType"}) != "ImplementationSpecific") continue;
+      // The other controller may read it as a regular expression, so everything that it could match is closed.
+      const std::string text(api::string_at(*path, {"path"}));
+      (*path)["path"] = text.substr(0, text.find_first_of("()[]{}.*+?|$\\"));
+    }
+  }
+}
+
+} // namespace
 
 bool is_default(const api::object& ingress_class) {
   return api::string_at(ingress_class.annotations(), {default_mark}) == "true";
@@ -42,9 +65,14 @@ std::optional<api::json::object> served_copy(const api::object& ingress, const a
   for (std::string_view member : {"name", "namespace", "uid", "creationTimestamp"})
     api::ensure_object(out, {"metadata"})[member] = api::string_at(ingress.metadata(), {member});
   out["spec"] = ingress.spec();
+  if (auto annotation = unenforced_access_annotation(ingress); !annotation.empty()) {
+    remove_backends(out["spec"].get_object());
+    out["unenforcedAnnotation"] = annotation;
+  }
   if (auto* tls = api::array_at(ingress.spec(), {"tls"}))
     for (auto& entry : *tls)
-      if (auto secret = secrets.find({std::string(ingress.ns()), std::string(api::string_at(entry, {"secretName"}))}))
+      if (auto secret = secrets.find({std::string(ingress.ns()), std::string(api::string_at(entry, {"secretName"}))});
+          secret && !api::find(out, {"secrets", secret->name()}))
         for (std::string_view member : {"tls.crt", "tls.key"})
           api::ensure_object(out, {"secrets", secret->name()})[member] =
               api::string_at(secret->body(), {"data", member});

@@ -24,6 +24,9 @@ inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-
 
 /// What a node needs of an ingress: identity, `spec`, and below `secrets` the members "tls.crt" and "tls.key" of each
 /// Secret that it names and that exists. Nothing if it is not served.
+///
+/// If the Ingress asks for access control that is not enforced, `unenforcedAnnotation` names the annotation and the
+/// backends are empty. Its paths stay, so that their requests do not reach a wider path of another Ingress.
 [[nodiscard]] std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
                                                            const api::object_table& secrets);
 

@@ -1,6 +1,9 @@
 #include "policies/ingress/status_addresses.hpp"
 #include "policies/ingress/served.hpp"
 #include "policies/services/address.hpp"
+#include "policies/services/balanced_service.hpp"
+#include "policies/services/routes.hpp"
+#include "policies/services/served_ports.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -15,6 +18,19 @@ std::string_view typed_entry(const api::object& node, std::string_view list, std
     for (auto& entry : *entries)
       if (api::string_at(entry, {"type"}) == type) return api::string_at(entry, {member});
   return {};
+}
+
+/// Another controller may write the same addresses and ports, so only the field manager tells the two apart.
+bool status_written_by_us(const api::object& ingress) {
+  auto* managers = api::array_at(ingress.metadata(), {"managedFields"});
+  if (!managers) return false;
+  bool ours = false;
+  for (auto& entry : *managers) {
+    if (api::string_at(entry, {"subresource"}) != "status") continue;
+    if (api::string_at(entry, {"manager"}) != "kube-controller-manager") return false;
+    ours = true;
+  }
+  return ours;
 }
 
 } // namespace
@@ -52,12 +68,29 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
   auto& present = found ? *found : none;
   if (std::ranges::any_of(present, [](auto& entry) { return !api::array_at(entry, {"ports"}); })) return std::nullopt;
   bool served = is_served(ingress, classes);
-  if (!served && present.empty()) return std::nullopt;
+  if (!served) return !present.empty() && status_written_by_us(ingress) ? std::optional(none) : std::nullopt;
   api::json::array ours;
   for (auto& node : nodes)
     if (auto entry = status_entry(*node); !entry.is_null()) ours.push_back(std::move(entry));
-  if (served == (present == ours)) return std::nullopt;
-  return served ? ours : none;
+  if (present == ours) return std::nullopt;
+  return ours;
+}
+
+std::uint16_t port_taken_by(const api::object& service, const api::object& node,
+                            std::initializer_list<std::uint16_t> ports) {
+  if (!services::is_balanced(service) || service.labels().contains(services::node_proxy_label)) return 0;
+  auto* declared = api::array_at(service.spec(), {"ports"});
+  for (auto& entry : services::ingress_of(service)) {
+    if (!declared || api::string_at(entry, {"ip"}, "none") != typed_entry(node, "addresses", "InternalIP", "address"))
+      continue;
+    const services::served_ports served(entry);
+    for (auto port : ports)
+      if (served.contains("TCP", port) && std::ranges::any_of(*declared, [port](auto& each) {
+            return api::int_at(each, {"port"}) == port && api::string_at(each, {"protocol"}, "TCP") == "TCP";
+          }))
+        return port;
+  }
+  return 0;
 }
 
 } // namespace troupe::policies::ingress

@@ -1,11 +1,12 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/services/reserved_addresses.hpp"
 #include <optional>
 
 namespace troupe::policies::ingress {
 
 /// A node has it while its proxy runs: the ports, with a comma between.
-inline constexpr std::string_view ports_annotation = "troupe.dev/ingress-ports";
+inline constexpr std::string_view ports_annotation = services::ingress_ports_annotation;
 
 /// Its value; ports that are 0 are left out.
 [[nodiscard]] std::string ports_text(std::uint16_t http, std::uint16_t https);
@@ -14,8 +15,14 @@ inline constexpr std::string_view ports_annotation = "troupe.dev/ingress-ports";
 [[nodiscard]] api::json::value status_entry(const api::object& node);
 
 /// The list that the ingress's status should get; nothing if it stays as it is. It also stays where somebody else has
-/// written an entry, which is told from ours by having no ports. An ingress that is not served only loses our list.
+/// written an entry, which is told from ours by having no ports. An Ingress of another class only loses a list that
+/// this controller wrote before the class changed.
 [[nodiscard]] std::optional<api::json::array>
 next_addresses(const api::object& ingress, const api::object_table& classes, const api::object_table& nodes);
+
+/// The one of `ports` that the Service's load balancer has on the node's address, where it hides the Ingresses.
+/// Gateways pass requests on to the Ingresses and do not count. 0 if there is none.
+[[nodiscard]] std::uint16_t port_taken_by(const api::object& service, const api::object& node,
+                                          std::initializer_list<std::uint16_t> ports);
 
 } // namespace troupe::policies::ingress

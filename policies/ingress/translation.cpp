@@ -1,4 +1,5 @@
 #include "policies/ingress/translation.hpp"
+#include "policies/ingress/service_lookup.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -22,7 +23,7 @@ const api::json::array& entries_at(const api::json::value& root, api::path where
 class translator {
 public:
   translator(const api::object_table& all_services, const api::object_table& slices, const decoder& decode)
-      : services_(all_services), slices_(slices), decode_(decode) {}
+      : services_(all_services), lookup_(all_services, slices), decode_(decode) {}
 
   void add_rules(const api::object& ingress);
   void add_certificates(const api::object& ingress);
@@ -36,28 +37,25 @@ private:
   bool valid_host(const api::object& ingress, std::string_view host);
   void add_route(const api::object& ingress, const http_routes::match& what, const api::json::value* backend);
   std::string backend_name(const api::object& ingress, const api::json::value* backend);
-  const std::vector<api::object_ptr>& slices_of(const api::object_key& service);
 
-  const api::object_table &services_, &slices_;
+  const api::object_table& services_;
+  service_lookup lookup_;
   const decoder& decode_;
   std::map<http_routes::match, api::object_key> owners_;
-  std::set<std::string> indexed_; ///< namespaces whose slices are in `by_service_`
-  std::map<api::object_key, std::vector<api::object_ptr>> by_service_;
 };
-
-const std::vector<api::object_ptr>& translator::slices_of(const api::object_key& service) {
-  if (indexed_.insert(service.ns).second)
-    for (auto& slice : slices_.in_namespace(service.ns))
-      by_service_[{service.ns, std::string(api::string_at(slice->labels(), {services::service_name_label}))}].push_back(
-          slice);
-  return by_service_[service];
-}
 
 /// A backend that cannot be found has no endpoints: its requests must not get to another route.
 std::string translator::backend_name(const api::object& ingress, const api::json::value* backend) {
   auto* wanted = backend ? api::object_at(*backend, {"service"}) : nullptr;
   if (!wanted) {
-    complain(ingress, "UnsupportedBackend", "a backend is a resource; only Services get requests");
+    if (auto annotation = api::string_at(ingress.body(), {"unenforcedAnnotation"}); !annotation.empty())
+      complain(ingress, "AccessControlNotEnforced",
+               fmt::format("requests get the status 503, because the annotation {} may restrict access and the "
+                           "built-in proxy does not enforce it; use the ingress controller that it is meant for, or "
+                           "remove it to serve all clients",
+                           annotation));
+    else
+      complain(ingress, "UnsupportedBackend", "a backend is a resource; only Services get requests");
     out.table.backends[""];
     return {};
   }
@@ -78,13 +76,9 @@ std::string translator::backend_name(const api::object& ingress, const api::json
              fmt::format("service \"{}\" is of the type ExternalName, which has no endpoints", key.name));
     return name;
   }
-  for (auto& port : entries_at(service->spec(), {"ports"})) {
-    if (api::string_at(port, {"protocol"}, "TCP") != "TCP") continue;
-    if (port_name.empty() ? api::int_at(port, {"port"}) != number : api::string_at(port, {"name"}) != port_name)
-      continue;
-    if (fresh)
-      entry->second = {services::backends_of(slices_of(key), api::string_at(port, {"name"}), "TCP", {}).cluster,
-                       api::string_at(port, {"appProtocol"}) == "kubernetes.io/h2c"};
+  if (auto* port = lookup_.tcp_port(key, port_text)) {
+    if (fresh) entry->second = lookup_.backend_of(key, *port, ingress.key().text());
+    if (lookup_.exhausted(ingress.key().text())) complain(ingress, "TooManyEndpoints", std::string(too_many_endpoints));
     return name;
   }
   complain(ingress, "ServicePortNotFound", fmt::format("service \"{}\" has no TCP port {}", key.name, port_text));
@@ -143,6 +137,7 @@ void translator::add_default(const api::object& ingress) {
 }
 
 void translator::add_certificates(const api::object& ingress) {
+  std::string_view for_rules; // The first Secret without hosts gets those of all rules.
   for (auto& entry : entries_at(ingress.spec(), {"tls"})) {
     auto secret_name = api::string_at(entry, {"secretName"});
     if (secret_name.empty()) continue;
@@ -154,9 +149,18 @@ void translator::add_certificates(const api::object& ingress) {
     std::set<std::string_view> hosts;
     for (auto& host : entries_at(entry, {"hosts"}))
       if (host.is_string()) hosts.insert(std::string_view(host.get_string()));
-    if (hosts.empty())
+    if (hosts.empty() && !for_rules.empty()) {
+      if (secret_name != for_rules)
+        complain(ingress, "CertificateConflict",
+                 fmt::format("secret \"{}\" is not used, because it names no hosts and secret \"{}\" comes first",
+                             secret_name, for_rules));
+      continue;
+    }
+    if (hosts.empty()) {
+      for_rules = secret_name;
       for (auto& rule : entries_at(ingress.spec(), {"rules"}))
         hosts.insert(api::string_at(rule, {"host"}));
+    }
     if (hosts.empty()) hosts.insert("");
     auto name = fmt::format("{}/{}", ingress.ns(), secret_name);
     for (auto host : hosts) {

@@ -1,5 +1,7 @@
 #include "policies/load_balancer/address_book.hpp"
 #include "policies/services/balanced_service.hpp"
+#include "policies/services/reserved_addresses.hpp"
+#include "policies/services/served_ports.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -10,13 +12,14 @@ using services::any_ip;
 
 namespace {
 
-constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh_port = 22, vxlan_port = 8472,
-                       discovery_port = 6442;
-
 template <class Map> bool erase_uid(Map& all, std::string_view uid) { return all.erase(std::string(uid)) > 0; }
 
 template <class Range> bool intersect(const Range& some, const Range& others) {
   return std::ranges::find_first_of(some, others) != some.end();
+}
+
+bool intersect(const std::set<port>& some, const std::set<port>& others) {
+  return std::ranges::any_of(some, [&](auto& each) { return others.contains(each); });
 }
 
 /// The first address of the pool, in one family, that passes the test.
@@ -61,7 +64,8 @@ void address_book::observe(const api::object& service) {
   auto now = claim_of(service);
   for (auto& entry : services::ingress_of(service)) {
     if (auto address = services::parse_any_ip(api::string_at(entry, {"ip"}))) now.addresses.push_back(*address);
-    std::erase_if(now.ports, [&](auto& p) { return !services::ingress_serves(entry, p.protocol, p.number); });
+    const services::served_ports served(entry);
+    std::erase_if(now.ports, [&](auto& p) { return !served.contains(p.protocol, p.number); });
   }
   now.on_nodes = !services::is_announced(service) &&
                  api::string_at(service.spec(), {"loadBalancerClass"}, builtin_class) == builtin_class;
@@ -92,6 +96,10 @@ void address_book::reserve(std::set<any_ip> addresses, std::set<std::int64_t> po
   wake_waiting();
 }
 
+void address_book::set_gateway_ports(std::map<std::int64_t, std::string> protocols) {
+  if (std::exchange(gateway_ports_, std::move(protocols)) != gateway_ports_) wake_waiting();
+}
+
 void address_book::wake_waiting() {
   for (auto& [uid, service] : std::exchange(waiting_, {}))
     woken_.insert(service);
@@ -116,20 +124,43 @@ std::vector<const address_book::claim*> address_book::rivals_of(std::string_view
 }
 
 std::string address_book::reserved_port(const claim& wanted, const api::json::array& nodes) const {
+  auto cluster_ports = member_ports_;
+  for (auto& node : nodes)
+    cluster_ports.insert(api::int_at(node, {"kubeletPort"}));
   for (auto& [protocol, number] : wanted.ports) {
     const bool tcp = protocol == "TCP";
-    const bool of_kubelet =
-        std::ranges::any_of(nodes, [n = number](auto& node) { return api::int_at(node, {"kubeletPort"}) == n; });
-    std::string_view user;
-    if (tcp ? member_ports_.contains(number) || of_kubelet : number == vxlan_port || number == discovery_port)
-      user = "is in use by the cluster itself";
-    else if (number >= node_ports_first && number <= node_ports_last)
-      user = "is kept for node ports";
-    else if (tcp && number == ssh_port)
-      user = "is kept for SSH";
+    const std::string_view user = tcp && cluster_ports.contains(number) ? "is in use by the cluster itself"
+                                                                        : services::fixed_port_use(tcp, number);
     if (!user.empty())
       return fmt::format("port {}/{} of the nodes {}; choose another, or start the cluster with --load-balancer-pool",
                          number, protocol, user);
+  }
+  return {};
+}
+
+/// A Service that had the port before the first Ingress keeps it. Otherwise anyone who may create an Ingress could take
+/// the ports from another ingress controller.
+std::string address_book::ingress_port(const api::object& service, const api::json::array& nodes) const {
+  std::set<std::int64_t> in_use;
+  for (auto& node : nodes)
+    if (auto* ports = api::array_at(node, {"ingressPorts"}))
+      for (auto& each : *ports)
+        if (each.is_int64()) in_use.insert(each.get_int64());
+  auto* ports = api::array_at(service.spec(), {"ports"});
+  if (!ports) return {};
+  auto* own = held_by(service.uid());
+  for (auto& each : *ports) {
+    const auto number = api::int_at(each, {"port"});
+    if (api::string_at(each, {"protocol"}, "TCP") != "TCP" || !in_use.contains(number)) continue;
+    if (own && own->on_nodes && own->ports.contains({"TCP", number})) continue;
+    // A Gateway passes the requests that it has no route for to the Ingresses. Its node port cannot be forged.
+    auto gateway = gateway_ports_.find(api::int_at(each, {"nodePort"}));
+    if (gateway != gateway_ports_.end() &&
+        ((gateway->second == "HTTP" && number != 443) || (gateway->second == "HTTPS" && number != 80)))
+      continue;
+    return fmt::format("port {}/TCP of the nodes serves Ingresses; choose another, or start the cluster with "
+                       "--load-balancer-pool",
+                       number);
   }
   return {};
 }
@@ -138,6 +169,7 @@ address_book::outcome address_book::from_nodes(const api::object& service, const
   auto wanted = claim_of(service);
   wanted.on_nodes = true;
   if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
+  if (auto why = ingress_port(service, nodes); !why.empty()) return tl::unexpected(why);
   const auto asked = api::string_at(service.spec(), {"loadBalancerIP"});
   for (bool with_endpoints : {true, false}) {
     if (!wanted.addresses.empty()) break;
@@ -157,7 +189,7 @@ address_book::outcome address_book::from_nodes(const api::object& service, const
                                                       asked));
   for (auto* rival : rivals_of(service.uid()))
     if (clash(wanted, *rival)) {
-      auto taken = std::ranges::find_first_of(wanted.ports, rival->ports);
+      auto taken = std::ranges::find_if(wanted.ports, [&](auto& p) { return rival->ports.contains(p); });
       return tl::unexpected(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
                                         "the cluster with --load-balancer-pool",
                                         taken->number, taken->protocol, rival->service.text()));

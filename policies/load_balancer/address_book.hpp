@@ -30,6 +30,8 @@ public:
   void forget(std::string_view uid);
   /// The addresses and TCP ports that members of the cluster use themselves.
   void reserve(std::set<services::any_ip> addresses, std::set<std::int64_t> ports);
+  /// The protocols of the listeners of all Gateways, by their node ports.
+  void set_gateway_ports(std::map<std::int64_t, std::string> protocols);
 
   /// The answer to `ensureLoadBalancer`.
   [[nodiscard]] api::json::object ensure(const api::json::object& request);
@@ -59,6 +61,8 @@ private:
   [[nodiscard]] std::vector<const claim*> rivals_of(std::string_view uid) const;
   /// Why it cannot have these ports of the nodes; empty if it can.
   [[nodiscard]] std::string reserved_port(const claim& wanted, const api::json::array& nodes) const;
+  /// Why it cannot have a port on which the nodes serve Ingresses; empty if it needs none or may have it.
+  [[nodiscard]] std::string ingress_port(const api::object& service, const api::json::array& nodes) const;
   [[nodiscard]] outcome from_nodes(const api::object& service, const api::json::array& nodes) const;
   [[nodiscard]] outcome from_pool(const api::object& service, const address_pool& pool,
                                   const api::json::array& nodes) const;
@@ -70,6 +74,7 @@ private:
   claims seen_, granted_; ///< by statuses, and by answers of this book, which go before
   std::set<services::any_ip> member_addresses_;
   std::set<std::int64_t> member_ports_;
+  std::map<std::int64_t, std::string> gateway_ports_;
   std::map<std::string, api::object_key, std::less<>> waiting_;
   std::set<api::object_key> woken_;
 };

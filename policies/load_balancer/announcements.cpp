@@ -2,6 +2,8 @@
 #include "policies/cloud/balancer.hpp"
 #include "policies/schema/fingerprint.hpp"
 #include "policies/services/balanced_service.hpp"
+#include "policies/services/routes.hpp"
+#include "policies/services/served_ports.hpp"
 #include <algorithm>
 
 namespace troupe::policies::load_balancer {
@@ -23,11 +25,15 @@ void add_relayed(std::vector<relayed_port>& out, const api::object& service, con
   auto target = services::parse_ipv4(api::string_at(service.spec(), {"clusterIP"}));
   auto* ports = api::array_at(service.spec(), {"ports"});
   if (!target || !ports) return;
+  const services::served_ports served(entry);
+  const auto sources = services::source_ranges(service);
+  // The Service proxy does not serve such a Service either, and reports it.
+  if (sources && ports->size() * sources->size() > services::service_entries_max) return;
   for (auto& each : *ports) {
     auto protocol = api::string_at(each, {"protocol"}, "TCP");
     auto number = api::int_at(each, {"port"});
-    if (protocol != "SCTP" && services::ingress_serves(entry, protocol, number))
-      out.push_back({protocol == "UDP", static_cast<std::uint16_t>(number), *target, services::source_ranges(service)});
+    if (protocol != "SCTP" && served.contains(protocol, number))
+      out.push_back({protocol == "UDP", static_cast<std::uint16_t>(number), *target, sources});
   }
 }
 

@@ -43,14 +43,6 @@ const api::json::array& ingress_of(const api::object& service) noexcept {
   return entries ? *entries : none;
 }
 
-bool ingress_serves(const api::json::value& entry, std::string_view protocol, std::int64_t port) noexcept {
-  auto* ports = api::array_at(entry, {"ports"});
-  return !ports || ports->empty() || std::ranges::any_of(*ports, [&](auto& each) {
-    return api::int_at(each, {"port"}) == port && api::string_at(each, {"protocol"}, "TCP") == protocol &&
-           api::string_at(each, {"error"}).empty();
-  });
-}
-
 std::vector<api::object_ptr> slices_of(const api::object_table& slices, const api::object_key& service) {
   auto out = slices.in_namespace(service.ns);
   std::erase_if(out,

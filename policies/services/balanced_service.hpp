@@ -19,9 +19,6 @@ inline constexpr std::string_view announced_condition = "troupe.dev/AnnouncedByN
 
 /// The entries of `status.loadBalancer.ingress`.
 [[nodiscard]] const api::json::array& ingress_of(const api::object& service) noexcept;
-/// An entry that lists ports stands for those alone: a port that is added to a Service is not served at the address
-/// before its load balancer has agreed.
-[[nodiscard]] bool ingress_serves(const api::json::value& entry, std::string_view protocol, std::int64_t port) noexcept;
 
 [[nodiscard]] std::vector<api::object_ptr> slices_of(const api::object_table& slices, const api::object_key& service);
 /// How many ready IPv4 endpoints each node has; nodes without any are left out.

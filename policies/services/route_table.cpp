@@ -1,4 +1,5 @@
 #include "policies/services/route_table.hpp"
+#include <algorithm>
 
 namespace troupe::policies::services {
 
@@ -32,21 +33,32 @@ void route_table::replace(const api::object_key& service, service_routes next) {
   services_.emplace(service, std::move(next));
 }
 
+/// The rule for clients inside goes to the Service that has the rule for all clients.
+route_ptr route_table::winner(const frontend& front) const {
+  auto claimed = wanted_.find(front), for_all = wanted_.find({front.proto, client::any, front.address, front.port});
+  if (claimed == wanted_.end()) return nullptr;
+  auto& rivals = (for_all == wanted_.end() ? claimed : for_all)->second;
+  auto first = std::ranges::min_element(rivals, {}, [](auto& claim) { return claim.second->yields; });
+  auto found = claimed->second.find(first->first);
+  return found == claimed->second.end() ? nullptr : found->second;
+}
+
 route_change route_table::take() {
   route_change out;
+  for (auto& front : std::set(touched_))
+    touched_.insert({front.proto, client::inside, front.address, front.port});
   for (auto& front : touched_) {
     auto had = taken_.find(front);
-    auto want = wanted_.find(front);
-    bool has = had != taken_.end(), wants = want != wanted_.end();
-    if (has && wants && *had->second == *want->second.begin()->second) continue;
+    auto want = winner(front);
+    bool has = had != taken_.end();
+    if (has && want && *had->second == *want) continue;
     if (has) {
       out.removed.emplace(front, had->second);
       taken_.erase(had);
     }
-    if (wants) {
-      auto& r = want->second.begin()->second;
-      out.added.emplace(front, r);
-      taken_[front] = r;
+    if (want) {
+      out.added.emplace(front, want);
+      taken_[front] = want;
     }
   }
   for (auto address : touched_hairpins_) {

@@ -16,7 +16,8 @@ struct route_change {
 };
 
 /// The routes of all services, and what of them is new since the last look. Two services may ask for the same external
-/// address and port: the first by namespace and name has it. The cost of a change is that of the services it touches.
+/// address and port: a route that does not yield has it, then the first by namespace and name.
+/// The cost of a change is that of the services it touches.
 class route_table {
 public:
   /// Sets the rules of one service; empty ones when it is gone.
@@ -30,6 +31,7 @@ public:
 
 private:
   using claims = std::map<api::object_key, route_ptr>;
+  [[nodiscard]] route_ptr winner(const frontend& front) const;
   void drop(const api::object_key& service);
   std::map<api::object_key, service_routes> services_;
   std::map<frontend, claims> wanted_;

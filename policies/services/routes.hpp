@@ -32,6 +32,7 @@ struct route {
   when_empty otherwise = when_empty::reject;
   /// First and last addresses of the clients that are let in, sorted and apart; nothing: all are.
   std::optional<std::vector<std::pair<ipv4, ipv4>>> sources{};
+  bool yields = false; ///< other claims to the same frontend go first; set for external IPs, which anyone can choose
   bool operator==(const route&) const = default;
 };
 
@@ -39,13 +40,19 @@ struct service_routes {
   std::map<frontend, route> routes;
   /// Endpoints on this node: where such a one reaches itself through a service, it must not see its own address.
   std::set<ipv4> hairpins;
+  std::map<std::string, std::string> problems{}; ///< why parts of the Service are not served, by event reason
 };
+
+/// The number of kernel entries for one Service. Above it, each frontend gets a subset of the endpoints.
+inline constexpr std::size_t service_entries_max = 100'000;
+
+struct reserved_addresses;
 
 struct routes_view {
   std::string_view node; ///< this one's name
   ipv4 dns_address = 0;  ///< the node answers it itself: without endpoints there is no rule for it
   ipv4 node_address = 0;
-  std::vector<std::uint16_t> node_ports{}; ///< TCP ports of the cluster itself at that address: no service gets them
+  const reserved_addresses* reserved = nullptr; ///< null: nothing is reserved
 };
 
 /// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,
@@ -56,5 +63,8 @@ inline constexpr std::string_view node_proxy_label = "troupe.dev/served-by-nodes
 /// service.kubernetes.io/service-proxy-name, which another proxy serves.
 [[nodiscard]] service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,
                                        const routes_view& view);
+
+/// The rules that send port 53 of the cluster DNS address to the port on which the node's DNS server listens.
+[[nodiscard]] service_routes dns_routes(ipv4 address, std::uint16_t port);
 
 } // namespace troupe::policies::services

@@ -18,12 +18,12 @@ struct dns_test : actor_fixture {
   int failures = 0;
   caf::actor d;
   void start() {
-    d = own(sys.spawn(dns, dir, dns_config{}, [this]() -> tl::expected<publisher, std::string> {
+    d = own(sys.spawn(dns, dir, dns_config{}, [this]() -> tl::expected<running_server, std::string> {
       if (failures > 0) {
         --failures;
         return tl::unexpected(std::string("address in use"));
       }
-      return [this](auto index) { published.push_back(index); };
+      return running_server{[this](auto index) { published.push_back(index); }, 40053};
     }));
     run();
   }
@@ -67,6 +67,28 @@ TEST_F(dns_test, tries_again_when_it_cannot_listen) {
   EXPECT_TRUE(published.empty());
   pass(2s);
   EXPECT_EQ(published.size(), 1u) << "with the index that was made meanwhile";
+}
+
+struct dns_peer_state {
+  static inline const char* name = "dns_peer";
+};
+caf::behavior dns_peer(stateful<dns_peer_state>*, std::shared_ptr<std::vector<std::string>> received) {
+  return {[=](open_atom, std::uint16_t port) { received->push_back(std::to_string(port)); },
+          [=](status_atom, const std::string& type, const std::string& reason, const std::string&) {
+            received->push_back(type + "=" + reason);
+          }};
+}
+
+TEST_F(dns_test, reports_a_failure_then_its_port_and_its_recovery) {
+  auto received = std::make_shared<std::vector<std::string>>();
+  auto peer = caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(dns_peer, received)));
+  for (auto* role : {"service_proxy", events::node_conditions_role})
+    caf::anon_send(dir, offer_atom::value, std::string(role), peer);
+  failures = 2;
+  start();
+  pass(11s);
+  EXPECT_EQ(*received,
+            (std::vector<std::string>{"ClusterDNSUnavailable=ListenFailed", "40053", "ClusterDNSUnavailable="}));
 }
 
 } // namespace

@@ -186,5 +186,27 @@ TEST_F(proxy_test, a_hollow_kernel_accepts_everything) {
   EXPECT_EQ(ask<std::uint64_t>(k, write_atom::value, kernel_job{}), std::uint64_t{0});
 }
 
+TEST_F(proxy_test, an_external_ip_loses_a_port_when_a_node_turns_out_to_use_it) {
+  const frontend link{false, false, 0xc0000202, 7440};
+  start();
+  update(services, false, {{{}, api::object::parse(R"({"metadata":{"name":"x","namespace":"shop"},
+    "spec":{"clusterIP":"10.96.0.20","externalIPs":["192.0.2.2"],"ports":[{"port":7440}]}})")}});
+  pass(20ms);
+  ASSERT_TRUE(log->jobs.back().what->added.contains(link));
+  caf::anon_send(p, nodes_atom::value, share(node_list{{.address = "192.0.2.2", .link_port = 7440}}));
+  pass(20ms);
+  EXPECT_TRUE(log->jobs.back().what->removed.contains(link));
+  EXPECT_TRUE(log->jobs.back().what->added.empty());
+}
+
+TEST_F(proxy_test, port_53_of_the_dns_address_leads_to_the_dns_server_without_any_service) {
+  start();
+  caf::anon_send(p, open_atom::value, std::uint16_t{40053});
+  pass(20ms);
+  for (bool udp : {false, true})
+    EXPECT_EQ(log->jobs.back().what->added.at({udp, false, 0x0a60000a, 53}).endpoints.at(0),
+              (net::nftables::endpoint{0x0a60000a, 40053}));
+}
+
 } // namespace
 } // namespace troupe::actors::proxy

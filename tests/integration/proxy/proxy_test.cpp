@@ -147,6 +147,31 @@ print(s.recv(100).decode(), end="")
   for (auto& pid : pids) (void)run("node", "kill " + pid);
 }
 
+TEST_F(network, udp_flows_older_than_a_node_port_are_deleted_but_not_those_to_other_hosts) {
+  run("client", "bash -c 'echo x >/dev/udp/192.0.2.1/30053; echo x >/dev/udp/10.244.0.6/30053'");
+  nft::change first{{}, {{{true, false, 0, 30053}, to({p5})}}, {}, {}};
+  auto flows = [&] { return run("node", "conntrack -L -p udp --dport 30053 2>/dev/null"); };
+  for (int tries = 0; tries < 500 && flows().find("dst=10.244.0.6") == std::string::npos; ++tries)
+    ::poll(nullptr, 0, 20);
+  apply(first);
+  EXPECT_EQ(nft::forget({}, nft::first_targets(first)).value_or(0), 1u);
+  EXPECT_EQ(flows().find("dst=192.0.2.1"), std::string::npos);
+  EXPECT_NE(flows().find("dst=10.244.0.6"), std::string::npos);
+}
+
+TEST_F(network, no_rule_captures_a_port_of_the_node_itself_on_any_of_its_addresses) {
+  serve(5);
+  config.own_ports = {30080};
+  const nft::frontend on_bridge{false, false, 0x0af40001, 30080};
+  const nft::frontend on_cluster_ip{false, false, vip, 30080};
+  const nft::change all{{}, {{node_port, to({p5}, 0, true)}, {on_bridge, to({p5})}, {on_cluster_ip, to({p5})}}, {}, {}};
+  for (auto& script : nft::script_writer(config).replace(all))
+    ASSERT_TRUE(kernel->run(script));
+  EXPECT_EQ(ask("client", "192.0.2.1", 30080), "refused");
+  EXPECT_EQ(ask("client", "10.244.0.1", 30080), "refused");
+  EXPECT_EQ(ask("client", "10.96.0.9", 30080), "5<10.244.0.1");
+}
+
 TEST_F(network, ten_thousand_elements_are_written_in_pieces) {
   nft::change all;
   for (std::uint32_t i = 0; i < 3000; ++i)

@@ -14,6 +14,13 @@ TEST(conntrack_test, udp_flows_to_endpoints_that_a_frontend_loses_are_cut) {
   EXPECT_EQ(cut_flows(c), (std::set<udp_flow>{{0, 30053, one}, {10, 53, one}}));
 }
 
+TEST(conntrack_test, only_udp_frontends_with_their_first_endpoints_are_checked_for_earlier_flows) {
+  const frontend growing{true, false, 11, 53}, empty{true, false, 12, 53};
+  change c{{{dns, {}}, {growing, {{one}}}},
+           {{dns, {{one}}}, {growing, {{one, two}}}, {empty, {}}, {web, {{one}}}, {node, {{two}}}}, {}, {}};
+  EXPECT_EQ(first_targets(c), (udp_targets{{{0, 30053}, {two}}, {{10, 53}, {one}}}));
+}
+
 TEST(conntrack_test, forgetting_where_there_is_nothing_is_fine) {
   EXPECT_EQ(*forget({}), 0u);
   std::thread([] {

@@ -37,5 +37,21 @@ TEST_F(gateway_resolving, a_backend_of_another_namespace_needs_a_grant_for_its_n
   EXPECT_EQ(with_grant_for("db"), "False UnsupportedProtocol") << "it must not get plain text";
 }
 
+TEST_F(gateway_resolving, a_route_with_too_many_combinations_is_not_accepted) {
+  auto with_hosts = [&](int count) {
+    std::string hosts, matches = "{}";
+    for (int i = 0; i < count; ++i)
+      hosts += (i == 0 ? "\"h" : ", \"h") + std::to_string(i) + '"';
+    for (int i = 1; i < 100; ++i)
+      matches += ", {}";
+    put_route("a/r", R"("hostnames": [)" + hosts + R"(], "rules": [{"matches": [)" + matches + "]}]");
+    return said(parent_status({"a", "r"}), "Accepted");
+  };
+  put_gateway(http);
+  EXPECT_EQ(with_hosts(100), "True Accepted");
+  EXPECT_EQ(with_hosts(101), "False UnsupportedValue");
+  EXPECT_EQ(listener_status(0).at("attachedRoutes"), 0);
+}
+
 } // namespace
 } // namespace troupe::policies::gateway

@@ -79,5 +79,40 @@ TEST(translation, a_default_backend_is_for_its_own_hosts_and_for_all_if_no_other
   EXPECT_EQ(reasons_of(t), "");
 }
 
+TEST(translation, paths_with_unenforced_access_control_reach_no_backend_and_no_wider_path) {
+  auto guarded = named("a/admin",
+                       R"json("spec": {"defaultBackend": )json" + to_service("web") +
+                           R"json(, "rules": [{"host": "a.example", "http": {"paths": [
+    {"pathType": "ImplementationSpecific", "path": "/admin(/|$)(.*)", "backend": )json" +
+                           to_service("web") + "}]}}]}",
+                       R"("annotations": {"nginx.ingress.kubernetes.io/auth-type": "basic"})");
+  auto t = translated({api::object::make(served_copy(*guarded, both_classes(), {}).value()),
+                       made_in(2020, "a/open", one_rule("/", to_service("web")))});
+  EXPECT_EQ(reasons_of(t), "admin:AccessControlNotEnforced ");
+  EXPECT_TRUE(t.table.routes.contains({"a.example", "/admin", path_match::text}));
+  for (auto& [what, backend] : t.table.routes)
+    EXPECT_EQ(t.table.backends.at(backend).endpoints.empty(), what.how == path_match::text) << what.path;
+}
+
+TEST(translation, the_endpoints_of_one_ingress_are_bounded) {
+  std::string ports, endpoints, paths;
+  for (int i = 1; i <= 200; ++i) {
+    const std::string n = std::to_string(i), comma = i == 1 ? "" : ",";
+    ports += comma + R"({"name": "p)" + n + R"(", "port": )" + n + "}";
+    endpoints += comma + R"({"addresses": ["10.0.0.)" + n + "\"]}";
+    paths += comma + R"({"path": "/)" + n + R"(", "backend": )" + to_service("web", R"("number": )" + n) + "}";
+  }
+  auto t = translate(
+      table_of({made_in(2020, "a/i", R"("rules": [{"http": {"paths": [)" + paths + "]}}]")}),
+      table_of({named("a/web", R"("spec": {"ports": [)" + ports + "]}")}),
+      table_of(
+          {named("a/web-1", R"("addressType": "IPv4", "ports": [)" + ports + R"(], "endpoints": [)" + endpoints + "]",
+                 R"("labels": {"kubernetes.io/service-name": "web"})")}),
+      {});
+  EXPECT_EQ(t.table.backends.at("a/web:100").endpoints.size(), 200u);
+  EXPECT_EQ(t.table.backends.at("a/web:101").endpoints.size(), 1u);
+  EXPECT_EQ(reasons_of(t), "i:TooManyEndpoints ");
+}
+
 } // namespace
 } // namespace troupe::policies::ingress

@@ -110,5 +110,19 @@ TEST_F(address_book_test, a_book_that_was_not_told_of_the_pool_leaves_its_addres
   EXPECT_TRUE(last.at("announce").as_bool());
 }
 
+TEST_F(address_book_test, ingress_ports_go_only_to_an_earlier_holder_or_a_gateway) {
+  EXPECT_EQ(ask(service("earlier", 443)), "192.0.2.1 192.0.2.2");
+  nodes.at(1).as_object()["ingressPorts"] = json::array{80, 443};
+  EXPECT_EQ(ask(service("earlier", 443)), "192.0.2.1 192.0.2.2");
+  auto later = service("later", 80);
+  later["spec"].at("ports").at(0).as_object()["nodePort"] = 30080;
+  EXPECT_TRUE(ask(later).starts_with("port 80/TCP of the nodes serves Ingresses"));
+  book.set_gateway_ports({{30080, "TCP"}, {30081, "HTTP"}});
+  EXPECT_TRUE(ask(later).starts_with("port 80/TCP of the nodes serves Ingresses"));
+  book.set_gateway_ports({{30080, "HTTP"}});
+  EXPECT_TRUE(book.take_woken().contains({"a", "later"}));
+  EXPECT_EQ(ask(later), "192.0.2.1 192.0.2.2");
+}
+
 } // namespace
 } // namespace troupe::policies::load_balancer

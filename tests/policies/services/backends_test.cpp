@@ -34,7 +34,7 @@ TEST(backends_test, chooses_endpoints_by_their_conditions) {
        "10.1.0.1:8080", ""},
   };
   for (auto& r : rows) {
-    auto found = backends_of({slice_of(r.endpoints)}, "", "TCP", "n1");
+    auto found = backend_index({slice_of(r.endpoints)}, "n1").of("", "TCP");
     EXPECT_EQ(text_of(found.cluster), r.cluster) << r.name;
     EXPECT_EQ(text_of(found.local), r.local) << r.name;
   }
@@ -45,17 +45,18 @@ TEST(backends_test, finds_the_port_by_name_and_protocol) {
       R"([{"addresses":["10.1.0.1"]}])",
       R"([{"name":"a","port":1,"protocol":"TCP"},{"name":"a","port":2,"protocol":"UDP"},
           {"name":"b","protocol":"TCP"}])");
-  EXPECT_EQ(text_of(backends_of({slice}, "a", "UDP", "").cluster), "10.1.0.1:2");
-  EXPECT_EQ(text_of(backends_of({slice}, "a", "TCP", "").cluster), "10.1.0.1:1");
-  EXPECT_EQ(text_of(backends_of({slice}, "b", "TCP", "").cluster), "") << "a port without number";
-  EXPECT_EQ(text_of(backends_of({slice}, "", "TCP", "").cluster), "");
+  EXPECT_EQ(text_of(backend_index({slice}, "").of("a", "UDP").cluster), "10.1.0.1:2");
+  EXPECT_EQ(text_of(backend_index({slice}, "").of("a", "TCP").cluster), "10.1.0.1:1");
+  EXPECT_EQ(text_of(backend_index({slice}, "").of("b", "TCP").cluster), "") << "a port without number";
+  EXPECT_EQ(text_of(backend_index({slice}, "").of("", "TCP").cluster), "");
 }
 
 TEST(backends_test, several_slices_count_as_one_and_other_families_not_at_all) {
-  auto found = backends_of({slice_of(R"([{"addresses":["10.1.0.2"]}])"), slice_of(R"([{"addresses":["10.1.0.1"]}])"),
+  backend_index index({slice_of(R"([{"addresses":["10.1.0.2"]}])"), slice_of(R"([{"addresses":["10.1.0.1"]}])"),
                             slice_of(R"([{"addresses":["fd00::1"]}])", R"([{"name":"","port":8080}])", "web", "IPv6")},
-                           "", "TCP", "");
-  EXPECT_EQ(text_of(found.cluster), "10.1.0.1:8080 10.1.0.2:8080");
+                           "");
+  EXPECT_EQ(text_of(index.of("", "TCP").cluster), "10.1.0.1:8080 10.1.0.2:8080");
+  EXPECT_EQ(index.of("", "TCP", 1).cluster.size(), 1u);
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "objects.hpp"
 #include "policies/services/balanced_service.hpp"
+#include "policies/services/served_ports.hpp"
 
 namespace troupe::policies::services {
 namespace {
@@ -30,10 +31,10 @@ TEST(balanced_service_test, a_health_check_counts_the_ready_endpoints_of_the_nod
 TEST(balanced_service_test, an_entry_serves_the_ports_that_it_lists_without_an_error) {
   auto entry =
       api::json::parse(R"({"ports":[{"port":80,"protocol":"TCP"},{"port":81,"protocol":"TCP","error":"No"}]})");
-  EXPECT_TRUE(ingress_serves(entry, "TCP", 80));
-  EXPECT_FALSE(ingress_serves(entry, "UDP", 80));
-  EXPECT_FALSE(ingress_serves(entry, "TCP", 81));
-  EXPECT_TRUE(ingress_serves(api::json::object{}, "TCP", 81));
+  EXPECT_TRUE(served_ports(entry).contains("TCP", 80));
+  EXPECT_FALSE(served_ports(entry).contains("UDP", 80));
+  EXPECT_FALSE(served_ports(entry).contains("TCP", 81));
+  EXPECT_TRUE(served_ports(api::json::object{}).contains("TCP", 81));
 }
 
 } // namespace

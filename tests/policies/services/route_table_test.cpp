@@ -69,5 +69,18 @@ TEST(route_table_test, gives_everything_to_a_kernel_that_knows_nothing) {
   EXPECT_TRUE(t.take().empty());
 }
 
+TEST(route_table_test, an_external_ip_takes_no_client_from_a_load_balancer) {
+  const frontend inside{web.proto, client::inside, web.address, web.port};
+  route_table t;
+  t.replace({"a", "external"}, {{{web, {.endpoints = {{1, 80}}, .yields = true}}, {inside, {{{1, 80}}}}}, {}});
+  EXPECT_EQ(t.take().added.size(), 2u);
+  t.replace({"z", "balanced"}, to(web, {{2, 80}}));
+  auto c = t.take();
+  EXPECT_EQ(c.added.at(web)->endpoints[0].address, 2u);
+  EXPECT_TRUE(c.removed.contains(inside) && !c.added.contains(inside));
+  t.replace({"z", "balanced"}, {});
+  EXPECT_EQ(t.take().added.size(), 2u);
+}
+
 } // namespace
 } // namespace troupe::policies::services

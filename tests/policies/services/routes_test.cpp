@@ -115,12 +115,34 @@ TEST(routes_test, each_kind_of_service_has_its_rules) {
   }
 }
 
-TEST(routes_test, ports_of_the_cluster_itself_are_nobodys) {
-  auto service = service_of(
-      R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","externalIPs":["192.0.2.1"],"ports":[{"port":6443}]})",
-      R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.1"},{"ip":"192.0.2.8"}]}})");
-  EXPECT_EQ(text_of(routes_of(*service, {}, {"n1", 0, *parse_ipv4("192.0.2.1"), {6443}})),
-            "tcp 10.96.0.9:6443 -> reject\ntcp 192.0.2.8:6443 -> reject masquerade\n");
+/// A JSON array of `count` copies of `item`, with the numbers from 1 in place of each '#'.
+std::string numbered_list(std::size_t count, const std::string& item) {
+  std::string out;
+  for (std::size_t i = 1; i <= count; ++i) {
+    out += i == 1 ? "[" : ",";
+    for (char c : item)
+      out += c == '#' ? std::to_string(i) : std::string(1, c);
+  }
+  return out + "]";
+}
+
+TEST(routes_test, a_stored_service_above_the_limit_keeps_only_its_cluster_ip) {
+  auto found = routes_of(*service_of(R"({"clusterIP":"10.96.0.9","ports":)" + numbered_list(600, R"({"port":#})") +
+                                     R"(,"externalIPs":)" + numbered_list(200, R"("192.0.2.#")") + "}"),
+                         {}, {"n1"});
+  EXPECT_EQ(found.routes.size(), 600u);
+  EXPECT_TRUE(found.problems.contains("TooManyExternalIPs"));
+}
+
+TEST(routes_test, ports_times_endpoints_is_bounded_and_nodes_use_different_endpoints) {
+  auto ports = numbered_list(1000, R"({"name":"p#","port":#})");
+  auto service = service_of(R"({"clusterIP":"10.96.0.9","ports":)" + ports + "}");
+  auto slice = slice_of(numbered_list(250, R"({"addresses":["10.1.0.#"]})"), ports);
+  auto here = routes_of(*service, {slice}, {"n1"}), there = routes_of(*service, {slice}, {"n2"});
+  ASSERT_EQ(here.routes.size(), 1000u);
+  for (auto& [front, each] : here.routes)
+    ASSERT_EQ(each.endpoints.size(), service_entries_max / 1000);
+  EXPECT_NE(here.routes.begin()->second.endpoints, there.routes.begin()->second.endpoints);
 }
 
 TEST(routes_test, endpoints_of_the_node_may_reach_themselves) {
