@@ -125,12 +125,7 @@ void outbound_state::start(std::uint64_t id) {
   auto& j = jobs.at(id);
   auto& to = j.what.to;
   auto& target = j.what.request.target;
-  if (!to.url.empty()) {
-    auto url = http::parse_url(to.url);
-    if (!url) return j.refuse({{}, "this is no URL"});
-    target.insert(0, url->target);
-    return send(j, {url->host, url->port}, url->host);
-  }
+  if (!to.url.empty()) return send_to_url(j);
   if (!std::exchange(following, true))
     for (auto& type : {services_type, slices_type})
       self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
@@ -151,6 +146,26 @@ tl::expected<net::tls::context, std::string> outbound_state::tls_for(const routi
   if (contexts.size() >= contexts_max) contexts.clear();
   if (made) contexts.emplace(std::move(key), *made);
   return made;
+}
+
+/// Only API services stream or upgrade, and they are always Services.
+void outbound_state::send_to_url(job& j) {
+  if (!env->threads()) return j.refuse({{}, "a simulated cluster reaches no other servers"});
+  auto url = http::parse_url(j.what.to.url);
+  if (!url) return j.refuse({{}, "the URL is invalid"});
+  auto tls = tls_for(j.what.to);
+  if (!tls) return j.refuse({{}, tls.error()});
+  auto& request = j.what.request;
+  url->target += request.target;
+  if (!url_client) url_client.emplace();
+  url_client->send({request.method, std::move(*url), std::move(request.fields), std::move(request.body)},
+                   {std::move(*tls), request.timeout, answer_bytes_max},
+                   [back = std::move(j.back)](net::curl::result<net::curl::response> got) {
+                     if (!got) return back.on_end(http::client_error{http::client_errc::closed, got.error().message});
+                     back.on_head(got->head.status, got->head.fields);
+                     back.on_data(got->body);
+                     back.on_end(std::nullopt);
+                   });
 }
 
 void outbound_state::send(job& j, const routing::service_end& end, const std::string& server_name) {

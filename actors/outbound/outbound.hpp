@@ -5,6 +5,7 @@
 #include "actors/informer/interface.hpp"
 #include "actors/outbound/interface.hpp"
 #include "actors/outbound/tunnel.hpp"
+#include "net/curl/client.hpp"
 #include <map>
 #include <set>
 
@@ -41,6 +42,7 @@ struct outbound_state {
   void pass_on(call what, const net::http::responder& to);
   std::uint64_t add(job next);
   void start(std::uint64_t id);
+  void send_to_url(job& j);
   void send(job& j, const policies::routing::service_end& end, const std::string& server_name);
   void changed(const informer::update& u);
   void end(std::uint64_t id, const answer& with);
@@ -58,7 +60,8 @@ struct outbound_state {
   std::uint64_t last_id = 0;
   std::shared_ptr<net::http::loop> io; ///< has a thread from the first request on
   std::map<std::string, net::tls::context> contexts;
-  std::map<std::string, pooled> clients;
+  std::map<std::string, pooled> clients;       ///< for Services
+  std::optional<net::curl::client> url_client; ///< for URLs; has a thread from the first request on
 };
 
 /// Plays `outbound_actor`.

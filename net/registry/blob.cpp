@@ -1,7 +1,6 @@
 #include "net/registry/blob.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <thread>
 
 namespace troupe::net::registry {
 
@@ -27,12 +26,7 @@ answer<void> blob_reader::connect() {
 
 /// False if nobody waits for the blob any more.
 bool blob_reader::pause() {
-  auto left = std::min(how_.first_pause * (1 << std::min(failures_ - 1, 16)), how_.longest_pause);
-  constexpr std::chrono::milliseconds slice{100};
-  auto& given_up = from_.limits().given_up;
-  for (; left.count() > 0 && !(given_up && *given_up); left -= slice)
-    std::this_thread::sleep_for(std::min(left, slice));
-  return !(given_up && *given_up);
+  return from_.limits().sleep(std::min(how_.first_pause * (1 << std::min(failures_ - 1, 16)), how_.longest_pause));
 }
 
 answer<std::size_t> blob_reader::read_on(std::span<char> into) {
@@ -41,7 +35,8 @@ answer<std::size_t> blob_reader::read_on(std::span<char> into) {
   while (true) {
     auto n = reply_->link->read(into);
     if (!n)
-      return tl::unexpected(failure{kind::unreachable, fmt::format("failed to read {}: {}", reply_->url, n.error())});
+      return tl::unexpected(
+          failure{kind::unreachable, fmt::format("failed to read {}: {}", reply_->url, n.error().message)});
     if (*n == 0 && at_ < size_)
       return tl::unexpected(failure{kind::unreachable, fmt::format("failed to read {}: unexpected EOF", reply_->url)});
     auto old = static_cast<std::size_t>(std::min<std::uint64_t>(skip_, *n));

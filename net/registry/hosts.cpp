@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fstream>
 #include <iterator>
+#include <optional>
 
 namespace troupe::net::registry {
 
@@ -86,14 +87,10 @@ tl::expected<std::vector<host>, std::string> hosts_of(const std::string& registr
   for (auto& settings : *all) {
     auto at = http::parse_url(settings.url);
     if (!at) return tl::unexpected(fmt::format("unable to parse server {}", settings.url));
-    host made{std::move(settings), std::move(*at), std::nullopt, false};
-    made.mirror = oci::is_mirror(made.settings, registry);
-    if (made.at.tls || made.settings.guess_scheme) {
-      auto secure = security_of(made.settings);
-      if (!secure) return tl::unexpected(secure.error());
-      made.secure = std::move(*secure);
-    }
-    out.push_back(std::move(made));
+    auto secure = security_of(settings);
+    if (!secure) return tl::unexpected(secure.error());
+    const bool mirror = oci::is_mirror(settings, registry);
+    out.push_back({std::move(settings), std::move(*at), std::move(*secure), mirror});
   }
   return out;
 }

@@ -2,7 +2,6 @@
 #include "net/http/target.hpp"
 #include "net/tls/context.hpp"
 #include "policies/oci/registry_hosts.hpp"
-#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -12,8 +11,8 @@ namespace troupe::net::registry {
 /// A server that may have the images of a registry.
 struct host {
   policies::oci::registry_host settings;
-  http::url at;                       ///< its target is the root of the API: "/v2"
-  std::optional<tls::context> secure; ///< by which it is spoken to where `at.tls`
+  http::url at;        ///< its target is the root of the API: "/v2"
+  tls::context secure; ///< also for a plain HTTP host, which may redirect to HTTPS
   bool mirror = false;
 };
 

@@ -1,10 +1,14 @@
 #include "net/registry/repository.hpp"
 #include "net/certificates/base64.hpp"
+#include "net/curl/url.hpp"
+#include "net/http/message.hpp"
 #include "net/registry/digest.hpp"
-#include "policies/oci/challenge.hpp"
+#include "policies/oci/registry_response.hpp"
+#include <algorithm>
 #include <boost/json.hpp>
-#include <cstdlib>
 #include <fmt/format.h>
+#include <map>
+#include <utility>
 
 namespace troupe::net::registry {
 
@@ -14,58 +18,67 @@ namespace json = boost::json;
 namespace oci = policies::oci;
 using kind = failure::kind;
 
-constexpr std::size_t document_limit = 8 * 1024 * 1024;
-constexpr int redirects_max = 10;
+constexpr std::size_t document_limit = 8 << 20, error_body_limit = 64 << 10;
+constexpr std::chrono::seconds document_timeout{300}, error_body_timeout{2};
+constexpr std::string_view blob_types = "application/octet-stream, */*";
 constexpr std::string_view manifest_types =
     "application/vnd.docker.distribution.manifest.v2+json, application/vnd.docker.distribution.manifest.list.v2+json, "
     "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json, */*";
 
 tl::unexpected<failure> refuse(kind what, std::string text) { return tl::unexpected(failure{what, std::move(text)}); }
 
-std::string text_of(const http::url& u) {
-  auto usual = u.port == (u.tls ? 443 : 80);
-  return fmt::format("{}://{}{}{}", u.tls ? "https" : "http", u.host, usual ? "" : fmt::format(":{}", u.port),
-                     u.target);
+std::string basic_authorization(const login& who) {
+  return "Basic " + certificates::base64(who.user + ":" + who.password);
 }
 
-/// Where an answer sends the client, seen from where it was.
-std::optional<http::url> redirected(const http::url& from, std::string_view location) {
-  if (location.starts_with("//")) return http::parse_url((from.tls ? "https:" : "http:") + std::string(location));
-  if (!location.starts_with('/')) return http::parse_url(location);
-  auto out = from;
-  out.target = location;
-  return out;
+/// Whether credentials that are meant for `owner` may be sent to `to`: the same origin, or its upgrade to HTTPS.
+bool shares_credentials(const http::url& owner, const http::url& to) {
+  if (!http::iequals(owner.host, to.host) || (owner.tls && !to.tls)) return false;
+  return owner.port == to.port || (to.tls && !owner.tls && owner.port == 80 && to.port == 443);
 }
 
-bool is_redirect(int status) {
-  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+std::optional<http::url> token_url(const oci::challenge& bearer, const std::string& repository) {
+  auto to = http::parse_url(bearer.detail("realm"));
+  if (!to) return to;
+  const auto add = [&](std::string_view name, const std::string& value) {
+    if (value.empty()) return;
+    to->target += fmt::format("{}{}={}", to->target.find('?') == std::string::npos ? "?" : "&", name,
+                              http::percent_encode(value));
+  };
+  add("service", bearer.detail("service"));
+  auto scope = bearer.detail("scope");
+  if (scope.empty()) scope = fmt::format("repository:{}:pull", repository);
+  // Several scopes in one challenge are several parameters.
+  for (std::size_t begin = 0; begin < scope.size();) {
+    const auto end = std::min(scope.find(' ', begin), scope.size());
+    add("scope", scope.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return to;
 }
 
-failure status_failure(std::string_view method, const repository::reply& from) {
-  auto status = from.head.status;
-  auto text = fmt::format("unexpected status from {} request to {}: {} {}", method, from.url, status,
-                          http::reason_phrase(status));
-  return {status == 408 || status == 429 || status >= 500 ? kind::busy : kind::other, std::move(text)};
-}
-
-std::string environment(const char* name) {
-  auto* value = std::getenv(name);
-  return value ? value : "";
+/// When all hosts fail, the first failure of the highest rank is reported, as by containerd. The registry's own denial
+/// ranks highest, because it tells the caller to try its next credentials.
+int rank_of(const failure& f, bool last_host) {
+  if (f.what == kind::denied && last_host) return 4;
+  return f.status != 0 ? 3 : f.what == kind::not_found ? 2 : 1;
 }
 
 } // namespace
 
 struct repository::server {
   host is;
-  std::string authorization; ///< under the mutex
+  std::map<std::string, std::string> authorizations; ///< header values by origin; a redirect target has its own
+  std::vector<std::unique_ptr<curl::session>> idle;
   std::atomic<bool> dead = false, secure = false;
   std::atomic<bool> settled = false; ///< whether it speaks TLS is known
 
   explicit server(host h) : is(std::move(h)), secure(is.at.tls) {}
   [[nodiscard]] http::url url(const std::string& target) const { return {secure, is.at.host, is.at.port, target}; }
+  [[nodiscard]] bool owns(const http::url& to) const { return shares_credentials(url("/"), to); }
 };
 
-repository::repository(oci::reference image, std::vector<host> hosts, login who, patience limits)
+repository::repository(oci::reference image, std::vector<host> hosts, login who, curl::session_limits limits)
     : image_(std::move(image)), who_(std::move(who)), limits_(std::move(limits)) {
   for (auto& h : hosts)
     servers_.push_back(std::make_unique<server>(std::move(h)));
@@ -73,80 +86,96 @@ repository::repository(oci::reference image, std::vector<host> hosts, login who,
 
 repository::~repository() = default;
 
-std::unique_ptr<connection> repository::take(const std::string& server) {
-  std::lock_guard guard(mutex_);
-  auto found = idle_.extract(server);
-  return found.empty() ? nullptr : std::move(found.mapped());
-}
-
 void repository::give_back(reply done) {
-  if (!done.link || !done.link->is_free()) return;
   std::lock_guard guard(mutex_);
-  idle_.emplace(std::move(done.server), std::move(done.link));
+  done.from->idle.push_back(std::move(done.link));
 }
 
-answer<repository::reply> repository::send(const server& at, const http::url& to, std::string_view method,
-                                           const http::headers& fields) {
-  auto where = fmt::format("{}{}:{}", to.tls ? "s" : "", to.host, to.port);
-  reply out{nullptr, {}, where, text_of(to)};
-  auto ask_by = [&](std::unique_ptr<connection> link) -> result<void> {
-    auto head = link->ask(method, to.target, fields);
-    if (!head) return tl::unexpected(head.error());
-    out.head = std::move(*head);
-    out.link = std::move(link);
-    return {};
-  };
-  // A server may have ended those that were kept.
-  while (auto kept = take(where))
-    if (ask_by(std::move(kept))) return out;
-  auto limits = limits_;
-  limits.dial = at.is.settings.dial_timeout;
-  auto link = connection::open(to, to.tls ? &*at.is.secure : nullptr, proxy_for(to, environment), limits);
-  auto done = link ? ask_by(std::move(*link)) : result<void>(tl::unexpected(link.error()));
-  if (done) return out;
-  return refuse(kind::unreachable, fmt::format("failed to do request: {} \"{}\": {}", method == "HEAD" ? "Head" : "Get",
-                                               out.url, done.error()));
-}
-
-answer<std::string> repository::read_whole(reply from) {
-  std::string out;
-  char piece[16 * 1024];
-  while (true) {
-    auto n = from.link->read(piece);
-    if (!n) return refuse(kind::unreachable, fmt::format("failed to read {}: {}", from.url, n.error()));
-    if (*n == 0) break;
-    out.append(piece, *n);
-    if (out.size() > document_limit) return refuse(kind::other, from.url + " is too large");
+answer<repository::reply> repository::send(server& at, const curl::request& what) {
+  reply out{&at, nullptr, {}, oci::redacted_url(curl::text_of(what.url))};
+  if (std::lock_guard guard(mutex_); !at.idle.empty()) {
+    out.link = std::move(at.idle.back());
+    at.idle.pop_back();
   }
-  give_back(std::move(from));
+  if (!out.link) out.link = std::make_unique<curl::session>(at.is.secure, limits_);
+  auto limited = what;
+  limited.connect_timeout = at.is.settings.dial_timeout;
+  auto head = out.link->send(std::move(limited));
+  if (!head) {
+    auto text = fmt::format("failed to do request: {} \"{}\": {}", what.method == "HEAD" ? "Head" : "Get", out.url,
+                            head.error().message);
+    return tl::unexpected(failure{kind::unreachable, std::move(text), 0, head.error().what});
+  }
+  out.head = std::move(*head);
   return out;
 }
 
-answer<std::string> repository::fetch_token(server& at, const std::string& realm, const std::string& service,
-                                            std::string scope) {
-  auto to = http::parse_url(realm);
-  if (!to) return refuse(kind::denied, fmt::format("failed to authorize: invalid realm \"{}\"", realm));
-  if (scope.empty()) scope = fmt::format("repository:{}:pull", image_.repository);
-  auto add = [&](std::string_view name, const std::string& value) {
-    to->target += fmt::format("{}{}={}", to->target.find('?') == std::string::npos ? "?" : "&", name,
-                              http::percent_encode(value));
-  };
-  if (!service.empty()) add("service", service);
-  // Several scopes in one challenge are several parameters.
-  for (std::size_t begin = 0; begin < scope.size();) {
-    auto end = std::min(scope.find(' ', begin), scope.size());
-    if (end > begin) add("scope", scope.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  http::headers fields{{"User-Agent", "troupe"}};
-  const bool known = !who_.user.empty() || !who_.password.empty();
+/// Whether a registry on this machine uses TLS shows when it is asked without.
+answer<repository::reply> repository::send_guessing_scheme(server& at, curl::request& what) {
+  auto plain = send(at, what);
+  if (plain && plain->head.status != 400) at.settled = true;
+  if (at.settled || (!plain && plain.error().cause == curl::error::kind::connect)) return plain;
+  auto secured = what;
+  secured.url.tls = true;
+  auto again = send(at, secured);
+  if (!again) return plain;
+  at.secure = true;
+  at.settled = true;
+  what = std::move(secured);
+  return again;
+}
+
+answer<std::string> repository::read_whole(reply from) {
+  auto body = from.link->read_all(document_limit, document_timeout);
+  if (!body) return refuse(kind::unreachable, fmt::format("failed to read {}: {}", from.url, body.error().message));
+  give_back(std::move(from));
+  return std::move(*body);
+}
+
+/// Reads a response to its end, so that its connection can be reused, and returns the registry's message, if any.
+std::string repository::discard(reply unwanted) {
+  const auto body = unwanted.link->read_all(error_body_limit, error_body_timeout);
+  give_back(std::move(unwanted));
+  return body ? oci::server_message(*body) : std::string();
+}
+
+failure repository::unexpected_status(std::string_view method, reply from) {
+  const auto status = from.head.status;
+  auto text = fmt::format("unexpected status from {} request to {}: {} {}", method, from.url, status,
+                          http::reason_phrase(status));
+  text += discard(std::move(from));
+  return {status == 408 || status == 429 || status >= 500 ? kind::busy : kind::other, std::move(text), status};
+}
+
+answer<void> repository::follow(reply redirect, http::url& to, int& redirects) {
+  auto next = curl::redirect_target(to, redirect.head.fields.find("location"));
+  if (!next) return refuse(kind::other, fmt::format("{} redirects to an invalid URL", redirect.url));
+  if (++redirects > curl::redirects_max)
+    return refuse(kind::other, fmt::format("stopped after {} redirects", curl::redirects_max));
+  discard(std::move(redirect));
+  to = std::move(*next);
+  return {};
+}
+
+answer<std::string> repository::fetch_token(server& at, const oci::challenge& bearer, const login& who) {
+  const auto realm = token_url(bearer, image_.repository);
+  if (!realm)
+    return refuse(kind::denied, fmt::format("failed to authorize: invalid realm \"{}\"", bearer.detail("realm")));
+  const bool known = !who.user.empty() || !who.password.empty();
   if (known) introduced_ = true;
-  if (known) fields.add("Authorization", "Basic " + certificates::base64(who_.user + ":" + who_.password));
-  auto frame = fmt::format("failed to authorize: failed to fetch {} token: ", known ? "oauth" : "anonymous");
-  auto got = send(at, *to, "GET", fields);
+  const auto frame = fmt::format("failed to authorize: failed to fetch {} token: ", known ? "oauth" : "anonymous");
+  const auto send_to = [&](const http::url& to) {
+    curl::request what{.url = to};
+    if (known && shares_credentials(*realm, to)) what.fields.add("Authorization", basic_authorization(who));
+    return send(at, what);
+  };
+  auto to = *realm;
+  auto got = send_to(to);
+  for (int redirects = 0; got && curl::is_redirect(got->head.status);)
+    got = follow(std::move(*got), to, redirects).and_then([&] { return send_to(to); });
   if (!got) return refuse(got.error().what, frame + got.error().text);
   if (got->head.status != 200) {
-    auto why = status_failure("GET", *got);
+    auto why = unexpected_status("GET", std::move(*got));
     return refuse(why.what == kind::busy ? why.what : kind::denied, frame + why.text);
   }
   auto text = read_whole(std::move(*got));
@@ -157,126 +186,124 @@ answer<std::string> repository::fetch_token(server& at, const std::string& realm
     for (auto* name : {"token", "access_token"})
       if (auto* token = object->if_contains(name); token && token->is_string() && !token->as_string().empty())
         return std::string(token->as_string());
-  return refuse(kind::denied, frame + "the answer has no token");
+  return refuse(kind::denied, frame + "the response has no token");
 }
 
-answer<void> repository::authorize(server& at, const http::headers& head, const std::string& used) {
-  {
-    std::lock_guard guard(mutex_);
-    if (at.authorization != used) return {}; // Another thread has done it meanwhile.
-  }
-  constexpr std::string_view frame = "pull access denied, repository does not exist or may require authorization: ";
-  std::string fresh, message;
+/// Answers a 401 from `to`. A server that the registry has redirected to gets only an anonymous token.
+answer<void> repository::authorize(server& at, const http::url& to, reply challenge, const std::string& used,
+                                   bool last_try) {
+  const auto fields = std::move(challenge.head.fields);
+  const auto message = discard(std::move(challenge));
+  const auto origin = curl::origin_of(to);
+  // Another thread may have renewed the token meanwhile.
+  if (std::lock_guard guard(mutex_); !last_try && at.authorizations[origin] != used) return {};
+  const auto who = at.owns(to) ? who_ : login{};
+  std::string fresh, reason;
   bool basic = false;
-  for (auto [name, value] : head) {
+  for (auto [name, value] : fields) {
     if (!http::iequals(name, "www-authenticate")) continue;
     for (auto& c : oci::parse_challenges(value)) {
-      if (auto error = c.detail("error"); !error.empty()) message = fmt::format("server message: {}: ", error);
+      if (auto error = c.detail("error"); !error.empty()) reason = fmt::format("server message: {}: ", error);
       basic = basic || c.scheme == "basic";
-      if (c.scheme != "bearer" || !fresh.empty()) continue;
-      auto token = fetch_token(at, c.detail("realm"), c.detail("service"), c.detail("scope"));
+      if (c.scheme != "bearer" || !fresh.empty() || last_try) continue;
+      auto token = fetch_token(at, c, who);
       if (!token) return tl::unexpected(token.error());
       fresh = "Bearer " + *token;
     }
   }
-  if (fresh.empty() && basic && !who_.user.empty()) {
+  if (fresh.empty() && basic && !who.user.empty()) {
     introduced_ = true;
-    fresh = "Basic " + certificates::base64(who_.user + ":" + who_.password);
+    fresh = basic_authorization(who);
   }
-  if (fresh.empty())
-    return refuse(kind::denied, fmt::format("{}{}authorization failed: no basic auth credentials", frame, message));
-  if (fresh == used) return refuse(kind::denied, fmt::format("{}{}authorization failed", frame, message));
+  if (last_try || fresh.empty() || fresh == used)
+    return refuse(kind::denied,
+                  fmt::format("pull access denied, repository does not exist or may require "
+                              "authorization: {}authorization failed{}{}",
+                              reason, fresh.empty() && !last_try ? ": no basic auth credentials" : "", message));
   std::lock_guard guard(mutex_);
-  at.authorization = std::move(fresh);
+  at.authorizations[origin] = std::move(fresh);
   return {};
 }
 
-/// Whether a registry of this machine speaks TLS shows when it is asked without.
-void repository::guess_scheme(server& at, http::url& to, std::string_view method, const http::headers& fields,
-                              answer<reply>& got) {
-  if (got && got->head.status != 400) at.settled = true;
-  if (at.settled || (!got && got.error().text.find("connect:") != std::string::npos)) return;
-  auto secured = to;
-  secured.tls = true;
-  auto again = send(at, secured, method, fields);
-  if (!again) return;
-  at.secure = at.settled = true;
-  to = std::move(secured);
-  got = std::move(again);
-}
-
-answer<repository::reply> repository::ask(server& at, std::string_view method, const std::string& path,
-                                          const http::headers& more) {
-  auto target = fmt::format("{}/{}{}", at.is.at.target == "/" ? "" : at.is.at.target, image_.repository, path);
+answer<repository::reply> repository::ask(server& at, const query& q) {
+  auto target = fmt::format("{}/{}{}", at.is.at.target == "/" ? "" : at.is.at.target, image_.repository, q.path);
   if (at.is.mirror) target += "?ns=" + http::percent_encode(image_.domain);
-  auto to = at.url(target);
-  int authorized = 0;
-  for (int hops = 0; hops <= redirects_max;) {
-    const bool own = to.host == at.is.at.host && to.port == at.is.at.port;
-    auto fields = more;
-    fields.set("User-Agent", "troupe");
-    std::string used;
-    if (own) {
+  curl::request what{.method = q.method, .url = at.url(target)};
+  std::map<std::string, int> challenges; // by origin
+  for (int redirects = 0;;) {
+    what.fields = q.fields;
+    if (at.owns(what.url))
       for (auto& [name, value] : at.is.settings.headers)
-        fields.add(name, value);
+        what.fields.add(name, value);
+    std::string used;
+    {
       std::lock_guard guard(mutex_);
-      used = at.authorization;
+      used = at.authorizations[curl::origin_of(what.url)];
     }
-    if (!used.empty()) fields.set("Authorization", used);
-    auto got = send(at, to, method, fields);
-    if (at.is.settings.guess_scheme && !at.settled) guess_scheme(at, to, method, fields, got);
-    if (!got) return got;
-    if (got->head.status == 401 && own) {
-      // A token may have been too old; a new one is the last try.
-      auto done = ++authorized <= 2 ? authorize(at, got->head.fields, used)
-                                    : refuse(kind::denied, "pull access denied, repository does not exist or may "
-                                                           "require authorization: authorization failed");
-      if (!done) return tl::unexpected(done.error());
-      continue;
-    }
-    if (!is_redirect(got->head.status)) return got;
-    auto next = redirected(to, got->head.fields.find("location"));
-    if (!next) return refuse(kind::other, fmt::format("{} leads to no address", got->url));
-    to = std::move(*next);
-    ++hops;
+    if (!used.empty()) what.fields.set("Authorization", used);
+    const bool guess = at.is.settings.guess_scheme && !at.settled && redirects == 0;
+    auto got = guess ? send_guessing_scheme(at, what) : send(at, what);
+    if (!got || (got->head.status != 401 && !curl::is_redirect(got->head.status))) return got;
+    // The first token may have expired, so a second one is tried.
+    const auto next = got->head.status == 401
+                          ? authorize(at, what.url, std::move(*got), used, ++challenges[curl::origin_of(what.url)] > 2)
+                          : follow(std::move(*got), what.url, redirects);
+    if (!next) return tl::unexpected(next.error());
   }
-  return refuse(kind::other, fmt::format("stopped after {} redirects", redirects_max));
 }
 
-answer<repository::reply> repository::ask_any(need what, std::string_view method, const std::string& path,
-                                              const http::headers& fields) {
-  failure last{kind::other, fmt::format("no host of {} may be asked for this", image_.domain)};
-  // Those that did not answer before are asked again only when there is no other.
-  bool asked = false;
-  for (bool desperate : {false, true})
-    for (auto& at : servers_) {
-      auto& can = at->is.settings;
-      if ((desperate ? asked : at->dead.load()) || !(what == need::resolve ? can.can_resolve : can.can_pull)) continue;
-      auto got = ask(*at, method, path, fields);
-      at->dead = !got && got.error().what == kind::unreachable;
-      if (got && got->head.status < 300) return got;
-      if (!got)
-        last = std::move(got.error());
-      else if (got->head.status == 404)
-        last = {kind::not_found, fmt::format("{}: not found", image_.text())};
-      else
-        last = status_failure(method, *got);
-      asked = asked || !desperate;
-    }
-  return tl::unexpected(last);
+/// Succeeds only with a 2xx response.
+answer<repository::reply> repository::ask_with_retries(server& at, const query& q, bool last_host) {
+  for (oci::failed_attempt attempt{.last_host = last_host};; ++attempt.number) {
+    auto got = ask(at, q);
+    at.dead = !got && got.error().what == kind::unreachable;
+    if (got ? got->head.status < 300 : got.error().cause != curl::error::kind::closed) return got;
+    const std::string retry_after(got ? got->head.fields.find("retry-after") : "");
+    auto why = got ? unexpected_status(q.method, std::move(*got)) : std::move(got.error());
+    if (why.status == 404) return refuse(kind::not_found, fmt::format("{}: not found", image_.text()));
+    attempt.previous_status = std::exchange(attempt.status, why.status);
+    attempt.retry_after = retry_after;
+    const auto delay = q.retry ? oci::retry_delay(attempt) : std::nullopt;
+    if (!delay || !limits_.sleep(*delay)) return tl::unexpected(std::move(why));
+  }
+}
+
+answer<repository::reply> repository::ask_any(const query& q) {
+  std::vector<server*> capable, alive;
+  for (auto& at : servers_) {
+    if (!(q.what == need::resolve ? at->is.settings.can_resolve : at->is.settings.can_pull)) continue;
+    capable.push_back(at.get());
+    if (!at->dead) alive.push_back(at.get());
+  }
+  // A host that was unreachable is skipped while there is another, so that each layer does not wait for it again.
+  if (alive.empty()) alive = capable;
+  failure reported{kind::other, fmt::format("no host of {} may be asked for this", image_.domain)};
+  int reported_rank = 0;
+  for (auto* at : alive) {
+    auto got = ask_with_retries(*at, q, at == alive.back());
+    if (got) return got;
+    // A caller that retries by itself must learn whether the last resort is worth another try.
+    const auto rank = q.retry ? rank_of(got.error(), at == alive.back()) : reported_rank + 1;
+    if (rank <= reported_rank) continue;
+    reported = std::move(got.error());
+    reported_rank = rank;
+  }
+  return tl::unexpected(reported);
 }
 
 answer<std::string> repository::resolve(const std::string& tag) {
-  auto got = ask_any(need::resolve, "HEAD", "/manifests/" + tag, {{"Accept", manifest_types}});
+  auto got = ask_any({need::resolve, "HEAD", "/manifests/" + tag, {{"Accept", manifest_types}}});
+  // Some registries do not implement HEAD, and only the response to a GET says why access is forbidden.
+  if (!got && (got.error().status == 403 || got.error().status == 405)) return std::string();
   if (!got) return tl::unexpected(got.error());
   std::string digest(got->head.fields.find("docker-content-digest"));
-  give_back(std::move(*got));
+  discard(std::move(*got));
   return oci::is_digest(digest) ? digest : std::string();
 }
 
 answer<document> repository::manifest(const std::string& name) {
   const bool exact = oci::is_digest(name);
-  auto got = ask_any(exact ? need::pull : need::resolve, "GET", "/manifests/" + name, {{"Accept", manifest_types}});
+  auto got = ask_any({exact ? need::pull : need::resolve, "GET", "/manifests/" + name, {{"Accept", manifest_types}}});
   if (!got) return tl::unexpected(got.error());
   document out;
   out.media_type = got->head.fields.find("content-type");
@@ -290,7 +317,7 @@ answer<document> repository::manifest(const std::string& name) {
 }
 
 answer<std::string> repository::blob(const std::string& digest) {
-  auto got = open_blob(digest, 0);
+  auto got = ask_any({need::pull, "GET", "/blobs/" + digest, {{"Accept", blob_types}}});
   if (!got) return tl::unexpected(got.error());
   auto text = read_whole(std::move(*got));
   if (text && digest_of(*text) != digest) return refuse(kind::other, fmt::format("the digest of {} is wrong", digest));
@@ -298,9 +325,9 @@ answer<std::string> repository::blob(const std::string& digest) {
 }
 
 answer<repository::reply> repository::open_blob(const std::string& digest, std::uint64_t from) {
-  http::headers fields{{"Accept", "application/octet-stream, */*"}};
+  http::headers fields{{"Accept", blob_types}};
   if (from > 0) fields.add("Range", fmt::format("bytes={}-", from));
-  return ask_any(need::pull, "GET", "/blobs/" + digest, fields);
+  return ask_any({need::pull, "GET", "/blobs/" + digest, std::move(fields), false});
 }
 
 } // namespace troupe::net::registry

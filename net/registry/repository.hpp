@@ -1,9 +1,9 @@
 #pragma once
-#include "net/registry/connection.hpp"
+#include "net/curl/session.hpp"
 #include "net/registry/hosts.hpp"
+#include "policies/oci/challenge.hpp"
 #include "policies/oci/reference.hpp"
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -23,6 +23,8 @@ struct failure {
   };
   kind what = kind::other;
   std::string text;
+  int status = 0;                                     ///< of an unexpected response
+  curl::error::kind cause = curl::error::kind::other; ///< of `unreachable`
 };
 template <class T> using answer = tl::expected<T, failure>;
 
@@ -37,8 +39,10 @@ struct document {
 /// The images of one name, by the distribution API of OCI: from mirrors in their order, then from the registry. Several
 /// threads may ask at once. Everything blocks.
 class repository {
+  struct server;
+
 public:
-  repository(policies::oci::reference image, std::vector<host> hosts, login who, patience limits = {});
+  repository(policies::oci::reference image, std::vector<host> hosts, login who, curl::session_limits limits = {});
   ~repository();
 
   /// What the tag stands for now; empty if the registry does not say it without the document.
@@ -50,39 +54,45 @@ public:
 
   /// An answer whose body is still to be read.
   struct reply {
-    std::unique_ptr<connection> link;
-    http::h1::response_head head;
-    std::string server; ///< for `give_back`
-    std::string url;
+    server* from;
+    std::unique_ptr<curl::session> link;
+    curl::response_head head;
+    std::string url; ///< for errors: without secrets in its query
   };
-  /// A blob from this byte on, or from its start if the head's status is 200.
+  /// A blob from this byte on, or from its start if the head's status is 200. The caller retries.
   [[nodiscard]] answer<reply> open_blob(const std::string& digest, std::uint64_t from);
   /// Keeps a connection for the next request, if it may have one.
   void give_back(reply done);
   /// Whether a server has been told who asks.
   [[nodiscard]] bool introduced() const noexcept { return introduced_; }
-  [[nodiscard]] const patience& limits() const noexcept { return limits_; }
+  [[nodiscard]] const curl::session_limits& limits() const noexcept { return limits_; }
 
 private:
-  struct server;
   enum class need { pull, resolve };
-  answer<reply> ask_any(need what, std::string_view method, const std::string& path, const http::headers& fields);
-  answer<reply> ask(server& at, std::string_view method, const std::string& path, const http::headers& fields);
-  void guess_scheme(server& at, http::url& to, std::string_view method, const http::headers& fields,
-                    answer<reply>& got);
-  answer<reply> send(const server& at, const http::url& to, std::string_view method, const http::headers& fields);
-  answer<void> authorize(server& at, const http::headers& challenge, const std::string& used);
-  answer<std::string> fetch_token(server& at, const std::string& realm, const std::string& service, std::string scope);
+  struct query {
+    need what;
+    std::string method, path;
+    http::headers fields;
+    bool retry = true;
+  };
+  answer<reply> ask_any(const query& q);
+  answer<reply> ask_with_retries(server& at, const query& q, bool last_host);
+  answer<reply> ask(server& at, const query& q);
+  answer<reply> send_guessing_scheme(server& at, curl::request& what);
+  answer<reply> send(server& at, const curl::request& what);
+  answer<void> follow(reply redirect, http::url& to, int& redirects);
+  answer<void> authorize(server& at, const http::url& to, reply challenge, const std::string& used, bool last_try);
+  answer<std::string> fetch_token(server& at, const policies::oci::challenge& bearer, const login& who);
   answer<std::string> read_whole(reply from);
-  std::unique_ptr<connection> take(const std::string& server);
+  std::string discard(reply unwanted);
+  failure unexpected_status(std::string_view method, reply from);
 
   policies::oci::reference image_;
   login who_;
-  patience limits_;
+  curl::session_limits limits_;
   std::atomic<bool> introduced_ = false;
   std::vector<std::unique_ptr<server>> servers_;
-  std::mutex mutex_; ///< for what follows, and for what servers know
-  std::multimap<std::string, std::unique_ptr<connection>> idle_;
+  std::mutex mutex_; ///< guards the credentials and idle sessions of all servers
 };
 
 } // namespace troupe::net::registry

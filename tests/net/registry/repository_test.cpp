@@ -10,7 +10,7 @@ namespace {
 namespace oci = policies::oci;
 
 host at(const std::string& url, const std::string& name) {
-  host out{{.url = url}, *http::parse_url(url), std::nullopt, false};
+  host out{{.url = url}, *http::parse_url(url), *tls::context::client({.verify = false}), false};
   out.mirror = oci::is_mirror(out.settings, name);
   return out;
 }

@@ -1,21 +1,21 @@
-#include "net/registry/proxy.hpp"
+#include "net/curl/proxy.hpp"
 #include <gtest/gtest.h>
 #include <map>
 
-namespace troupe::net::registry {
+namespace troupe::net::curl {
 namespace {
 
 std::string way(const std::string& url, std::map<std::string, std::string> environment) {
   auto found = proxy_for(*http::parse_url(url), [&](const char* name) { return environment[name]; });
-  return found ? found->at.host + ":" + std::to_string(found->at.port) + " " + found->authorization : "directly";
+  return found.empty() ? "directly" : found;
 }
 
 TEST(proxy_for, chooses_by_scheme_and_exceptions) {
   EXPECT_EQ(way("https://reg.test/", {}), "directly");
-  EXPECT_EQ(way("https://reg.test/", {{"HTTPS_PROXY", "http://p:3128"}}), "p:3128 ");
-  EXPECT_EQ(way("https://reg.test/", {{"https_proxy", "p:3128"}}), "p:3128 ");
+  EXPECT_EQ(way("https://reg.test/", {{"HTTPS_PROXY", "http://p:3128"}}), "http://p:3128");
+  EXPECT_EQ(way("https://reg.test/", {{"https_proxy", "p:3128"}}), "http://p:3128");
   EXPECT_EQ(way("http://reg.test/", {{"HTTPS_PROXY", "http://p:3128"}}), "directly");
-  EXPECT_EQ(way("http://reg.test/", {{"HTTP_PROXY", "http://a:b@p:3128"}}), "p:3128 Basic YTpi");
+  EXPECT_EQ(way("http://reg.test/", {{"HTTP_PROXY", "http://a:b@p:3128"}}), "http://a:b@p:3128");
   EXPECT_EQ(way("https://127.0.0.1:5000/", {{"HTTPS_PROXY", "http://p:3128"}}), "directly");
   EXPECT_EQ(way("https://localhost/", {{"HTTPS_PROXY", "http://p:3128"}}), "directly");
   auto with = [&](const std::string& url, const std::string& spared) {
@@ -31,8 +31,13 @@ TEST(proxy_for, chooses_by_scheme_and_exceptions) {
   EXPECT_TRUE(with("https://10.1.2.3/", "10.0.0.0/8"));
   EXPECT_FALSE(with("https://11.1.2.3/", "10.0.0.0/8"));
   EXPECT_TRUE(with("https://[fd00::1]/", "fd00::/16"));
+  EXPECT_TRUE(with("https://[fd00::1]/", "fd00:0::1"));
+  EXPECT_TRUE(with("https://[fd00::1]:5000/", "[fd00::1]:5000"));
+  EXPECT_FALSE(with("https://[fd00::1]/", "[fd00::1]:5000"));
+  EXPECT_TRUE(with("https://Reg.Test/", "REG.test"));
   EXPECT_TRUE(with("https://reg.test/", "*"));
+  EXPECT_EQ(way("https://reg.test/", {{"HTTPS_PROXY", "socks5://p:1"}}), "socks5h://p:1");
 }
 
 } // namespace
-} // namespace troupe::net::registry
+} // namespace troupe::net::curl
