@@ -157,14 +157,21 @@ def differing_keys(ours, theirs):
 
 
 def compare_batch(embedded, reference, seeds, program):
-    archive, specs = ImageArchive(), {}
+    archive, specs, user_from_image = ImageArchive(), {}, []
     for seed in seeds:
         source, image = random.Random(seed), f"example.test/differential:{seed}"
         config = image_config(source)
         specs[f"seed-{seed}"] = pod_spec(source, image, config)
+        security = specs[f"seed-{seed}"]["containers"][0]["securityContext"]
+        if config["User"].partition(":")[0] not in ("", "root", "0") and not {"runAsUser", "runAsGroup"} & {*security}:
+            user_from_image.append(f"seed-{seed}")
         archive.add(image, layers_of(source, program), config)
     started = [(k, start(k, archive.content(), specs)) for k in (embedded, reference)]
     ours, theirs = [observe_pods(k, markers) for k, markers in started]
+    # Known difference: containerd 1.6 gives a user that only the image names the supplementary groups of root.
+    for name in user_from_image:
+        ours[name].pop("Groups", None)
+        theirs[name].pop("Groups", None)
     for k in (embedded, reference):
         k.run("delete", "pods", "-l", "test=differential")
     images = [spec["containers"][0]["image"] for spec in specs.values()]
