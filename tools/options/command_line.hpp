@@ -1,0 +1,25 @@
+#pragma once
+#include <string>
+#include <vector>
+
+namespace CLI {
+class App;
+class Option;
+} // namespace CLI
+
+namespace troupe::tools {
+
+/// Parses `arguments`, the first of which is the name of the binary. `help COMMAND` means `COMMAND --help`.
+///
+/// Environment variables apply only to the selected command, and only where no flag overrides or excludes them. CLI11
+/// alone applies them to every command, so an unselected command could overwrite a value that it shares with the
+/// selected one. Throws CLI::ParseError.
+void parse_command_line(CLI::App& program, std::vector<std::string> arguments);
+
+/// Whether the option, or one that excludes it, already has a value. A source of lower precedence must then skip it.
+[[nodiscard]] bool is_overridden(const CLI::Option& option);
+
+/// Validates and stores `values` as if they were on the command line. Throws CLI::ParseError.
+void set_option(CLI::Option& option, const std::vector<std::string>& values);
+
+} // namespace troupe::tools
