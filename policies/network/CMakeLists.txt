@@ -1,3 +1,3 @@
 troupe_library(NAME policies_network
-  SOURCES layout.cpp nodes.cpp overlay.cpp steps.cpp subnet.cpp
+  SOURCES cluster_cidrs.cpp layout.cpp nodes.cpp overlay.cpp steps.cpp subnet.cpp
   LINKS policies_api policies_services)
