@@ -5,6 +5,7 @@
 #include "actors/base/inspect.hpp"
 #include "policies/cluster/api_servers.hpp"
 #include "policies/ingress/served.hpp"
+#include "policies/network/subnet.hpp"
 #include "policies/volumes/storage.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -32,8 +33,7 @@ json::object namespace_named(std::string_view name) {
 
 std::string first_address(std::string_view cidr) {
   // The first address of the range belongs to the `kubernetes` service: "10.96.0.0/16" gives 10.96.0.1.
-  auto base = cidr.substr(0, cidr.find('/'));
-  return std::string(base.substr(0, base.rfind('.') + 1)) + "1";
+  return policies::services::to_text(policies::network::parse_subnet(cidr).value().first_host());
 }
 
 json::object dns_service(const cluster_config& c) {

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,6 +42,20 @@ struct access_config {
   std::string issuer_url, client_id, ca_file, username_claim = "sub", username_prefix, groups_claim, groups_prefix;
   std::vector<std::string> required_claims, signing_algorithms;
   review_webhook_config tokens{"2m", ""}, rights{"5m", "30s"};
+};
+
+/// The values of --cluster-cidr, --service-cidr and --cluster-domain; empty if the flag was not given.
+struct requested_network {
+  std::string cluster_cidr, service_cidr, domain;
+};
+
+/// Options that are saved in the data directory. The strings are comma-separated lists (policies/node/node_options).
+struct node_options {
+  std::optional<std::string> tls_sans, labels, taints, system_reserved, kube_reserved;
+  std::optional<std::int64_t> max_pods;
+  [[nodiscard]] std::string all_reserved() const {
+    return system_reserved.value_or("") + "," + kube_reserved.value_or("");
+  }
 };
 
 struct cluster_config {
@@ -89,6 +104,8 @@ struct cluster_config {
   std::string unsafe_sysctls;                ///< that pods may set here beside the safe ones: patterns with commas
   std::uint32_t hollow_nodes = 0;            ///< simulated nodes beside the real one
   std::uint32_t hollow_delay_ms = 0;         ///< from the binding of a hollow pod to its start
+  requested_network requested{};
+  node_options options{};
   node_loss_config node_loss{};
   cloud_config cloud{};
   access_config access{};

@@ -19,6 +19,7 @@
 #include "actors/proxy/proxy.hpp"
 #include "actors/runtime/hollow.hpp"
 #include "policies/api/release.hpp"
+#include "policies/node/node_options.hpp"
 #include "policies/node/pod_network.hpp"
 #include "policies/node/sysctl.hpp"
 #include <caf/actor_cast.hpp>
@@ -68,6 +69,18 @@ child_spec patient(child_spec spec) {
   return spec;
 }
 
+/// The flags were validated when they were parsed.
+void apply_node_options(policies::node::node_facts& facts, const node_options& options) {
+  namespace node = policies::node;
+  if (auto labels = node::parse_node_labels(options.labels.value_or(""))) facts.labels.merge(*labels);
+  for (auto& taint : node::list_items(options.taints.value_or(""))) facts.taints.push_back(std::move(taint));
+  facts.pods_max = options.max_pods.value_or(facts.pods_max);
+  const auto reserved = node::parse_reserved(options.all_reserved()).value_or(node::reserved_resources{});
+  facts.reserved_milli_cpu = reserved.milli_cpu;
+  facts.reserved_memory_bytes = reserved.memory_bytes;
+  facts.reserved_storage_bytes = reserved.storage_bytes;
+}
+
 kubelet::kubelet_config hollow_config(const cluster_config& c, const std::string& name, const std::string& pod_cidr) {
   kubelet::kubelet_config k;
   k.facts.name = name;
@@ -82,6 +95,7 @@ kubelet::kubelet_config hollow_config(const cluster_config& c, const std::string
   k.facts.pod_cidr = pod_cidr;
   k.facts.taints = cloud_taints(c);
   k.facts.labels["troupe.dev/hollow"] = "true";
+  if (name == c.node_name) apply_node_options(k.facts, c.options);
   k.dns.domain = c.domain;
   // No recorder: three events a pod would be most of a simulation's writes. Thousands of leases every ten seconds would
   // be the whole load of an idle simulation.
@@ -128,6 +142,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.facts.pod_cidr = c.pod_cidr;
   k.facts.taints = cloud_taints(c);
   k.facts.limited_swap = c.limited_swap;
+  apply_node_options(k.facts, c.options);
   k.dns.servers = {c.dns_address};
   k.dns.domain = c.domain;
   k.host_dns = [] { return policies::node::parse_resolv_conf(kubelet::host_resolv_conf()); };

@@ -79,11 +79,19 @@ runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, c
   return runtime::spawn_embedded(system, std::move(env), std::move(config));
 }
 
+std::string runtime_problem(const cluster_config& c) {
+  if (!runs_containers(c)) return {};
+  if (c.runtime == runtime_kind::cri) return cri::complaint(c.runtime_endpoint);
+  for (auto& condition : runtime::probe_machine(embedded_of(c)))
+    if (condition.fatal) return std::move(condition.message);
+  return {};
+}
+
 void end_containers(const cluster_config& c) {
-  if (c.runtime == runtime_kind::cri)
-    cri::end_containers(cri_of(c, c.runtime_endpoint));
-  else
+  if (c.runtime != runtime_kind::cri)
     runtime::end_containers(embedded_of(c));
+  else if (cri::complaint(c.runtime_endpoint).empty()) // The call would wait forever for a runtime that is down.
+    cri::end_containers(cri_of(c, c.runtime_endpoint));
 }
 
 std::vector<std::string> purge_runtime(const cluster_config& c, bool images) {

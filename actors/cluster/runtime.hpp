@@ -24,7 +24,10 @@ struct runtime_name {
 /// Null handles: the runtime of the host does not answer yet.
 [[nodiscard]] runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, const cluster_config& c);
 
-/// Ends the containers of a stopped node whose host is going down.
+/// Why the runtime cannot run containers; empty if it can.
+[[nodiscard]] std::string runtime_problem(const cluster_config& c);
+
+/// Stops the containers of a stopped node, each with its stop signal and termination grace period.
 void end_containers(const cluster_config& c);
 
 /// Removes everything that a stopped node has in its runtime and in the kernel; answers what stays.

@@ -13,8 +13,8 @@ namespace joining = policies::joining;
 using policies::cluster::node_record;
 
 api::status removed() {
-  return api::unauthorized("this node was removed from the cluster: to let it in again as a new one, end it with "
-                           "'troupe down --purge' and join with 'troupe node --join'");
+  return api::unauthorized("this node was removed from the cluster; to join it again, run 'troupe node reset' and "
+                           "then 'troupe node --join TOKEN'");
 }
 
 /// Null unless the secret is right: a stranger learns nothing about tokens.
@@ -73,6 +73,8 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
   auto* token = token_of(all, r);
   if (auto ok = joining::check_token(token ? &token->value : nullptr, now()); !ok) return j->done(refusal(ok.error()));
   if (!all.node(config.node_id)) return j->done(refusal(api::service_unavailable("the cluster is starting")));
+  if (auto conflict = joining::network_conflict(r.expected, config.settings); !conflict.empty())
+    return j->done(refusal(api::bad_request(std::move(conflict))));
   auto holder = certificates::verify_signing_request(r.signing_request);
   if (!holder) return j->done(refusal(api::bad_request("the node's signing request: " + holder.error().message)));
   auto key = certificates::sha256(holder->public_der());

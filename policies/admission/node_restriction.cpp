@@ -1,3 +1,4 @@
+#include "policies/admission/node_restriction.hpp"
 #include "policies/admission/plugins.hpp"
 #include "policies/authorization/pod_references.hpp"
 #include <algorithm>
@@ -136,27 +137,6 @@ outcome check_pod(const request& req, const lookup& view, std::string_view node)
                                  word(req.what), node));
 }
 
-/// Labels that say what runs where are not for nodes to choose.
-bool reserved(std::string_view label) {
-  auto slash = label.find('/');
-  if (slash == std::string_view::npos) return false;
-  auto domain = label.substr(0, slash);
-  auto within = [&](std::string_view parent) {
-    return domain == parent || (domain.size() > parent.size() && domain.ends_with(parent) &&
-                                domain[domain.size() - parent.size() - 1] == '.');
-  };
-  if (within("node-restriction.kubernetes.io")) return true;
-  if (!within("kubernetes.io") && !within("k8s.io")) return false;
-  if (within("kubelet.kubernetes.io") || within("node.kubernetes.io")) return false;
-  for (std::string_view allowed :
-       {"kubernetes.io/hostname", "kubernetes.io/arch", "kubernetes.io/os", "beta.kubernetes.io/arch",
-        "beta.kubernetes.io/os", "beta.kubernetes.io/instance-type", "node.kubernetes.io/instance-type",
-        "topology.kubernetes.io/zone", "topology.kubernetes.io/region", "failure-domain.beta.kubernetes.io/zone",
-        "failure-domain.beta.kubernetes.io/region"})
-    if (label == allowed) return false;
-  return true;
-}
-
 /// The name of the URL, or of a new object.
 std::string_view asked_name(const request& req) {
   return req.name.empty() && req.object ? api::string_at(*req.object, {"metadata", "name"})
@@ -170,12 +150,13 @@ std::vector<std::string> changed_labels(const json::object& now, const json::obj
        *before = old ? api::object_at(*old, {"metadata", "labels"}) : nullptr;
   if (labels)
     for (auto& label : *labels)
-      if (reserved(label.key()) &&
+      if (is_restricted_node_label(label.key()) &&
           (!before || !before->contains(label.key()) || *before->if_contains(label.key()) != label.value()))
         out.emplace_back(label.key());
   if (before)
     for (auto& label : *before)
-      if (reserved(label.key()) && (!labels || !labels->contains(label.key()))) out.emplace_back(label.key());
+      if (is_restricted_node_label(label.key()) && (!labels || !labels->contains(label.key())))
+        out.emplace_back(label.key());
   std::sort(out.begin(), out.end());
   return out;
 }
@@ -260,6 +241,26 @@ outcome check_token(const request& req, const lookup& view, std::string_view nod
 }
 
 } // namespace
+
+bool is_restricted_node_label(std::string_view label) {
+  auto slash = label.find('/');
+  if (slash == std::string_view::npos) return false;
+  auto domain = label.substr(0, slash);
+  auto within = [&](std::string_view parent) {
+    return domain == parent || (domain.size() > parent.size() && domain.ends_with(parent) &&
+                                domain[domain.size() - parent.size() - 1] == '.');
+  };
+  if (within("node-restriction.kubernetes.io")) return true;
+  if (!within("kubernetes.io") && !within("k8s.io")) return false;
+  if (within("kubelet.kubernetes.io") || within("node.kubernetes.io")) return false;
+  for (std::string_view allowed :
+       {"kubernetes.io/hostname", "kubernetes.io/arch", "kubernetes.io/os", "beta.kubernetes.io/arch",
+        "beta.kubernetes.io/os", "beta.kubernetes.io/instance-type", "node.kubernetes.io/instance-type",
+        "topology.kubernetes.io/zone", "topology.kubernetes.io/region", "failure-domain.beta.kubernetes.io/zone",
+        "failure-domain.beta.kubernetes.io/region"})
+    if (label == allowed) return false;
+  return true;
+}
 
 void find_restricted(const request& req, references& out) {
   auto node = asking_node(req.by);

@@ -67,13 +67,7 @@ api::result<void> check_roles(const join_request& r, const token_record& token) 
 }
 
 api::result<void> check_name(const join_request& r, const cluster_view& c) {
-  if (auto wrong = validation::is_dns_subdomain(r.name); !wrong.empty())
-    return refused(api::bad_request(fmt::format(
-        "\"{}\" cannot be the name of a node: {}; choose another with --node-name", r.name, wrong.front())));
-  if (r.name.size() > name_max)
-    return refused(api::bad_request(fmt::format("\"{}\" is too long for the name of a node, which has at most {} "
-                                                "characters; choose another with --node-name",
-                                                r.name, name_max)));
+  if (auto error = node_name_error(r.name); !error.empty()) return refused(api::bad_request(std::move(error)));
   for (auto& n : c.nodes)
     if (!n.removed && n.name == r.name)
       return refused(taken(fmt::format("the name {0} is taken by a node of the cluster (id {1}, {2}): choose another "
@@ -83,6 +77,25 @@ api::result<void> check_name(const join_request& r, const cluster_view& c) {
 }
 
 } // namespace
+
+std::string node_name_error(const std::string& name) {
+  if (auto errors = validation::is_dns_subdomain(name); !errors.empty())
+    return fmt::format("\"{}\" is not a valid node name: {}; choose another with --node-name", name, errors.front());
+  if (name.size() > name_max)
+    return fmt::format("the node name \"{}\" is too long: the limit is {} characters; choose another with --node-name",
+                       name, name_max);
+  return {};
+}
+
+std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual) {
+  for (const auto& [flag, member] : {std::pair("--cluster-cidr", &cluster_settings::cluster_cidr),
+                                     std::pair("--service-cidr", &cluster_settings::service_cidr),
+                                     std::pair("--cluster-domain", &cluster_settings::domain)})
+    if (!(expected.*member).empty() && expected.*member != actual.*member)
+      return fmt::format("{} is {}, but the cluster was created with {} and this cannot be changed; remove the flag",
+                         flag, expected.*member, actual.*member);
+  return {};
+}
 
 api::result<void> check_token(const token_record* token, std::int64_t now) {
   if (!token)
@@ -200,8 +213,8 @@ api::result<node_record> may_remove(const std::string& name, const std::vector<n
   }
   if (!found) return refused(api::not_found({"", "nodes"}, name));
   if (found->control_plane && control_planes == 1)
-    return refused(taken(fmt::format("{} is the only control-plane node: the cluster ends with it; use 'troupe down "
-                                     "--purge' there, or let another control-plane node join first",
+    return refused(taken(fmt::format("{} is the only control-plane node, so the cluster would stop without it; join "
+                                     "another control-plane node first, or run 'troupe node reset' on it",
                                      name)));
   return *found;
 }

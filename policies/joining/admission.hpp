@@ -32,6 +32,12 @@ struct cluster_view {
 [[nodiscard]] api::result<cluster::node_record> admit(const join_request& request, const token_record* token,
                                                       const cluster_view& cluster, const cluster::node_record* known);
 
+/// Why a node cannot have this name; empty if it can.
+[[nodiscard]] std::string node_name_error(const std::string& name);
+
+/// Names the first network flag in `expected` that differs from the cluster's setting; empty if none does.
+[[nodiscard]] std::string network_conflict(const cluster_settings& expected, const cluster_settings& actual);
+
 /// An id that no node ever had; `last` is the highest that was given to one that joined.
 [[nodiscard]] std::uint64_t next_id(const std::vector<cluster::node_record>& nodes, std::uint64_t last);
 

@@ -65,7 +65,8 @@ std::string encode(const join_request& r) {
                                       {"linkPort", r.link_port},
                                       {"apiPort", r.api_port},
                                       {"request", r.signing_request},
-                                      {"encryption", r.encryption}});
+                                      {"encryption", r.encryption},
+                                      {"expected", document(r.expected)}});
 }
 
 tl::expected<join_request, std::string> decode_join_request(std::string_view text) {
@@ -81,6 +82,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.address = text_of(*o, "address");
   r.signing_request = text_of(*o, "request");
   r.encryption = api::bool_at(*o, {"encryption"});
+  if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);
   r.worker = false;
   if (auto* roles = api::array_at(*o, {"roles"}))
     for (auto& each : *roles) {

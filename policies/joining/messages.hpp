@@ -14,6 +14,15 @@ namespace troupe::policies::joining {
 /// Of the documents below; a change that an older peer would misread raises it.
 inline constexpr std::int64_t protocol_version = 1;
 
+/// What every node must know of its cluster.
+struct cluster_settings {
+  std::string id, cluster_cidr, service_cidr, dns_address, domain;
+  bool operator==(const cluster_settings&) const = default;
+};
+/// As a part of documents. What is missing reads as empty.
+[[nodiscard]] api::json::object document(const cluster_settings& s);
+[[nodiscard]] cluster_settings settings_in(const api::json::object& o);
+
 /// `POST /troupe/v1/join`: a stranger asks to become a node.
 struct join_request {
   std::int64_t protocol = protocol_version;
@@ -26,19 +35,11 @@ struct join_request {
   std::uint16_t link_port = 0, api_port = 0;
   std::string signing_request; ///< PKCS#10, PEM; only its key counts
   bool encryption = true;      ///< its program can read encrypted values of the store
+  cluster_settings expected{}; ///< from the flags of the node; an empty field matches any value
 };
 [[nodiscard]] std::string encode(const join_request& r);
 /// The error is a sentence. A protocol that is not known is no error here: the judgement tells what to do.
 [[nodiscard]] tl::expected<join_request, std::string> decode_join_request(std::string_view text);
-
-/// What every node must know of its cluster.
-struct cluster_settings {
-  std::string id, cluster_cidr, service_cidr, dns_address, domain;
-  bool operator==(const cluster_settings&) const = default;
-};
-/// As a part of documents. What is missing reads as empty.
-[[nodiscard]] api::json::object document(const cluster_settings& s);
-[[nodiscard]] cluster_settings settings_in(const api::json::object& o);
 
 struct join_reply {
   cluster::node_record node;

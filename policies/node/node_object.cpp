@@ -10,13 +10,13 @@ namespace {
 
 constexpr std::size_t images_max = 50;
 
-api::json::object amounts(const node_facts& f, std::int64_t milli_cpu, std::int64_t memory) {
+api::json::object amounts(const node_facts& f, std::int64_t milli_cpu, std::int64_t memory, std::int64_t storage) {
   using api::quantity;
   constexpr std::int64_t usual_pages[] = {1 << 30, 2 << 20};
   auto pages = f.huge_pages;
   for (auto size : usual_pages) pages.try_emplace(size, 0);
   api::json::object out{{"cpu", quantity::from_milli(milli_cpu).text()},
-                        {"ephemeral-storage", fmt::format("{}Ki", f.storage_bytes / 1024)}};
+                        {"ephemeral-storage", fmt::format("{}Ki", storage / 1024)}};
   for (auto size = pages.rbegin(); size != pages.rend(); ++size)
     out["hugepages-" + page_size_text(size->first)] =
         quantity::from_units(size->second, quantity::format::binary_si).text();
@@ -130,9 +130,10 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
                          {"operatingSystem", "linux"},
                          {"architecture", f.arch}};
   if (f.swap_bytes > 0) info["swap"] = api::json::object{{"capacity", f.swap_bytes}};
-  auto capacity = amounts(f, f.milli_cpu, f.memory_bytes);
+  auto capacity = amounts(f, f.milli_cpu, f.memory_bytes, f.storage_bytes);
   auto allocatable = amounts(f, std::max<std::int64_t>(0, f.milli_cpu - f.reserved_milli_cpu),
-                             std::max<std::int64_t>(0, f.memory_bytes - f.reserved_memory_bytes - in_pages));
+                             std::max<std::int64_t>(0, f.memory_bytes - f.reserved_memory_bytes - in_pages),
+                             std::max<std::int64_t>(0, f.storage_bytes - f.reserved_storage_bytes));
   for (auto& [resource, amount] : f.devices) {
     capacity[resource] = std::to_string(amount.capacity);
     allocatable[resource] = std::to_string(amount.allocatable);

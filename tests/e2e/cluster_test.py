@@ -128,7 +128,7 @@ def test_wrong_settings(k):
             f.write("nonsense: 1\n")
         expect_in("nonsense", up(k, *data, "--config", config))
         expect_in("/no/such/file", up(k, *data, "--config", "/no/such/file"))
-        expect_in("make the data directory /proc/nothing", up(k, "--data-dir", "/proc/nothing", "--api-port", "0"))
+        expect_in("cannot create the data directory /proc/nothing", up(k, "--data-dir", "/proc/nothing", "--api-port", "0"))
         expect_not_in("d", os.listdir(folder))
     done = run_command([k.cluster.troupe, "sideways"])
     expect(done.returncode != 0 and 'unknown command "sideways"' in done.stderr, done.stderr)

@@ -141,7 +141,7 @@ def test_a_removed_worker_ends_and_says_so(k):
         for name in ("here", "away"):
             said = nodes.of(name, "status")
             expect_equal(said.returncode, 1)
-            expect_in("troupe down --purge", said.stdout)
+            expect_in("troupe node reset", said.stdout)
             expect_in("removed", pathlib.Path(nodes.data(name), "troupe.log").read_text())
             expect_in('"removed":true', nodes.of(name, "status", "-o", "json").stdout)
         # Silence is no such word: this one goes on.

@@ -39,6 +39,8 @@ HOLLOW_NODES = 20
 # All nodes of the tests share the machine with the builds and with whatever else is on its disk. They keep their pods
 # and images however full it is; a test of eviction says otherwise with flags.
 NODE_SETTINGS = {"TROUPE_EVICTION_HARD": "none", "TROUPE_IMAGE_GC_HIGH_THRESHOLD": "100"}
+# Many test pods ignore SIGTERM. This is a variable, because the older releases in upgrade tests reject --force.
+NODE_SETTINGS["TROUPE_DOWN_FORCE"] = "true"
 
 
 class Results:

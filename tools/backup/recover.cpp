@@ -189,15 +189,15 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
              node->node_name, found->revision, node->founder ? "up" : "node", s.data_dir);
   if (!others.empty())
     fmt::print(out,
-               "\nNo longer members: {}\nPurge them with 'troupe down --purge' and let them join again with 'troupe "
-               "node --join'\n",
+               "\nNo longer members: {}\nOn each of them, run 'troupe node reset', which keeps its volumes, and then "
+               "'troupe node --join TOKEN'.\n",
                others);
   return 0;
 }
 
 std::function<std::optional<int>()> declare_recover(CLI::App& store) {
   auto s = std::make_shared<recover_settings>();
-  s->data_dir = default_data_dir();
+  s->data_dir = local_data_dir();
   auto* command = store.add_subcommand("recover", "Go on with this control-plane node alone when most others are lost");
   command->add_option("--data-dir", s->data_dir, "of the control-plane node that is left, which must not run")
       ->envname("TROUPE_DATA_DIR")

@@ -42,7 +42,8 @@ std::uint16_t free_port() {
 }
 
 std::vector<std::string> environment() {
-  std::vector<std::string> out;
+  // A variable, because older releases reject the flag --force.
+  std::vector<std::string> out{"TROUPE_DOWN_FORCE=true"};
   for (char** each = environ; *each != nullptr; ++each)
     // Settings of `troupe up` come from its flags alone.
     if (std::strncmp(*each, "TROUPE_", 7) != 0) out.emplace_back(*each);

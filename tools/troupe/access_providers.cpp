@@ -2,7 +2,7 @@
 #include "policies/chaos/scenario.hpp"
 #include "tools/bench/kubeconfig.hpp"
 #include "tools/options/text_file.hpp"
-#include <CLI/CLI.hpp>
+#include "tools/troupe/flag_group.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 
@@ -28,7 +28,7 @@ read_review_webhook(const actors::cluster::review_webhook_config& c) {
   if (!server->tls) return tl::make_unexpected(fmt::format("the server of {} must begin with https://", c.file));
   const auto consent = time_to_keep(c.keep_consent),
              refusal = time_to_keep(c.keep_refusal.empty() ? c.keep_consent : c.keep_refusal);
-  if (!consent || !refusal) return tl::make_unexpected("a webhook's cache-ttl is no duration such as 30s");
+  if (!consent || !refusal) return tl::make_unexpected("a webhook's cache TTL must be a duration such as 30s");
   return authentication::review_webhook{{.url = fmt::format("https://{}{}", server->authority(), server->path),
                                          .authorities = server->ca_pem,
                                          .unverified = !server->verify,
@@ -43,7 +43,7 @@ read_review_webhook(const actors::cluster::review_webhook_config& c) {
 tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const actors::cluster::access_config& c) {
   const bool by_flags = !c.issuer_url.empty() || !c.client_id.empty();
   if (!c.configuration_file.empty()) {
-    if (by_flags) return tl::make_unexpected("--authentication-config and the flags --oidc-… exclude each other");
+    if (by_flags) return tl::make_unexpected("--authentication-config cannot be used with the --oidc flags");
     return read_text(c.configuration_file).and_then(authentication::read_issuers).map_error([&](auto&& why) {
       return fmt::format("the authentication configuration {}: {}", c.configuration_file, why);
     });
@@ -60,38 +60,40 @@ tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const 
 } // namespace
 
 void declare_access_providers(CLI::App& app, actors::cluster::access_config& c) {
-  auto add = [&](const std::string& name, auto& to, const char* help) {
-    auto variable = "TROUPE_" + name;
-    for (auto& letter : variable)
-      letter = letter == '-' ? '_' : static_cast<char>(std::toupper(letter));
-    return app.add_option("--" + name, to, help)->envname(variable)->group("Users and rights from other servers");
-  };
-  add("authentication-config", c.configuration_file, "OpenID Connect providers, as an AuthenticationConfiguration");
-  add("oidc-issuer-url", c.issuer_url, "one provider, as https://login.example.com");
-  add("oidc-client-id", c.client_id, "the audience that its tokens must have");
-  add("oidc-ca-file", c.ca_file, "authorities of its certificate (default: the system's)");
-  add("oidc-username-claim", c.username_claim, "the claim with the user's name")->capture_default_str();
-  add("oidc-username-prefix", c.username_prefix,
-      "before that name; - for nothing (default: ISSUER#, but not for email)");
-  add("oidc-groups-claim", c.groups_claim, "the claim with the user's groups");
-  add("oidc-groups-prefix", c.groups_prefix, "before each of them, as oidc:");
-  add("oidc-required-claim", c.required_claims, "KEY=VALUE that each token must have")->delimiter(',');
-  add("oidc-signing-algs", c.signing_algorithms, "that tokens may be signed with (default: RS256)")
+  const flag_group oidc(app, "OpenID Connect");
+  oidc.add("--authentication-config", "FILE", c.configuration_file,
+           "AuthenticationConfiguration file with one or more providers; replaces the --oidc flags");
+  oidc.add("--oidc-issuer-url", "URL", c.issuer_url, "URL of the provider, such as https://login.example.com");
+  oidc.add("--oidc-client-id", "ID", c.client_id, "Audience that tokens must have");
+  oidc.add("--oidc-ca-file", "FILE", c.ca_file, "CA bundle to verify the provider (default: the system CAs)");
+  oidc.add("--oidc-username-claim", "CLAIM", c.username_claim, "Claim that holds the username")->capture_default_str();
+  oidc.add("--oidc-username-prefix", "PREFIX", c.username_prefix,
+           "Prefix for usernames, or - for none (default: ISSUER#, or none for the email claim)");
+  oidc.add("--oidc-groups-claim", "CLAIM", c.groups_claim, "Claim that holds the user's groups");
+  oidc.add("--oidc-groups-prefix", "PREFIX", c.groups_prefix, "Prefix for group names, such as oidc:");
+  oidc.add("--oidc-required-claim", "KEY=VALUE", c.required_claims, "Claim that every token must have")->delimiter(',');
+  oidc.add("--oidc-signing-algs", "ALGORITHM", c.signing_algorithms, "Accepted signing algorithms (default: RS256)")
       ->delimiter(',')
       ->check(CLI::IsMember({"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"}));
-  auto version = [&](const std::string& name, std::string& to) {
-    add(name, to, "of the reviews that it is sent")->check(CLI::IsMember({"v1", "v1beta1"}))->capture_default_str();
+
+  const flag_group webhooks(app, "Authentication and authorization webhooks");
+  auto add_version = [&](const std::string& flag, std::string& to, const std::string& kind) {
+    webhooks.add(flag, "VERSION", to, fmt::format("API version of the {} requests", kind))
+        ->check(CLI::IsMember({"v1", "v1beta1"}))
+        ->capture_default_str();
   };
-  add("authentication-token-webhook-config-file", c.tokens.file, "kubeconfig of a server that knows other tokens");
-  version("authentication-token-webhook-version", c.tokens.version);
-  add("authentication-token-webhook-cache-ttl", c.tokens.keep_consent, "how long its answers count")
-      ->capture_default_str();
-  add("authorization-webhook-config-file", c.rights.file, "kubeconfig of a server that is asked where no role allows");
-  version("authorization-webhook-version", c.rights.version);
-  add("authorization-webhook-cache-authorized-ttl", c.rights.keep_consent, "how long its yes counts")
-      ->capture_default_str();
-  add("authorization-webhook-cache-unauthorized-ttl", c.rights.keep_refusal, "how long its no counts")
-      ->capture_default_str();
+  auto add_ttl = [&](const std::string& flag, std::string& to, const std::string& responses) {
+    webhooks.add(flag, "DURATION", to, fmt::format("How long to cache {} responses", responses))->capture_default_str();
+  };
+  webhooks.add("--authentication-token-webhook-config-file", "FILE", c.tokens.file,
+               "Kubeconfig of a webhook that authenticates bearer tokens");
+  add_version("--authentication-token-webhook-version", c.tokens.version, "TokenReview");
+  add_ttl("--authentication-token-webhook-cache-ttl", c.tokens.keep_consent, "authentication");
+  webhooks.add("--authorization-webhook-config-file", "FILE", c.rights.file,
+               "Kubeconfig of a webhook that authorizes requests that RBAC does not allow");
+  add_version("--authorization-webhook-version", c.rights.version, "SubjectAccessReview");
+  add_ttl("--authorization-webhook-cache-authorized-ttl", c.rights.keep_consent, "\"allowed\"");
+  add_ttl("--authorization-webhook-cache-unauthorized-ttl", c.rights.keep_refusal, "\"denied\"");
 }
 
 tl::expected<std::shared_ptr<const authentication::providers>, std::string>

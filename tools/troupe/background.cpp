@@ -83,7 +83,7 @@ int detach(const std::string& data_dir, const std::vector<std::string>& argument
     fmt::print(stderr, "troupe: {}", word.substr(later_mark.size()));
     return status_waiting;
   }
-  if (word.empty()) word = "the cluster ended while it was starting; see " + log + "\n";
+  if (word.empty()) word = "the node exited during startup; see " + log + "\n";
   fmt::print(stderr, "troupe: {}", word);
   return noted_removal(data_dir) ? status_removed : 1;
 }
@@ -110,8 +110,8 @@ void patience::look(std::chrono::steady_clock::duration waited, const std::strin
     said_ = missing;
   }
   if (!is_over(waited) || !to.listens()) return;
-  to.later(fmt::format("the node runs, but is not ready: it waits for {0}\nStart them: it goes on by itself then. Its "
-                       "log is {1}/troupe.log\nStop it with: troupe down --data-dir {1}",
+  to.later(fmt::format("the node is running but not ready: it is waiting for {0}\nIt keeps trying in the background. "
+                       "Its log is {1}/troupe.log\nStop it with: troupe down --data-dir {1}",
                        missing, data_dir));
 }
 

@@ -1,3 +1,4 @@
+#include "tools/troupe/down.hpp"
 #include "actors/cluster/runtime.hpp"
 #include "actors/ingress/driver.hpp"
 #include "actors/kubelet/pod_files.hpp"
@@ -5,15 +6,18 @@
 #include "actors/network/purge.hpp"
 #include "actors/network_policy/kernel.hpp"
 #include "actors/proxy/purge.hpp"
+#include "policies/documents/words.hpp"
 #include "tools/options/output.hpp"
+#include "tools/troupe/admin_kubeconfig.hpp"
+#include "tools/troupe/data_removal.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/service.hpp"
-#include "tools/troupe/up.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
+#include <iostream>
 #include <unistd.h>
 
 namespace troupe::tools {
@@ -23,25 +27,55 @@ namespace {
 namespace json = api::json;
 using actors::cluster::cluster_config;
 
-/// A mount point is emptied, and stays.
-bool clear(const std::filesystem::path& what, std::error_code& error) {
-  std::filesystem::remove_all(what, error);
-  std::error_code unseen;
-  return !error || std::filesystem::is_empty(what, unseen);
+bool touches_kernel(const cluster_config& config) {
+  return config.runtime != actors::cluster::runtime_kind::hollow && geteuid() == 0;
 }
 
-/// Only what a cluster made: a mistyped directory must not be emptied. The file that tells it goes last, so that a
-/// purge that failed can be repeated.
-tl::expected<void, std::string> remove_data(const std::string& folder) {
-  const auto mark = std::filesystem::path(folder) / "cluster.json";
-  if (!std::filesystem::exists(mark))
-    return tl::make_unexpected(fmt::format("{} is not a cluster's data directory; nothing removed", folder));
+/// Asks before data that cannot be recreated is deleted. Scripts are never asked.
+bool deletion_confirmed(const down_settings& s, const std::string& folder, bool has_store) {
+  if (s.yes || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return true;
+  std::string loss;
+  if (s.deletes == deletion::membership && has_store)
+    loss = "This deletes the node's copy of the cluster store. If no other control-plane node remains, all API objects "
+           "are lost.\n";
+  if (s.deletes == deletion::everything)
+    if (auto volumes = list_volume_data(folder); !volumes.empty())
+      loss = fmt::format("This permanently deletes the data of these PersistentVolumes:\n{}"
+                         "To keep it, use 'troupe node reset' instead.\n", volumes);
+  if (loss.empty()) return true;
+  fmt::print(stderr, "{}Continue? [y/N] ", loss);
+  std::string answer;
+  std::getline(std::cin, answer);
+  return policies::documents::read_truth(answer).value_or(false);
+}
+
+/// Stops the pods of a node whose process has exited. Returns what could not be removed.
+std::vector<std::string> tear_down(const cluster_config& config, const down_settings& s) {
+  if (!s.force && touches_kernel(config) && config.worker) actors::cluster::end_containers(config);
+  auto left = clear_machine(config, s.deletes == deletion::everything);
+  for (auto& item : left) fmt::print(stderr, "troupe: could not remove {}\n", item);
   std::error_code error;
-  for (auto& entry : std::filesystem::directory_iterator(folder, error))
-    if (entry.path() != mark && !clear(entry.path(), error))
-      return tl::make_unexpected(fmt::format("remove {}: {}", entry.path().string(), error.message()));
-  if (error || !clear(folder, error)) return tl::make_unexpected(fmt::format("remove {}: {}", folder, error.message()));
-  return {};
+  std::filesystem::remove("/run/troupe/" + config.instance + ".json", error);
+  if (s.deletes != deletion::nothing)
+    if (auto removed = remove_from_kubeconfig(config.data_dir, config.cluster_id); !removed)
+      fmt::print(stderr, "troupe: warning: the cluster's context was not removed: {}\n", removed.error());
+  return left;
+}
+
+void print_down_result(const down_settings& s, const std::string& folder, bool was_running,
+                       const std::vector<std::string>& left) {
+  if (is_document(s.format)) {
+    json::object document{{"dataDir", folder},
+                          {"wasRunning", was_running},
+                          {"removed", s.deletes == deletion::everything},
+                          {"leftovers", json::array(left.begin(), left.end())}};
+    fmt::print("{}", document_text(document, s.format));
+  } else if (s.deletes == deletion::membership) {
+    fmt::print("The node was reset. Its volumes and images were kept.\n"
+               "Join a cluster with: troupe node --join TOKEN --data-dir {}\n", folder);
+  } else {
+    fmt::print("Stopped{}.\n", s.deletes == deletion::everything ? " and removed" : "");
+  }
 }
 
 std::string folder_of(const std::string& data_dir) {
@@ -52,7 +86,7 @@ std::string folder_of(const std::string& data_dir) {
 } // namespace
 
 std::vector<std::string> clear_machine(const cluster_config& config, bool purge) {
-  if (config.runtime == actors::cluster::runtime_kind::hollow || geteuid() != 0) return {};
+  if (!touches_kernel(config)) return {};
   auto left = actors::ingress::purge(config.run_dir);
   for (auto& more : actors::cluster::purge_runtime(config, purge)) left.push_back(std::move(more));
   // Secrets and tokens lie on mounts of their own below the pods' directories; their content does not outlive the
@@ -72,38 +106,34 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
   return left;
 }
 
-int run_down(const std::string& data_dir, bool purge, const std::string& format) {
-  auto folder = folder_of(data_dir);
-  auto pid = running_in(folder);
-  if (pid && !is_document(format)) fmt::print("Stopping the node in {} (process {}) …\n", folder, *pid);
-  auto config = load_instance(folder);
-  // First, as systemd starts again what ends otherwise than it was told to.
+int run_down(const down_settings& s) {
+  const auto folder = folder_of(s.data_dir);
+  const auto config = load_instance(folder);
+  const auto pid = running_in(folder);
+  if (s.deletes != deletion::nothing && !is_data_dir(folder))
+    return complain(fmt::format("{} is not a cluster's data directory; nothing was deleted", folder));
+  if (!deletion_confirmed(s, folder, config && config->control_plane)) return complain("canceled; nothing was changed");
+  if (pid && !is_document(s.format)) fmt::print("Stopping the node in {} (process {}) …\n", folder, *pid);
+  // The unit stops first, because systemd would restart a process that exits unexpectedly.
   if (config) stop_unit(config->instance);
   if (auto still = running_in(folder); still && !stop_process(*still))
-    return complain(fmt::format("process {} does not end", *still));
-  if (!config && !purge) return complain("there is no cluster in " + folder);
-  std::vector<std::string> left;
-  std::error_code error;
-  if (config) {
-    left = clear_machine(*config, purge);
-    for (auto& what : left) fmt::print(stderr, "troupe: could not remove {}\n", what);
-    std::filesystem::remove("/run/troupe/" + config->instance + ".json", error);
+    return complain(fmt::format("process {} did not exit, even after SIGKILL", *still));
+  // A purge also deletes a directory whose cluster.json is damaged, and a reset can be repeated.
+  if (!config && s.deletes != deletion::everything) {
+    if (std::filesystem::exists(folder + "/cluster.json")) return complain(config.error());
+    if (s.deletes == deletion::nothing) return complain("there is no cluster in " + folder);
   }
-  // Whoever removes a folder removes what is mounted there, too.
-  if (purge && std::ranges::any_of(left, [&](auto& what) {
-        return what.starts_with(folder + "/pods") || what.starts_with(folder + "/plugins");
+  const auto left = config ? tear_down(*config, s) : std::vector<std::string>();
+  // A recursive delete would also delete the contents of whatever is still mounted.
+  if (s.deletes != deletion::nothing && std::ranges::any_of(left, [&](auto& item) {
+        return item.starts_with(folder + "/pods") || item.starts_with(folder + "/plugins");
       }))
-    return complain("volumes of pods are still mounted; the data directory stays");
-  if (purge)
-    if (auto removed = remove_data(folder); !removed) return complain(removed.error());
-  if (!is_document(format)) {
-    fmt::print("Stopped{}.\n", purge ? " and removed" : "");
-  } else {
-    json::array leftovers(left.begin(), left.end());
-    json::object document{{"dataDir", folder}, {"wasRunning", pid.has_value()}, {"removed", purge},
-                          {"leftovers", std::move(leftovers)}};
-    fmt::print("{}", document_text(document, format));
-  }
+    return complain("pod volumes are still mounted, so nothing was deleted; unmount them and try again");
+  tl::expected<void, std::string> deleted;
+  if (s.deletes == deletion::everything) deleted = purge_data_dir(folder);
+  if (s.deletes == deletion::membership && config) deleted = reset_data_dir(*config);
+  if (!deleted) return complain(deleted.error());
+  print_down_result(s, folder, pid.has_value(), left);
   return left.empty() ? 0 : 1;
 }
 

@@ -1,13 +1,16 @@
 #include "tools/troupe/instance.hpp"
 #include "net/certificates/random.hpp"
 #include "policies/api/json.hpp"
+#include "policies/joining/admission.hpp"
+#include "tools/troupe/data_removal.hpp"
+#include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/saved_options.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
-#include <set>
 #include <sstream>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -20,13 +23,13 @@ namespace {
 
 namespace fs = std::filesystem;
 namespace json = api::json;
+namespace network = policies::network;
 using actors::cluster::cluster_config;
 using actors::cluster::runtime_kind;
 using actors::cluster::runtime_scheme;
 
 /// Where the instances of this machine leave word of the ranges that they use.
 const fs::path registry = "/run/troupe";
-constexpr int instances_max = 60;
 constexpr int newest_version = 2;
 
 std::string instance_of(const std::string& data_dir) {
@@ -37,7 +40,7 @@ std::string instance_of(const std::string& data_dir) {
 
 tl::expected<json::object, std::string> read_json(const fs::path& file) {
   std::ifstream in(file);
-  if (!in) return tl::make_unexpected(fmt::format("read {}: {}", file.string(), std::strerror(errno)));
+  if (!in) return tl::make_unexpected(fmt::format("cannot read {}: {}", file.string(), std::strerror(errno)));
   std::stringstream text;
   text << in.rdbuf();
   boost::system::error_code error;
@@ -70,35 +73,46 @@ bool write_json(const fs::path& file, const json::object& document) {
   return !error;
 }
 
-std::set<int> numbers_in_use(const std::string& own_instance) {
-  std::set<int> out;
+/// The CIDRs of the other clusters on this machine.
+std::vector<network::used_network> cidrs_of_other_clusters(const std::string& own_instance) {
+  std::vector<network::used_network> out;
   std::error_code error;
   for (auto& entry : fs::directory_iterator(registry, error)) {
     if (entry.path().stem() == own_instance) continue;
     auto document = read_json(entry.path());
     if (!document) continue;
-    // Word of a cluster whose directory is gone counts no more.
-    if (!fs::exists(std::string(api::string_at(*document, {"dataDir"})), error)) continue;
-    out.insert(static_cast<int>(api::int_at(*document, {"number"}, -1)));
+    const std::string data_dir(api::string_at(*document, {"dataDir"}));
+    if (!fs::exists(data_dir, error)) continue; // The entry is stale.
+    for (const char* key : {"clusterCIDR", "serviceCIDR"})
+      if (auto cidr = network::parse_subnet(api::string_at(*document, {key})))
+        out.push_back({*cidr, fmt::format("{}, which the cluster in {} uses", network::to_text(*cidr), data_dir)});
   }
   return out;
 }
 
-void apply_number(cluster_config& c, int number) {
-  c.cluster_cidr = fmt::format("10.{}.0.0/16", 244 - number);
-  c.pod_cidr = fmt::format("10.{}.0.0/24", 244 - number);
-  c.service_cidr = fmt::format("10.{}.0.0/16", 96 + number);
-  c.dns_address = fmt::format("10.{}.0.10", 96 + number);
+void apply_cidrs(cluster_config& c, const network::cluster_cidrs& cidrs) {
+  c.cluster_cidr = network::to_text(cidrs.pods);
+  c.pod_cidr = network::to_text(cidrs.first_node());
+  c.service_cidr = network::to_text(cidrs.services);
+  c.dns_address = policies::services::to_text(cidrs.dns_address());
 }
 
-/// The number whose ranges these are; -1 for ranges of another making.
+/// Which default CIDRs the cluster has; -1 if they are custom. Older releases read this number to avoid them.
 int number_of(const cluster_config& c) {
-  cluster_config other;
-  for (int n = 0; n < instances_max; ++n) {
-    apply_number(other, n);
-    if (other.cluster_cidr == c.cluster_cidr) return n;
-  }
+  for (int n = 0; n < network::default_cidrs_count; ++n)
+    if (network::to_text(network::default_cidrs(n).pods) == c.cluster_cidr) return n;
   return -1;
+}
+
+tl::expected<void, std::string> choose_cluster_network(cluster_config& c) {
+  auto used = host_networks();
+  for (auto& other : cidrs_of_other_clusters(c.instance)) used.push_back(std::move(other));
+  const auto cidrs = network::choose_cidrs(network::parse_subnet(c.requested.cluster_cidr),
+                                           network::parse_subnet(c.requested.service_cidr), used);
+  if (!cidrs) return tl::make_unexpected(cidrs.error());
+  apply_cidrs(c, *cidrs);
+  if (!c.requested.domain.empty()) c.domain = c.requested.domain;
+  return {};
 }
 
 } // namespace
@@ -120,23 +134,25 @@ json::object describe(const cluster_config& c) {
   json::array roles;
   if (c.control_plane) roles.emplace_back("control-plane");
   if (c.worker) roles.emplace_back("worker");
-  return {{"version", newest_version},
-          {"number", number_of(c)},
-          {"instance", c.instance},
-          {"dataDir", c.data_dir},
-          {"clusterID", c.cluster_id},
-          {"nodeID", c.node_id},
-          {"founder", c.founder},
-          {"nodeName", c.node_name},
-          {"roles", std::move(roles)},
-          {"runtime", runtime_text(c)},
-          {"apiPort", c.api_port},
-          {"linkPort", c.link_port},
-          {"clusterCIDR", c.cluster_cidr},
-          {"podCIDR", c.pod_cidr},
-          {"serviceCIDR", c.service_cidr},
-          {"dnsAddress", c.dns_address},
-          {"domain", c.domain}};
+  json::object out{{"version", newest_version},
+                   {"number", number_of(c)},
+                   {"instance", c.instance},
+                   {"dataDir", c.data_dir},
+                   {"clusterID", c.cluster_id},
+                   {"nodeID", c.node_id},
+                   {"founder", c.founder},
+                   {"nodeName", c.node_name},
+                   {"roles", std::move(roles)},
+                   {"runtime", runtime_text(c)},
+                   {"apiPort", c.api_port},
+                   {"linkPort", c.link_port},
+                   {"clusterCIDR", c.cluster_cidr},
+                   {"podCIDR", c.pod_cidr},
+                   {"serviceCIDR", c.service_cidr},
+                   {"dnsAddress", c.dns_address},
+                   {"domain", c.domain}};
+  if (auto options = encode_options(c.options); !options.empty()) out["options"] = std::move(options);
+  return out;
 }
 
 namespace {
@@ -153,6 +169,7 @@ void read_ranges(const json::object& document, cluster_config& c) {
   c.founder = api::bool_at(document, {"founder"}, c.node_id == 1);
   c.api_port = static_cast<std::uint16_t>(api::int_at(document, {"apiPort"}));
   c.link_port = static_cast<std::uint16_t>(api::int_at(document, {"linkPort"}));
+  if (auto* options = api::object_at(document, {"options"})) c.options = decode_options(*options);
   c.control_plane = c.worker = false;
   if (auto* roles = api::array_at(document, {"roles"}))
     for (auto& role : *roles) {
@@ -197,10 +214,20 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   c.audit_log_maxbackup = wanted.audit_log_maxbackup;
 }
 
+/// Applies the flags of this start to a node that already exists.
+tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const cluster_config& wanted) {
+  if (auto updated = update_options(c, wanted); !updated) return updated;
+  if (!wanted.node_name.empty() && wanted.node_name != c.node_name)
+    fmt::print(stderr, "troupe: warning: --node-name is ignored, because this node is already named {}\n", c.node_name);
+  take_wishes(c, wanted);
+  return {};
+}
+
 tl::expected<void, std::string> make_data_dir(cluster_config& c) {
   std::error_code error;
   make_open_directories(c.data_dir, error);
-  if (error) return tl::make_unexpected(fmt::format("make the data directory {}: {}", c.data_dir, error.message()));
+  if (error)
+    return tl::make_unexpected(fmt::format("cannot create the data directory {}: {}", c.data_dir, error.message()));
   c.data_dir = fs::canonical(c.data_dir, error).string();
   return {};
 }
@@ -212,7 +239,7 @@ tl::expected<cluster_config, std::string> load_instance(const std::string& data_
   if (!document) return tl::make_unexpected(document.error());
   auto version = api::int_at(*document, {"version"});
   if (version > newest_version)
-    return tl::make_unexpected(data_dir + "/cluster.json was written by a newer version of this program");
+    return tl::make_unexpected(data_dir + "/cluster.json was written by a newer release; upgrade troupe");
   cluster_config c;
   c.data_dir = data_dir;
   c.instance = api::string_at(*document, {"instance"});
@@ -220,7 +247,7 @@ tl::expected<cluster_config, std::string> load_instance(const std::string& data_
   c.run_dir = "/run/troupe-" + c.instance;
   set_runtime(c, api::string_at(*document, {"runtime"}));
   if (version == 1) { // A cluster of one node, from before there were others.
-    apply_number(c, static_cast<int>(api::int_at(*document, {"number"})));
+    apply_cidrs(c, network::default_cidrs(static_cast<int>(api::int_at(*document, {"number"}))));
     c.api_port = c.link_port = 0;
   } else {
     read_ranges(*document, c);
@@ -233,7 +260,7 @@ tl::expected<void, std::string> save_instance(const cluster_config& c) {
   auto document = describe(c);
   if (auto there = read_json(file); !there || *there != document)
     if (!write_json(file, document))
-      return tl::make_unexpected(fmt::format("write {}: {}", file.string(), std::strerror(errno)));
+      return tl::make_unexpected(fmt::format("cannot write {}: {}", file.string(), std::strerror(errno)));
   if (geteuid() == 0) write_json(registry / (c.instance + ".json"), document);
   return {};
 }
@@ -246,25 +273,20 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, std::option
     if (!there->founder)
       return tl::make_unexpected(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
                                              "--data-dir {0}'", c.data_dir));
-    take_wishes(*there, c);
+    if (auto applied = apply_restart_flags(*there, c); !applied) return tl::make_unexpected(applied.error());
     c = std::move(*there);
   } else {
-    c.instance = instance_of(c.data_dir);
-    if (c.node_name.empty()) c.node_name = host_name();
-    if (c.node_ip.empty()) c.node_ip = host_address();
-    c.run_dir = "/run/troupe-" + c.instance;
-    auto used = numbers_in_use(c.instance);
-    int number = 0;
-    while (used.contains(number)) ++number;
-    if (number >= instances_max)
-      return tl::make_unexpected("no address ranges left: too many clusters on this machine");
-    apply_number(c, number);
+    auto prepared = prepare_node(std::move(c));
+    if (!prepared) return prepared;
+    c = std::move(*prepared);
+    if (auto chosen = choose_cluster_network(c); !chosen) return tl::make_unexpected(chosen.error());
     // A second cluster on this machine finds the usual port taken.
     if (!link_port && !port_is_free(c.link_address, c.link_port)) c.link_port = 0;
     c.link_port_may_differ = !link_port;
   }
   if (link_port) c.link_port = *link_port;
   if (c.cluster_id.empty()) c.cluster_id = net::certificates::random_uuid(net::certificates::system_random());
+  if (running_in(c.data_dir)) return c; // This start will fail, so its flags must not be saved.
   if (auto saved = save_instance(c); !saved) return tl::make_unexpected(saved.error());
   return c;
 }
@@ -273,13 +295,18 @@ tl::expected<cluster_config, std::string> prepare_node(cluster_config c) {
   if (auto made = make_data_dir(c); !made) return tl::make_unexpected(made.error());
   c.instance = instance_of(c.data_dir);
   c.run_dir = "/run/troupe-" + c.instance;
+  if (c.node_name.empty()) std::ifstream(fs::path(c.data_dir) / reset_marker) >> c.node_name;
   if (c.node_name.empty()) c.node_name = host_name();
+  if (fs::exists(fs::path(c.data_dir) / "cluster.json")) return c; // The node already has its name.
+  if (auto error = policies::joining::node_name_error(c.node_name); !error.empty())
+    return tl::make_unexpected(std::move(error));
   if (c.node_ip.empty()) c.node_ip = host_address();
   return c;
 }
 
 tl::expected<cluster_config, std::string> complete_joined(cluster_config known, const cluster_config& wanted) {
-  take_wishes(known, wanted);
+  if (auto applied = apply_restart_flags(known, wanted); !applied) return tl::make_unexpected(applied.error());
+  if (running_in(known.data_dir)) return known;
   if (auto saved = save_instance(known); !saved) return tl::make_unexpected(saved.error());
   return known;
 }
@@ -289,7 +316,7 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   fs::create_directories(data_dir, error);
   auto file = data_dir + "/lock";
   int fd = open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-  if (fd < 0) return tl::make_unexpected(fmt::format("open {}: {}", file, std::strerror(errno)));
+  if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
   fchmod(fd, 0644); // `troupe status` of other users asks it.
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     close(fd);
@@ -301,7 +328,7 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   auto text = std::to_string(getpid()) + "\n";
   if (ftruncate(fd, 0) != 0 || pwrite(fd, text.data(), text.size(), 0) < 0) {
     close(fd);
-    return tl::make_unexpected(fmt::format("write {}: {}", file, std::strerror(errno)));
+    return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
   }
   return data_dir_lock(fd);
 }

@@ -5,6 +5,7 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <string_view>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -52,6 +53,16 @@ bool port_is_free(const std::string& address, std::uint16_t port) {
   bool free = bind(fd, reinterpret_cast<sockaddr*>(&at), sizeof at) == 0;
   close(fd);
   return free;
+}
+
+void raise_open_file_limit() noexcept {
+  // Containers inherit the limit. Some programs allocate memory for, or loop over, every possible descriptor, so a hard
+  // limit of a billion must not be passed on.
+  constexpr rlim_t unit_limit = 524'288;
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = std::max(limit.rlim_cur, std::min(limit.rlim_max, unit_limit));
+  setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 } // namespace troupe::tools

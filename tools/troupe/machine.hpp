@@ -13,5 +13,7 @@ inline constexpr const char* no_address = "127.0.0.1";
 [[nodiscard]] std::string host_address();
 /// Whether a program could listen on this TCP port now.
 [[nodiscard]] bool port_is_free(const std::string& address, std::uint16_t port);
+/// Raises the soft limit of open files to the hard limit, but not above the limit of the systemd unit.
+void raise_open_file_limit() noexcept;
 
 } // namespace troupe::tools

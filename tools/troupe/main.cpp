@@ -6,6 +6,7 @@
 #include "tools/image/command.hpp"
 #include "tools/inspect/command.hpp"
 #include "tools/kubectl/program/program.hpp"
+#include "tools/options/command_line.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unknown_command.hpp"
 #include "tools/store/store.hpp"
@@ -13,6 +14,8 @@
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/dashboard.hpp"
+#include "tools/troupe/down.hpp"
+#include "tools/troupe/machine.hpp"
 #include "tools/troupe/members.hpp"
 #include "tools/troupe/node.hpp"
 #include "tools/troupe/permissions.hpp"
@@ -43,6 +46,7 @@ struct start_command {
   [[nodiscard]] bool chosen() const { return *command && command->get_subcommands().empty(); }
   void read_file() {
     if (chosen()) read_settings_file(*command, settings);
+    if (settings.ready_fd >= 0) settings.detach = false; // The background process reads the same file.
   }
 
   start_settings settings;
@@ -51,8 +55,8 @@ struct start_command {
 
 /// What declares and runs itself. The first that was asked for answers; `store` comes after what adds commands to it.
 std::vector<part> declare_parts(CLI::App& app, CLI::App& node_command) {
-  std::vector<part> parts{declare_node_members(node_command), declare_token(app)};
-  parts.push_back(image::declare(app, default_data_dir()));
+  std::vector<part> parts{declare_node_members(node_command), declare_down(app, node_command), declare_token(app)};
+  parts.push_back(image::declare(app, local_data_dir()));
   parts.push_back(bench::declare(app));
   parts.push_back(chaos::declare(app));
   parts.push_back(inspect::declare(app));
@@ -87,32 +91,18 @@ int main(int argc, char** argv) {
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
   CLI::App app{"Troupe: a Kubernetes-compatible cluster in one program."};
   app.require_subcommand(1);
-  app.footer("Examples:\n  troupe up --detach                    a cluster on this machine\n"
-             "  troupe up --runtime hollow --hollow-nodes 100   a simulated one, no root needed\n"
-             "  troupe down --purge                   stop it and leave nothing behind");
+  const auto version_line = fmt::format("troupe {} (Kubernetes API " TROUPE_KUBERNETES_RELEASE ")", program_version());
+  app.set_version_flag("--version", version_line, "Print the version and exit");
+  app.footer("Examples:\n  troupe up --detach          Start a cluster on this machine\n"
+             "  troupe kubectl get nodes    Use the built-in kubectl\n"
+             "  troupe down                 Stop the cluster and keep its data\n"
+             "  troupe help up              Show the help of a command");
 
   start_command up(app, "up", "Start a cluster on this machine", declare_up);
-  start_command node(app, "node", "Join a cluster with this machine, or come back to it", declare_node);
-  start_command service(app, "service", "Run this machine's node for systemd", declare_service);
+  start_command node(app, "node", "Join this machine to a cluster, or manage nodes", declare_node);
+  start_command service(app, "service", "Run this machine's node as a systemd service", declare_service);
 
-  std::string data_dir = default_data_dir(), format = "text";
-  bool purge = false;
-  auto common = [&](CLI::App& command) {
-    command.add_option("--data-dir", data_dir, "the node's data directory")
-        ->envname("TROUPE_DATA_DIR")
-        ->capture_default_str();
-    declare_output(command, format);
-  };
-  auto* down_command = app.add_subcommand("down", "Stop a node and its pods");
-  common(*down_command);
-  down_command->add_flag("--purge", purge, "remove the node's data as well");
-  down_command->footer("Examples:\n  troupe down\n  troupe down --data-dir /tmp/c1 --purge");
-
-  auto* status_command = app.add_subcommand("status", "Tell whether a node runs");
-  common(*status_command);
-  status_command->footer("Exit status 0 if it runs, 1 if not.\n\nExamples:\n  troupe status --data-dir /tmp/c1\n"
-                         "  troupe status -o json");
-
+  std::string format = "text";
   bool as_json = false;
   auto* version_command = app.add_subcommand("version", "Print the version");
   version_command->add_flag("--json", as_json, "as the document that the API serves at /version");
@@ -121,9 +111,7 @@ int main(int argc, char** argv) {
 
   auto parts = declare_parts(app, *node.command);
   try {
-    std::vector<const char*> words;
-    for (auto& a : arguments) words.push_back(a.c_str());
-    app.parse(argc, words.data());
+    parse_command_line(app, arguments);
     for (auto* each : {&up, &node, &service}) each->read_file();
   } catch (const CLI::ParseError& e) {
     auto unknown = e.get_exit_code() == 0 ? std::string() : unknown_command(app); // 0: help was asked for.
@@ -131,16 +119,15 @@ int main(int argc, char** argv) {
     fmt::print(stderr, "{}\n", unknown);
     return e.get_exit_code();
   }
+  if (up.chosen() || node.chosen() || service.chosen() || app.got_subcommand("store")) raise_open_file_limit();
   if (up.chosen()) return run_up(std::move(up.settings), arguments);
   if (service.chosen()) return run_service(std::move(service.settings), arguments);
   for (auto& part : parts)
     if (auto code = part()) return *code;
   if (node.chosen()) return run_node(std::move(node.settings), arguments);
-  if (*down_command) return run_down(data_dir, purge, format);
-  if (*status_command) return run_status(data_dir, format);
   if (as_json || is_document(format))
     fmt::print("{}", document_text(troupe::api::json::parse(version_document()), format));
   else
-    fmt::print("troupe {} (Kubernetes API " TROUPE_KUBERNETES_RELEASE ")\n", program_version());
+    fmt::print("{}\n", version_line);
   return 0;
 }

@@ -23,7 +23,7 @@ std::string kubeconfig_of(const cluster_choice& c) {
   if (!c.data_dir.empty()) return c.data_dir + "/kubeconfig";
   const auto* named = std::getenv("KUBECONFIG");
   if (named != nullptr && *named != '\0') return {};
-  auto here = default_data_dir() + "/kubeconfig";
+  auto here = local_data_dir() + "/kubeconfig";
   std::error_code error;
   return std::filesystem::exists(here, error) ? here : std::string();
 }

@@ -3,10 +3,12 @@
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/etcd_api.hpp"
+#include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/saved_options.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <sstream>
@@ -25,7 +27,8 @@ tl::expected<policies::joining::roles, std::string> roles_in(const std::string& 
     else if (word == "worker") out.worker = true;
     else return tl::make_unexpected(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
   }
-  if (!out.control_plane && !out.worker) return tl::make_unexpected("--roles: a node needs a role");
+  if (!out.control_plane && !out.worker)
+    return tl::make_unexpected("--roles: give at least one of control-plane and worker");
   return out;
 }
 
@@ -35,15 +38,15 @@ tl::expected<std::string, std::string> join_string_of(const start_settings& s) {
   if (!s.join.empty()) return s.join;
   if (!s.join_file.empty()) return read_secret_file("--join-file", s.join_file, "with it join the cluster");
   if (!s.discover)
-    return tl::make_unexpected(fmt::format("{} belongs to no cluster yet; get a join string with 'troupe token create' "
-                                           "on a control-plane node and give it with --join", s.cluster.data_dir));
+    return tl::make_unexpected(fmt::format("the node in {} has not joined a cluster; run 'troupe token create' on a "
+                                           "control-plane node and pass the token with --join", s.cluster.data_dir));
   auto keys = discovery_keys(s);
   if (!keys) return tl::make_unexpected(keys.error());
   if (!*keys)
-    return tl::make_unexpected("--discover needs the discovery secret of the cluster: make one with 'troupe token "
-                               "discovery-secret', start a control-plane node with it, and give it to this one with "
+    return tl::make_unexpected("--discover needs the cluster's discovery secret; create one with 'troupe token "
+                               "discovery-secret', and pass it to a control-plane node and to this node with "
                                "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
-  fmt::print(stderr, "troupe: searching this network for the cluster, for at most {} s\n", s.discover_s);
+  fmt::print(stderr, "troupe: searching the LAN for the cluster for up to {} s\n", s.discover_s);
   net::discovery::search_config how;
   how.limit = std::chrono::seconds(s.discover_s);
   auto found = discover(**keys, how);
@@ -60,6 +63,11 @@ tl::expected<cluster_config, std::string> join_now(const start_settings& s) {
   if (auto why = etcd_refusal(wanted); !why.empty()) return tl::make_unexpected(why);
   auto prepared = prepare_node(s.cluster);
   if (!prepared) return prepared;
+  // A node whose certificate has expired joins again and keeps its saved options.
+  if (auto known = load_instance(prepared->data_dir)) {
+    if (auto updated = update_options(*known, s.cluster); !updated) return tl::make_unexpected(updated.error());
+    prepared->options = known->options;
+  }
   auto join = join_string_of(s);
   if (!join) return tl::make_unexpected(join.error());
   join_options o;
@@ -87,7 +95,7 @@ tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
   set_runtime(s.cluster, s.runtime);
-  if (auto why = missing_rights(s); !why.empty()) return fail(s, why);
+  if (auto why = start_error(s); !why.empty()) return fail(s, why);
   bool member = std::filesystem::exists(std::filesystem::path(s.cluster.data_dir) / "cluster.json");
   // Joining comes before the program goes to the background, so that what is wrong is said here.
   if (member && s.joins())
@@ -95,6 +103,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
   forget_variable("TROUPE_JOIN");
   if (!config) return turned_away(s, config.error());
+  if (s.ready_fd < 0) warn_about_overlaps(*config);
   if (s.detach) return detach(config->data_dir, arguments);
   set_up_logging(s);
   return run_member(s, *config, began);

@@ -1,10 +1,12 @@
 #include "tools/troupe/node_join.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
+#include "policies/joining/admission.hpp"
 #include "policies/joining/messages.hpp"
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/pki.hpp"
 #include "tools/troupe/version.hpp"
 #include <cstring>
 #include <filesystem>
@@ -36,12 +38,12 @@ std::int64_t seconds_now() {
 tl::expected<void, std::string> enough_space(const cluster_config& c) {
   struct statvfs facts {};
   if (statvfs(c.data_dir.c_str(), &facts) != 0)
-    return no(fmt::format("look at the disk of {}: {}", c.data_dir, std::strerror(errno)));
+    return no(fmt::format("cannot read the free space of {}: {}", c.data_dir, std::strerror(errno)));
   auto free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
   auto least = c.control_plane ? control_plane_space_min : worker_space_min;
   if (free >= least) return {};
-  return no(fmt::format("not enough disk: {} has {} MiB left, and such a node needs {} MiB; free some, or name another "
-                        "place with --data-dir",
+  return no(fmt::format("not enough disk space: {} has {} MiB free, and this node needs {} MiB; free some space or "
+                        "choose another --data-dir",
                         c.data_dir, free / mib, least / mib));
 }
 
@@ -57,10 +59,10 @@ tl::expected<std::uint16_t, std::string> settle_port(const cluster_config& c, co
       if (auto port = static_cast<std::uint16_t>(first + (begin + i) % count);
           port != c.link_port && port_is_free(address, port))
         return port;
-    return no(fmt::format("no port is free; name one with {}", flag));
+    return no(fmt::format("no port is free; choose one with {}", flag));
   }
   if (port_is_free(address, wanted)) return wanted;
-  return no(fmt::format("port {} is in use on this host: end the program that has it, or choose another one with {}",
+  return no(fmt::format("port {} is in use on this host: stop the process that uses it, or choose another with {}",
                         wanted, flag));
 }
 
@@ -80,7 +82,7 @@ tl::expected<certificates::key, std::string> own_key(const fs::path& file) {
 std::string skew_hint(std::int64_t theirs) {
   auto by = seconds_now() - theirs;
   if (theirs == 0 || (by <= skew_shown && by >= -skew_shown)) return {};
-  return fmt::format("; the clock of this host is {} s {} that of the cluster: set it right, best with an NTP service",
+  return fmt::format("; the clock of this host is {} s {} that of the cluster: synchronize it, for example with NTP",
                      by < 0 ? -by : by, by < 0 ? "behind" : "ahead of");
 }
 
@@ -111,12 +113,12 @@ tl::expected<joining::join_reply, refusal> try_join(const joining::address& at, 
   auto reply = joining::decode_join_reply(answer->body);
   if (!reply) return fail(reply.error(), true);
   auto hash = certificates::public_key_hash(reply->authority);
-  if (!hash || *hash != s.ca) return fail("the answer has a CA that is not that of the join string", true);
+  if (!hash || *hash != s.ca) return fail("the CA in the response does not match the join token", true);
   if (auto ok = certificates::verify(reply->certificate, reply->authority, certificates::purpose::client,
                                      std::chrono::system_clock::now());
       !ok)
     return fail(
-        fmt::format("the certificate that it gave is not usable: {}{}", ok.error().message, skew_hint(face->clock)),
+        fmt::format("the issued certificate is invalid: {}{}", ok.error().message, skew_hint(face->clock)),
         true);
   return std::move(*reply);
 }
@@ -139,9 +141,8 @@ find_and_join(const joining::join_string& s, const joining::join_request& reques
   }
   std::erase(why, "");
   return no(
-      fmt::format("no control-plane node lets this one in ({}); check that the cluster runs, that this host reaches "
-                  "these addresses, and that no firewall stands between; a join string with other addresses comes "
-                  "from 'troupe token create' on a control-plane node",
+      fmt::format("cannot join through any control-plane node ({}); check that the cluster is running and that no "
+                  "firewall blocks these addresses; if they have changed, run 'troupe token create' again",
                   fmt::join(why, "; ")));
 }
 
@@ -206,11 +207,14 @@ tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const j
   r.link_port = c.link_port;
   r.api_port = c.control_plane ? c.api_port : std::uint16_t{0};
   r.signing_request = std::move(*request);
+  r.expected = requested_settings(c);
   auto reply = find_and_join(*s, r, o.limit);
   if (!reply) return no(reply.error());
   if (auto ok = keep(c.data_dir, *reply, *key); !ok) return no(ok.error());
   apply(c, *reply);
   if (auto ok = save_instance(c); !ok) return no(ok.error());
+  // A control-plane node of an older release ignores the expected settings.
+  if (auto conflict = joining::network_conflict(r.expected, reply->settings); !conflict.empty()) return no(conflict);
   return c;
 }
 

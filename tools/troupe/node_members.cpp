@@ -91,7 +91,7 @@ int remove(const member_settings& s) {
   if (!cluster) return complain(cluster.error());
   json::array gone;
   for (auto& name : s.names) {
-    if (!is_name(name)) return complain(fmt::format("\"{}\" is no name of a node; 'troupe node list' has them", name));
+    if (!is_name(name)) return complain(fmt::format("\"{}\" is not a valid node name; see 'troupe node list'", name));
     auto done = (*cluster)->remove("/troupe/v1/nodes/" + name);
     if (!done) return complain(done.error().message);
     if (!s.where->json()) fmt::print("node {} removed\n", name);
@@ -106,17 +106,17 @@ int remove(const member_settings& s) {
 std::function<std::optional<int>()> declare_node_members(CLI::App& node) {
   auto s = std::make_shared<member_settings>();
   node.require_subcommand(0, 1);
-  auto* listing = node.add_subcommand("list", "Show the nodes of the cluster");
+  auto* listing = node.add_subcommand("list", "List the nodes of the cluster");
   declare_choice(*listing, s->where);
-  listing->footer("STATUS is whether a node answers now. Of a worker that does not, it has the last sign of life.\n\n"
+  listing->footer("STATUS shows whether a node responds now. For a silent worker, it shows the last heartbeat.\n\n"
                   "Examples:\n  troupe node list\n  troupe node list -o json");
-  auto* removing = node.add_subcommand("remove", "Take nodes out of the cluster for good");
-  removing->add_option("name", s->names, "as 'troupe node list' shows it")->required();
+  auto* removing = node.add_subcommand("remove", "Remove nodes from the cluster permanently");
+  removing->add_option("name", s->names, "Names of the nodes, as shown by 'troupe node list'")->required();
   declare_choice(*removing, s->where);
   removing->footer(
-      "Its vote in the store, its certificate and its API objects go; its pods are made elsewhere. 'kubectl "
-      "delete node'\nmeans the same. To let the machine in again: 'troupe down --purge' there, then 'troupe "
-      "node --join'.\n\nExamples:\n  troupe node remove host3");
+      "The node loses its vote in the store, its certificate and its API objects, and its pods are recreated on other\n"
+      "nodes. 'kubectl delete node' has the same effect. To join the machine again, run 'troupe node reset' on it and\n"
+      "then 'troupe node --join TOKEN'.\n\nExamples:\n  troupe node remove host3");
   return [=]() -> std::optional<int> {
     if (*listing) return list(*s);
     if (*removing) return remove(*s);

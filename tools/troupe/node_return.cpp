@@ -20,8 +20,8 @@ using actors::cluster::cluster_config;
 using clock = std::chrono::steady_clock;
 
 constexpr auto ask_limit = std::chrono::milliseconds(1500), renewal_limit = std::chrono::milliseconds(10'000);
-constexpr std::string_view join_again = "let the node in again with a new string of 'troupe token create': troupe node "
-                                        "--join STRING";
+constexpr std::string_view join_again = "run 'troupe token create' on a control-plane node, and then 'troupe node "
+                                        "--join TOKEN' on this node";
 
 /// API servers of others; with `own` that of this process first.
 std::vector<joining::address> servers(const cluster_config& c, bool own) {
@@ -104,7 +104,7 @@ tl::expected<void, std::string> check_in(const cluster_config& c, std::chrono::m
   if (!facts) return tl::make_unexpected("the node's certificate: " + facts.error().message);
   if (must_join_again(c))
     return tl::make_unexpected(
-        fmt::format("the node's certificate has ended at {}; {}",
+        fmt::format("the node's certificate expired at {}; {}",
                     api::format_time(std::chrono::time_point_cast<api::duration>(facts->not_after)), join_again));
   auto end = clock::now() + limit;
   for (auto& at : others) {

@@ -1,7 +1,9 @@
 #include "tools/troupe/pki.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/cluster/identity.hpp"
+#include "policies/network/subnet.hpp"
+#include "policies/node/node_options.hpp"
+#include "policies/validation/formats.hpp"
 #include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -25,15 +27,23 @@ template <class T> tl::expected<T, std::string> readable(certificates::result<T>
 }
 
 std::vector<std::string> server_names(const cluster_config& c) {
-  return {
+  std::vector<std::string> out{
       "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + c.domain,
       c.node_name};
+  for (auto name : policies::node::list_items(c.options.tls_sans.value_or(""))) {
+    std::ranges::transform(name, name.begin(), [](unsigned char letter) { return std::tolower(letter); });
+    if (!policies::validation::parse_ip(name) && std::ranges::find(out, name) == out.end()) out.push_back(name);
+  }
+  return out;
 }
 
 std::vector<std::string> server_addresses(const cluster_config& c) {
-  auto base = c.service_cidr.substr(0, c.service_cidr.find('/'));
-  std::vector<std::string> out{"127.0.0.1", base.substr(0, base.rfind('.') + 1) + "1", c.node_ip};
+  std::vector<std::string> out{"127.0.0.1", c.node_ip};
+  if (auto services = policies::network::parse_subnet(c.service_cidr))
+    out.push_back(policies::services::to_text(services->first_host()));
   if (c.api_address != "0.0.0.0" && c.api_address != "::") out.push_back(c.api_address);
+  for (auto& name : policies::node::list_items(c.options.tls_sans.value_or("")))
+    if (auto address = policies::validation::canonical_ip(name); !address.empty()) out.push_back(std::move(address));
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -51,6 +61,10 @@ bool still_good(const certificates::credential& c, const std::string& authority_
     return std::all_of(want.begin(), want.end(),
                        [&](auto& w) { return std::find(have.begin(), have.end(), w) != have.end(); });
   };
+  // A name that was removed from --tls-san must leave the API server's certificate.
+  if (!wanted.client &&
+      !(has_all(wanted.dns_names, facts->dns_names) && has_all(wanted.ip_addresses, facts->ip_addresses)))
+    return false;
   return has_all(facts->dns_names, wanted.dns_names) && has_all(facts->ip_addresses, wanted.ip_addresses);
 }
 
@@ -124,7 +138,7 @@ tl::expected<pki, std::string> open_pki(const cluster_config& config) {
   fs::path folder = fs::path(config.data_dir) / "pki";
   std::error_code error;
   fs::create_directories(folder, error);
-  if (error) return tl::make_unexpected(fmt::format("make {}: {}", folder.string(), error.message()));
+  if (error) return tl::make_unexpected(fmt::format("cannot create {}: {}", folder.string(), error.message()));
   fs::permissions(folder, fs::perms(0755), error); // Others need the certificates; each key is its owner's alone.
   if (!config.control_plane) return worker_pki(folder);
   auto now = std::chrono::system_clock::now();
@@ -165,24 +179,13 @@ policies::joining::cluster_settings settings_of(const cluster_config& c) {
   return {c.cluster_id, c.cluster_cidr, c.service_cidr, c.dns_address, c.domain};
 }
 
+policies::joining::cluster_settings requested_settings(const cluster_config& c) {
+  return {{}, c.requested.cluster_cidr, c.requested.service_cidr, {}, c.requested.domain};
+}
+
 policies::joining::cluster_identity identity_of(const cluster_config& config, const pki& keys) {
   return {settings_of(config), program_version(), keys.authority.certificate_pem, keys.authority.key.private_pem(),
           keys.service_account.private_pem()};
-}
-
-tl::expected<void, std::string> write_kubeconfig(const std::string& file, const std::string& server_url,
-                                                 const std::string& cluster_name, const pki& keys) {
-  auto text = fmt::format(
-      "apiVersion: v1\nkind: Config\nclusters:\n- name: {0}\n  cluster:\n    certificate-authority-data: {1}\n    "
-      "server: {2}\n"
-      "contexts:\n- name: {0}\n  context:\n    cluster: {0}\n    user: {0}-admin\ncurrent-context: {0}\nusers:\n"
-      "- name: {0}-admin\n  user:\n    client-certificate-data: {3}\n    client-key-data: {4}\n",
-      cluster_name, certificates::base64(keys.authority.certificate_pem), server_url,
-      certificates::base64(keys.admin.certificate_pem), certificates::base64(keys.admin.key.private_pem()));
-  std::error_code error;
-  if (auto parent = fs::path(file).parent_path(); !parent.empty()) fs::create_directories(parent, error);
-  if (auto ok = certificates::save_private(file, text); !ok) return tl::make_unexpected(ok.error().message);
-  return {};
 }
 
 } // namespace troupe::tools

@@ -44,12 +44,10 @@ struct front_proxy {
 
 /// What every node of this cluster knows of it.
 [[nodiscard]] policies::joining::cluster_settings settings_of(const actors::cluster::cluster_config& config);
+/// The settings that the node's flags ask for; the other fields are empty.
+[[nodiscard]] policies::joining::cluster_settings requested_settings(const actors::cluster::cluster_config& config);
 /// What a backup of the cluster needs beside the store.
 [[nodiscard]] policies::joining::cluster_identity identity_of(const actors::cluster::cluster_config& config,
                                                               const pki& keys);
-
-/// Writes a kubeconfig for the admin, readable by its owner only.
-[[nodiscard]] tl::expected<void, std::string> write_kubeconfig(const std::string& file, const std::string& server_url,
-                                                               const std::string& cluster_name, const pki& keys);
 
 } // namespace troupe::tools

@@ -2,7 +2,6 @@
 #include "actors/apiserver/service_tokens.hpp"
 #include "actors/backup/backup.hpp"
 #include "actors/base/error.hpp"
-#include "actors/base/probe.hpp"
 #include "actors/base/scheduling.hpp"
 #include "actors/chaos/chaos.hpp"
 #include "actors/cluster/control_plane.hpp"
@@ -23,6 +22,7 @@
 #include "actors/shards/stores.hpp"
 #include "net/certificates/random.hpp"
 #include "tools/troupe/access_providers.hpp"
+#include "tools/troupe/actor_exits.hpp"
 #include "tools/troupe/api_server.hpp"
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/discovery.hpp"
@@ -119,7 +119,8 @@ actors::store::store_config cluster_process::impl::store_settings() const {
 tl::expected<void, std::string> cluster_process::impl::open_store() {
   auto store = store_settings();
   auto opened = actors::store::open_shard(store);
-  if (!opened) return tl::make_unexpected(fmt::format("open the store in {}: {}", store.path, opened.error().text()));
+  if (!opened)
+    return tl::make_unexpected(fmt::format("cannot open the store in {}: {}", store.path, opened.error().text()));
   files = std::move(*opened);
   if (seams) files->log = storage::log::ailing(std::move(files->log), seams->disk);
   return {};
@@ -347,6 +348,9 @@ bool cluster_process::removed() const noexcept { return impl_->removed_from_clus
 std::string cluster_process::awaited() const {
   return awaited_by(*impl_->system, impl_->directory, impl_->links, impl_->config);
 }
+node_readiness cluster_process::readiness() const {
+  return check_node_readiness(*impl_->system, impl_->directory, impl_->config);
+}
 
 constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< for calls; watches would go on for ever
 
@@ -369,24 +373,7 @@ void cluster_process::stop() {
   impl_->directory = nullptr;
   impl_->entry->set({});
   impl_->kubelet_entrance->lead_to(nullptr);
-  auto living = [] { return actors::probe_table::instance().rows(); };
-  auto all_end_within = [&](std::chrono::seconds time) {
-    auto until = std::chrono::steady_clock::now() + time;
-    while (!living().empty() && std::chrono::steady_clock::now() < until)
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    return living().empty();
-  };
-  constexpr std::chrono::seconds patience{3}, end_of_patience{20};
-  if (!all_end_within(patience)) {
-    for (auto& a : living())
-      spdlog::warn("troupe: shutdown waits for actor={} id={} mail={}", a.name, a.id, a.mailbox_depth);
-    // A process that hangs is started again by nobody, and the store needs no farewell.
-    if (!all_end_within(end_of_patience)) {
-      spdlog::error("troupe: shutdown gives up");
-      spdlog::shutdown();
-      std::_Exit(1);
-    }
-  }
+  await_actor_exits();
   impl_->system->await_all_actors_done();
   impl_->outside->stop();
   impl_->window->stop();

@@ -2,6 +2,7 @@
 #include "actors/chaos/means.hpp"
 #include "actors/cluster/config.hpp"
 #include "net/discovery/secret.hpp"
+#include "tools/troupe/node_readiness.hpp"
 #include "tools/troupe/pki.hpp"
 #include <functional>
 #include <memory>
@@ -32,6 +33,8 @@ public:
   [[nodiscard]] bool removed() const noexcept;
   /// Which other nodes it waits for before it can be ready; empty: for none. Blocks for a moment.
   [[nodiscard]] std::string awaited() const;
+  /// Whether this process's node can run pods. Blocks for a moment.
+  [[nodiscard]] node_readiness readiness() const;
 
 private:
   struct impl;

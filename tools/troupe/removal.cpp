@@ -3,10 +3,10 @@
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
 #include "tools/troupe/background.hpp"
+#include "tools/troupe/down.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/run.hpp"
-#include "tools/troupe/up.hpp"
 #include <chrono>
 #include <filesystem>
 #include <fmt/format.h>
@@ -23,8 +23,8 @@ std::filesystem::path file_in(const std::string& data_dir) { return std::filesys
 } // namespace
 
 std::string removed_text(const std::string& data_dir) {
-  return fmt::format("this node was removed from the cluster; to let it in again as a new one: 'troupe down --purge "
-                     "--data-dir {0}', then 'troupe node --join STRING --data-dir {0}'",
+  return fmt::format("this node was removed from the cluster; to join it again, run 'troupe node reset --data-dir {0}' "
+                     "and then 'troupe node --join TOKEN --data-dir {0}'",
                      data_dir);
 }
 
@@ -51,7 +51,7 @@ void forget_removal(const std::string& data_dir) {
 
 int leave_cluster(const actors::cluster::cluster_config& config) {
   note_removal(config.data_dir);
-  spdlog::error("troupe: removed node={} name={} why=\"this node was taken out of the cluster\"", config.node_id,
+  spdlog::error("troupe: removed node={} name={} why=\"this node was removed from the cluster\"", config.node_id,
                 config.node_name);
   for (auto& what : clear_machine(config, false))
     spdlog::warn("troupe: could not remove {}", what);

@@ -1,4 +1,7 @@
 #include "tools/troupe/run.hpp"
+#include "actors/kubelet/machine.hpp"
+#include "policies/node/node_options.hpp"
+#include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/etcd_api.hpp"
@@ -23,18 +26,28 @@ namespace {
 
 using actors::cluster::cluster_config;
 
-std::string ready_text(const cluster_config& c, const std::string& kubeconfig, double seconds) {
-  auto what = c.founder ? fmt::format("Cluster ready in {:.2f} s", seconds)
-                             : fmt::format("Node {} ready in {:.2f} s", c.node_name, seconds);
+std::string ready_text(const cluster_config& c, const std::string& kubeconfig, const merged_context& context,
+                       double seconds) {
+  auto headline = c.founder ? fmt::format("Cluster ready in {:.2f} s", seconds)
+                            : fmt::format("Node {} ready in {:.2f} s", c.node_name, seconds);
   auto stop = fmt::format("Stop it with: troupe down --data-dir {}", c.data_dir);
-  if (!c.control_plane) return fmt::format("{}\n\n{}", what, stop);
+  if (!c.control_plane) return fmt::format("{}\n\n{}", headline, stop);
   std::string etcd;
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
                        "list\n", c.etcd_url, c.data_dir + "/pki");
-  return fmt::format("{}: https://127.0.0.1:{}\n\n  export KUBECONFIG={}\n  kubectl get nodes\n{}\n"
-                     "Without a kubectl, write troupe kubectl.\n{}",
-                     what, c.api_port, kubeconfig, etcd, stop);
+  return fmt::format("{}: https://127.0.0.1:{}\n\n  export KUBECONFIG={}\n  kubectl{} get nodes\n{}\n"
+                     "If kubectl is not installed, use 'troupe kubectl'.\n{}",
+                     headline, c.api_port, kubeconfig, context.is_current ? "" : " --context " + context.name, etcd,
+                     stop);
+}
+
+tl::expected<merged_context, std::string> publish_admin_access(const cluster_config& c, const start_settings& s,
+                                                               const pki& keys) {
+  if (!c.control_plane) return merged_context{};
+  return write_kubeconfigs(c.data_dir, s.kubeconfig,
+                           {c.cluster_id, fmt::format("https://127.0.0.1:{}", c.api_port), keys.authority_pem,
+                            keys.admin.certificate_pem, keys.admin.key.private_pem()});
 }
 
 sigset_t block_signals() {
@@ -64,7 +77,7 @@ int serve(cluster_process& cluster, const late_network& network, const sigset_t&
     if (second % (seconds_between_releases * releases_between_sweeps) == seconds_to_rest) release_start_memory();
     else if (second % seconds_between_releases == 0) release_free_memory();
     if (cluster.failed())
-      return complain("a component that the cluster cannot do without failed for good; see the log above");
+      return complain("an essential component failed repeatedly; see the log above");
     if (cluster.removed()) return leave(cluster);
     if (network.came()) {
       cluster.stop();
@@ -72,35 +85,76 @@ int serve(cluster_process& cluster, const late_network& network, const sigset_t&
     }
   }
   if (host_is_stopping()) return end_with_host(cluster);
-  fmt::print(stderr, "troupe: stopping; containers run on, 'troupe down' ends them\n");
+  fmt::print(stderr, "troupe: stopping; containers keep running until you run 'troupe down'\n");
   cluster.stop();
   return 0;
 }
 
-/// Until the node is ready; else the exit status. `s` loses its starter when that need not wait any longer.
-std::optional<int> wait_until_ready(cluster_process& cluster, const std::atomic<bool>& ready, const sigset_t& signals,
-                                    start_settings& s, service_manager& manager) {
-  patience how;
+/// What a start waits for, from the first call until the node can run pods.
+class start_progress {
+public:
+  using clock = std::chrono::steady_clock;
+
+  /// `api_ready` says whether the API server responds. Returns whether the start is complete.
+  bool update(const cluster_process& cluster, bool api_ready) {
+    // Registration normally takes milliseconds, but a loaded machine must not produce a warning.
+    constexpr auto registration_time = std::chrono::seconds(10);
+    if (!api_ready) {
+      missing = cluster.awaited();
+      waited = clock::now() - began_;
+      return false;
+    }
+    if (!std::exchange(api_was_ready_, true)) {
+      began_ = clock::now();
+      poll_interval = std::chrono::milliseconds(1);
+    }
+    poll_interval = std::min(poll_interval * 2, std::chrono::milliseconds(250));
+    node = cluster.readiness();
+    missing = fmt::format("node {} to become Ready ({})", cluster.config().node_name, node.problem);
+    waited = clock::now() - began_ - (node.is_starting ? registration_time : std::chrono::seconds(0));
+    return node.problem.empty();
+  }
+
+  std::string missing; ///< empty if the start is only slow
+  clock::duration waited{};
+  std::chrono::milliseconds poll_interval{999};
+  node_readiness node;
+
+private:
+  clock::time_point began_ = clock::now();
+  bool api_was_ready_ = false;
+};
+
+/// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
+/// process stops waiting.
+tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cluster, const std::atomic<bool>& ready,
+                                                             const sigset_t& signals, const late_network& network,
+                                                             start_settings& s, service_manager& manager) {
+  patience reporter;
   starter to(s.ready_fd);
-  const auto began = std::chrono::steady_clock::now();
-  while (!ready) {
-    timespec limit{1, 0};
+  for (start_progress progress;;) {
+    const timespec limit{0, std::chrono::nanoseconds(progress.poll_interval).count()};
     int got = sigtimedwait(&signals, nullptr, &limit);
-    if (got == SIGINT || got == SIGTERM) return fail(s, "stopped by a signal before the cluster was ready");
-    if (cluster.failed()) return fail(s, "a component failed while the cluster was starting; see the log");
+    if (got == SIGINT || got == SIGTERM) {
+      if (ready && host_is_stopping()) return tl::make_unexpected(end_with_host(cluster));
+      return tl::make_unexpected(fail(s, "stopped by a signal before the node was ready"));
+    }
+    if (cluster.failed()) return tl::make_unexpected(fail(s, "a component failed during startup; see the log"));
     if (cluster.removed()) {
       to.failed(removed_text(cluster.config().data_dir));
-      return leave(cluster);
+      return tl::make_unexpected(leave(cluster));
     }
-    if (ready) break;
-    auto waited = std::chrono::steady_clock::now() - began;
-    auto missing = cluster.awaited();
-    how.look(waited, missing, to, cluster.config().data_dir);
-    // The boot goes on as well: services behind this one may be what the others need.
-    if (!missing.empty() && patience::is_over(waited)) manager.ready("waits for " + missing);
-    if (!to.listens()) s.ready_fd = -1;
+    if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
+    reporter.look(progress.waited, progress.missing, to, cluster.config().data_dir);
+    // The boot must continue, because the node may be waiting for a service that starts after this one.
+    if (!progress.missing.empty() && patience::is_over(progress.waited)) manager.ready("waits for " + progress.missing);
+    if (to.listens()) continue;
+    s.ready_fd = -1;
+    if (ready && network.came()) {
+      cluster.stop();
+      return tl::make_unexpected(network.start_again());
+    }
   }
-  return std::nullopt;
 }
 
 } // namespace
@@ -115,9 +169,20 @@ int fail(const start_settings& s, const std::string& why) {
   return complain(why);
 }
 
-std::string missing_rights(const start_settings& s) {
-  if (s.runtime == "hollow" || geteuid() == 0) return {};
-  return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";
+std::string start_error(const start_settings& s) {
+  const auto& c = s.cluster;
+  if (!c.credential_providers_dir.empty() && c.credential_providers_file.empty())
+    return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
+  if (s.runtime == "hollow") return {};
+  if (geteuid() != 0)
+    return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";
+  const auto reserved = policies::node::parse_reserved(c.options.all_reserved());
+  if (!reserved || *reserved == policies::node::reserved_resources{}) return {};
+  const auto machine = actors::kubelet::machine_facts(c.data_dir);
+  if (reserved->milli_cpu < machine.milli_cpu && reserved->memory_bytes < machine.memory_bytes) return {};
+  return fmt::format("--system-reserved and --kube-reserved leave nothing for pods: they reserve {}m CPU and {} MiB of "
+                     "memory, and this machine has {}m and {} MiB",
+                     reserved->milli_cpu, reserved->memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20);
 }
 
 void set_up_logging(const start_settings& s) {
@@ -152,13 +217,13 @@ int run_member(start_settings s, const cluster_config& config, std::chrono::stea
   auto& running = (*cluster)->config();
   if (auto saved = save_instance(running); !saved) return fail(s, saved.error()); // Ports are known now.
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
-  if (running.control_plane) {
-    auto url = fmt::format("https://127.0.0.1:{}", running.api_port);
-    if (auto ok = write_kubeconfig(kubeconfig, url, "troupe", *keys); !ok) return fail(s, ok.error());
-  }
-  if (auto ended = wait_until_ready(**cluster, ready, signals, s, manager)) return *ended;
+  const auto context = publish_admin_access(running, s, *keys);
+  if (!context) return fail(s, context.error());
+  const auto warnings = wait_until_ready(**cluster, ready, signals, network, s, manager);
+  if (!warnings) return warnings.error();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  auto text = ready_text(running, kubeconfig, took.count());
+  auto text = ready_text(running, kubeconfig, *context, took.count());
+  for (const auto& warning : *warnings) text += "\nWarning: " + warning;
   if (starter to(s.ready_fd); to.listens()) {
     to.ready(text);
   } else {

@@ -12,8 +12,8 @@ namespace troupe::tools {
 int complain(const std::string& what);
 /// The same to the program that started this one in the background, too.
 int fail(const start_settings& settings, const std::string& why);
-/// Why these settings cannot be met by this user; empty: they can.
-[[nodiscard]] std::string missing_rights(const start_settings& settings);
+/// Why this user cannot start a node with these settings on this machine; empty if nothing prevents it.
+[[nodiscard]] std::string start_error(const start_settings& settings);
 
 /// Sends the log to stderr, as loud as the settings say.
 void set_up_logging(const start_settings& settings);

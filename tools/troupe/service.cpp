@@ -73,8 +73,8 @@ int run_service(start_settings s, const std::vector<std::string>& arguments) {
   auto place = prepare_node(s.cluster);
   if (!place) return complain(place.error());
   if (auto other = running_in(place->data_dir)) {
-    fmt::print(stderr, "troupe: taking over from process {}; containers run on\n", *other);
-    if (!stop_process(*other)) return complain(fmt::format("process {} does not end", *other));
+    fmt::print(stderr, "troupe: taking over from process {}; containers keep running\n", *other);
+    if (!stop_process(*other)) return complain(fmt::format("process {} did not exit", *other));
   }
   note_unit(place->instance, s.unit);
   return is_joined_node(s) ? run_node(std::move(s), arguments) : run_up(std::move(s), arguments);

@@ -1,365 +1,347 @@
 #include "tools/troupe/settings.hpp"
+#include "policies/admission/node_restriction.hpp"
 #include "policies/chaos/scenario.hpp"
 #include "policies/cloud/provider_url.hpp"
-#include "policies/documents/document.hpp"
-#include "policies/documents/words.hpp"
 #include "policies/load_balancer/address_pool.hpp"
+#include "policies/network/cluster_cidrs.hpp"
+#include "policies/node/node_options.hpp"
 #include "policies/node/pressure.hpp"
 #include "policies/node/sysctl.hpp"
+#include "policies/validation/formats.hpp"
 #include "tools/options/log_level.hpp"
-#include "tools/options/text_file.hpp"
-#include <CLI/CLI.hpp>
-#include <algorithm>
-#include <cctype>
-#include <cstdlib>
+#include "tools/troupe/flag_group.hpp"
 #include <filesystem>
 #include <fmt/format.h>
-#include <unistd.h>
+#include <fmt/ranges.h>
 
 namespace troupe::tools {
 
-namespace documents = policies::documents;
-
 namespace {
 
-/// The names that a file may have.
-std::vector<std::string> settings_of(const CLI::App& app) {
-  std::vector<std::string> out;
-  for (auto* each : app.get_options())
-    if (each->get_configurable() && !each->get_lnames().empty() && each->get_name() != "--config" &&
-        each->get_name() != "--help")
-      out.push_back(each->get_lnames().front());
-  return out;
-}
+using actors::cluster::cluster_config;
 
-/// One member of the file, which counts unless a flag or the environment was first.
-void apply_setting(CLI::App& app, const std::string& name, const api::json::value& value, documents::fault& wrong) {
-  const auto known = settings_of(app);
-  if (std::find(known.begin(), known.end(), name) == known.end()) {
-    wrong.what = fmt::format("there is no setting {}", name);
-    wrong.advice = documents::advice_for(name, known);
-  } else if (value.is_null()) {
-    wrong.what = fmt::format("{} has no value", name);
-    wrong.advice = "write one, or remove the line";
-  } else if (!value.is_string()) {
-    wrong.what = fmt::format("{} takes a single value", name);
-    wrong.advice = "write several words in one text, with commas between";
-  } else if (auto* option = app.get_option("--" + name); option->count() == 0) {
-    try {
-      option->add_result(std::string(value.get_string()));
-      option->run_callback();
-    } catch (const CLI::ParseError& e) {
-      wrong.what = e.what();
-    }
-  }
-}
-
-} // namespace
-
-std::string default_data_dir() {
-  if (geteuid() == 0) return "/var/lib/troupe";
-  auto* home = std::getenv("HOME");
-  return std::string(home ? home : "/tmp") + "/.local/share/troupe";
-}
-
-namespace {
-
-void declare_duration(CLI::App& app, const std::string& name, std::uint64_t& ms, const std::string& help) {
-  using policies::chaos::duration_text, policies::chaos::read_duration;
-  app
-      .add_option_function<std::string>(
-          name, [&ms](const std::string& text) { ms = read_duration(text).value_or(ms); }, help)
-      ->check([](const std::string& text) {
-        auto read = read_duration(text);
-        return read && *read > 0 ? std::string() : text + " is no duration such as 90s";
-      })
-      ->default_str(duration_text(ms))
-      ->type_name("DURATION");
-}
-
-/// The flags of kube-controller-manager for lost nodes.
-void declare_node_loss(CLI::App& app, actors::cluster::node_loss_config& c) {
-  declare_duration(app, "--node-monitor-grace-period", c.monitor_grace_ms,
-                   "how long a node may be silent before it is not ready; at least twice 10s, in which nodes report");
-  declare_duration(app, "--node-startup-grace-period", c.startup_grace_ms, "the same for a node that never reported");
-  auto rate = [&](const char* name, double& to, const char* help) {
-    app.add_option(name, to, help)->check(CLI::NonNegativeNumber)->capture_default_str();
+CLI::Option* add_duration(const flag_group& group, const std::string& flag, std::uint64_t& ms, bool allow_zero,
+                          const std::string& help) {
+  const auto parse = [](const std::string& text) {
+    return policies::chaos::read_duration(text == "0" ? "0s" : text);
   };
-  rate("--node-eviction-rate", c.eviction_rate,
-       "nodes a second, in each zone, whose pods are evicted when the nodes are lost; 0 for none");
-  rate("--secondary-node-eviction-rate", c.secondary_eviction_rate,
-       "the same in a large zone that has lost the share below");
-  app.add_option("--unhealthy-zone-threshold", c.unhealthy_zone_threshold,
-                 "share of lost nodes, at least 3, at which a zone is taken for cut off")
+  return group
+      .add_function<std::string>(
+          flag, "DURATION", [&ms, parse](const std::string& text) { ms = parse(text).value_or(ms); }, help)
+      ->check([=](const std::string& text) {
+        const auto parsed = parse(text);
+        return parsed && (allow_zero || *parsed > 0) ? std::string() : text + " is not a duration such as 90s";
+      })
+      ->default_str(ms == 0 ? "0" : policies::chaos::duration_text(ms));
+}
+
+/// A flag that can be repeated and takes comma-separated items. `validate` gets all items as one list.
+void add_list(const flag_group& group, const std::string& flag, const std::string& value,
+              std::optional<std::string>& to, const std::function<std::string(const std::string&)>& validate,
+              const std::string& help) {
+  const auto store = [&to, flag, validate](const std::vector<std::string>& items) {
+    to = fmt::format("{}", fmt::join(items, ","));
+    if (auto error = validate(*to); !error.empty()) throw CLI::ValidationError(flag, error);
+  };
+  group.add_function<std::vector<std::string>>(flag, value, store, help);
+}
+
+std::string normalize_runtime(std::string& text) {
+  if (text.starts_with(std::string(actors::cluster::runtime_scheme) + "/")) return {};
+  auto word = CLI::detail::to_lower(text);
+  if (word != "embedded" && word != "hollow")
+    return fmt::format("{} is not embedded, hollow, or a CRI socket such as unix:///run/containerd/containerd.sock",
+                       text);
+  text = std::move(word);
+  return {};
+}
+
+std::string normalize_domain(std::string& text) {
+  text = CLI::detail::to_lower(text);
+  if (text.ends_with('.')) text.pop_back();
+  if (policies::validation::is_dns_subdomain(text).empty()) return {};
+  return fmt::format("\"{}\" is not a DNS name such as cluster.local", text);
+}
+
+std::string tls_sans_error(const std::string& list) {
+  namespace validation = policies::validation;
+  for (const auto& name : policies::node::list_items(CLI::detail::to_lower(list)))
+    if (!validation::parse_ip(name) && !validation::is_dns_subdomain(name).empty() &&
+        !validation::is_wildcard_subdomain(name).empty())
+      return fmt::format("\"{}\" is not a DNS name or an IP address", name);
+  return {};
+}
+
+std::string node_labels_error(const std::string& list) {
+  const auto labels = policies::node::parse_node_labels(list);
+  if (!labels) return labels.error();
+  for (const auto& [key, value] : *labels)
+    if (policies::admission::is_restricted_node_label(key))
+      return fmt::format("a node may not set {0} on itself; run 'kubectl label node NAME {0}={1}' instead", key, value);
+  return {};
+}
+
+void declare_common_flags(CLI::App& app, start_settings& s) {
+  const flag_group group(app, "Options");
+  s.cluster.data_dir = default_data_dir();
+  app.add_flag("--detach", s.detach, "Run in the background and return when the node is ready");
+  group.add("--data-dir", "DIR", s.cluster.data_dir, "Directory for the node's state, images and volumes")
+      ->capture_default_str();
+  group.add("--config", "FILE", s.config_file, "YAML file that maps flag names to values");
+  group.add("--kubeconfig", "FILE", s.kubeconfig,
+            "Kubeconfig to merge the admin context into, in addition to <data-dir>/kubeconfig");
+  group
+      .add("--node-name", "NAME", s.cluster.node_name,
+           "Name of the node, fixed at the first start (default: the hostname)")
+      ->transform([](const std::string& name) { return CLI::detail::to_lower(name); });
+  group.add("--node-ip", "IP", s.cluster.node_ip,
+            "IPv4 address of the node (default: the address of the first interface)");
+  group
+      .add("--runtime", "RUNTIME", s.runtime,
+           "Container runtime: embedded, unix://SOCKET for containerd or CRI-O, or hollow to simulate pods")
+      ->transform(CLI::Validator(normalize_runtime, ""))
+      ->capture_default_str();
+  declare_log_level(app, s.log_level)->envname("TROUPE_LOG_LEVEL");
+  app.add_option("--ready-fd", s.ready_fd)->configurable(false)->group("");
+}
+
+void declare_join_flags(CLI::App& app, start_settings& s) {
+  const flag_group group(app, "Joining a cluster (first start only)");
+  auto* join = group.add("--join", "TOKEN", s.join,
+                         "Join token from 'troupe token create', or - to read it from standard input");
+  group.add("--join-file", "FILE", s.join_file, "File that contains the join token; it must not be world-readable")
+      ->excludes(join);
+  group.add("--roles", "ROLES", s.roles, "Roles of the node: worker, control-plane, or control-plane,worker")
+      ->capture_default_str();
+  group.add_switch("--discover", s.discover,
+                   "Find the cluster on the LAN with the discovery secret and join as a worker");
+  group.add("--discover-seconds", "SECONDS", s.discover_s, "How long to search for the cluster")
+      ->check(CLI::Range(1, 86'400))
+      ->capture_default_str();
+}
+
+void declare_network_flags(CLI::App& app, actors::cluster::requested_network& c) {
+  const flag_group group(app, "Cluster network (fixed when the cluster is created)");
+  group
+      .add("--cluster-cidr", "CIDR", c.cluster_cidr,
+           "IPv4 CIDR for pods; each node gets a /24 (default: 10.244.0.0/16, or another if the host uses it)")
+      ->check(accepted_by(policies::network::parse_cluster_cidr));
+  group
+      .add("--service-cidr", "CIDR", c.service_cidr,
+           "IPv4 CIDR for Services (default: 10.96.0.0/16, or another if the host uses it)")
+      ->check(accepted_by(policies::network::parse_service_cidr));
+  group.add("--cluster-domain", "DOMAIN", c.domain, "DNS domain of the cluster (default: cluster.local)")
+      ->transform(CLI::Validator(normalize_domain, ""));
+}
+
+void declare_saved_flags(CLI::App& app, actors::cluster::node_options& c) {
+  constexpr int pod_addresses = 253; // A node's /24 without the network, gateway and broadcast addresses.
+  const flag_group group(app, "Node (saved for later starts; pass \"\" to clear a list)");
+  add_list(group, "--tls-san", "NAME", c.tls_sans, tls_sans_error,
+           "Additional DNS name or IP address for this node's API server certificate");
+  add_list(group, "--node-label", "KEY=VALUE", c.labels, node_labels_error, "Label to add to the node");
+  add_list(group, "--node-taint", "TAINT", c.taints, accepted_by(policies::node::parse_node_taints),
+           "Taint to register the node with, as KEY=VALUE:EFFECT; use 'kubectl taint' for later changes");
+  group.add("--max-pods", "COUNT", c.max_pods, "Maximum number of pods on the node, at most 253 (default: 110)")
+      ->check(CLI::Range(1, pod_addresses));
+  add_list(group, "--system-reserved", "RESOURCE=AMOUNT", c.system_reserved,
+           accepted_by(policies::node::parse_reserved),
+           "Resources to reserve for the operating system, such as cpu=500m,memory=1Gi,ephemeral-storage=5Gi");
+  add_list(group, "--kube-reserved", "RESOURCE=AMOUNT", c.kube_reserved, accepted_by(policies::node::parse_reserved),
+           "Resources to reserve for Troupe and the container runtime");
+}
+
+void declare_listener_flags(CLI::App& app, start_settings& s) {
+  const flag_group group(app, "Ports and connections");
+  auto& c = s.cluster;
+  group.add("--api-port", "PORT", c.api_port, "Port of the Kubernetes API; 0 picks a free port")->capture_default_str();
+  group.add("--api-address", "IP", c.api_address, "Address that the Kubernetes API listens on")->capture_default_str();
+  group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
+  group
+      .add("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
+           "Timeout for a connection to a silent node; increase it on lossy networks")
+      ->check(CLI::Range(1'500, 60'000))
+      ->capture_default_str();
+  group.add("--ingress-http-port", "PORT", c.ingress_http_port, "HTTP port for Ingresses; 0 disables it")
+      ->capture_default_str();
+  group.add("--ingress-https-port", "PORT", c.ingress_https_port, "HTTPS port for Ingresses; 0 disables it")
+      ->capture_default_str();
+  group.add("--etcd-listen", "ADDRESS", c.etcd_listen, "HOST:PORT to serve the etcd API on (default: disabled)");
+  group.add("--discovery-secret-file", "FILE", s.discovery_secret_file,
+            "File with the output of 'troupe token discovery-secret', which enables discovery on the LAN. "
+            "Alternatively, put the secret in TROUPE_DISCOVERY_SECRET");
+}
+
+void declare_pod_flags(CLI::App& app, cluster_config& c) {
+  const flag_group group(app, "Pods");
+  group.add("--pod-manifest-path", "PATH", c.pod_manifest_path, "Directory or file with static pod manifests")
+      ->transform([](const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); });
+  group
+      .add("--allowed-unsafe-sysctls", "LIST", c.unsafe_sysctls,
+           "Unsafe sysctls that pods may set, such as kernel.msg*,net.core.somaxconn")
+      ->check(accepted_by(policies::node::sysctl_patterns));
+  group
+      .add("--eviction-hard", "LIST", c.eviction_hard,
+           "Thresholds at which the node evicts pods; none disables eviction")
+      ->check(accepted_by(policies::node::parse_thresholds))
+      ->capture_default_str();
+  group
+      .add_function<std::string>(
+          "--swap-behavior", "MODE", [&c](const std::string& text) { c.limited_swap = text == "LimitedSwap"; },
+          "NoSwap, or LimitedSwap to let Burstable pods use swap in proportion to their memory requests")
+      ->transform(CLI::IsMember({"NoSwap", "LimitedSwap"}, CLI::ignore_case))
+      ->default_str("NoSwap");
+  add_duration(group, "--shutdown-grace-period", c.shutdown_grace_ms, true,
+               "How long to delay a host shutdown while pods terminate (needs systemd); 0 disables the delay");
+  add_duration(group, "--shutdown-grace-period-critical-pods", c.shutdown_grace_critical_ms, true,
+               "Part of the shutdown grace period that is reserved for critical pods, which terminate last");
+}
+
+void declare_image_flags(CLI::App& app, cluster_config& c) {
+  const flag_group group(app, "Images");
+  group
+      .add("--image-gc-high-threshold", "PERCENT", c.image_gc_high,
+           "Disk usage above which unused images are deleted; 100 disables image garbage collection")
+      ->check(CLI::Range(0, 100))
+      ->capture_default_str();
+  group
+      .add("--image-gc-low-threshold", "PERCENT", c.image_gc_low, "Disk usage at which image garbage collection stops")
+      ->check(CLI::Range(0, 100))
+      ->capture_default_str();
+  group.add("--max-parallel-image-pulls", "COUNT", c.image_pulls_max, "Maximum number of concurrent image pulls")
+      ->check(CLI::Range(1, 100))
+      ->capture_default_str();
+  group
+      .add("--image-credential-provider-config", "FILE", c.credential_providers_file,
+           "CredentialProviderConfig file that lists registry credential plugins")
+      ->check(CLI::ExistingFile);
+  group.add("--image-credential-provider-bin-dir", "DIR", c.credential_providers_dir,
+            "Directory that contains the credential plugins");
+}
+
+/// The names and defaults are those of kube-controller-manager.
+void declare_node_failure_flags(CLI::App& app, actors::cluster::node_loss_config& c) {
+  const flag_group group(app, "Node failures (use the same values on all control-plane nodes)");
+  add_duration(group, "--node-monitor-grace-period", c.monitor_grace_ms, false,
+               "How long a node may be unresponsive before it is marked NotReady; use at least 20s");
+  add_duration(group, "--node-startup-grace-period", c.startup_grace_ms, false,
+               "How long a new node may be unresponsive before it is marked NotReady");
+  group
+      .add("--node-eviction-rate", "RATE", c.eviction_rate,
+           "Failed nodes per second and zone whose pods are evicted; 0 disables eviction")
+      ->check(CLI::NonNegativeNumber)
+      ->capture_default_str();
+  group
+      .add("--secondary-node-eviction-rate", "RATE", c.secondary_eviction_rate,
+           "Eviction rate in a large, unhealthy zone")
+      ->check(CLI::NonNegativeNumber)
+      ->capture_default_str();
+  group
+      .add("--unhealthy-zone-threshold", "FRACTION", c.unhealthy_zone_threshold,
+           "Fraction of NotReady nodes (at least 3 nodes) at which a zone is unhealthy")
       ->check(CLI::Range(0.0, 1.0))
       ->capture_default_str();
-  app.add_option("--large-cluster-size-threshold", c.large_cluster_size_threshold,
-                 "up to so many nodes, a zone that is cut off has no evictions")
+  group
+      .add("--large-cluster-size-threshold", "COUNT", c.large_cluster_size_threshold,
+           "Number of nodes above which a zone is large; eviction stops in smaller unhealthy zones")
       ->capture_default_str();
-  for (auto [name, variable] :
-       {std::pair("--node-monitor-grace-period", "TROUPE_NODE_MONITOR_GRACE_PERIOD"),
-        {"--node-startup-grace-period", "TROUPE_NODE_STARTUP_GRACE_PERIOD"},
-        {"--node-eviction-rate", "TROUPE_NODE_EVICTION_RATE"},
-        {"--secondary-node-eviction-rate", "TROUPE_SECONDARY_NODE_EVICTION_RATE"},
-        {"--unhealthy-zone-threshold", "TROUPE_UNHEALTHY_ZONE_THRESHOLD"},
-        {"--large-cluster-size-threshold", "TROUPE_LARGE_CLUSTER_SIZE_THRESHOLD"}})
-    app.get_option(name)->group("Lost nodes (say the same on all control-plane nodes)")->envname(variable);
 }
 
-void declare_cloud(CLI::App& app, actors::cluster::cloud_config& c) {
+void declare_cloud_flags(CLI::App& app, actors::cluster::cloud_config& c) {
   namespace cloud = policies::cloud;
-  auto declare = [&app](const char* name, const char* variable, std::string& to, const char* help) {
-    return app.add_option(name, to, help)
-        ->envname(variable)
-        ->group("Load balancers and clouds (say the same on all control-plane nodes)");
-  };
-  declare("--load-balancer-pool", "TROUPE_LOAD_BALANCER_POOL", c.pool,
-          "addresses for Services of the type LoadBalancer, as 192.168.1.240-192.168.1.250 (default: the nodes' own)")
-      ->check([](const std::string& list) {
-        auto pool = policies::load_balancer::parse_pool(list);
-        return pool ? std::string() : pool.error();
-      });
-  declare("--cloud-provider", "TROUPE_CLOUD_PROVIDER", c.provider,
-          "builtin, none, or the URL of a provider; external for a node that waits until one has initialized it")
+  const flag_group group(app, "Load balancers and clouds (use the same values on all control-plane nodes)");
+  group
+      .add("--load-balancer-pool", "LIST", c.pool,
+           "Addresses for LoadBalancer Services, such as 192.168.1.240-192.168.1.250 (default: the node addresses)")
+      ->check(accepted_by(policies::load_balancer::parse_pool));
+  group
+      .add("--cloud-provider", "PROVIDER", c.provider,
+           "Cloud provider: builtin, none, the URL of a provider, or external for a cloud controller manager")
       ->check([](const std::string& text) {
         auto url = cloud::parse_provider_url(text);
         bool word = text == cloud::builtin_provider || text == cloud::no_provider || text == cloud::external_provider;
         return word || url ? std::string() : url.error();
       })
       ->capture_default_str();
-  declare("--cloud-provider-ca-file", "TROUPE_CLOUD_PROVIDER_CA_FILE", c.ca_file,
-          "who has signed the provider's certificate (default: the system's authorities)")
+  group
+      .add("--cloud-provider-ca-file", "FILE", c.ca_file, "CA bundle to verify the provider (default: the system CAs)")
       ->check(CLI::ExistingFile);
-  declare("--cloud-provider-token-file", "TROUPE_CLOUD_PROVIDER_TOKEN_FILE", c.token_file,
-          "file with a bearer token for the provider")
+  group.add("--cloud-provider-token-file", "FILE", c.token_file, "File with a bearer token for the provider")
       ->check(CLI::ExistingFile);
 }
 
-/// Paths have upper and lower case, words need not.
-std::string settle_runtime(std::string& text) {
-  if (text.starts_with(std::string(actors::cluster::runtime_scheme) + "/")) return {};
-  std::string word = text;
-  std::transform(word.begin(), word.end(), word.begin(), [](unsigned char c) { return std::tolower(c); });
-  if (word != "embedded" && word != "hollow")
-    return fmt::format("{} is neither embedded nor hollow, nor the socket of a container runtime, as "
-                       "unix:///run/containerd/containerd.sock", text);
-  text = std::move(word);
-  return {};
-}
-
-/// As for a kubelet, the times of which are off at first.
-void declare_shutdown(CLI::App& app, actors::cluster::cluster_config& cluster) {
-  using policies::chaos::read_duration;
-  auto declare = [&app](const char* name, const char* variable, std::uint64_t& ms, const char* help) {
-    return app
-        .add_option_function<std::string>(
-            name, [&ms](const std::string& text) { ms = text == "0" ? 0 : read_duration(text).value_or(ms); }, help)
-        ->check([](const std::string& text) {
-          return text == "0" || read_duration(text) ? std::string() : text + " is no duration such as 30s";
-        })
-        ->envname(variable)
-        ->type_name("TIME")
-        ->default_str("0");
-  };
-  declare("--shutdown-grace-period", "TROUPE_SHUTDOWN_GRACE_PERIOD", cluster.shutdown_grace_ms,
-          "how long the machine waits for its pods to end before it goes down, where it has systemd; 0: not at all");
-  declare("--shutdown-grace-period-critical-pods", "TROUPE_SHUTDOWN_GRACE_PERIOD_CRITICAL_PODS",
-          cluster.shutdown_grace_critical_ms,
-          "of that time, what is kept for pods with the priorities of the system, which end last");
-}
-
-/// What pods may do on this node, and when it has no room for them.
-void declare_pod_limits(CLI::App& app, actors::cluster::cluster_config& cluster) {
-  app.add_option("--pod-manifest-path", cluster.pod_manifest_path,
-                 "directory with manifests of static pods, which this node runs without being told by the API")
-      ->envname("TROUPE_POD_MANIFEST_PATH")
-      ->transform([](const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); },
-                  "PATH");
-  app.add_option("--allowed-unsafe-sysctls", cluster.unsafe_sysctls,
-                 "kernel settings that pods may have on this node beside the safe ones: names or patterns with commas "
-                 "between, as kernel.msg*,net.core.somaxconn")
-      ->envname("TROUPE_ALLOWED_UNSAFE_SYSCTLS")
-      ->check([](const std::string& list) {
-        auto patterns = policies::node::sysctl_patterns(list);
-        return patterns ? std::string() : patterns.error();
-      });
-  declare_shutdown(app, cluster);
-  app.add_option_function<std::string>(
-         "--swap-behavior", [&cluster](const std::string& text) { cluster.limited_swap = text == "LimitedSwap"; },
-         "LimitedSwap lets pods of the class Burstable use the node's swap, in shares of their memory")
-      ->envname("TROUPE_SWAP_BEHAVIOR")
-      ->transform(CLI::IsMember({"NoSwap", "LimitedSwap"}, CLI::ignore_case))
-      ->default_str("NoSwap");
-  app.add_option("--eviction-hard", cluster.eviction_hard,
-                 "with less than this left, the node evicts pods; none: never")
-      ->envname("TROUPE_EVICTION_HARD")
-      ->check([](const std::string& list) {
-        auto thresholds = policies::node::parse_thresholds(list);
-        return thresholds ? std::string() : thresholds.error();
-      })
-      ->capture_default_str();
-  app.add_option("--image-gc-high-threshold", cluster.image_gc_high,
-                 "percent of the disk in use above which images that no container needs are removed; 100: never")
-      ->envname("TROUPE_IMAGE_GC_HIGH_THRESHOLD")
-      ->check(CLI::Range(0, 100))
-      ->capture_default_str();
-  app.add_option("--image-gc-low-threshold", cluster.image_gc_low, "percent down to which they are removed")
-      ->envname("TROUPE_IMAGE_GC_LOW_THRESHOLD")
-      ->check(CLI::Range(0, 100))
-      ->capture_default_str();
-  app.add_option("--max-parallel-image-pulls", cluster.image_pulls_max,
-                 "images that the node pulls at the same time; 1: one after another")
-      ->envname("TROUPE_MAX_PARALLEL_IMAGE_PULLS")
-      ->check(CLI::Range(1, 100))
-      ->capture_default_str();
-  auto* file = app.add_option("--image-credential-provider-config", cluster.credential_providers_file,
-                              "a CredentialProviderConfig: programs that know users of registries")
-                   ->envname("TROUPE_IMAGE_CREDENTIAL_PROVIDER_CONFIG")
-                   ->check(CLI::ExistingFile);
-  app.add_option("--image-credential-provider-bin-dir", cluster.credential_providers_dir, "where these programs lie")
-      ->envname("TROUPE_IMAGE_CREDENTIAL_PROVIDER_BIN_DIR")
-      ->needs(file);
-}
-
-void declare_ingress(CLI::App& app, actors::cluster::cluster_config& cluster) {
-  app.add_option("--ingress-http-port", cluster.ingress_http_port,
-                 "where this node serves Ingresses by HTTP, while there are any; 0: nowhere")
-      ->envname("TROUPE_INGRESS_HTTP_PORT")
-      ->capture_default_str();
-  app.add_option("--ingress-https-port", cluster.ingress_https_port, "the same for HTTPS")
-      ->envname("TROUPE_INGRESS_HTTPS_PORT")
-      ->capture_default_str();
-}
-
-void declare_common(CLI::App& app, start_settings& s) {
-  s.cluster.data_dir = default_data_dir();
-  app.add_option("--config", s.config_file, "YAML file with settings: names of flags and their values")
-    ->envname("TROUPE_CONFIG");
-  app.add_option("--data-dir", s.cluster.data_dir, "where this node keeps everything")
-      ->envname("TROUPE_DATA_DIR")
-      ->capture_default_str();
-  app.add_option("--api-port", s.cluster.api_port, "port of the API; 0 takes a free one")
-      ->envname("TROUPE_API_PORT")
-      ->capture_default_str();
-  app.add_option("--api-address", s.cluster.api_address, "address that the API listens on")
-      ->envname("TROUPE_API_ADDRESS")
-      ->capture_default_str();
-  app.add_option("--link-port", s.link_port, "port for other nodes of the cluster; 0 takes a free one (default: 6440)")
-      ->envname("TROUPE_LINK_PORT");
-  app.add_option("--link-silence-ms", s.cluster.link_silence_ms,
-                 "how long another node may be silent before it is taken for gone; longer on lossy lines")
-      ->envname("TROUPE_LINK_SILENCE_MS")
-      ->check(CLI::Range(1'500, 60'000))
-      ->capture_default_str();
-  app.add_option("--etcd-listen", s.cluster.etcd_listen,
-                 "HOST:PORT where this node serves the etcd API of the cluster's store to administrators (default: "
-                 "nowhere)")
-      ->envname("TROUPE_ETCD_LISTEN");
-  app.add_option("--node-name", s.cluster.node_name, "name of this node (default: the host's name)")
-      ->envname("TROUPE_NODE_NAME");
-  app.add_option("--node-ip", s.cluster.node_ip, "address of this node (default: that of the first interface)")
-      ->envname("TROUPE_NODE_IP");
-  app.add_option("--discovery-secret-file", s.discovery_secret_file,
-                 "file with what 'troupe token discovery-secret' printed: a control-plane node answers to nodes of the "
-                 "same LAN that know it, a node with --discover asks with it. TROUPE_DISCOVERY_SECRET may hold the "
-                 "secret instead. No flag takes it: everybody on a host can read the arguments of its programs")
-      ->envname("TROUPE_DISCOVERY_SECRET_FILE");
-  app.add_option("--kubeconfig", s.kubeconfig, "where to write the admin's kubeconfig (default: <data-dir>/kubeconfig)")
-      ->envname("TROUPE_KUBECONFIG");
-  app.add_option("--runtime", s.runtime,
-                 "embedded runs containers, unix://SOCKET has containerd or CRI-O run them, hollow only pretends to")
-      ->envname("TROUPE_RUNTIME")
-      ->transform(CLI::Validator(settle_runtime, "TEXT"))
-      ->capture_default_str();
-  declare_pod_limits(app, s.cluster);
-  declare_ingress(app, s.cluster);
-  app.add_option("--hollow-nodes", s.cluster.hollow_nodes, "number of simulated nodes to add")
-      ->envname("TROUPE_HOLLOW_NODES")
+void declare_testing_flags(CLI::App& app, start_settings& s) {
+  const flag_group group(app, "Testing");
+  group.add("--hollow-nodes", "COUNT", s.cluster.hollow_nodes, "Number of simulated nodes to add")
       ->check(CLI::Range(0, 5000));
-  app.add_option("--hollow-delay-ms", s.cluster.hollow_delay_ms, "how long a simulated pod takes to start")
-      ->envname("TROUPE_HOLLOW_DELAY_MS");
-  app.add_flag("--allow-chaos", s.allow_chaos,
-               "administrators may break this node for a while with 'troupe chaos inject'; never where it matters")
-      ->envname("TROUPE_ALLOW_CHAOS");
-  declare_node_loss(app, s.cluster.node_loss);
-  declare_cloud(app, s.cluster.cloud);
-  declare_log_level(app, s.log_level)->envname("TROUPE_LOG_LEVEL");
-  app.add_flag("--detach", s.detach, "return when the node is ready, and leave it running");
-  app.add_option("--ready-fd", s.ready_fd)->configurable(false)->group("");
+  group.add("--hollow-delay-ms", "MILLISECONDS", s.cluster.hollow_delay_ms, "How long a simulated pod takes to start");
+  group.add_switch("--allow-chaos", s.allow_chaos,
+                   "Allow 'troupe chaos inject' to disrupt this node; do not use in production");
 }
+
+/// The help lists the groups in this order.
+void declare_start_flags(CLI::App& app, start_settings& s, bool can_join) {
+  declare_common_flags(app, s);
+  if (can_join) declare_join_flags(app, s);
+  declare_network_flags(app, s.cluster.requested);
+  declare_saved_flags(app, s.cluster.options);
+  declare_listener_flags(app, s);
+  declare_pod_flags(app, s.cluster);
+  declare_image_flags(app, s.cluster);
+  declare_node_failure_flags(app, s.cluster.node_loss);
+  declare_cloud_flags(app, s.cluster.cloud);
+  declare_testing_flags(app, s);
+}
+
+constexpr std::string_view precedence_help =
+    "A flag overrides its TROUPE_* environment variable, which overrides the --config file.";
 
 } // namespace
 
 void declare_up(CLI::App& app, start_settings& s) {
-  declare_common(app, s);
-  app.footer("Settings come from flags, TROUPE_* variables and the --config file, in this order.\n\nExamples:\n"
-             "  troupe up\n  troupe up --detach --data-dir /tmp/c1 --api-port 0 --kubeconfig ~/.kube/config\n"
-             "  troupe up --runtime hollow --hollow-nodes 1000\n"
-             "  troupe up --runtime unix:///run/containerd/containerd.sock\n"
-             "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret   found by 'troupe node "
-             "--discover'");
-}
+  declare_start_flags(app, s, false);
+  app.footer(fmt::format(R"({}
 
-namespace {
-
-void declare_joining(CLI::App& app, start_settings& s) {
-  auto* join = app.add_option("--join", s.join,
-                              "what 'troupe token create' printed, or - to read it from standard input; needed once")
-                 ->envname("TROUPE_JOIN");
-  app.add_option("--join-file", s.join_file, "file with that string, which only its owner may read")
-    ->envname("TROUPE_JOIN_FILE")->excludes(join);
-  app.add_flag("--discover", s.discover,
-               "find the cluster on this LAN by the discovery secret, without --join; for workers, needed once")
-      ->envname("TROUPE_DISCOVER");
-  app.add_option("--discover-seconds", s.discover_s, "how long to search")
-      ->envname("TROUPE_DISCOVER_SECONDS")
-      ->check(CLI::Range(1, 86'400))
-      ->capture_default_str();
-  app.add_option("--roles", s.roles, "of a node that joins: worker, control-plane, or both with a comma between")
-      ->envname("TROUPE_ROLES")
-      ->capture_default_str();
-}
-
-} // namespace
-
-void declare_service(CLI::App& app, start_settings& s) {
-  declare_common(app, s);
-  declare_joining(app, s);
-  app.remove_option(app.get_option("--detach"));
-  app.add_option("--unit", s.unit, "name of the unit, which 'troupe down' stops")->configurable(false);
-  app.footer("What troupe.service runs: as 'troupe node' where this machine has joined a cluster or is told how to\n"
-             "join, else as 'troupe up'. Settings come from TROUPE_* variables in /etc/default/troupe.\n\nExamples:\n"
-             "  systemctl enable --now troupe\n  troupe service --data-dir /srv/troupe");
+Examples:
+  # Start a cluster in the background and add it to your kubeconfig
+  troupe up --detach --kubeconfig ~/.kube/config
+  # Choose the networks, and reach the API through a DNS name
+  troupe up --cluster-cidr 10.42.0.0/16 --service-cidr 10.43.0.0/16 --tls-san k8s.example.com
+  # Start a second cluster on the same machine
+  troupe up --detach --data-dir /var/lib/troupe-test --api-port 0
+  # Run containers with containerd
+  troupe up --runtime unix:///run/containerd/containerd.sock
+  # Simulate 1,000 nodes, without root
+  troupe up --runtime hollow --hollow-nodes 1000)",
+                         precedence_help));
 }
 
 void declare_node(CLI::App& app, start_settings& s) {
-  declare_common(app, s);
-  declare_joining(app, s);
-  app.footer("Settings come from flags, TROUPE_* variables and the --config file, in this order. A node that has\n"
-             "joined is started again without --join.\n\nExamples:\n"
-             "  troupe node --join troupe1.eyJhZGRyZX…\n"
-             "  ssh host1 troupe token create | troupe node --detach --join -      never among the arguments\n"
-             "  troupe node --join-file /run/secrets/join --roles control-plane,worker --detach\n"
-             "  troupe node --discover --discovery-secret-file /etc/troupe/discovery.secret\n  troupe node");
+  declare_start_flags(app, s, true);
+  app.footer(fmt::format(R"({}
+
+Examples:
+  # Join as a worker
+  ssh host1 sudo troupe token create | troupe node --detach --join -
+  # Join as a control-plane node that also runs pods
+  troupe node --detach --join-file /run/secrets/join --roles control-plane,worker
+  # Find the cluster on the LAN
+  troupe node --discover --discovery-secret-file /etc/troupe/discovery.secret
+  # Restart a node that has already joined
+  troupe node --detach)",
+                         precedence_help));
 }
 
-void read_settings_file(CLI::App& app, const start_settings& s) {
-  if (s.config_file.empty()) return;
-  const auto bytes = read_bytes(s.config_file);
-  if (!bytes) throw CLI::ConfigError(bytes.error());
-  const auto document = documents::document::read(*bytes, {.as_written = true});
-  if (!document) throw CLI::ConfigError(document.error().text(s.config_file));
-  if (document->value().is_null()) return;
-  const auto* settings = document->value().if_object();
-  if (!settings)
-    throw CLI::ConfigError(
-        document->wrong("", "these are no settings", "write lines such as \"api-port: 6443\"").text(s.config_file));
-  for (auto& each : *settings) {
-    const std::string name = each.key();
-    auto wrong = document->wrong(name, "");
-    apply_setting(app, name, each.value(), wrong);
-    if (!wrong.what.empty()) throw CLI::ConfigError(wrong.text(s.config_file));
-  }
+void declare_service(CLI::App& app, start_settings& s) {
+  declare_start_flags(app, s, true);
+  app.remove_option(app.get_option("--detach"));
+  app.add_option("--unit", s.unit, "Name of the systemd unit, so that 'troupe down' can stop it")
+      ->type_name("NAME")
+      ->configurable(false);
+  app.footer(
+      "troupe.service runs this command. It acts as 'troupe node' if this machine has joined a cluster or has a\n"
+      "join setting, and as 'troupe up' otherwise. Set TROUPE_* variables in /etc/default/troupe.\n\nExamples:\n"
+      "  systemctl enable --now troupe\n  troupe service --data-dir /srv/troupe");
 }
 
 } // namespace troupe::tools

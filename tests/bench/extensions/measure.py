@@ -91,7 +91,7 @@ def cluster(troupe: str) -> Iterator[Cluster]:
         try:
             yield Cluster(troupe, home)
         finally:
-            subprocess.run([troupe, "down", "--purge", f"--data-dir={home}/data"], check=False, capture_output=True)
+            subprocess.run([troupe, "down", "--force", "--purge", f"--data-dir={home}/data"], check=False, capture_output=True)
 
 
 def successes_a_second(load: subprocess.Popen[str], seconds: int) -> float:

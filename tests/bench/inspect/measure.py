@@ -56,7 +56,7 @@ def main():
                     cases[limit].append(node.creates(options.duration, limit))
                 print(f"round {done + 1} of {options.rounds}", flush=True)
         finally:
-            node.run("down", "--data-dir", node.data, "--purge")
+            node.run("down", "--force", "--data-dir", node.data, "--purge")
     for limit, taken in cases.items():
         rates, costs = zip(*taken)
         line = f"{f'traced at {limit}/s' if limit else 'not traced':<18}"

@@ -62,7 +62,7 @@ def main() -> None:
                 theirs, ours = (statistics.median(times) for times in zip(*rounds, strict=True))
                 print(f"| `{command}` | {theirs:.1f} | {ours:.1f} | {ours / theirs:.2f} |", flush=True)
         finally:
-            subprocess.run([options.troupe, "down", *data, "--purge"], check=False, stdout=subprocess.DEVNULL)
+            subprocess.run([options.troupe, "down", "--force", *data, "--purge"], check=False, stdout=subprocess.DEVNULL)
 
 
 if __name__ == "__main__":

@@ -201,7 +201,7 @@ def measure(options: argparse.Namespace, home: pathlib.Path) -> None:
         api.proxy.kill()
         if peer:
             peer.process.kill()
-        subprocess.run([troupe, "down", "--purge", "--data-dir", data], check=False)
+        subprocess.run([troupe, "down", "--force", "--purge", "--data-dir", data], check=False)
 
 
 def main() -> None:

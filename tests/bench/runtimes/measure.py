@@ -40,7 +40,7 @@ def cluster(troupe: str, data: str, image: str, runtime: str) -> Iterator[str]:
         run(troupe, "image", "load", "--data-dir", data, image)
         yield f"{data}/kubeconfig"
     finally:
-        run(troupe, "down", "--purge", "--data-dir", data)
+        run(troupe, "down", "--force", "--purge", "--data-dir", data)
 
 
 def median_in(document: Any) -> Iterator[float]:

@@ -57,7 +57,7 @@ class Node:
         return time.monotonic() - begin
 
     def stop(self, *more: str) -> None:
-        self.run("down", "--data-dir", str(self.dir), *more, check=False)
+        self.run("down", "--force", "--data-dir", str(self.dir), *more, check=False)
 
     def pid(self) -> int:
         said = self.run("status", "--data-dir", str(self.dir))

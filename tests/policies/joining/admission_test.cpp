@@ -88,7 +88,7 @@ TEST(admission, refusals_say_what_to_do) {
       {"a name that no certificate can hold",
        [](world& w) { w.request.name = std::string(53, 'a'); },
        400,
-       {"at most 52", "--node-name"}},
+       {"the limit is 52 characters", "--node-name"}},
       {"an empty name", [](world& w) { w.request.name = ""; }, 400, {"--node-name"}},
       {"no port", [](world& w) { w.request.link_port = 0; }, 400, {"port"}},
       {"no port of the API", [](world& w) { w.request.control_plane = true, w.request.api_port = 0; }, 400, {"port"}},

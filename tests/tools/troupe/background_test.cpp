@@ -35,7 +35,7 @@ TEST(background, one_that_waits_for_others_names_them_and_lets_the_command_go) {
   EXPECT_FALSE(to.listens());
   const auto said = front.heard();
   EXPECT_EQ(said.substr(0, said.find("later\n")), "note waiting for b and c\nnote waiting for c\n");
-  EXPECT_NE(said.find("it waits for c\n"), std::string::npos) << said;
+  EXPECT_NE(said.find("it is waiting for c\n"), std::string::npos) << said;
   EXPECT_NE(said.find("troupe down --data-dir /d"), std::string::npos) << said;
   how.look(30s, "c", to, "/d"); // Nobody listens any more.
 }

@@ -112,12 +112,12 @@ TEST_F(settings_test, what_is_wrong_in_a_file_is_told_with_its_place) {
   };
   EXPECT_EQ(said("runtime: hollow\nlog_levle: info\n"),
             "line 2, column 1: there is no setting log_levle; did you mean log-level?");
-  EXPECT_EQ(said("runtime:\n"), "line 1, column 1: runtime has no value; write one, or remove the line");
+  EXPECT_EQ(said("runtime:\n"), "line 1, column 1: runtime has no value; add a value or remove the line");
   EXPECT_EQ(said("runtime: hollow\nruntime: embedded\n"),
             "line 2, column 1: key \"runtime\" already set in map; keep one of the two");
   EXPECT_TRUE(said("\nlog-level: loud\n").starts_with("line 2, column 1: --log-level: ")) << said("log-level: loud\n");
   EXPECT_TRUE(said("runtime: hollow\n\tlog-level: info\n").starts_with("line 2, column 1: a tab indents this line;"));
-  EXPECT_EQ(said("runtime\n"), "line 1, column 1: these are no settings; write lines such as \"api-port: 6443\"");
+  EXPECT_EQ(said("runtime\n"), "line 1, column 1: expected a YAML mapping; write lines such as \"api-port: 6443\"");
 }
 
 TEST_F(settings_test, what_is_said_at_a_start_holds_for_a_known_node) {

@@ -46,7 +46,7 @@ std::optional<int> run_if_called(const std::vector<std::string>& program_and_arg
   const auto name = by_name ? "kubectl" : line.empty() ? "" : line[0];
   if (name != "kubectl" && name != "import") return std::nullopt;
   if (!by_name) line.erase(line.begin());
-  const auto own_config = default_data_dir() + "/kubeconfig";
+  const auto own_config = local_data_dir() + "/kubeconfig";
   if (name == "import") return run_command({}, importing::import_command(), line, own_config, "troupe");
   auto known = standard_commands([] { return parse_json(version_document()); });
   known.push_back({"why", "TYPE/NAME", "Tell what blocks an object: a pending pod, a stuck deletion, a rollout",

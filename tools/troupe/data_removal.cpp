@@ -1,0 +1,75 @@
+#include "tools/troupe/data_removal.hpp"
+#include "actors/kubelet/pod_files.hpp"
+#include "net/certificates/files.hpp"
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+#include <functional>
+#include <limits>
+#include <set>
+
+namespace troupe::tools {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A mount point is emptied and stays.
+tl::expected<void, std::string> delete_data_path(const fs::path& path) {
+  std::error_code error, ignored;
+  fs::remove_all(path, error);
+  if (!error || (fs::is_directory(path, ignored) && fs::is_empty(path, ignored))) return {};
+  return tl::make_unexpected(fmt::format("cannot delete {}: {}", path.string(), error.message()));
+}
+
+tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
+                                                    const std::function<bool(const std::string&)>& selected) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(directory, error))
+    if (selected(entry.path().filename().string()))
+      if (auto deleted = delete_data_path(entry.path()); !deleted) return deleted;
+  if (error) return tl::make_unexpected(fmt::format("cannot read {}: {}", directory.string(), error.message()));
+  return {};
+}
+
+bool is_membership_state(const std::string& name) {
+  constexpr std::string_view names[] = {"store", "pki",  "roster.json", "removed.json",   "restoring",
+                                        "pods",  "logs", "kubeconfig",  "kubeconfig.path"};
+  return name.starts_with("store-") || std::ranges::find(names, name) != std::end(names);
+}
+
+} // namespace
+
+bool is_data_dir(const std::string& data_dir) {
+  std::error_code error;
+  return fs::exists(fs::path(data_dir) / "cluster.json", error) || fs::exists(fs::path(data_dir) / reset_marker, error);
+}
+
+std::string list_volume_data(const std::string& data_dir) {
+  std::set<std::string> paths;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(fs::path(data_dir) / "volumes", error))
+    if (!entry.path().filename().string().starts_with('.')) paths.insert(entry.path().string());
+  std::string out;
+  for (const auto& path : paths) {
+    const auto bytes = actors::kubelet::disk_use(path, std::numeric_limits<std::int64_t>::max());
+    out += fmt::format("  {} ({:.1f} MiB)\n", path, static_cast<double>(bytes) / (1 << 20));
+  }
+  return out;
+}
+
+tl::expected<void, std::string> purge_data_dir(const std::string& data_dir) {
+  // The files that identify a data directory are deleted last.
+  return delete_data_entries(data_dir, [](auto& name) { return name != "cluster.json" && name != reset_marker; })
+      .and_then([&] { return delete_data_path(data_dir); });
+}
+
+tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config) {
+  const fs::path directory = config.data_dir;
+  if (auto deleted = delete_data_entries(directory, is_membership_state); !deleted) return deleted;
+  if (auto saved = net::certificates::save_public(directory / reset_marker, config.node_name + "\n"); !saved)
+    return tl::make_unexpected(saved.error().message);
+  return delete_data_path(directory / "cluster.json");
+}
+
+} // namespace troupe::tools

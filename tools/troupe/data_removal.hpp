@@ -1,0 +1,25 @@
+#pragma once
+#include "actors/cluster/config.hpp"
+#include <string>
+#include <tl/expected.hpp>
+
+/// Deletes all or part of a data directory whose node is stopped.
+namespace troupe::tools {
+
+/// `troupe node reset` leaves this file in place of cluster.json. It holds the node name, because local
+/// PersistentVolumes are bound to that name.
+inline constexpr const char* reset_marker = "reset-node-name";
+
+/// Whether a node was ever started in the directory. A mistyped path must not be emptied.
+[[nodiscard]] bool is_data_dir(const std::string& data_dir);
+
+/// One line with the path and size of each local PersistentVolume; empty if there are none.
+[[nodiscard]] std::string list_volume_data(const std::string& data_dir);
+
+/// Deletes the whole directory. After a failure, the call can be repeated.
+[[nodiscard]] tl::expected<void, std::string> purge_data_dir(const std::string& data_dir);
+
+/// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
+[[nodiscard]] tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config);
+
+} // namespace troupe::tools

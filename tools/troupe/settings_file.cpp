@@ -1,0 +1,114 @@
+#include "policies/documents/document.hpp"
+#include "policies/documents/words.hpp"
+#include "tools/options/command_line.hpp"
+#include "tools/options/text_file.hpp"
+#include "tools/troupe/settings.hpp"
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdlib>
+#include <fmt/format.h>
+#include <unistd.h>
+
+namespace troupe::tools {
+
+namespace {
+
+using policies::documents::document;
+
+std::vector<std::string> setting_names(const CLI::App& app) {
+  std::vector<std::string> out;
+  for (auto* each : app.get_options())
+    if (each->get_configurable() && !each->get_lnames().empty() && each->get_name() != "--config" &&
+        each->get_name() != "--help")
+      out.push_back(each->get_lnames().front());
+  return out;
+}
+
+/// A list is accepted only for a flag that can be repeated. An empty list clears the setting.
+std::optional<std::vector<std::string>> setting_values(const api::json::value& value, const CLI::Option& option) {
+  if (value.is_string()) return std::vector{std::string(value.get_string())};
+  if (!value.is_array() || option.get_expected_max() <= 1) return std::nullopt;
+  std::vector<std::string> out;
+  for (const auto& item : value.get_array()) {
+    if (!item.is_string()) return std::nullopt;
+    out.emplace_back(item.get_string());
+  }
+  if (out.empty()) out.emplace_back();
+  return out;
+}
+
+void apply_setting(CLI::App& app, const std::string& name, const api::json::value& value,
+                   policies::documents::fault& error) {
+  const auto known = setting_names(app);
+  if (std::ranges::find(known, name) == known.end()) {
+    error.what = fmt::format("there is no setting {}", name);
+    error.advice = policies::documents::advice_for(name, known);
+    return;
+  }
+  auto& option = *app.get_option("--" + name);
+  const auto values = setting_values(value, option);
+  if (value.is_null()) {
+    error.what = fmt::format("{} has no value", name);
+    error.advice = "add a value or remove the line";
+  } else if (!values) {
+    error.what =
+        fmt::format("{} takes {}", name, option.get_expected_max() > 1 ? "a list of strings" : "a single value");
+  } else if (!is_overridden(option)) {
+    try {
+      set_option(option, *values);
+    } catch (const CLI::ParseError& e) {
+      error.what = e.what();
+    }
+  }
+}
+
+/// The value of the document is an object, or null for an empty file.
+tl::expected<document, std::string> load_settings_file(const std::string& file) {
+  const auto bytes = read_bytes(file);
+  if (!bytes) return tl::make_unexpected(bytes.error());
+  auto loaded = document::read(*bytes, {.as_written = true});
+  if (!loaded) return tl::make_unexpected(loaded.error().text(file));
+  if (!loaded->value().is_null() && !loaded->value().is_object())
+    return tl::make_unexpected(
+        loaded->wrong("", "expected a YAML mapping", "write lines such as \"api-port: 6443\"").text(file));
+  return std::move(*loaded);
+}
+
+} // namespace
+
+std::string default_data_dir() {
+  if (geteuid() == 0) return "/var/lib/troupe";
+  auto* home = std::getenv("HOME");
+  return std::string(home ? home : "/tmp") + "/.local/share/troupe";
+}
+
+tl::expected<std::string, std::string> data_dir_in_file(const std::string& file) {
+  if (file.empty()) return default_data_dir();
+  const auto loaded = load_settings_file(file);
+  if (!loaded) return tl::make_unexpected(loaded.error());
+  const auto* value = loaded->value().is_object() ? loaded->value().get_object().if_contains("data-dir") : nullptr;
+  if (value == nullptr) return default_data_dir();
+  if (!value->is_string()) return tl::make_unexpected(loaded->wrong("data-dir", "data-dir takes one path").text(file));
+  return std::string(value->get_string());
+}
+
+std::string local_data_dir() {
+  if (const char* named = std::getenv("TROUPE_DATA_DIR"); named != nullptr && *named != '\0') return named;
+  const char* file = std::getenv("TROUPE_CONFIG");
+  return data_dir_in_file(file != nullptr ? file : "").value_or(default_data_dir());
+}
+
+void read_settings_file(CLI::App& app, const start_settings& s) {
+  if (s.config_file.empty()) return;
+  const auto loaded = load_settings_file(s.config_file);
+  if (!loaded) throw CLI::ConfigError(loaded.error());
+  if (loaded->value().is_null()) return;
+  for (const auto& each : loaded->value().get_object()) {
+    const std::string name = each.key();
+    auto error = loaded->wrong(name, "");
+    apply_setting(app, name, each.value(), error);
+    if (!error.what.empty()) throw CLI::ConfigError(error.text(s.config_file));
+  }
+}
+
+} // namespace troupe::tools
