@@ -12,7 +12,7 @@ namespace troupe::actors::controller {
 
 namespace {
 
-constexpr std::size_t in_work_max = 32;
+constexpr std::size_t in_work_max = 32, lookups_max = 8;
 /// So many objects are looked at for one message.
 constexpr std::size_t looks_in_turn = 1024;
 
@@ -96,12 +96,16 @@ void garbage_state::work(const std::string& uid) {
 }
 
 void garbage_state::verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns) {
+  // One object can name thousands of owners, whose lookups must not crowd out the requests of other clients.
+  const auto rest = std::make_shared<std::vector<controllers::owner_reference>>(std::exchange(owners, {}));
+  for (; !rest->empty() && owners.size() < lookups_max; rest->pop_back())
+    owners.push_back(std::move(rest->back()));
   auto open = std::make_shared<std::size_t>(owners.size());
   auto failed = std::make_shared<bool>(false);
   auto one_done = [=, this] {
     if (--*open > 0) return;
     if (*failed) return done(uid, false);
-    work(uid);
+    rest->empty() ? work(uid) : verify(uid, std::move(*rest), ns);
   };
   for (auto& owner : owners) {
     auto place = place_of(*env->types(), owner, ns);

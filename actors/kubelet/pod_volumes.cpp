@@ -1,6 +1,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/kubelet/pod.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/node/container_config.hpp"
 #include "policies/node/memory_volume.hpp"
 #include "policies/node/references.hpp"
@@ -96,18 +97,19 @@ void pod_state::write_volumes(const found_objects& found, std::function<void()> 
   for (auto& [need, token] : tokens) table.emplace(need, token.first);
   auto source = source_of(share(found));
   pod_order order{directory(), {}, node::volume_group(*pod).value_or(-1), now()};
-  auto* volumes = api::array_at(pod->spec(), {"volumes"});
+  const api::list_index volumes(api::array_at(pod->spec(), {"volumes"}), {"name"});
+  auto bytes_left = node::volume_content_max;
   for (auto& place : *places) {
     volume_order v{place, {}};
     if (place.kind == node::volume_kind::memory && place.page_size.empty())
       v.place.size_limit = node::memory_volume_size(*pod, place.size_limit, ctx->allocatable);
     if (v.place.kind == node::volume_kind::content) {
-      auto spec = std::ranges::find_if(*volumes, [&](auto& x) { return api::string_at(x, {"name"}) == place.name; });
-      auto content = node::volume_content(*pod, spec->get_object(), source, facts(), table);
+      auto content = node::volume_content(*pod, *volumes.find(place.name), source, facts(), table, bytes_left);
       if (!content)
         return mount_failed(
             fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", v.place.name, content.error()));
       v.files = std::move(*content);
+      for (auto& [path, file] : v.files) bytes_left -= std::min(bytes_left, node::cost_of_file(path, file.bytes));
     }
     order.volumes.push_back(std::move(v));
   }

@@ -1,4 +1,5 @@
 #include "policies/admission/plugins.hpp"
+#include "policies/api/list_index.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -22,8 +23,9 @@ outcome select_nodes(const request& req, json::object& spec, const json::object&
   if (auto* more = api::array_at(runtime, {"scheduling", "tolerations"})) {
     if (!spec.contains("tolerations")) spec["tolerations"].emplace_array();
     auto& own = spec["tolerations"].as_array();
+    auto known = api::semantic_set(&own);
     for (auto& toleration : *more)
-      if (std::find(own.begin(), own.end(), toleration) == own.end()) own.push_back(toleration);
+      if (known.insert(api::semantic_key(toleration)).second) own.push_back(toleration);
   }
   return {};
 }

@@ -52,10 +52,12 @@ json::array& list_in(json::object& parent, std::string_view name) {
 
 void mount_token(request& req) {
   auto& spec = api::ensure_object(*req.object, {"spec"});
+  constexpr std::size_t name_bytes_max = 64; // Every container gets a copy before validation rejects a longer name.
   std::string name;
   if (auto* volumes = api::array_at(spec, {"volumes"}))
     for (auto& volume : *volumes)
-      if (auto given = api::string_at(volume, {"name"}); given.starts_with(volume_prefix)) name = given;
+      if (auto given = api::string_at(volume, {"name"}); given.starts_with(volume_prefix))
+        name = given.substr(0, name_bytes_max);
   bool made = name.empty();
   if (made) name = random_volume_name(req);
   bool needed = false;

@@ -236,7 +236,7 @@ std::string_view sign(op operation) {
 bool meets(const requirement& r, const json::object& labels) noexcept {
   auto* member = labels.if_contains(r.key);
   auto* text = member ? member->if_string() : nullptr;
-  auto listed = [&] { return std::ranges::find(r.values, std::string_view(*text)) != r.values.end(); };
+  auto listed = [&] { return std::binary_search(r.values.begin(), r.values.end(), std::string_view(*text)); };
   switch (r.operation) {
     case op::equals:
     case op::in: return text && listed();
@@ -251,6 +251,12 @@ bool meets(const requirement& r, const json::object& labels) noexcept {
   auto bound = r.values.empty() ? std::nullopt : integer(r.values.front());
   if (!value || !bound) return false;
   return r.operation == op::greater_than ? *value > *bound : *value < *bound;
+}
+
+/// In this order each `add` appends; in any other it moves the requirements behind it.
+std::vector<requirement> by_key(std::vector<requirement> all) {
+  if (all.size() > 1) std::ranges::stable_sort(all, {}, &requirement::key);
+  return all;
 }
 
 std::optional<op> expression_operator(std::string_view name) {
@@ -286,7 +292,7 @@ result<label_selector> label_selector::parse(std::string_view text) {
   auto requirements = parser(text).all();
   if (!requirements) return failure(bad_request(std::move(requirements.error())));
   label_selector out;
-  for (auto& r : *requirements) out.add(std::move(r));
+  for (auto& r : by_key(std::move(*requirements))) out.add(std::move(r));
   return out;
 }
 
@@ -298,12 +304,15 @@ result<label_selector> label_selector::from_document(const json::object* documen
     for (auto& r : out.requirements_)
       if (auto error = complaints(r); !error.empty()) return failure(bad_request(std::move(error)));
   }
-  if (auto* expressions = array_at(*document, {"matchExpressions"}))
-    for (auto& expression : *expressions) {
-      auto r = from_expression(expression);
-      if (!r) return failure(r.error());
-      out.add(std::move(*r));
-    }
+  auto* expressions = array_at(*document, {"matchExpressions"});
+  if (!expressions) return out;
+  auto all = std::exchange(out.requirements_, {});
+  for (auto& expression : *expressions) {
+    auto r = from_expression(expression);
+    if (!r) return failure(r.error());
+    all.push_back(std::move(*r));
+  }
+  for (auto& r : by_key(std::move(all))) out.add(std::move(r));
   return out;
 }
 
@@ -311,8 +320,9 @@ label_selector label_selector::from_map(const json::object& map) {
   label_selector out;
   for (auto& member : map) {
     auto* text = member.value().if_string();
-    out.add({std::string(member.key()), op::equals, {text ? std::string(*text) : std::string()}});
+    out.requirements_.push_back({std::string(member.key()), op::equals, {text ? std::string(*text) : std::string()}});
   }
+  std::ranges::sort(out.requirements_, {}, &requirement::key);
   return out;
 }
 

@@ -1,6 +1,7 @@
 #include "policies/api/status.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <unordered_set>
 
 namespace troupe::api {
 
@@ -88,11 +89,12 @@ status conflict(const group_resource& type, std::string_view name, std::string_v
 
 status invalid(std::string_view group, std::string_view kind, std::string_view name, const field_errors& errors) {
   std::vector<std::string> lines;
+  std::unordered_set<std::string> seen;
   status s;
   for (auto& e : errors) {
     s.details.causes.push_back({std::string(e.reason()), e.message(), e.field});
     auto line = e.field + ": " + e.message();
-    if (std::find(lines.begin(), lines.end(), line) == lines.end()) lines.push_back(std::move(line));
+    if (seen.insert(line).second) lines.push_back(std::move(line));
   }
   auto list = lines.size() == 1 ? lines.front() : fmt::format("[{}]", fmt::join(lines, ", "));
   auto qualified = group.empty() ? std::string(kind) : fmt::format("{}.{}", kind, group);

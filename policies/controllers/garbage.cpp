@@ -2,6 +2,7 @@
 #include "policies/api/list_at.hpp"
 #include "policies/controllers/owner.hpp"
 #include <algorithm>
+#include <unordered_set>
 
 namespace troupe::policies::controllers {
 
@@ -40,7 +41,12 @@ step without_finalizer(const node& n, std::string_view finalizer) {
 
 step without_owners(const node& n, const std::vector<std::string>& uids) {
   auto body = editable(*n.object);
-  for (auto& uid : uids) drop_owner(body, uid);
+  const std::unordered_set<std::string_view> dropped(uids.begin(), uids.end());
+  json::array kept;
+  for (auto& owner : api::list_at(n.object->metadata(), {"ownerReferences"}))
+    if (!dropped.contains(string_at(owner, {"uid"}))) kept.push_back(owner);
+  if (kept.empty()) api::erase_at(body, {"metadata", "ownerReferences"});
+  else api::set_at(body, {"metadata", "ownerReferences"}, std::move(kept));
   return update(n.type, std::move(body));
 }
 
@@ -173,8 +179,11 @@ std::vector<std::string> owner_graph::put(const api::group_resource& type, api::
   for (auto& owner : at->second.owners) dependents_[owner.uid].insert(uid);
   std::vector<std::string> out;
   // An owner that the object no longer has, or no longer blocks, may have waited for it.
+  std::unordered_set<std::string_view> blocked;
+  for (auto& owner : at->second.owners)
+    if (owner.blocks_owner_deletion) blocked.insert(owner.uid);
   for (auto& owner : before)
-    if (owner.blocks_owner_deletion && !blocks(at->second, owner.uid)) out.push_back(owner.uid);
+    if (owner.blocks_owner_deletion && !blocked.contains(owner.uid)) out.push_back(owner.uid);
   if (!at->second.owners.empty() || object->deleting()) out.push_back(uid);
   // An owner that starts to wait makes its dependents garbage.
   if (object->deleting())

@@ -33,13 +33,16 @@ void add_addresses(const json::value& subset, std::string_view list, bool ready,
                    contents& to) {
   auto* addresses = array_at(subset, {list});
   if (!addresses) return;
+  std::map<std::string_view, json::array*> by_family; // A lookup in `to` copies the text of all ports.
   for (auto& a : *addresses) {
     auto ip = string_at(a, {"ip"});
     json::object endpoint{{"addresses", json::array{json::value(ip)}}, {"conditions", json::object{{"ready", ready}}}};
     for (auto name : {"hostname", "nodeName", "targetRef"})
       if (auto* value = api::find(a, {name})) endpoint[name] = *value;
-    auto& slice = to[{ip.find(':') == ip.npos ? "IPv4" : "IPv6", ports}];
-    if (slice.size() < addresses_max) slice.push_back(std::move(endpoint));
+    const char* family = ip.find(':') == ip.npos ? "IPv4" : "IPv6";
+    auto*& slice = by_family[family];
+    if (!slice) slice = &to[{family, ports}];
+    if (slice->size() < addresses_max) slice->push_back(std::move(endpoint));
   }
 }
 

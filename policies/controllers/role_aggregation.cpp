@@ -1,4 +1,5 @@
 #include "policies/controllers/role_aggregation.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/api/selector.hpp"
 #include <algorithm>
 
@@ -47,13 +48,15 @@ plan plan_role_aggregation(const api::object_table& cluster_roles, const api::ob
   auto role = cluster_roles.find(key);
   if (!role || role->deleting() || !is_aggregated(*role)) return out;
   json::array rules;
+  std::unordered_set<std::string> known;
+  std::unordered_set<std::string_view> gathered;
   for (auto& selector : selectors_of(*role))
     for (auto& other : cluster_roles) {
       auto* theirs = api::array_at(other->body(), {"rules"});
       if (other->name() == key.name || !theirs || !selector.matches(other->labels())) continue;
+      if (!gathered.insert(other->name()).second) continue;
       for (auto& rule : *theirs)
-        if (std::ranges::none_of(rules, [&](auto& known) { return api::semantically_equal(known, rule); }))
-          rules.push_back(rule);
+        if (known.insert(api::semantic_key(rule)).second) rules.push_back(rule);
     }
   auto* present = role->body().if_contains("rules");
   if (api::semantically_equal(rules, present ? *present : json::value())) return out;

@@ -1,4 +1,5 @@
 #include "policies/controllers/stateful_set_pod.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/controllers/owner.hpp"
 #include "policies/controllers/plan.hpp"
 #include <algorithm>
@@ -34,10 +35,10 @@ void set_stateful_volumes(const api::object& set, json::object& pod, std::int64_
     volumes.push_back(json::object{
         {"name", template_name(c)},
         {"persistentVolumeClaim", json::object{{"claimName", stateful_claim_name(set, template_name(c), ordinal)}}}});
+  const api::list_index templates(&claims, {"metadata", "name"});
   if (auto* others = api::array_at(pod, {"spec", "volumes"}))
     for (auto& v : *others)
-      if (std::ranges::none_of(claims, [&](auto& c) { return template_name(c) == api::string_at(v, {"name"}); }))
-        volumes.push_back(v);
+      if (!templates.find(api::string_at(v, {"name"}))) volumes.push_back(v);
   api::set_at(pod, {"spec", "volumes"}, std::move(volumes));
 }
 
@@ -85,13 +86,11 @@ bool has_stateful_labels(const api::object& pod) noexcept {
 
 bool has_stateful_volumes(const api::object& set, const api::object& pod) {
   auto identity = stateful_identity_of(pod.name());
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
+  const api::list_index volumes(api::array_at(pod.spec(), {"volumes"}), {"name"});
   return identity && std::ranges::all_of(claim_templates_of(set), [&](auto& c) {
     auto claim = stateful_claim_name(set, template_name(c), identity->ordinal);
-    return volumes && std::ranges::any_of(*volumes, [&](auto& v) {
-      return api::string_at(v, {"name"}) == template_name(c) &&
-             api::string_at(v, {"persistentVolumeClaim", "claimName"}) == claim;
-    });
+    auto* volume = volumes.find(template_name(c));
+    return volume && api::string_at(*volume, {"persistentVolumeClaim", "claimName"}) == claim;
   });
 }
 

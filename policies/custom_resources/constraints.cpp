@@ -78,8 +78,10 @@ public:
   }
 
 private:
-  void add(field_error_type type, std::string value, std::string detail) {
-    out_.push_back({type, shown_path(at_), std::move(value), std::move(detail)});
+  void add(field_error_type type, std::string value, const std::string& detail) {
+    constexpr std::size_t text_bytes_max = 16 << 10; // A long key or a long enum is repeated in every error.
+    out_.push_back(
+        {type, shown_path(at_).substr(0, text_bytes_max), std::move(value), detail.substr(0, text_bytes_max)});
   }
   void should(std::string value, std::string_view what) {
     add(field_error_type::invalid, std::move(value), fmt::format("{} in body should {}", at_.text(), what));

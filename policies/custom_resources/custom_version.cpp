@@ -1,5 +1,5 @@
 #include "policies/custom_resources/custom_version.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/custom_resources/constraints.hpp"
 #include "policies/custom_resources/field_types.hpp"
 #include "policies/custom_resources/pruning.hpp"
@@ -154,7 +154,9 @@ const schema::type_info& custom_version::fields() const { return in_use().fields
 tl::expected<schema::conformed, std::string> custom_version::conform(json::object body) const {
   auto out = prune(std::move(body), root());
   if (!out) return out;
-  set_defaults(out->body, root());
+  if (!set_defaults(out->body, root()))
+    return tl::unexpected(
+        fmt::format("the defaults of the schema would add more than {} bytes to the object", defaults_bytes_max));
   make_integers(out->body);
   return out;
 }
@@ -208,10 +210,9 @@ std::string custom_version::deprecation_warning() const {
 
 std::vector<std::string> finalizer_warnings(const json::object& body, const json::object* old) {
   std::vector<std::string> out;
+  const auto before = api::string_set(old ? api::array_at(*old, {"metadata", "finalizers"}) : nullptr);
   validation::for_each_string(api::array_at(body, {"metadata", "finalizers"}), [&](std::size_t, std::string_view name) {
-    if (validation::is_standard_or_qualified_finalizer(name) ||
-        (old && api::has_text(*old, {"metadata", "finalizers"}, name)))
-      return;
+    if (validation::is_standard_or_qualified_finalizer(name) || before.contains(name)) return;
     out.push_back(fmt::format(R"(metadata.finalizers: "{}": prefer a domain-qualified finalizer name {}to avoid )"
                               "accidental conflicts with other finalizer writers",
                               name, name.find('.') == name.npos ? "" : "including a path (/) "));

@@ -1,4 +1,5 @@
 #include "policies/custom_resources/definition_rules.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/custom_resources/rule_compiler.hpp"
 #include "policies/custom_resources/schema_rules.hpp"
 #include "policies/printing/cells.hpp"
@@ -209,10 +210,11 @@ void check_stored_versions(report& out, const json::object& body) {
   auto* stored = api::array_at(body, {"status", "storedVersions"});
   auto* shown = api::find(body, {"status", "storedVersions"});
   if (!stored || stored->empty()) return out.invalid(at, shown, "must have at least one stored version");
+  const auto listed = api::string_set(stored);
   std::set<std::string_view> known;
   validation::for_each(api::array_at(body, {"spec", "versions"}), [&](std::size_t, const json::object& version) {
     const auto name = *known.insert(api::string_at(version, {"name"})).first;
-    if (api::bool_at(version, {"storage"}) && std::ranges::find(*stored, json::value(name)) == stored->end())
+    if (api::bool_at(version, {"storage"}) && !listed.contains(name))
       out.invalid(at, shown, fmt::format("must have the storage version {}", name));
   });
   validation::for_each_string(stored, [&](std::size_t i, std::string_view name) {

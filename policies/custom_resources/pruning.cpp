@@ -66,13 +66,50 @@ private:
   }
 };
 
-void set_defaults_below(json::value& value, const structural& of) {
-  if (is_void(value, of) && of.default_value) value = *of.default_value;
-  if (auto* members = value.if_object()) set_defaults(*members, of);
-  if (auto* items = of.items ? value.if_array() : nullptr)
+/// About the size of the value as JSON.
+std::size_t approximate_bytes(const json::value& value) {
+  std::size_t bytes = 4 + (value.is_string() ? value.get_string().size() : 0);
+  if (auto* members = value.if_object())
+    for (auto& member : *members)
+      bytes += member.key().size() + approximate_bytes(member.value());
+  if (auto* items = value.if_array())
     for (auto& item : *items)
-      set_defaults_below(item, *of.items);
+      bytes += approximate_bytes(item);
+  return bytes;
 }
+
+class defaulter {
+public:
+  bool fill_members(json::object& members, const structural& of) {
+    for (auto& property : of.properties) {
+      if (!property.default_value || members.contains(property.name)) continue;
+      if (!fits(property)) return false;
+      members.emplace(property.name, *property.default_value);
+    }
+    return std::ranges::all_of(members, [&](auto& member) {
+      auto* known = of.member(member.key());
+      return !known || fill_value(member.value(), *known);
+    });
+  }
+
+private:
+  bool fits(const structural& of) {
+    added_ += of.name.size() + approximate_bytes(*of.default_value);
+    return added_ <= defaults_bytes_max;
+  }
+
+  bool fill_value(json::value& value, const structural& of) {
+    if (is_void(value, of) && of.default_value) {
+      if (!fits(of)) return false;
+      value = *of.default_value;
+    }
+    if (auto* members = value.if_object()) return fill_members(*members, of);
+    auto* items = of.items ? value.if_array() : nullptr;
+    return !items || std::ranges::all_of(*items, [&](auto& item) { return fill_value(item, *of.items); });
+  }
+
+  std::size_t added_ = 0;
+};
 
 void make_integers_in(json::value& value) {
   if (auto* members = value.if_object()) return make_integers(*members);
@@ -119,12 +156,7 @@ bool has_unknown_fields(json::value value, const structural& of) {
   return !work.unknown.empty();
 }
 
-void set_defaults(json::object& body, const structural& root) {
-  for (auto& property : root.properties)
-    if (property.default_value) body.emplace(property.name, *property.default_value);
-  for (auto& member : body)
-    if (auto* known = root.member(member.key())) set_defaults_below(member.value(), *known);
-}
+bool set_defaults(json::object& body, const structural& root) { return defaulter().fill_members(body, root); }
 
 bool is_whole_double(const json::value& value) noexcept {
   constexpr double exact_up_to = 9007199254740992.0;

@@ -10,8 +10,11 @@ namespace troupe::policies::custom_resources {
 /// Whether a value that is no whole object would lose a field.
 [[nodiscard]] bool has_unknown_fields(json::value value, const structural& of);
 
-/// Fills in the defaults of what is missing, or null where it may not be.
-void set_defaults(json::object& body, const structural& root);
+inline constexpr std::size_t defaults_bytes_max = 3 << 20;
+
+/// Fills in the defaults of what is missing, or null where it may not be. The defaults of list items multiply, so
+/// it stops and returns false when they have added more than `defaults_bytes_max`.
+[[nodiscard]] bool set_defaults(json::object& body, const structural& root);
 
 /// Whether an object from the store is as `prune` and `set_defaults` would leave it. It is, unless the schema has
 /// changed since it was written.

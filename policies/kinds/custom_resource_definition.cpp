@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/custom_resources/definition_rules.hpp"
 #include "policies/kinds/kind.hpp"
 #include <algorithm>
@@ -25,9 +26,10 @@ void set_definition_defaults(json::object& body) {
 void note_storage_version(json::object& body) {
   auto& listed = api::ensure_object(body, {"status"})["storedVersions"];
   auto& stored = listed.is_array() ? listed.get_array() : listed.emplace_array();
+  auto known = api::semantic_set(&stored);
   validation::for_each(api::array_at(body, {"spec", "versions"}), [&](std::size_t, const json::object& version) {
     const json::value name(api::string_at(version, {"name"}));
-    if (api::bool_at(version, {"storage"}) && std::ranges::find(stored, name) == stored.end()) stored.push_back(name);
+    if (api::bool_at(version, {"storage"}) && known.insert(api::semantic_key(name)).second) stored.push_back(name);
   });
 }
 

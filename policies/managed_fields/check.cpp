@@ -12,13 +12,15 @@ namespace {
 using schema::value_kind;
 
 constexpr std::size_t complaints_max = 100;
+constexpr std::size_t path_bytes_max = 1024; ///< A path is copied for every value below it.
 
 class checker {
 public:
   std::vector<std::string> found;
 
-  void check(const json::value& value, const shape& declared, const std::string& path) {
+  void check(const json::value& value, const shape& declared, const std::string& whole_path) {
     if (value.is_null() || found.size() >= complaints_max) return;
+    const auto path = whole_path.substr(0, path_bytes_max);
     const auto type = declared.seen_in(value);
     switch (type.is) {
     case shape::form::free:
@@ -79,7 +81,7 @@ private:
   void check_items(const json::array& items, const shape& type, const std::string& path) {
     const auto item = type.item();
     std::set<std::string> seen;
-    for (std::size_t i = 0; i < items.size(); ++i) {
+    for (std::size_t i = 0; i < items.size() && found.size() < complaints_max; ++i) {
       auto element = type.atomic ? fmt::format("i:{}", i) : type.element_of(items[i]);
       if (element.empty()) return complain(path, fmt::format("element {}: {}", i, why_no_element(items[i], type)));
       auto shown = shown_element(element);

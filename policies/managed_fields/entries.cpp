@@ -2,6 +2,7 @@
 #include "policies/managed_fields/entry.hpp"
 #include "policies/managed_fields/fields_text.hpp"
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <vector>
 
@@ -31,6 +32,8 @@ std::string identifier(const json::object& entry) {
 }
 
 std::optional<register_of_owners> read_entries(const json::array& entries) {
+  constexpr std::size_t versions_max = 32; // Every write compares the whole object once for each version.
+  std::set<std::string_view> versions;
   register_of_owners out;
   for (auto& each : entries) {
     auto* entry = each.if_object();
@@ -39,6 +42,8 @@ std::optional<register_of_owners> read_entries(const json::array& entries) {
     const bool applies = operation == "Apply";
     if ((!applies && operation != "Update") || version.empty() || text_in(each, "fieldsType") != "FieldsV1")
       return std::nullopt;
+    versions.insert(version);
+    if (versions.size() > versions_max) return std::nullopt;
     auto* fields = entry->if_contains("fieldsV1");
     auto* text = fields ? fields->if_string() : nullptr;
     auto set = !fields ? field_set{} : text ? from_text(*text) : from_text(json::serialize(*fields));
@@ -116,6 +121,7 @@ void limit_entries(json::array& entries) {
   });
   // The first one of a version takes in the later ones.
   std::map<std::string, std::size_t> first;
+  std::map<std::size_t, std::vector<field_set>> taken_in;
   for (std::size_t i = 0; i < updates.size(); ++i) {
     std::string version(api::string_at(updates[i], {"apiVersion"}));
     auto [bucket, fresh] = first.try_emplace(version, all.size());
@@ -124,12 +130,14 @@ void limit_entries(json::array& entries) {
       continue;
     }
     auto& into = all[bucket->second];
-    auto a = from_text(fields_text_of(into)), b = from_text(fields_text_of(updates[i]));
-    auto time = std::string(api::string_at(updates[i], {"time"}));
-    into = compose_entry({joined_manager, false, version, {}, time},
-                         to_text(joined(a.value_or(field_set{}), b.value_or(field_set{}))));
+    auto& sets = taken_in[bucket->second];
+    if (sets.empty()) sets.push_back(from_text(fields_text_of(into)).value_or(field_set{}));
+    sets.push_back(from_text(fields_text_of(updates[i])).value_or(field_set{}));
+    into = compose_entry({joined_manager, false, version, {}, api::string_at(updates[i], {"time"})}, {});
     --count;
   }
+  for (auto& [position, sets] : taken_in)
+    all[position]["fieldsV1"] = to_text(joined(sets));
   entries.clear();
   for (auto& entry : all)
     entries.push_back(std::move(entry));

@@ -29,7 +29,9 @@ void zip(const field_set& a, const field_set& b, Left left, Right right, Both bo
 
 constexpr auto skip = [](const field_node&) {};
 
-void show(const field_set& all, const std::string& prefix, std::vector<std::string>& out) {
+void show(const field_set& all, const std::string& whole_prefix, std::vector<std::string>& out) {
+  constexpr std::size_t prefix_bytes_max = 512; // It is repeated for every path below it.
+  const auto prefix = whole_prefix.substr(0, prefix_bytes_max);
   for (auto& node : all.nodes)
     if (node.member) out.push_back(prefix + shown_element(node.element));
   for (auto& node : all.nodes)
@@ -90,21 +92,26 @@ field_set joined(const field_set& a, const field_set& b) {
   return out;
 }
 
+field_set joined(std::span<const field_set> all) {
+  if (all.size() < 2) return all.empty() ? field_set{} : all.front();
+  return joined(joined(all.first(all.size() / 2)), joined(all.subspan(all.size() / 2)));
+}
+
+// These two search `b` instead of walking it: each of many small managers is compared with one large change.
 field_set common(const field_set& a, const field_set& b) {
   field_set out;
-  zip(a, b, skip, skip, [&](const field_node& x, const field_node& y) {
-    append(out, x.element, x.member && y.member, common(x.below, y.below));
-  });
+  for (auto& x : a.nodes)
+    if (auto* y = find_node(b, x.element)) append(out, x.element, x.member && y->member, common(x.below, y->below));
   return out;
 }
 
 field_set without(const field_set& a, const field_set& b) {
   field_set out;
-  zip(
-      a, b, [&](const field_node& node) { out.nodes.push_back(node); }, skip,
-      [&](const field_node& x, const field_node& y) {
-        append(out, x.element, x.member && !y.member, without(x.below, y.below));
-      });
+  for (auto& x : a.nodes)
+    if (auto* y = find_node(b, x.element))
+      append(out, x.element, x.member && !y->member, without(x.below, y->below));
+    else
+      out.nodes.push_back(x);
   return out;
 }
 

@@ -35,6 +35,8 @@ void insert(field_set& to, std::span<const std::string_view> path);
 [[nodiscard]] bool contains(const field_set& in, std::span<const std::string_view> path) noexcept;
 
 [[nodiscard]] field_set joined(const field_set& a, const field_set& b);
+/// The union of many sets, in less time than joining them one by one.
+[[nodiscard]] field_set joined(std::span<const field_set> all);
 [[nodiscard]] field_set common(const field_set& a, const field_set& b);
 /// The paths of `a` that `b` does not have; those below a path of `b` stay.
 [[nodiscard]] field_set without(const field_set& a, const field_set& b);

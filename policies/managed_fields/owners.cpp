@@ -51,8 +51,12 @@ conflicts take_from_others(version_differences& changes, owners& managers, const
 }
 
 void settle(const kind_rules& kind, const versioned& live, owners& managers) {
-  for (auto& [name, have] : managers)
-    if (kind.convert(live, have.version)) have.fields = settled(have.fields, kind.shape_in(have.version));
+  std::map<std::string_view, bool> known; // A conversion copies the whole object.
+  for (auto& [name, have] : managers) {
+    auto [version, fresh] = known.try_emplace(have.version);
+    if (fresh) version->second = kind.convert(live, have.version).has_value();
+    if (version->second) have.fields = settled(have.fields, kind.shape_in(have.version));
+  }
 }
 
 /// What nobody owns that the applier named last time goes.
@@ -82,9 +86,9 @@ private:
   }
 
   void add_owned(versioned& full, versioned& pruned) const {
-    std::map<std::string, field_set> by_version;
+    std::map<std::string, std::vector<field_set>> by_version;
     for (auto& [name, have] : managers_)
-      by_version[have.version] = joined(by_version[have.version], have.fields);
+      by_version[have.version].push_back(have.fields);
     auto add = [&](const std::string& version, const field_set& fields) {
       auto all = kind_.convert(full, version), left = kind_.convert(pruned, version);
       if (!all || !left) return;
@@ -94,9 +98,9 @@ private:
       full = {std::move(*all), version};
     };
     // In the version of the last apply first: a conversion may need what was taken out.
-    if (auto first = by_version.extract(last_.version)) add(first.key(), first.mapped());
+    if (auto first = by_version.extract(last_.version)) add(first.key(), joined(first.mapped()));
     for (auto& [version, fields] : by_version)
-      add(version, fields);
+      add(version, joined(fields));
   }
 
   const kind_rules& kind_;

@@ -107,18 +107,17 @@ bool revise_all(json::array& entries, const author& by, written& changes) {
   };
   bool found = changes.own().changed.empty();
   const auto now = found ? std::string() : api::format_time(by.now);
-  for (std::size_t i = 0; i < entries.size();) {
-    auto* entry = entries[i].if_object();
+  json::array kept(entries.storage());
+  for (auto& each : entries) {
+    auto* entry = each.if_object();
     auto* other = entry ? changes.in(api::string_at(*entry, {"apiVersion"})) : nullptr;
     const bool mine = other == &changes.own() && !other->changed.empty() && is_mine(*entry);
-    if (!other || !revise(*entry, *other, mine)) {
-      entries.erase(entries.begin() + static_cast<std::ptrdiff_t>(i));
-      continue;
-    }
+    if (!other || !revise(*entry, *other, mine)) continue;
     if (mine) (*entry)["time"] = now;
     found = found || mine;
-    ++i;
+    kept.push_back(std::move(each));
   }
+  entries = std::move(kept);
   if (!found)
     entries.push_back(
         compose_entry({by.manager, false, changes.own_version(), by.subresource, now}, to_text(changes.own().changed)));

@@ -1,6 +1,7 @@
 #include "policies/node/env_file.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 
 namespace troupe::policies::node {
 
@@ -56,13 +57,14 @@ or_text<std::string> quoted(line_reader& lines, std::string_view rest) {
 
 std::vector<env_file> env_files_of(const api::json::object& container) {
   std::vector<env_file> out;
+  std::set<env_file> seen;
   auto* env = api::array_at(container, {"env"});
   if (!env) return out;
   for (auto& entry : *env) {
     auto* from = api::find(entry, {"valueFrom", "fileKeyRef"});
     if (!from) continue;
     env_file file{std::string(api::string_at(*from, {"volumeName"})), std::string(api::string_at(*from, {"path"}))};
-    if (std::find(out.begin(), out.end(), file) == out.end()) out.push_back(std::move(file));
+    if (seen.insert(file).second) out.push_back(std::move(file));
   }
   return out;
 }

@@ -2,6 +2,7 @@
 #include "policies/node/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::policies::node {
 
@@ -22,12 +23,15 @@ void merge_config(const api::json::object& config, oci::dns_config& out) {
   if (auto* searches = api::array_at(config, {"searches"}))
     for (auto& s : *searches)
       if (auto* text = s.if_string()) add_new(out.searches, *text);
-  if (auto* options = api::array_at(config, {"options"}))
-    for (auto& o : *options) {
-      auto name = api::string_at(o, {"name"}), value = api::string_at(o, {"value"});
-      std::erase_if(out.options, [&](auto& old) { return option_name(old) == name; });
-      out.options.push_back(value.empty() ? std::string(name) : fmt::format("{}:{}", name, value));
-    }
+  auto* options = api::array_at(config, {"options"});
+  if (!options) return;
+  std::map<std::string_view, const api::json::value*> last; // It replaces earlier options of its name.
+  for (auto& o : *options) last[api::string_at(o, {"name"})] = &o;
+  std::erase_if(out.options, [&](auto& old) { return last.contains(option_name(old)); });
+  for (auto& o : *options) {
+    auto name = api::string_at(o, {"name"}), value = api::string_at(o, {"value"});
+    if (last[name] == &o) out.options.push_back(value.empty() ? std::string(name) : fmt::format("{}:{}", name, value));
+  }
 }
 
 void limit(oci::dns_config& c) {

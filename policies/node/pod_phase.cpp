@@ -1,4 +1,5 @@
 #include "policies/node/pod_phase.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/node/eviction.hpp"
 #include "policies/node/pod_plan.hpp"
 #include "policies/node/restart_all.hpp"
@@ -98,10 +99,11 @@ condition all_restarting(const pod_record& record, std::string_view phase) {
 condition ready(const api::object& pod, const condition& containers) {
   if (!containers.truth) return {"Ready", false, containers.reason, containers.message};
   std::vector<std::string> open;
+  const api::list_index present(api::array_at(pod.status(), {"conditions"}), {"type"});
   if (auto* gates = api::array_at(pod.spec(), {"readinessGates"}))
     for (auto& g : *gates) {
       auto type = api::string_at(g, {"conditionType"});
-      auto* c = present_condition(pod, type);
+      auto* c = present.find(type);
       if (!c)
         open.push_back(fmt::format("corresponding condition of pod readiness gate \"{}\" does not exist.", type));
       else if (auto status = api::string_at(*c, {"status"}); status != "True")

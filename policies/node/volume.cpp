@@ -15,24 +15,12 @@ std::uint32_t mode_of(const api::json::object& from, std::string_view name, std:
   return static_cast<std::uint32_t>(api::int_at(from, {name}, otherwise)) & 0777;
 }
 
-/// All members of a ConfigMap (data and binaryData) or a Secret (data) as bytes.
-std::map<std::string, std::string> payload_of(const api::object& from, bool secret) {
-  std::map<std::string, std::string> out;
-  auto add = [&](std::string_view member, bool encoded) {
-    auto* data = api::object_at(from.body(), {member});
-    if (!data) return;
-    for (auto& m : *data) {
-      auto* text = m.value().if_string();
-      if (!text) continue;
-      if (!encoded)
-        out.insert_or_assign(std::string(m.key()), std::string(*text));
-      else if (auto bytes = from_base64(*text))
-        out.insert_or_assign(std::string(m.key()), std::move(*bytes));
-    }
-  };
-  add("data", secret);
-  if (!secret) add("binaryData", true);
-  return out;
+/// One key of a ConfigMap (binaryData or data) or a Secret (data) as bytes.
+std::optional<std::string> bytes_of_key(const api::object& from, bool secret, std::string_view key) {
+  if (auto* encoded = api::find(from.body(), {secret ? "data" : "binaryData", key}); encoded && encoded->is_string())
+    return from_base64(encoded->get_string());
+  auto* text = secret ? nullptr : api::find(from.body(), {"data", key});
+  return text && text->is_string() ? std::optional(std::string(text->get_string())) : std::nullopt;
 }
 
 struct collector {
@@ -41,6 +29,25 @@ struct collector {
   const pod_facts& facts;
   const token_table& tokens;
   volume_files out;
+  std::size_t bytes_left;
+
+  or_text<void> add(std::string_view path, std::string bytes, std::uint32_t mode) {
+    const auto size = cost_of_file(path, bytes);
+    if (size > bytes_left)
+      return tl::unexpected(fmt::format("the files in the volumes of the pod exceed {} bytes", volume_content_max));
+    bytes_left -= size;
+    out[std::string(path)] = {std::move(bytes), mode};
+    return {};
+  }
+
+  or_text<void> all_keys(const api::object& from, bool secret, std::uint32_t mode) {
+    for (auto member : {"data", "binaryData"})
+      if (auto* data = api::object_at(from.body(), {member}))
+        for (auto& entry : *data)
+          if (auto bytes = bytes_of_key(from, secret, entry.key()))
+            if (auto done = add(entry.key(), std::move(*bytes), mode); !done) return done;
+    return {};
+  }
 
   or_text<void> keys(const api::json::object& from, bool secret, std::uint32_t mode) {
     // A secret volume calls its source secretName, a projection calls it name.
@@ -53,22 +60,19 @@ struct collector {
       if (optional) return {};
       return tl::unexpected(fmt::format("{} \"{}\" not found", secret ? "secret" : "configmap", name));
     }
-    auto payload = payload_of(*object, secret);
     auto* items = api::array_at(from, {"items"});
-    if (!items || items->empty()) {
-      for (auto& [key, bytes] : payload) out[key] = {bytes, mode};
-      return {};
-    }
+    if (!items || items->empty()) return all_keys(*object, secret, mode);
     for (auto& item : *items) {
       auto key = api::string_at(item, {"key"});
-      auto found = payload.find(std::string(key));
-      if (found == payload.end()) {
+      auto found = bytes_of_key(*object, secret, key);
+      if (!found) {
         if (optional) continue;
         return tl::unexpected(secret ? fmt::format("references non-existent secret key: {}", key)
                                      : fmt::format("configmap references non-existent config key: {}", key));
       }
-      auto* i = item.if_object();
-      out[std::string(api::string_at(item, {"path"}))] = {found->second, mode_of(*i, "mode", mode)};
+      if (auto done = add(api::string_at(item, {"path"}), std::move(*found), mode_of(item.as_object(), "mode", mode));
+          !done)
+        return done;
     }
     return {};
   }
@@ -90,7 +94,8 @@ struct collector {
                               api::string_at(*resource, {"divisor"}), facts);
       }
       if (!text) return tl::unexpected(text.error());
-      out[std::string(api::string_at(*item, {"path"}))] = {std::move(*text), mode_of(*item, "mode", mode)};
+      if (auto done = add(api::string_at(*item, {"path"}), std::move(*text), mode_of(*item, "mode", mode)); !done)
+        return done;
     }
     return {};
   }
@@ -155,8 +160,9 @@ api::time_point token_refresh_time(api::time_point issued, api::time_point expir
 }
 
 or_text<volume_files> volume_content(const api::object& pod, const api::json::object& volume,
-                                     const object_source& source, const pod_facts& facts, const token_table& tokens) {
-  collector c{pod, source, facts, tokens, {}};
+                                     const object_source& source, const pod_facts& facts, const token_table& tokens,
+                                     std::size_t bytes_max) {
+  collector c{pod, source, facts, tokens, {}, bytes_max};
   or_text<void> done;
   auto mode = [](const api::json::object& from) { return mode_of(from, "defaultMode", default_mode); };
   if (auto* m = api::object_at(volume, {"configMap"})) done = c.keys(*m, false, mode(*m));

@@ -32,11 +32,21 @@ using token_table = std::map<token_need, std::string>;
 /// When a token is fetched again: at 80 % of its life, or after a day less a quarter of an hour at most.
 [[nodiscard]] api::time_point token_refresh_time(api::time_point issued, api::time_point expires);
 
+/// Bytes of all configMap, secret, downwardAPI and projected volumes of a pod. They are held in memory while they are
+/// written, and a small pod can name one large key thousands of times.
+inline constexpr std::size_t volume_content_max = 128 << 20;
+/// How much of that limit one file uses.
+[[nodiscard]] inline std::size_t cost_of_file(std::string_view path, std::string_view bytes) {
+  constexpr std::size_t overhead = 256;
+  return path.size() + bytes.size() + overhead;
+}
+
 /// Content of a configMap, secret, downwardAPI or projected volume. The error is the text behind
 /// `MountVolume.SetUp failed for volume "v" : `.
 [[nodiscard]] or_text<volume_files> volume_content(const api::object& pod, const api::json::object& volume,
                                                    const object_source& source, const pod_facts& facts,
-                                                   const token_table& tokens);
+                                                   const token_table& tokens,
+                                                   std::size_t bytes_max = volume_content_max);
 
 /// Whether volume_content applies to it.
 [[nodiscard]] bool has_content(const api::json::object& volume);

@@ -78,6 +78,13 @@ private:
     return depth_bound_ <= limits_.depth_max;
   }
 
+  /// An insertion or a removal moves all later items of its list.
+  bool may_shift(std::size_t items) {
+    constexpr std::size_t shifted_max = 200'000'000;
+    shifted_ += items;
+    return shifted_ <= shifted_max;
+  }
+
   bool put(const tokens& path, json::value value) {
     if (path.empty()) {
       root_ = std::move(value);
@@ -92,7 +99,7 @@ private:
     auto* array = parent->if_array();
     if (!array) return false;
     auto at = path.back() == "-" ? array->size() : array_position(path.back(), array->size() + 1);
-    if (!at) return false;
+    if (!at || !may_shift(array->size() - *at)) return false;
     array->insert(array->begin() + static_cast<std::ptrdiff_t>(*at), std::move(value));
     return true;
   }
@@ -107,8 +114,9 @@ private:
     if (auto* object = parent->if_object()) return object->erase(path.back()) != 0;
     auto* array = parent->if_array();
     auto at = array ? array_position(path.back(), array->size()) : std::nullopt;
-    if (at) array->erase(array->begin() + static_cast<std::ptrdiff_t>(*at));
-    return at.has_value();
+    if (!at || !may_shift(array->size() - *at)) return false;
+    array->erase(array->begin() + static_cast<std::ptrdiff_t>(*at));
+    return true;
   }
 
   /// A missing member is added, as by the library that Kubernetes uses; the CSI snapshotter counts on it.
@@ -150,7 +158,7 @@ private:
   json::value root_;
   const json_patch_limits& limits_;
   std::size_t depth_bound_;
-  std::size_t copied_bytes_ = 0;
+  std::size_t copied_bytes_ = 0, shifted_ = 0;
   int closer_looks_ = 0;
 };
 

@@ -152,6 +152,10 @@ problem special_items(json::array& original, json::array& patch, std::string_vie
 }
 
 problem merge_list_objects(json::array& original, json::array patch, const merge_field& field) {
+  // Each merge into an item may rebuild the lists inside it.
+  constexpr int merges_max = 16;
+  std::unordered_map<std::size_t, int> merges;
+  const auto is_nested = [](auto& member) { return member.value().is_structured(); };
   auto index = index_of(original, field.merge_key);
   for (auto& item : patch) {
     auto& object = item.get_object();
@@ -160,6 +164,9 @@ problem merge_list_objects(json::array& original, json::array patch, const merge
     if (is_new) {
       clean(item);
       original.push_back(std::move(item));
+    } else if (std::ranges::any_of(object, is_nested) && ++merges[at->second] > merges_max) {
+      return bad(fmt::format("the patch has more than {} list items with {} {}; combine them into one", merges_max,
+                             field.merge_key, at->first));
     } else if (auto error = merge_objects(original[at->second].as_object(), std::move(object), field.child)) {
       return error;
     }

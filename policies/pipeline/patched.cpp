@@ -12,6 +12,7 @@
 #include "policies/schema/restore.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 
 namespace troupe::policies::pipeline {
 
@@ -36,10 +37,16 @@ void sort_merged(json::value& result, const json::value& patch) {
 }
 
 /// The same for the way of one operation of a JSON patch, whose last step is not entered.
-void sort_on_the_way(json::value& result, std::string_view pointer) {
+void sort_on_the_way(json::value& result, std::string_view pointer, std::set<const void*>& sorted) {
   auto way = patch::parse_pointer(pointer);
-  for (std::size_t steps = 0; way && steps < std::max<std::size_t>(way->size(), 1); ++steps)
-    if (auto* at = patch::resolve(result, *way, steps); at && at->is_object()) schema::sort_members(at->get_object());
+  for (std::size_t steps = 0; way && steps < std::max<std::size_t>(way->size(), 1); ++steps) {
+    auto* at = patch::resolve(result, *way, steps);
+    if (!at) return;
+    // The table of members identifies an object even after a sort has moved the object itself.
+    if (!at->is_object() || sorted.contains(at->get_object().begin())) continue;
+    schema::sort_members(at->get_object());
+    sorted.insert(at->get_object().begin());
+  }
 }
 
 api::status invalid_patch(std::string_view shown, std::string_view why) {
@@ -92,12 +99,13 @@ std::string shown_on_failure(std::string_view media_type, const api::object& bef
   if (auto ordered = schema::conform(whole, type)) whole = std::move(ordered->body);
   auto result = merged(media_type, whole, patch, type);
   if (!result) return {};
+  std::set<const void*> sorted;
   if (media_type == merge_patch_type)
     sort_merged(*result, patch);
   else
     for (auto& operation : patch.get_array())
       for (auto member : {"path", "from"})
-        sort_on_the_way(*result, api::string_at(operation, {member}));
+        sort_on_the_way(*result, api::string_at(operation, {member}), sorted);
   return json::serialize(*result);
 }
 

@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/printing/cells.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -17,8 +18,9 @@ const pod_status& pod(const row& r) {
 json::value readiness_gates(const row& r) {
   auto* gates = array_at(r.body, {"spec", "readinessGates"});
   if (!gates || gates->empty()) return "<none>";
+  const api::list_index conditions(array_at(r.body, {"status", "conditions"}), {"type"});
   auto met = std::ranges::count_if(*gates, [&](auto& gate) {
-    auto* c = condition(r.body, string_at(gate, {"conditionType"}));
+    auto* c = conditions.find(string_at(gate, {"conditionType"}));
     return c && string_at(*c, {"status"}) == "True";
   });
   return json::value(fmt::format("{}/{}", met, gates->size()));

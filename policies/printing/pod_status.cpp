@@ -1,4 +1,5 @@
 #include "policies/printing/pod_status.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/printing/cells.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -28,12 +29,6 @@ std::string terminated_word(const json::value& container) {
   if (auto signal = int_at(container, {"state", "terminated", "signal"}); signal != 0)
     return fmt::format("Signal:{}", signal);
   return fmt::format("ExitCode:{}", int_at(container, {"state", "terminated", "exitCode"}));
-}
-
-bool restartable(const json::array* containers, std::string_view name) {
-  return containers && std::ranges::any_of(*containers, [&](auto& c) {
-           return string_at(c, {"name"}) == name && string_at(c, {"restartPolicy"}) == "Always";
-         });
 }
 
 class summary {
@@ -69,10 +64,12 @@ private:
   bool walk_init_containers() {
     auto* statuses = array_at(pod_, {"status", "initContainerStatuses"});
     if (!statuses) return false;
+    const api::list_index declared(init_containers_, {"name"});
     for (std::size_t i = 0; i < statuses->size(); ++i) {
       auto& c = (*statuses)[i];
       restarts_.add(c);
-      bool stays = restartable(init_containers_, string_at(c, {"name"}));
+      auto* container = declared.find(string_at(c, {"name"}));
+      bool stays = container && string_at(*container, {"restartPolicy"}) == "Always";
       if (stays) stayers_.add(c);
       auto* ended = object_at(c, {"state", "terminated"});
       if (ended && int_at(*ended, {"exitCode"}) == 0) continue;

@@ -1,9 +1,17 @@
 #include "policies/scheduling/node_info.hpp"
 #include <algorithm>
+#include <iterator>
+#include <tuple>
+#include <utility>
 
 namespace troupe::policies::scheduling {
 
 namespace {
+
+/// The order of `node_info::ports_`.
+bool port_order(const host_port& a, const host_port& b) {
+  return std::tie(a.port, a.protocol, a.ip) < std::tie(b.port, b.protocol, b.ip);
+}
 
 std::string zone_of(const api::json::object& labels) {
   auto region = api::string_at(labels, {"topology.kubernetes.io/region"});
@@ -46,6 +54,7 @@ void node_info::add(const pod_ptr& pod) {
   requested_.add(pod->requests);
   scored_requested_.add(pod->scored_requests);
   ports_.insert(ports_.end(), pod->ports.begin(), pod->ports.end());
+  if (!pod->ports.empty()) std::ranges::sort(ports_, port_order);
 }
 
 void node_info::remove(const pod_info& pod) {
@@ -54,16 +63,18 @@ void node_info::remove(const pod_info& pod) {
   auto& known = *found->second; // The sums hold what was added, not what the caller has now.
   requested_.subtract(known.requests);
   scored_requested_.subtract(known.scored_requests);
-  for (auto& p : known.ports) {
-    auto at = std::find_if(ports_.begin(), ports_.end(),
-                           [&](auto& x) { return x.port == p.port && x.protocol == p.protocol && x.ip == p.ip; });
-    if (at != ports_.end()) ports_.erase(at);
+  if (!known.ports.empty()) {
+    auto gone = known.ports;
+    std::ranges::sort(gone, port_order);
+    const auto all = std::exchange(ports_, {});
+    std::ranges::set_difference(all, gone, std::back_inserter(ports_), port_order);
   }
   pods_.erase(found);
 }
 
 bool node_info::port_taken(const host_port& p) const noexcept {
-  return std::any_of(ports_.begin(), ports_.end(), [&](auto& x) { return x.conflicts(p); });
+  const auto same_number = std::ranges::equal_range(ports_, p.port, {}, &host_port::port);
+  return std::ranges::any_of(same_number, [&](auto& x) { return x.conflicts(p); });
 }
 
 bool node_info::offers_the_same(const node_info& o) const {

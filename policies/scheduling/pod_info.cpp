@@ -1,5 +1,7 @@
 #include "policies/scheduling/pod_info.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
+#include <map>
 
 namespace troupe::policies::scheduling {
 
@@ -37,16 +39,15 @@ node_term term_of(const value& v, std::int64_t weight) {
   auto* expressions = api::array_at(v, {"matchExpressions"});
   auto* fields = api::array_at(v, {"matchFields"});
   out.never = (!expressions || expressions->empty()) && (!fields || fields->empty());
-  if (expressions)
-    for (auto& e : *expressions) {
-      auto values = texts_at(e, "values");
-      std::sort(values.begin(), values.end());
-      values.erase(std::unique(values.begin(), values.end()), values.end());
-      if (auto o = operator_of(api::string_at(e, {"operator"})))
-        out.labels.add({text_at(e, "key"), *o, values});
-      else
-        out.never = true;
-    }
+  // In the order of their keys, each requirement is appended instead of inserted.
+  std::multimap<std::string_view, const value*> by_key;
+  for (auto& e : api::list_at(v, {"matchExpressions"}))
+    by_key.emplace(api::string_at(e, {"key"}), &e);
+  for (auto& [key, e] : by_key)
+    if (auto o = operator_of(api::string_at(*e, {"operator"})))
+      out.labels.add({std::string(key), *o, texts_at(*e, "values")});
+    else
+      out.never = true;
   if (fields)
     for (auto& f : *fields) {
       auto o = api::string_at(f, {"operator"});

@@ -1,13 +1,27 @@
 #include "policies/scheduling/resource_amounts.hpp"
 #include "policies/api/quantity.hpp"
 #include <algorithm>
+#include <functional>
 
 namespace troupe::policies::scheduling {
 
 namespace {
 
-auto place_of(std::vector<std::pair<std::string, std::int64_t>>& scalars, std::string_view name) {
+auto place_of(auto& scalars, std::string_view name) {
   return std::lower_bound(scalars.begin(), scalars.end(), name, [](auto& s, auto n) { return s.first < n; });
+}
+
+/// Sets each amount of `to` that `from` has to `operation(own, other)`. New names are merged in at once.
+void combine(decltype(resource_amounts::scalars)& to, const decltype(resource_amounts::scalars)& from, auto operation) {
+  decltype(resource_amounts::scalars) added;
+  for (auto& [name, amount] : from)
+    if (auto at = place_of(to, name); at != to.end() && at->first == name)
+      at->second = operation(at->second, amount);
+    else
+      added.emplace_back(name, operation(std::int64_t{0}, amount));
+  if (added.empty()) return;
+  const auto middle = to.insert(to.end(), added.begin(), added.end());
+  std::inplace_merge(to.begin(), middle, to.end());
 }
 
 api::quantity quantity_of(const api::json::value& v) {
@@ -43,15 +57,15 @@ resource_amounts resource_amounts::from_list(const api::json::object* list) {
     else if (name == "pods")
       r.pods = q.value();
     else
-      r.set_scalar(name, q.value());
+      r.scalars.emplace_back(name, q.value());
   }
+  std::ranges::sort(r.scalars);
   return r;
 }
 
 std::int64_t resource_amounts::scalar(std::string_view name) const noexcept {
-  for (auto& [n, amount] : scalars)
-    if (n == name) return amount;
-  return 0;
+  const auto at = place_of(scalars, name);
+  return at != scalars.end() && at->first == name ? at->second : 0;
 }
 
 void resource_amounts::set_scalar(std::string_view name, std::int64_t amount) {
@@ -67,8 +81,7 @@ void resource_amounts::add(const resource_amounts& o) {
   memory += o.memory;
   ephemeral_storage += o.ephemeral_storage;
   pods += o.pods;
-  for (auto& [name, amount] : o.scalars)
-    set_scalar(name, scalar(name) + amount);
+  combine(scalars, o.scalars, std::plus());
 }
 
 void resource_amounts::subtract(const resource_amounts& o) {
@@ -76,8 +89,7 @@ void resource_amounts::subtract(const resource_amounts& o) {
   memory -= o.memory;
   ephemeral_storage -= o.ephemeral_storage;
   pods -= o.pods;
-  for (auto& [name, amount] : o.scalars)
-    set_scalar(name, scalar(name) - amount);
+  combine(scalars, o.scalars, std::minus());
 }
 
 void resource_amounts::raise_to(const resource_amounts& o) {
@@ -85,8 +97,7 @@ void resource_amounts::raise_to(const resource_amounts& o) {
   memory = std::max(memory, o.memory);
   ephemeral_storage = std::max(ephemeral_storage, o.ephemeral_storage);
   pods = std::max(pods, o.pods);
-  for (auto& [name, amount] : o.scalars)
-    set_scalar(name, std::max(scalar(name), amount));
+  combine(scalars, o.scalars, std::ranges::max);
 }
 
 resource_amounts pod_requests(const api::json::object& spec, missing_requests missing) {

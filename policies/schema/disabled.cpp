@@ -2,6 +2,8 @@
 #include "policies/schema/embedded_tables.hpp"
 #include "policies/schema/registry.hpp"
 #include <unordered_map>
+#include <unordered_set>
+#include <utility>
 #include <vector>
 
 namespace troupe::policies::schema {
@@ -68,20 +70,17 @@ template <class Object, class Act> void visit(Object& object, const type_info* t
     if (auto* value = object.if_contains(field->name)) visit_value(*value, field->value, act);
 }
 
-bool uses(const json::object& body, const type_info* type, const field_info& wanted) {
-  bool found = false;
-  auto look = [&](const json::object&, const field_info& field) { found |= &field == &wanted; };
-  visit(body, type, look);
-  return found;
-}
-
 } // namespace
 
 void drop_disabled(const api::group_version_kind& kind, json::object& body, const json::object* old) {
   auto* type = registry::builtin().type(kind);
   if (!type || !below(type)) return;
+  std::unordered_set<const field_info*> in_use;
+  auto note = [&](const json::object&, const field_info& field) { in_use.insert(&field); };
+  bool noted = !old;
   auto drop = [&](json::object& object, const field_info& field) {
-    if (!old || !uses(*old, type, field)) object.erase(field.name);
+    if (!std::exchange(noted, true)) visit(*old, type, note);
+    if (!in_use.contains(&field)) object.erase(field.name);
   };
   visit(body, type, drop);
 }

@@ -1,14 +1,16 @@
+#include "policies/api/list_at.hpp"
 #include "policies/strategy/kinds.hpp"
 #include <algorithm>
+#include <set>
 
 /// Devices and claims for them.
 namespace troupe::policies::strategy {
 
 namespace {
 
-bool same_device(const json::value& a, const json::value& b) {
-  return std::ranges::all_of(std::initializer_list<std::string_view>{"driver", "pool", "device", "shareID"},
-                             [&](auto name) { return api::string_at(a, {name}) == api::string_at(b, {name}); });
+auto device_identity(const json::value& device) {
+  return std::tuple(api::string_at(device, {"driver"}), api::string_at(device, {"pool"}),
+                    api::string_at(device, {"device"}), api::string_at(device, {"shareID"}));
 }
 
 } // namespace
@@ -19,11 +21,12 @@ void update_resource_claim(std::string_view subresource, json::object& body, con
   auto* devices = status ? api::array_at(*status, {"devices"}) : nullptr;
   if (!devices) return;
   // What a driver said of a device means nothing once the device is given back.
-  auto* allocated = api::array_at(*status, {"allocation", "devices", "results"});
+  std::set<decltype(device_identity({}))> allocated;
+  for (auto& result : api::list_at(*status, {"allocation", "devices", "results"}))
+    allocated.insert(device_identity(result));
   json::array kept;
   for (auto& device : *devices)
-    if (allocated && std::ranges::any_of(*allocated, [&](auto& one) { return same_device(one, device); }))
-      kept.push_back(device);
+    if (allocated.contains(device_identity(device))) kept.push_back(device);
   if (kept.size() == devices->size()) return;
   auto& own = body["status"].get_object();
   if (kept.empty())

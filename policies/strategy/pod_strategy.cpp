@@ -6,6 +6,12 @@ namespace troupe::policies::strategy {
 
 namespace {
 
+/// Validation rejects a longer label value, but only after it would have been copied for every mention of its key.
+bool is_short(const json::value& label) {
+  constexpr std::size_t label_bytes_max = 63;
+  return label.is_string() && label.get_string().size() <= label_bytes_max;
+}
+
 /// A term that names label keys selects pods with (or without) this pod's values of them.
 void merge_label_keys(json::object& term, const json::object& labels) {
   if (!term.contains("labelSelector") || !term["labelSelector"].is_object()) return;
@@ -15,7 +21,7 @@ void merge_label_keys(json::object& term, const json::object& labels) {
     json::array added;
     for (auto& key : *keys)
       if (auto* name = key.if_string())
-        if (auto* value = labels.if_contains(*name))
+        if (auto* value = labels.if_contains(*name); value && is_short(*value))
           added.push_back(json::object{{"key", *name}, {"operator", operation}, {"values", json::array{*value}}});
     auto& selector = term["labelSelector"].get_object();
     if (added.empty()) continue;
@@ -57,18 +63,18 @@ void keep_observed_generations(json::object& status, const json::object& old) {
   auto* conditions = status.if_contains("conditions");
   auto* before = api::array_at(old, {"status", "conditions"});
   if (!conditions || !conditions->is_array() || !before) return;
-  std::map<std::string_view, std::size_t> taken;
+  std::multimap<std::string_view, const json::value*> by_type;
+  for (auto& other : *before) by_type.emplace(api::string_at(other, {"type"}), &other);
   for (auto& condition : conditions->get_array()) {
     auto* object = condition.if_object();
     if (!object) continue;
     auto type = api::string_at(*object, {"type"});
     // Types may repeat: the second one of now follows the second one of before.
-    std::size_t skip = taken[type]++;
-    for (auto& other : *before) {
-      if (api::string_at(other, {"type"}) != type || skip-- > 0) continue;
-      if (auto* seen = api::find(other, {name}); seen && api::int_at(*object, {name}) == 0) (*object)[name] = *seen;
-      break;
-    }
+    const auto other = by_type.lower_bound(type);
+    if (other == by_type.end() || other->first != type) continue;
+    if (auto* seen = api::find(*other->second, {name}); seen && api::int_at(*object, {name}) == 0)
+      (*object)[name] = *seen;
+    by_type.erase(other);
   }
 }
 

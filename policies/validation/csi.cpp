@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/validation/device.hpp"
 #include "policies/validation/kinds.hpp"
@@ -99,12 +100,12 @@ void check_csi_node_update(report& out, const json::object& body, const json::ob
     rest.erase("allocatable");
     return json::value(std::move(rest));
   };
+  const api::list_index drivers(api::array_at(spec_of(body), {"drivers"}), {"name"});
   for_each(api::array_at(spec_of(old), {"drivers"}), [&](std::size_t, const json::object& before) {
-    for_each(api::array_at(spec_of(body), {"drivers"}), [&](std::size_t, const json::object& driver) {
-      if (api::string_at(driver, {"name"}) != api::string_at(before, {"name"})) return;
-      auto now = lasting(driver), was = lasting(before);
-      check_immutable(out, spec_at / "drivers", &now, &was);
-    });
+    auto* driver = drivers.find(api::string_at(before, {"name"}));
+    if (!driver || out.full()) return;
+    auto now = lasting(*driver), was = lasting(before);
+    check_immutable(out, spec_at / "drivers", &now, &was);
   });
 }
 

@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/validation/pod_spec.hpp"
 #include <algorithm>
@@ -166,6 +167,7 @@ void check_resource_reference(report& out, const field_path& at, const json::obj
 }
 
 void check_variable_files(report& out, const field_path& at, const json::object& spec) {
+  const api::list_index volumes(api::array_at(spec, {"volumes"}), {"name"});
   for (auto list : {"initContainers", "containers", "ephemeralContainers"})
     for_each(api::array_at(spec, {list}), [&](std::size_t i, const json::object& container) {
       auto list_at = at / list;
@@ -175,10 +177,7 @@ void check_variable_files(report& out, const field_path& at, const json::object&
         auto* reference = api::object_at(variable, {"valueFrom", "fileKeyRef"});
         if (!reference) return;
         auto name = api::string_at(*reference, {"volumeName"});
-        const json::object* volume = nullptr;
-        for_each(api::array_at(spec, {"volumes"}), [&](std::size_t, const json::object& v) {
-          if (api::string_at(v, {"name"}) == name) volume = &v;
-        });
+        const auto* volume = volumes.find(name);
         auto variable_at = variables[k];
         auto entry = variable_at / "valueFrom.fileKeyRef.volumeName";
         if (!volume)

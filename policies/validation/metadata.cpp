@@ -1,4 +1,5 @@
 #include "policies/validation/metadata.hpp"
+#include "policies/api/list_index.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <vector>
@@ -31,7 +32,7 @@ void check_owners(report& out, const json::array* owners) {
     auto name = fmt::format("{}/{}", api::string_at(owner, {"kind"}), api::string_at(owner, {"name"}));
     if (controller.empty())
       controller = name;
-    else
+    else if (!out.full())
       out.invalid_shown(
           at, json::serialize(*owners),
           fmt::format("Only one reference can have Controller set to true. Found \"true\" in references for {} and {}",
@@ -83,11 +84,10 @@ void check_collections(report& out, const json::object& metadata) {
 }
 
 void check_no_new_finalizers(report& out, const json::object& metadata, const json::object& old) {
-  std::vector<std::string_view> before, added;
-  for_each_string(api::array_at(old, {"finalizers"}),
-                  [&](std::size_t, std::string_view name) { before.push_back(name); });
+  const auto before = api::string_set(api::array_at(old, {"finalizers"}));
+  std::vector<std::string_view> added;
   for_each_string(api::array_at(metadata, {"finalizers"}), [&](std::size_t, std::string_view name) {
-    if (std::find(before.begin(), before.end(), name) == before.end()) added.push_back(name);
+    if (!before.contains(name)) added.push_back(name);
   });
   if (added.empty()) return;
   std::sort(added.begin(), added.end());

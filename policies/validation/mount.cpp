@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/validation/pod_spec.hpp"
 #include <map>
 #include <set>
@@ -6,21 +7,11 @@ namespace troupe::policies::validation {
 
 namespace {
 
-using paths_by_name = std::map<std::string_view, std::string_view>;
-
-paths_by_name paths_of(const json::object& container, std::string_view list, std::string_view path) {
-  paths_by_name out;
-  for_each(api::array_at(container, {list}), [&](std::size_t, const json::object& entry) {
-    out[api::string_at(entry, {"name"})] = api::string_at(entry, {path});
-  });
-  return out;
-}
-
-bool has_path(const paths_by_name& paths, std::string_view path) {
-  for (auto& [name, used] : paths)
-    if (used == path) return true;
-  return false;
-}
+/// The mounts or the devices of a container.
+struct volume_uses {
+  volume_uses(const json::array* list, std::string_view path) : by_name(list, {"name"}), by_path(list, {path}) {}
+  api::list_index by_name, by_path;
+};
 
 void check_sub_paths(report& out, const field_path& list, const field_path& at, const json::object& mount) {
   auto path = api::string_at(mount, {"subPath"}), expression = api::string_at(mount, {"subPathExpr"});
@@ -51,7 +42,7 @@ void check_modes(report& out, const field_path& list, const json::object& mount,
 }
 
 void check_device(report& out, const field_path& at, const json::object& device, const pod_view& pod,
-                  const paths_by_name& mounts) {
+                  const volume_uses& mounts) {
   auto name = api::string_at(device, {"name"}), path = api::string_at(device, {"devicePath"});
   if (name.empty()) out.required(at / "name");
   auto volume = pod.volumes.find(name);
@@ -65,8 +56,9 @@ void check_device(report& out, const field_path& at, const json::object& device,
   report backsteps(steps);
   check_no_backsteps(backsteps, at, path);
   if (!steps.empty()) out.invalid(at / "devicePath", path, "can not contain backsteps ('..')");
-  if (mounts.contains(name)) out.invalid(at / "name", name, "must not already exist in volumeMounts");
-  if (has_path(mounts, path)) out.invalid(at / "devicePath", path, "must not already exist as a path in volumeMounts");
+  if (mounts.by_name.find(name)) out.invalid(at / "name", name, "must not already exist in volumeMounts");
+  if (mounts.by_path.find(path))
+    out.invalid(at / "devicePath", path, "must not already exist as a path in volumeMounts");
 }
 
 } // namespace
@@ -75,8 +67,7 @@ void check_mounts(report& out, const field_path& container, const json::object& 
   auto list = container / "volumeMounts", devices_at = container / "volumeDevices";
   auto *mounts = api::array_at(spec, {"volumeMounts"}), *devices = api::array_at(spec, {"volumeDevices"});
   if (!mounts && !devices) return;
-  auto device_paths = paths_of(spec, "volumeDevices", "devicePath"),
-       mount_paths = paths_of(spec, "volumeMounts", "mountPath");
+  const volume_uses as_device(devices, "devicePath"), as_mount(mounts, "mountPath");
   bool privileged = api::bool_at(spec, {"securityContext", "privileged"});
   std::set<std::string_view> points;
   for_each(mounts, [&](std::size_t i, const json::object& mount) {
@@ -87,8 +78,8 @@ void check_mounts(report& out, const field_path& container, const json::object& 
     if (volume == pod.volumes.end()) out.not_found(at / "name", name);
     if (path.empty()) out.required(at / "mountPath");
     if (!points.insert(path).second) out.invalid(at / "mountPath", path, "must be unique");
-    if (device_paths.contains(name)) out.invalid(at / "name", name, "must not already exist in volumeDevices");
-    if (has_path(device_paths, path))
+    if (as_device.by_name.find(name)) out.invalid(at / "name", name, "must not already exist in volumeDevices");
+    if (as_device.by_path.find(path))
       out.invalid(at / "mountPath", path, "must not already exist as a path in volumeDevices");
     check_sub_paths(out, list, at, mount);
     check_modes(out, list, mount, privileged);
@@ -99,7 +90,7 @@ void check_mounts(report& out, const field_path& container, const json::object& 
     auto name = api::string_at(device, {"name"}), path = api::string_at(device, {"devicePath"});
     if (!name.empty() && !names.insert(name).second) out.invalid(at / "name", name, "must be unique");
     if (!paths.insert(path).second) out.invalid(at / "devicePath", path, "must be unique");
-    check_device(out, at, device, pod, mount_paths);
+    check_device(out, at, device, pod, as_mount);
   });
 }
 

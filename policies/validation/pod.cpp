@@ -1,3 +1,5 @@
+#include "policies/api/list_at.hpp"
+#include "policies/api/list_index.hpp"
 #include "policies/validation/kinds.hpp"
 #include "policies/validation/metadata.hpp"
 #include "policies/validation/pod_spec.hpp"
@@ -26,6 +28,15 @@ void check_pod_annotations(report& out, const json::object& body) {
   bool padded = value.size() > 1 && (value[0] == '0' || value.starts_with("-0"));
   if (error != std::errc{} || end != value.data() + value.size() || padded)
     out.invalid(annotations_at.key(cost), value, "must be a 32bit integer");
+}
+
+/// Kubernetes has no such limit. Every container that starts or exits rewrites the status of all the others.
+void check_container_count(report& out, const field_path& at, const json::object& spec) {
+  constexpr std::size_t containers_max = 1000;
+  std::size_t count = 0;
+  for (auto list : {"initContainers", "containers", "ephemeralContainers"})
+    count += api::list_at(spec, {list}).size();
+  if (count > containers_max) out.too_many(at, count, containers_max);
 }
 
 bool padded(std::string_view text) {
@@ -71,6 +82,7 @@ void check_pod(report& out, const json::object& body) {
 }
 
 void check_pod_create(report& out, const json::object& body) {
+  if (auto* spec = api::object_at(body, {"spec"})) check_container_count(out, spec_at / "containers", *spec);
   if (auto* containers = api::array_at(body, {"spec", "ephemeralContainers"}); containers && !containers->empty())
     out.forbidden(spec_at / "ephemeralContainers", "cannot be set on create");
   auto* gates = api::array_at(body, {"spec", "schedulingGates"});
@@ -99,13 +111,11 @@ api::field_errors validate_ephemeral_containers(const json::object& pod, const j
                                  {*spec, check_volumes(volumes, at, api::array_at(*spec, {"volumes"}), metadata), 0});
   if (api::find(pod, {"metadata", "annotations", "kubernetes.io/config.mirror"}))
     out.forbidden(field_path(), "static pods do not support ephemeral containers");
-  auto* now = api::array_at(*spec, {"ephemeralContainers"});
+  check_container_count(out, at, *spec);
+  const api::list_index now(api::array_at(*spec, {"ephemeralContainers"}), {"name"});
   for_each(api::array_at(old, {"spec", "ephemeralContainers"}), [&](std::size_t, const json::object& before) {
     auto name = api::string_at(before, {"name"});
-    const json::object* found = nullptr;
-    for_each(now, [&](std::size_t, const json::object& c) {
-      if (api::string_at(c, {"name"}) == name) found = &c;
-    });
+    const auto* found = now.find(name);
     if (!found)
       out.forbidden(at, "existing ephemeral containers \"" + std::string(name) + "\" may not be removed\n");
     else if (!api::semantically_equal(*found, before))

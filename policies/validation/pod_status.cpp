@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/validation/kinds.hpp"
 #include "policies/validation/metadata.hpp"
 #include <algorithm>
@@ -46,23 +47,21 @@ void check_transitions(report& out, const json::object& body, const json::object
   auto* spec = api::object_at(old, {"spec"});
   if (!spec || (!containers.empty() && may_restart_all(*spec))) return;
   auto at = status_at / statuses;
-  auto* now = api::array_at(body, {"status", statuses});
+  const api::list_index declared(containers.empty() ? nullptr : api::array_at(*spec, {containers}), {"name"});
+  std::unordered_set<std::string_view> not_terminated;
+  for_each(api::array_at(body, {"status", statuses}), [&](std::size_t, const json::object& status) {
+    if (!api::object_at(status, {"state", "terminated"})) not_terminated.insert(api::string_at(status, {"name"}));
+  });
   for_each(api::array_at(old, {"status", statuses}), [&](std::size_t i, const json::object& before) {
     auto* ended = api::object_at(before, {"state", "terminated"});
     if (!ended) return;
     auto name = api::string_at(before, {"name"});
-    bool allowed = false;
-    for_each(containers.empty() ? nullptr : api::array_at(*spec, {containers}), [&](std::size_t,
-                                                                                    const json::object& container) {
-      if (api::string_at(container, {"name"}) == name)
-        allowed = restarts(container, api::string_at(*spec, {"restartPolicy"}), api::int_at(*ended, {"exitCode"}));
-    });
-    if (allowed) return;
-    for_each(now, [&](std::size_t, const json::object& status) {
-      auto entry = at[i];
-      if (api::string_at(status, {"name"}) == name && !api::object_at(status, {"state", "terminated"}))
-        out.forbidden(entry / "state", "may not be transitioned to non-terminated state");
-    });
+    auto* container = declared.find(name);
+    if (container && restarts(*container, api::string_at(*spec, {"restartPolicy"}), api::int_at(*ended, {"exitCode"})))
+      return;
+    auto entry = at[i];
+    if (not_terminated.contains(name))
+      out.forbidden(entry / "state", "may not be transitioned to non-terminated state");
   });
 }
 

@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/validation/kinds.hpp"
 #include "policies/validation/pod_spec.hpp"
 #include <algorithm>
@@ -48,31 +49,24 @@ bool check_deadline(report& out, const json::object& spec, const json::object& o
 
 void check_added_tolerations(report& out, const json::object& spec, const json::object& old) {
   auto at = spec_at / "tolerations";
-  auto *now = api::array_at(spec, {"tolerations"}), *before = api::array_at(old, {"tolerations"});
+  const auto identity = [](json::object toleration) {
+    toleration.erase("tolerationSeconds");
+    return api::semantic_key(std::move(toleration));
+  };
+  std::unordered_set<std::string> now;
+  for_each(api::array_at(spec, {"tolerations"}), [&](std::size_t, auto& each) { now.insert(identity(each)); });
   bool kept = true;
-  for_each(before, [&](std::size_t, const json::object& toleration) {
-    auto bare = toleration;
-    bare.erase("tolerationSeconds");
-    bool found = false;
-    for_each(now, [&](std::size_t, const json::object& candidate) {
-      auto other = candidate;
-      other.erase("tolerationSeconds");
-      found |= api::semantically_equal(bare, other);
-    });
-    kept &= found;
-  });
-  if (!kept) return out.forbidden(at, "existing toleration can not be modified except its tolerationSeconds");
+  for_each(api::array_at(old, {"tolerations"}), [&](std::size_t, auto& each) { kept &= now.contains(identity(each)); });
+  if (!kept) out.forbidden(at, "existing toleration can not be modified except its tolerationSeconds");
 }
 
 void check_removed_gates(report& out, const json::object& spec, const json::object& old) {
   auto at = spec_at / "schedulingGates";
-  auto* before = api::array_at(old, {"schedulingGates"});
+  const api::list_index before(api::array_at(old, {"schedulingGates"}), {"name"});
   for_each(api::array_at(spec, {"schedulingGates"}), [&](std::size_t i, const json::object& gate) {
     auto name = api::string_at(gate, {"name"});
-    bool known = false;
-    for_each(before, [&](std::size_t, const json::object& other) { known |= api::string_at(other, {"name"}) == name; });
     auto entry = at[i];
-    if (!known)
+    if (!before.find(name))
       out.forbidden(entry / "name", fmt::format("only deletion is allowed, but found new scheduling gate '{}'", name));
   });
 }
@@ -114,15 +108,14 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
                         "no additions/deletions to non-empty NodeSelectorTerms list are allowed");
     else
       for (std::size_t i = 0; i < terms->size(); ++i)
-        for (auto list : {"matchExpressions", "matchFields"})
+        for (auto list : {"matchExpressions", "matchFields"}) {
+          const auto all = api::semantic_set(api::array_at((*terms)[i], {list}));
           for_each(api::array_at((*old_terms)[i], {list}), [&](std::size_t, const json::object& wanted) {
-            auto* all = api::array_at((*terms)[i], {list});
-            bool kept = all && std::any_of(all->begin(), all->end(),
-                                           [&](const json::value& v) { return api::semantically_equal(v, wanted); });
-            if (!kept)
+            if (!out.full() && !all.contains(api::semantic_key(wanted)))
               out.invalid_shown(terms_at[i], json::serialize((*terms)[i]),
                                 "only additions are allowed (no mutations or deletions)");
           });
+        }
   }
   auto* affinity = api::object_at(old, {"affinity", "nodeAffinity"});
   if (affinity)

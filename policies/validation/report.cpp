@@ -100,15 +100,24 @@ std::string difference_of(std::string_view type, const json::value& before, cons
 }
 
 bool report::was_there(std::string_view text) const {
-  auto find = [&](auto& self, const json::value& in) -> bool {
-    if (auto* own = in.if_string()) return *own == text;
+  auto collect = [&](auto& self, const json::value& in) -> void {
+    if (auto* own = in.if_string()) old_strings_.emplace(*own);
     if (auto* list = in.if_array())
-      return std::any_of(list->begin(), list->end(), [&](const json::value& v) { return self(self, v); });
+      for (auto& item : *list)
+        self(self, item);
     if (auto* object = in.if_object())
-      return std::any_of(object->begin(), object->end(), [&](auto& member) { return self(self, member.value()); });
-    return false;
+      for (auto& member : *object)
+        self(self, member.value());
   };
-  return old_ && std::any_of(old_->begin(), old_->end(), [&](auto& member) { return find(find, member.value()); });
+  if (old_ && old_strings_.empty())
+    for (auto& member : *old_)
+      collect(collect, member.value());
+  return old_strings_.contains(text);
+}
+
+bool report::full() const noexcept {
+  constexpr std::size_t errors_max = 1000, bytes_max = 1 << 20;
+  return !out_.empty() && (out_.size() >= errors_max || bytes_ >= bytes_max);
 }
 
 void report::invalid_if_new(const field_path& at, std::string_view value, const messages& details) {
@@ -116,20 +125,25 @@ void report::invalid_if_new(const field_path& at, std::string_view value, const 
 }
 
 void report::add_shown(field_error_type type, const field_path& at, std::string value, std::string_view detail) {
+  if (full()) {
+    ++omitted_;
+    return;
+  }
   out_.push_back({type, at.text(), std::move(value), std::string(detail)});
+  bytes_ += out_.back().field.size() + out_.back().value.size() + detail.size();
 }
 
 void report::required(const field_path& at, std::string_view detail) {
   add_shown(field_error_type::required, at, {}, detail);
 }
 void report::invalid(const field_path& at, std::string_view value, std::string_view detail) {
-  add_shown(field_error_type::invalid, at, shown(value), detail);
+  add_shown(field_error_type::invalid, at, full() ? std::string() : shown(value), detail);
 }
 void report::invalid(const field_path& at, std::int64_t value, std::string_view detail) {
   add_shown(field_error_type::invalid, at, std::to_string(value), detail);
 }
 void report::invalid(const field_path& at, const json::value* value, std::string_view detail) {
-  add_shown(field_error_type::invalid, at, shown(value), detail);
+  add_shown(field_error_type::invalid, at, full() ? std::string() : shown(value), detail);
 }
 void report::invalid(const field_path& at, std::string_view value, const messages& details) {
   for (auto& detail : details)

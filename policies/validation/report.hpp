@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 
 namespace troupe::policies::validation {
 
@@ -58,12 +59,17 @@ public:
   void too_long(const field_path& at, std::size_t bytes_max);
   void too_many(const field_path& at, std::size_t actual, std::size_t count_max);
 
-  [[nodiscard]] std::size_t size() const noexcept { return out_.size(); }
+  /// Whether further errors are only counted: the report has 1,000 of them, or 1 MiB of text. Check it before you
+  /// serialize a whole list for an error about one of its items.
+  [[nodiscard]] bool full() const noexcept;
+  [[nodiscard]] std::size_t size() const noexcept { return out_.size() + omitted_; }
   [[nodiscard]] bool empty() const noexcept { return out_.empty(); }
 
 private:
   api::field_errors& out_;
   const json::object* old_;
+  std::size_t bytes_ = 0, omitted_ = 0;
+  mutable std::unordered_set<std::string_view> old_strings_; ///< filled by the first `was_there`
 };
 
 inline constexpr std::string_view not_negative = "must be greater than or equal to 0";

@@ -140,7 +140,7 @@ void check_escalation(report& out, const field_path& at, const json::object& con
   if (api::bool_at(context, {"privileged"}))
     out.invalid_shown(at, shown_context, "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
   for_each_string(api::array_at(context, {"capabilities", "add"}), [&](std::size_t, std::string_view capability) {
-    if (capability == "CAP_SYS_ADMIN")
+    if (capability == "CAP_SYS_ADMIN" && !out.full())
       out.invalid_shown(at, shown_context,
                         "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN");
   });

@@ -1,5 +1,6 @@
 #include "policies/api/time.hpp"
 #include "policies/validation/metadata.hpp"
+#include <unordered_set>
 #include <vector>
 
 namespace troupe::policies::validation {
@@ -70,12 +71,11 @@ void check_label_selector(report& out, const field_path& at, const json::object*
 }
 
 void check_conditions(report& out, const field_path& at, const json::array* conditions) {
-  std::vector<std::string_view> seen;
+  std::unordered_set<std::string_view> seen;
   for_each(conditions, [&](std::size_t i, const json::object& condition) {
     auto entry = at[i];
     auto type = api::string_at(condition, {"type"});
-    if (std::find(seen.begin(), seen.end(), type) != seen.end()) out.duplicate(entry / "type", type);
-    seen.push_back(type);
+    if (!seen.insert(type).second) out.duplicate(entry / "type", type);
     check_condition(out, entry, condition);
   });
 }

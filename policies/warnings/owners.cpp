@@ -1,3 +1,4 @@
+#include "policies/api/list_index.hpp"
 #include "policies/warnings/warnings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -12,9 +13,10 @@ std::string drop_double_owners(json::object& body) {
   auto* owners = found ? found->if_array() : nullptr;
   if (!owners || owners->size() < 2) return {};
   json::array kept;
+  std::unordered_set<std::string> seen;
   std::string doubles;
   for (auto& owner : *owners) {
-    if (std::none_of(kept.begin(), kept.end(), [&](auto& k) { return api::semantically_equal(k, owner); })) {
+    if (seen.insert(api::semantic_key(owner)).second) {
       kept.push_back(std::move(owner));
       continue;
     }

@@ -2,6 +2,7 @@
 #include <array>
 #include <fmt/format.h>
 #include <optional>
+#include <unordered_set>
 #include <utility>
 
 namespace troupe::policies::warnings {
@@ -72,26 +73,21 @@ void about_pod_affinity(texts& out, const field_path& at, const json::object& af
 
 void about_doubles(texts& out, const field_path& at, const json::array* list, std::string_view name,
                    std::string_view what) {
-  if (!list) return;
+  std::unordered_set<std::string_view> seen;
   for_each(list, [&](std::size_t i, const json::object& entry) {
     auto value = api::string_at(entry, {name});
-    for (std::size_t k = 0; k < i; ++k)
-      if (api::string_at((*list)[k], {name}) == value) {
-        auto one = at[i];
-        return say(out, one / name, fmt::format("duplicate {} \"{}\"", what, value));
-      }
+    auto one = at[i];
+    if (!seen.insert(value).second) say(out, one / name, fmt::format("duplicate {} \"{}\"", what, value));
   });
 }
 
 /// A variable that comes twice hides the earlier one, unless it is made from it.
 void about_environment(texts& out, const field_path& container, const json::array& variables) {
   auto at = container / "env";
+  std::unordered_set<std::string_view> seen;
   for_each(&variables, [&](std::size_t i, const json::object& variable) {
     auto name = api::string_at(variable, {"name"});
-    bool again = false;
-    for (std::size_t k = 0; k < i && !again; ++k)
-      again = api::string_at(variables[k], {"name"}) == name;
-    if (!again) return;
+    if (seen.insert(name).second) return;
     auto value = api::string_at(variable, {"value"});
     auto reference = fmt::format("$({})", name);
     if (!validation::absent(variable, "valueFrom") || value == reference || value.find(reference) == value.npos)

@@ -1,5 +1,6 @@
 #include "policies/warnings/parts.hpp"
 #include <fmt/format.h>
+#include <map>
 #include <vector>
 
 namespace troupe::policies::warnings {
@@ -37,23 +38,24 @@ void about_ports(texts& out, const field_path& spec_at, const json::object& spec
                      api::string_at(p, {"hostIP"}), api::int_at(p, {"containerPort"}), api::int_at(p, {"hostPort"})});
     });
   });
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    auto& p = all[i];
+  // A response has room for few warnings, so a port is compared only with the first ports of the same number.
+  constexpr std::size_t compared_max = 16;
+  std::map<std::pair<std::int64_t, std::string_view>, std::vector<const declared_port*>> by_number;
+  for (auto& p : all) {
     if (!p.host_ip.empty() && p.host_number == 0)
       out.push_back(fmt::format("{}: hostIP set without hostPort: {}", p.at, p.go_text()));
-    for (std::size_t k = 0; k < i; ++k)
-      if (all[k].number == p.number && all[k].protocol == p.protocol)
-        if (auto what = overlap(p, all[k]); !what.empty())
-          out.push_back(fmt::format("{}: {} with {}", p.at, what, all[k].at));
+    auto& earlier = by_number[{p.number, p.protocol}];
+    for (auto* other : earlier)
+      if (auto what = overlap(p, *other); !what.empty())
+        out.push_back(fmt::format("{}: {} with {}", p.at, what, other->at));
+    if (earlier.size() < compared_max) earlier.push_back(&p);
   }
-  for (std::size_t i = 0; i < all.size(); ++i)
-    for (std::size_t k = 0; k < i; ++k) {
-      if (all[i].name.empty() || all[k].name != all[i].name) continue;
-      out.push_back(fmt::format("{}: duplicate port name \"{}\" with {}, services and probes that select ports by name "
-                                "will use {}",
-                                all[i].at, all[i].name, all[k].at, all[k].at));
-      break;
-    }
+  std::map<std::string_view, std::string_view> first_with_name;
+  for (auto& p : all)
+    if (auto [first, fresh] = first_with_name.emplace(p.name, p.at); !fresh && !p.name.empty())
+      out.push_back(fmt::format("{0}: duplicate port name \"{1}\" with {2}, services and probes that select ports by "
+                                "name will use {2}",
+                                p.at, p.name, first->second));
 }
 
 } // namespace troupe::policies::warnings

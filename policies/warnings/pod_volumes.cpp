@@ -1,7 +1,9 @@
 #include "policies/warnings/parts.hpp"
 #include <array>
 #include <fmt/format.h>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -58,22 +60,36 @@ void add_projection(volume_files& out, const json::object& source) {
     if (auto path = api::string_at(*certificate, {member}); !path.empty()) out.push_back({path, what, {}});
 }
 
-/// Whether one path is the other one or lies below it.
-bool overlap(std::string_view a, std::string_view b) {
-  if (a.size() > b.size()) std::swap(a, b);
-  return b.starts_with(a) && (a.size() == b.size() || b[a.size()] == '/');
+using file_positions = std::multimap<std::string_view, std::size_t>;
+
+/// The positions of the files that are at `path`, above it or below it.
+std::set<std::size_t> overlapping(const file_positions& files, std::string_view path) {
+  std::set<std::size_t> out;
+  for (std::size_t end = 1; end <= path.size(); ++end)
+    if (end == path.size() || path[end] == '/')
+      for (auto [at, last] = files.equal_range(path.substr(0, end)); at != last; ++at)
+        out.insert(at->second);
+  const auto directory = std::string(path) + '/';
+  for (auto at = files.lower_bound(directory); at != files.end() && at->first.starts_with(directory); ++at)
+    out.insert(at->second);
+  return out;
 }
 
 void compare(texts& out, volume_files files, std::string_view volume, std::string_view what) {
+  // A response has room for fewer warnings than this, and no file has a longer path.
+  constexpr std::size_t warnings_max = 128, path_bytes_max = 4096;
+  file_positions earlier;
   for (std::size_t i = 0; i < files.size(); ++i) {
     auto& path = files[i].path;
     while (path.ends_with('/'))
       path.remove_suffix(1);
-    if (path.empty()) continue;
-    for (std::size_t k = 0; k < i; ++k)
-      if (!files[k].path.empty() && overlap(files[k].path, path))
-        out.push_back(fmt::format("volume \"{}\" ({}): overlapping paths: {} with {}", volume, what, files[i].text(),
-                                  files[k].text()));
+    if (path.empty() || path.size() > path_bytes_max) continue;
+    for (auto k : overlapping(earlier, path)) {
+      if (out.size() >= warnings_max) return;
+      out.push_back(fmt::format("volume \"{}\" ({}): overlapping paths: {} with {}", volume, what, files[i].text(),
+                                files[k].text()));
+    }
+    earlier.emplace(path, i);
   }
 }
 

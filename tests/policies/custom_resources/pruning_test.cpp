@@ -37,6 +37,16 @@ TEST(pruning, refuses_metadata_of_the_wrong_shape) {
   EXPECT_THAT(prune(yaml_object("{metadata: {labels: {a: 1}}}"), s.root).error(), HasSubstr("cannot unmarshal number"));
 }
 
+TEST(pruning, defaults_of_list_items_stop_at_their_limit) {
+  const test_schema s("{type: object, properties: {list: {type: array, items: {type: object, properties: "
+                      "{text: {type: string, default: " +
+                      std::string(100'000, 'x') + "}}}}}}");
+  json::object few{{"list", json::array(30, json::object())}}, many{{"list", json::array(50'000, json::object())}};
+  EXPECT_TRUE(set_defaults(few, s.root));
+  EXPECT_FALSE(set_defaults(many, s.root));
+  EXPECT_LT(json::serialize(many).size(), 2 * defaults_bytes_max);
+}
+
 TEST(pruning, defaults_fill_what_is_missing_or_may_not_be_null) {
   const test_schema s(pruned_schema);
   for (auto [sent, stored] : {std::pair("{}", "{spec: {size: 1, maybe: x}}"),
@@ -44,7 +54,7 @@ TEST(pruning, defaults_fill_what_is_missing_or_may_not_be_null) {
                                "{spec: {size: 1, maybe: null, ports: [{protocol: TCP}]}}"}}) {
     auto body = yaml_object(sent);
     EXPECT_FALSE(is_settled(body, s.root));
-    set_defaults(body, s.root);
+    EXPECT_TRUE(set_defaults(body, s.root));
     EXPECT_EQ(body, yaml_object(stored));
     EXPECT_TRUE(is_settled(body, s.root));
     body["gone"] = 1;
