@@ -3,6 +3,7 @@
 #include "actors/apiserver/watch_session.hpp"
 #include "actors/apiserver/webhook_calls.hpp"
 #include "actors/apiserver/worker.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "policies/pipeline/query_options.hpp"
 #include "policies/webhooks/admission_review.hpp"
@@ -24,6 +25,34 @@ std::int64_t number(const call& c, const char* name) {
   if (found != c.query.end()) std::from_chars(found->second.data(), found->second.data() + found->second.size(), out);
   return out;
 }
+
+/// The calls from other actors that a worker has not answered. If an exception stops the worker, they fail at once
+/// instead of timing out. HTTP requests need no such list: a responder that is dropped answers with 500.
+class pending_calls {
+public:
+  static std::shared_ptr<pending_calls> of(caf::abstract_actor& owner) {
+    auto calls = std::make_shared<pending_calls>();
+    owner.attach_functor([calls](const caf::error& reason) {
+      for (auto& [id, promise] : std::exchange(calls->promises_, {}))
+        if (code_of(reason) == errc::unhandled_exception) promise.deliver(reason);
+    });
+    return calls;
+  }
+
+  std::uint64_t add(const caf::typed_response_promise<shared<reply>>& promise) {
+    promises_.emplace(++last_, promise);
+    return last_;
+  }
+
+  void deliver(std::uint64_t id, shared<reply> result) {
+    if (const auto found = promises_.find(id); found != promises_.end()) found->second.deliver(std::move(result));
+    promises_.erase(id);
+  }
+
+private:
+  std::map<std::uint64_t, caf::typed_response_promise<shared<reply>>> promises_;
+  std::uint64_t last_ = 0;
+};
 
 bool set(const call& c, const char* name) { return policies::pipeline::flag(c.query, name); }
 
@@ -138,6 +167,7 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
     for (auto& type : *types)
       self->send(directory, watch_atom::value, "informer/" + type.text(), me);
   tell_state(self, [self] { return describe(self->state); });
+  const auto calls = pending_calls::of(*self);
   return {
       [=](call_atom, const shared<call>& what) -> caf::result<shared<reply>> {
         auto& state = self->state;
@@ -148,8 +178,9 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
         };
         if (auto ok = state.allow(attributes_of(*what)); !ok) return done(failed(ok.error()));
         auto promise = self->make_response_promise<shared<reply>>();
+        const auto call_number = calls->add(promise);
         state.execute(
-            what, [=](reply r) mutable { promise.deliver(done(std::move(r))); }, false, trail);
+            what, [=](reply r) { calls->deliver(call_number, done(std::move(r))); }, false, trail);
         return promise;
       },
       [=](http_atom, const http_exchange_ptr& x) { self->state.handle(x); },

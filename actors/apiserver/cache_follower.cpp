@@ -36,6 +36,12 @@ void cache_follower::when_there(const api::group_resource& type, std::function<v
   found->second.push_back(std::move(then));
 }
 
+bool cache_follower::forget(const std::string& type) {
+  if (awaited_.contains(type)) return false;
+  followed_.erase(type);
+  return true;
+}
+
 void cache_follower::came(const std::string& type) {
   auto waiting = awaited_.extract(type);
   if (waiting.empty()) return;

@@ -23,6 +23,8 @@ public:
   /// Goes on when the cache is there, or does not come.
   void when_there(const api::group_resource& type, std::function<void()> then);
   void came(const std::string& type);
+  /// The next request for the type follows it again. Returns false, and keeps it, while requests wait for its cache.
+  bool forget(const std::string& type);
 
 private:
   std::function<void(const std::string&)> watch_;

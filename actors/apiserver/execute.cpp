@@ -2,6 +2,7 @@
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/verbs.hpp"
 #include "actors/base/error.hpp"
+#include "actors/directory/directory.hpp"
 #include "policies/managed_fields/manager_name.hpp"
 #include "policies/pipeline/query_options.hpp"
 #include <caf/actor_cast.hpp>
@@ -195,7 +196,13 @@ void worker_state::peer_changed(const std::string& role, const caf::strong_actor
   if (role.starts_with(cache_prefix)) {
     auto type = role.substr(cache_prefix.size());
     caches[type] = caf::actor_cast<watch_cache::watch_cache_actor>(player);
-    if (player) follower.came(type);
+    if (player) return follower.came(type);
+    // The cache of a custom resource stops when its CRD is deleted.
+    if (policies::schema::registry::builtin().find_stored(api::parse_group_resource(type)) || !follower.forget(type))
+      return;
+    caches.erase(type);
+    meter.forget(type);
+    directory::unwatch(self, directory, role);
   } else if (role.starts_with(informer_prefix)) {
     for (auto& type : access_view::types())
       if (role.substr(informer_prefix.size()) == type.text())

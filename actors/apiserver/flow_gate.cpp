@@ -25,6 +25,14 @@ const std::vector<api::group_resource>& flow_gate::types() {
 void flow_gate::apply(const informer::update& update) {
   informer::apply(tables_[update.type], update);
   rules_.reset();
+  for (auto& change : update.changes) {
+    if (change.after) continue;
+    std::erase_if(cells_, [&](auto& each) {
+      auto& [family, schema, level, reason] = each.first;
+      const bool in_use = family == in_queue.name && each.second->load(std::memory_order_relaxed) != 0;
+      return !in_use && (update.type == flow_control::schemas_type ? schema : level) == change.before->name();
+    });
+  }
 }
 
 flow_control::flow flow_gate::classify(const policies::authorization::attributes& request) {

@@ -48,6 +48,12 @@ std::string_view scope_of(const call& what) {
 
 } // namespace
 
+void request_meter::forget(const std::string& type) {
+  kept_.erase(type);
+  all_.clear();
+  of_these_types_ = nullptr;
+}
+
 void request_meter::answered(const policies::schema::descriptor_ptr& type, const call& what, int code,
                              std::chrono::steady_clock::duration took) {
   if (!type) return;
@@ -79,7 +85,7 @@ void request_meter::answered(const policies::schema::descriptor_ptr& type, const
     }
     labels.emplace(labels.begin(), "code", std::to_string(code));
     fresh.total = metrics::instruments::instance().count(total, std::move(labels));
-    kept_.insert({fresh.total, fresh.duration});
+    kept_[type->storage.text()].insert({fresh.total, fresh.duration});
     found = all_.emplace(by, std::move(fresh)).first;
   }
   found->second.total->fetch_add(1, std::memory_order_relaxed);

@@ -17,6 +17,8 @@ public:
   /// A request to a resource was answered. `took` of one that lasts as long as its client wants is zero.
   void answered(const policies::schema::descriptor_ptr& type, const call& what, int code,
                 std::chrono::steady_clock::duration took);
+  /// Removes the series of a deleted type, given as "plural.group".
+  void forget(const std::string& type);
 
 private:
   /// What a request is counted by; all texts are literals or live in the type.
@@ -29,7 +31,8 @@ private:
   /// The keys point into the types of one time, which this keeps. Those of earlier times must be free to go.
   policies::schema::descriptor_ptr of_these_types_;
   std::map<kind, counted> all_;
-  std::set<std::shared_ptr<void>> kept_; ///< all instruments, so that they go on counting with the next types
+  /// All instruments by type, so that they go on counting with the next types.
+  std::map<std::string, std::set<std::shared_ptr<void>>> kept_;
 };
 
 } // namespace troupe::actors::apiserver

@@ -1,5 +1,6 @@
 #include "actors/cluster/control_plane.hpp"
 #include "actors/apiserver/client.hpp"
+#include "actors/base/inspect.hpp"
 #include "actors/cluster/access_defaults.hpp"
 #include "actors/cluster/api_endpoints.hpp"
 #include "actors/cluster/bootstrap.hpp"
@@ -64,6 +65,35 @@ std::optional<child_spec> follower(const control_plane_parts& p, const std::stri
                     }};
 }
 
+struct cache_reaper_state {
+  static inline const char* name = "cache_reaper";
+};
+
+/// Keeps the supervisor of caches and informers in step with the resource types.
+caf::behavior cache_reaper(stateful<cache_reaper_state>* self, directory::directory_actor directory,
+                           caf::actor_addr of) {
+  // Watchers of a deleted type have this long to receive its last events.
+  static constexpr caf::timespan grace = std::chrono::seconds(10);
+  self->send(directory, watch_atom::value, std::string(types::types_role), caf::actor_cast<caf::actor>(self));
+  tell_state(self, [of] { return api::json::object{{"supervisor", of.id()}}; });
+  return {
+      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
+        if (!player) return;
+        self->send(caf::actor_cast<types::types_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
+      },
+      [=](changed_atom, const types::type_set&) {
+        const auto caches = caf::actor_cast<caf::actor>(of);
+        if (!caches) return;
+        for (auto prefix : {cache_prefix, informer_prefix})
+          self->send(directory, make_atom::value, std::string(prefix), caches);
+        self->delayed_send(self, grace, tick_atom::value);
+      },
+      [=](tick_atom) {
+        if (auto caches = caf::actor_cast<caf::actor>(of)) self->send(caches, remove_atom::value);
+      },
+  };
+}
+
 /// The store and what follows it.
 std::vector<child_spec> data_path(const cluster_config& c, const control_plane_parts& p) {
   std::vector<child_spec> out;
@@ -97,6 +127,9 @@ std::vector<child_spec> data_path(const cluster_config& c, const control_plane_p
                  }});
   out.push_back({.name = "caches", .make = [p](caf::event_based_actor* parent) {
                    supervisor::supervisor_config all{.name = "caches", .children = {}};
+                   all.children.push_back({.name = "cache_reaper", .make = [p](caf::event_based_actor* own) {
+                                             return caf::actor(own->spawn(cache_reaper, p.directory, own->address()));
+                                           }});
                    all.on_demand = [p](const std::string& role) { return follower(p, role); };
                    auto caches = caf::actor(parent->spawn(supervisor::supervisor, std::move(all)));
                    for (auto prefix : {cache_prefix, informer_prefix})

@@ -1,6 +1,7 @@
 #include "actors/controller/controller.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/controller/steps.hpp"
+#include "actors/directory/directory.hpp"
 #include "actors/informer/apply.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -29,6 +30,8 @@ void controller_state::types_changed(const policies::schema::registry& types) {
     if (std::ranges::find(now, type) == now.end()) {
       std::erase(what.types, type);
       seen.erase(type);
+      view.erase(type);
+      directory::unwatch(self, directory, "informer/" + type.text());
     }
   for (auto& type : now)
     if (std::ranges::find(what.types, type) == what.types.end()) {
@@ -40,6 +43,7 @@ void controller_state::types_changed(const policies::schema::registry& types) {
 }
 
 void controller_state::changed(const informer::update& u) {
+  if (std::ranges::find(what.types, u.type) == what.types.end()) return; // The type was deleted.
   auto& table = view.of(u.type);
   // What goes is told before the table forgets it, what comes after the table knows it: plans look things up.
   for (auto& c : u.changes)
@@ -47,7 +51,7 @@ void controller_state::changed(const informer::update& u) {
   informer::apply(table, u);
   for (auto& c : u.changes)
     if (c.after) add_keys(u.type, c);
-  if (std::ranges::find(what.types, u.type) != what.types.end()) seen[u.type] = u.revision;
+  seen[u.type] = u.revision;
   check_echoes();
   pump();
 }

@@ -25,6 +25,8 @@ class tables {
 public:
   [[nodiscard]] api::object_table& of(const api::group_resource& type) { return all_[type]; }
   [[nodiscard]] const api::object_table& of(const api::group_resource& type) const;
+  void erase(const api::group_resource& type) { all_.erase(type); }
+
   /// What `binding::more_types` has named.
   std::vector<api::group_resource> more;
 

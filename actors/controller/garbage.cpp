@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/controller/steps.hpp"
+#include "actors/directory/directory.hpp"
 #include "policies/schema/registry.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
@@ -38,6 +39,8 @@ void garbage_state::types_changed(const policies::schema::registry& types) {
   for (auto& type : now)
     if (!expected.contains(type))
       self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
+  for (auto& type : expected)
+    if (!now.contains(type)) directory::unwatch(self, directory, "informer/" + type.text());
   expected = std::move(now);
   std::erase_if(seen, [this](auto& type) { return !expected.contains(type); });
   pump();

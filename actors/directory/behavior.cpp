@@ -64,10 +64,22 @@ caf::result<caf::strong_actor_ptr> directory_state::lookup(const std::string& ro
 
 void directory_state::watch(const std::string& role, const caf::actor& subscriber) {
   auto& e = roles[role];
-  e.subscribers.push_back(subscriber);
-  self->monitor(subscriber);
+  if (std::ranges::find(e.subscribers, subscriber) == e.subscribers.end()) e.subscribers.push_back(subscriber);
+  if (monitored.insert(subscriber.address()).second) self->monitor(subscriber);
   if (e.player) return caf::anon_send(subscriber, peer_atom::value, role, e.player);
   order(role, e);
+}
+
+void directory_state::unwatch(const std::string& role, const caf::actor& subscriber) {
+  if (auto found = roles.find(role); found != roles.end()) std::erase(found->second.subscribers, subscriber);
+  prune();
+}
+
+void directory_state::prune() {
+  std::erase_if(roles, [](auto& each) {
+    auto& e = each.second;
+    return !e.own && e.others.empty() && e.subscribers.empty() && e.waiting.empty();
+  });
 }
 
 void directory_state::order(const std::string& role, entry& e) {
@@ -80,10 +92,15 @@ void directory_state::order(const std::string& role, entry& e) {
 }
 
 void directory_state::make(const std::string& prefix, const caf::actor& handle) {
-  makers.push_back({prefix, handle});
-  self->monitor(handle);
-  for (auto& [role, e] : roles)
+  if (std::ranges::none_of(makers, [&](auto& m) { return m.prefix == prefix && m.handle == handle; })) {
+    makers.push_back({prefix, handle});
+    self->monitor(handle);
+  }
+  for (auto& [role, e] : roles) {
+    // A maker that offers itself again may now be able to create what it could not before.
+    if (role.starts_with(prefix)) e.ordered = false;
     if (!e.subscribers.empty() || !e.waiting.empty()) order(role, e);
+  }
 }
 
 void directory_state::watch_own(const caf::actor& subscriber) {
@@ -96,6 +113,7 @@ void directory_state::watch_own(const caf::actor& subscriber) {
 void directory_state::down(const caf::actor_addr& source) {
   auto is_it = [&](auto& a) { return a.address() == source; };
   std::erase_if(exporters, is_it);
+  monitored.erase(source);
   for (auto& m : makers)
     if (m.handle.address() == source)
       for (auto& [role, e] : roles)
@@ -105,19 +123,25 @@ void directory_state::down(const caf::actor_addr& source) {
     std::erase_if(e.subscribers, is_it);
     if (e.own && e.own->address() == source) {
       e.own = nullptr;
+      e.ordered = false;
       tell_own(role, e);
+      if (!e.subscribers.empty()) order(role, e);
     }
     std::erase_if(e.others, [&](auto& x) { return x.second->address() == source; });
     choose(role, e);
   }
+  prune();
 }
 
 void directory_state::give_up(const std::string& role, std::uint64_t ticket) {
-  auto& waiting = roles[role].waiting;
+  const auto entry_of_role = roles.find(role);
+  if (entry_of_role == roles.end()) return;
+  auto& waiting = entry_of_role->second.waiting;
   auto found = std::find_if(waiting.begin(), waiting.end(), [&](auto& w) { return w.ticket == ticket; });
   if (found == waiting.end()) return;
   found->promise.deliver(make_error(errc::unavailable, "nobody offers the role " + role));
   waiting.erase(found);
+  prune();
 }
 
 namespace {
@@ -136,7 +160,7 @@ api::json::object describe(const directory_state& s) {
 
 } // namespace
 
-directory_actor::behavior_type directory(directory_state::self_pointer self) {
+directory_shell::behavior_type directory(directory_state::self_pointer self) {
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   tell_state(self, [self] { return describe(self->state); });
   return {
@@ -150,6 +174,7 @@ directory_actor::behavior_type directory(directory_state::self_pointer self) {
     [=](lookup_atom, const std::string& role) { return self->state.lookup(role); },
     [=](watch_atom, const std::string& role, const caf::actor& subscriber) { self->state.watch(role, subscriber); },
     [=](cancel_atom, const std::string& role, std::uint64_t ticket) { self->state.give_up(role, ticket); },
+    [=](cancel_atom, const std::string& role, const caf::actor& subscriber) { self->state.unwatch(role, subscriber); },
   };
 }
 

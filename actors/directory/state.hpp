@@ -4,13 +4,19 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <map>
+#include <set>
 #include <vector>
 
 namespace troupe::actors::directory {
 
+/// With what only actors of this process send.
+using directory_shell = directory_actor::extend<
+    /// Ends the subscription of an actor to a role.
+    caf::reacts_to<cancel_atom, std::string, caf::actor>>;
+
 struct directory_state {
   static inline const char* name = "directory";
-  using self_pointer = stateful<directory_state, directory_actor::base>*;
+  using self_pointer = stateful<directory_state, directory_shell::base>*;
   explicit directory_state(self_pointer s) : self(s) {}
 
   void offer(const std::string& role, const caf::strong_actor_ptr& player);
@@ -18,6 +24,7 @@ struct directory_state {
   void node_gone(std::uint64_t node);
   caf::result<caf::strong_actor_ptr> lookup(const std::string& role);
   void watch(const std::string& role, const caf::actor& subscriber);
+  void unwatch(const std::string& role, const caf::actor& subscriber);
   void watch_own(const caf::actor& subscriber);
   void make(const std::string& prefix, const caf::actor& maker);
   void down(const caf::actor_addr& source);
@@ -41,12 +48,15 @@ struct directory_state {
   };
   void order(const std::string& role, entry& e);
   void choose(const std::string& role, entry& e);
+  /// Forgets roles that have no player and that no actor waits for.
+  void prune();
   void tell_own(const std::string& role, const entry& e);
 
   self_pointer self;
   std::map<std::string, entry> roles;
   std::vector<maker> makers;
   std::vector<caf::actor> exporters; ///< subscribers of all own roles
+  std::set<caf::actor_addr> monitored; ///< subscribers; every further monitor would stay as long as they do
   std::uint64_t tickets = 0;
 };
 

@@ -197,11 +197,12 @@ void informer_state::publish(std::vector<change> changes) {
 }
 
 void informer_state::subscribe(const caf::actor& subscriber, const std::string& node) {
-  self->monitor(subscriber);
-  if (node.empty())
-    subscribers.push_back(subscriber);
-  else
-    by_node[node].push_back(subscriber);
+  // A controller subscribes again when a deleted type comes back before its informer has stopped.
+  auto& listed_in = node.empty() ? subscribers : by_node[node];
+  if (std::ranges::find(listed_in, subscriber) == listed_in.end()) {
+    self->monitor(subscriber);
+    listed_in.push_back(subscriber);
+  }
   if (!synced) return;
   update first{config.type, true, revision, {}};
   if (node.empty()) first.all = objects;

@@ -6,7 +6,19 @@ namespace troupe::actors::metrics {
 
 namespace {
 constexpr double second_us = 1e6;
+
+void erase_expired(auto& members) {
+  std::erase_if(members, [](auto& each) { return each.second.one.expired() && each.second.many.expired(); });
 }
+
+/// Also cleans up now and then, for a process whose metrics are never scraped.
+auto& entry_in(auto& members, label_list labels) {
+  constexpr std::size_t cleanup_interval = 128;
+  if (members.size() % cleanup_interval == 0) erase_expired(members);
+  return members[std::move(labels)];
+}
+
+} // namespace
 
 void histogram::observe(double seconds) noexcept {
   auto at = std::lower_bound(bounds_.begin(), bounds_.end(), seconds) - bounds_.begin();
@@ -34,7 +46,7 @@ std::shared_ptr<cell> instruments::count(const family& of, label_list labels) {
   std::lock_guard guard(mutex_);
   auto& g = all_[of.name];
   g.what = of;
-  auto& e = g.members[std::move(labels)];
+  auto& e = entry_in(g.members, std::move(labels));
   auto out = e.one.lock();
   if (!out) e.one = out = std::make_shared<cell>(0);
   return out;
@@ -44,7 +56,7 @@ std::shared_ptr<histogram> instruments::measure(const family& of, label_list lab
   std::lock_guard guard(mutex_);
   auto& g = all_[of.name];
   g.what = of;
-  auto& e = g.members[std::move(labels)];
+  auto& e = entry_in(g.members, std::move(labels));
   auto out = e.many.lock();
   if (!out) e.many = out = std::make_shared<histogram>(std::move(bounds));
   return out;
@@ -54,7 +66,7 @@ void instruments::show_as(const family& of, label_list labels, const std::shared
   std::lock_guard guard(mutex_);
   auto& g = all_[of.name];
   g.what = of;
-  g.members[std::move(labels)].many = what;
+  entry_in(g.members, std::move(labels)).many = what;
 }
 
 std::string instruments::page(std::string_view prefix) const {
@@ -63,7 +75,7 @@ std::string instruments::page(std::string_view prefix) const {
   for (auto& [name, g] : all_) {
     if (!name.starts_with(prefix)) continue;
     out.family(g.what.name, g.what.type, g.what.help);
-    std::erase_if(g.members, [](auto& each) { return each.second.one.expired() && each.second.many.expired(); });
+    erase_expired(g.members);
     for (auto& [labels, e] : g.members) {
       const policies::metrics::labels by(labels.begin(), labels.end());
       if (auto one = e.one.lock()) out.add(by, static_cast<double>(one->load(std::memory_order_relaxed)));

@@ -23,10 +23,16 @@ supervision::exit_kind kind_of(const caf::error& reason) {
   return supervision::exit_kind::failure;
 }
 
+/// Whether the child was created on demand and would not be created now.
+bool is_obsolete(const supervisor_state& s, std::size_t index) {
+  return index >= s.config.children.size() && !s.config.on_demand(s.children[index].spec.name);
+}
+
 std::string describe(const supervisor_state& s) {
   constexpr std::array<std::string_view, 5> phases{"away", "running", "ending", "waiting", "due"};
   api::json::array children;
   for (auto& c : s.children) {
+    if (c.spec.name.empty()) continue;
     api::json::object one{{"name", c.spec.name}, {"phase", phases[static_cast<std::size_t>(c.now)]}};
     if (c.handle) one["id"] = c.handle.id();
     if (!c.last_error.empty()) one["lastError"] = c.last_error;
@@ -40,9 +46,18 @@ std::string describe(const supervisor_state& s) {
 
 void supervisor_state::start(std::size_t index) {
   auto& c = children[index];
+  if (is_obsolete(*this, index)) {
+    // The place stays, empty, because restart timers refer to children by position.
+    c = {.spec = {}, .now = phase::away, .handle = {}, .history = {}, .last_error = {}};
+    return;
+  }
   c.now = phase::running;
-  c.handle = c.spec.make(self);
   c.history = supervision::started(c.history, self->clock().now());
+  try {
+    c.handle = c.spec.make(self);
+  } catch (const std::exception& e) {
+    return failed(index, supervision::exit_kind::failure, e.what());
+  }
   if (!c.handle) return failed(index, supervision::exit_kind::failure, "what it needs is not there yet");
   note_child(self->id(), c.spec.name, c.handle.id(), c.last_error);
   self->monitor(c.handle);
@@ -62,8 +77,10 @@ void supervisor_state::demand(const std::string& role) {
   if (stopping || std::ranges::any_of(children, [&](auto& c) { return c.spec.name == role; })) return;
   auto spec = config.on_demand ? config.on_demand(role) : std::nullopt;
   if (!spec) return;
-  children.push_back({.spec = std::move(*spec), .handle = {}, .history = {}, .last_error = {}});
-  start(children.size() - 1);
+  auto place = std::ranges::find_if(children, [](auto& c) { return c.spec.name.empty(); });
+  if (place == children.end()) place = children.emplace(place);
+  *place = {.spec = std::move(*spec), .handle = {}, .history = {}, .last_error = {}};
+  start(static_cast<std::size_t>(place - children.begin()));
 }
 
 void supervisor_state::end(child& c) {
@@ -139,6 +156,11 @@ caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config 
   return {
     [=](stop_atom) { self->state.stop_next(); },
     [=](lookup_atom, const std::string& role) { self->state.demand(role); },
+    [=](remove_atom) { // Stops the children that `on_demand` no longer knows.
+      auto& state = self->state;
+      for (std::size_t i = 0; i < state.children.size() && !state.stopping; ++i)
+        if (state.children[i].handle && is_obsolete(state, i)) state.end(state.children[i]);
+    },
     [=](inspect_atom) { return describe(self->state); },
     [=](restart_atom, std::uint64_t index) {
       auto& state = self->state;

@@ -36,6 +36,16 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
        "[STABLE] Number of stored objects at the time of last check split by kind."},
       {{"resource", s.config.type.text()}});
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
+  // Watchers must not wait for the events of a cache that has failed, or whose type was deleted.
+  self->set_exception_handler([=](caf::scheduled_actor* failed, std::exception_ptr& thrown) {
+    self->state.expire_all();
+    return on_exception(failed, thrown);
+  });
+  self->set_exit_handler([=](caf::exit_msg& exit) {
+    auto& state = self->state;
+    if (state.config.env && !state.config.env->types()->find_stored(state.config.type)) state.expire_all();
+    caf::scheduled_actor::default_exit_handler(self, exit);
+  });
   auto me = caf::actor_cast<caf::actor>(self);
   s.placed = !s.config.sharded;
   for (auto& role : s.members.unknown_roles(shards::shard_map{})) self->send(directory, watch_atom::value, role, me);

@@ -160,6 +160,34 @@ TEST_F(pool_test, options_of_a_deletion_are_of_that_kind) {
   EXPECT_EQ(with(R"({"kind":"DeleteOptions","apiVersion":"v1"})").code, 200);
 }
 
+struct throwing_authority final : token_authority {
+  grant issue(const api::object&, const std::vector<std::string>&, std::int64_t, const api::json::object*, node_claim,
+              api::time_point) const override {
+    throw std::runtime_error("no key");
+  }
+  std::optional<token_identity> verify(std::string_view, const std::vector<std::string>&,
+                                       api::time_point) const override {
+    return std::nullopt;
+  }
+  std::string key_set() const override { return {}; }
+  std::string issuer() const override { return {}; }
+  std::string discovery_document() const override { return {}; }
+};
+
+TEST_F(pool_test, an_exception_fails_its_call_at_once_and_the_worker_is_replaced) {
+  tokens = std::make_shared<throwing_authority>();
+  start_api();
+  const resource_path accounts{"", "v1", "serviceaccounts"};
+  ASSERT_EQ(call(create(admin(), accounts, object(R"({"metadata":{"name":"x","namespace":"a"}})"))).code, 201);
+  for (int i = 0; i < 3; ++i) { // More than there are workers.
+    const auto request = create_subresource(admin(), accounts, {"a", "x"}, "token", object(R"({"spec":{}})"));
+    EXPECT_FALSE(ask<shared<reply>>(api, call_atom::value, request));
+    EXPECT_EQ(code_of(error), errc::unhandled_exception);
+    pass(std::chrono::milliseconds(100));
+  }
+  EXPECT_EQ(call(get(admin(), accounts, {"a", "x"})).code, 200);
+}
+
 TEST_F(pool_test, a_dry_run_leaves_nothing) {
   start_api();
   auto c = *create(admin(), config_maps, object(R"({"metadata":{"namespace":"a","name":"x"}})"));

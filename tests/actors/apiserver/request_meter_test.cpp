@@ -3,6 +3,15 @@
 
 namespace troupe::actors::apiserver {
 
+TEST(request_meter, drops_the_series_of_a_deleted_type) {
+  using policies::schema::registry;
+  request_meter meter;
+  meter.answered(registry::hold(registry::shared_builtin(), "apps", "v1", "daemonsets"), call{}, 417, {});
+  EXPECT_THAT(metrics::instruments::instance().page(), testing::HasSubstr("code=\"417\""));
+  meter.forget("daemonsets.apps");
+  EXPECT_THAT(metrics::instruments::instance().page(), testing::Not(testing::HasSubstr("code=\"417\"")));
+}
+
 TEST(request_meter, lets_earlier_types_go_and_counts_on) {
   using policies::schema::registry;
   request_meter meter;

@@ -57,6 +57,21 @@ struct supervisor_test : testing::Test {
   }
 };
 
+TEST_F(supervisor_test, a_child_whose_creation_throws_is_tried_again) {
+  auto flaky = spec("flaky");
+  flaky.make = [make = flaky.make, attempts = std::make_shared<int>()](caf::event_based_actor* parent) {
+    if (++*attempts == 1) throw std::runtime_error("not yet");
+    return make(parent);
+  };
+  start({spec("other"), flaky});
+  EXPECT_EQ(made.size(), 1U);
+  sched.advance_time(1s);
+  run();
+  EXPECT_EQ(made.size(), 2U);
+  EXPECT_TRUE(ended.empty());
+  stop();
+}
+
 TEST_F(supervisor_test, a_failed_child_is_made_again_after_its_delay) {
   start({spec("a"), spec("b")});
   ASSERT_EQ(made.size(), 2u);
