@@ -1,5 +1,6 @@
 #include "actors/dns/service.hpp"
 #include "actors/dns/answer.hpp"
+#include "net/asio/guard.hpp"
 #include "net/dns/loopback_address.hpp"
 #include <sstream>
 
@@ -48,7 +49,7 @@ tl::expected<std::unique_ptr<service>, std::string> service::start(const service
   if (!server) return tl::unexpected(server.error());
   out->server_ = std::move(*server);
   if (out->look_) out->look_at_upstreams();
-  out->thread_ = std::thread([raw = out.get()] { raw->context_.run(); });
+  out->thread_ = std::thread([raw = out.get()] { net::run_guarded("dns", raw->context_); });
   return out;
 }
 

@@ -1,4 +1,5 @@
 #include "actors/join/answering.hpp"
+#include "net/asio/guard.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -62,7 +63,7 @@ answering::start(discovery::keys keys, std::string ca, std::string cluster, cons
     });
   if (!heard) return tl::make_unexpected(heard.error());
   out->listener_.emplace(std::move(*heard));
-  out->thread_ = std::thread([raw = out.get()] { raw->context_.run(); });
+  out->thread_ = std::thread([raw = out.get()] { net::run_guarded("discovery", raw->context_); });
   return out;
 }
 

@@ -1,4 +1,5 @@
 #include "actors/join/renewal.hpp"
+#include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
 #include "net/certificates/signing_request.hpp"
 #include <algorithm>
@@ -69,9 +70,10 @@ void renewal_state::schedule() {
 
 void renewal_state::renew() {
   if (std::exchange(busy, true)) return;
-  spawn_blocking(*self, *env, [config = config, to = caf::actor(self)](stateful<attempt_state>*) {
+  auto helper = spawn_blocking(*self, *env, [config = config, to = caf::actor(self)](stateful<attempt_state>*) {
     caf::anon_send(to, exited_atom::value, std::make_shared<const outcome>(attempt(config)));
   });
+  fail_with(helper, self->address());
 }
 
 void renewal_state::succeeded(const certificates::credential& fresh) {

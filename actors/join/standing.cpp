@@ -1,4 +1,5 @@
 #include "actors/join/standing.hpp"
+#include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
@@ -24,9 +25,10 @@ void standing_state::linked(bool to_control_plane) {
 
 void standing_state::ask() {
   if (std::exchange(busy, true)) return;
-  spawn_blocking(*self, *env, [ask = config.ask, to = caf::actor(self)](stateful<question_state>*) {
+  auto helper = spawn_blocking(*self, *env, [ask = config.ask, to = caf::actor(self)](stateful<question_state>*) {
     caf::anon_send(to, exited_atom::value, static_cast<int>(ask()));
   });
+  fail_with(helper, self->address());
 }
 
 void standing_state::again(caf::timespan after) {

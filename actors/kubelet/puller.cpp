@@ -1,4 +1,5 @@
 #include "actors/kubelet/puller.hpp"
+#include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
@@ -26,6 +27,7 @@ std::string key_of(const pull_order& order) {
 void puller_state::begin(const environment& e) {
   if (config.registries.data_dir.empty()) return;
   files = spawn_blocking(self->system(), e, registry_access, env, config.registries);
+  fail_with(files, self->address());
   self->attach_functor([helper = files] { caf::anon_send_exit(helper, caf::exit_reason::user_shutdown); });
   // Nobody may be told about images before their record is known.
   self->request(files, file_timeout, load_atom::value)

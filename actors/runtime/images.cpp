@@ -1,5 +1,6 @@
 #include "actors/runtime/images.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/runtime/answer.hpp"
 
@@ -15,7 +16,7 @@ template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std
   auto answer = s.self->make_response_promise<T>();
   s.pool->submit(lane, [=, store = s.store]() -> job_work {
     return [=]() -> then {
-      auto done = verb(*store);
+      auto done = or_error([&] { return verb(*store); });
       return [=]() mutable {
         if (!done)
           answer.deliver(make_error(errc::runtime_failed, done.error()));

@@ -1,21 +1,14 @@
 #include "actors/runtime/io_thread.hpp"
+#include "net/asio/guard.hpp"
 #include <boost/asio/post.hpp>
 #include <pthread.h>
-#include <spdlog/spdlog.h>
 
 namespace troupe::actors::runtime {
 
 io_thread::io_thread() : guard_(boost::asio::make_work_guard(*context_)) {
   thread_ = std::thread([context = context_] {
     ::pthread_setname_np(::pthread_self(), "runtime-io");
-    while (true) {
-      try {
-        context->run();
-        return;
-      } catch (const std::exception& e) {
-        spdlog::error("runtime: io_handler_threw what=\"{}\"", e.what());
-      }
-    }
+    net::run_guarded("runtime", *context);
   });
 }
 

@@ -1,4 +1,5 @@
 #include "actors/runtime/measured_backend.hpp"
+#include "actors/base/exceptions.hpp"
 #include "actors/metrics/instruments.hpp"
 #include <chrono>
 
@@ -26,7 +27,7 @@ struct operation_meter {
 
   template <class Work> auto operator()(Work work) const {
     auto begun = std::chrono::steady_clock::now();
-    auto out = work();
+    auto out = or_error(work);
     took->observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count());
     count->fetch_add(1, std::memory_order_relaxed);
     if (!out) errors->fetch_add(1, std::memory_order_relaxed);

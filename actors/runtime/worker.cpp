@@ -23,7 +23,13 @@ caf::behavior worker(stateful<worker_state>* self, caf::actor_addr owner) {
   tell_state(self, [id = owner.id()] { return api::json::object{{"owner", id}}; });
   return {
     [=](run_atom, std::uint32_t index, const std::string& lane, const work& w) {
-      auto then = w.call();
+      std::function<void()> then;
+      try {
+        then = w.call();
+      } catch (...) {
+        // Only the owner knows who waits for this job. It restarts, with new workers.
+        then = [thrown = std::current_exception()] { std::rethrow_exception(thrown); };
+      }
       if (auto to = caf::actor_cast<caf::actor>(owner))
         self->send(to, done_atom::value, index, lane, continuation{std::move(then)});
     },

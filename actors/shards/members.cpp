@@ -26,10 +26,14 @@ opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* s
                                    store::store_config config, caf::actor answer_to) {
   self->send(self, open_atom::value);
   return {[=](open_atom) {
-    auto found = store::open_shard(config);
     opened_files out;
-    if (found) out.files = std::move(*found);
-    else out.error = found.error().text();
+    try {
+      auto found = store::open_shard(config);
+      if (found) out.files = std::move(*found);
+      else out.error = found.error().text();
+    } catch (const std::exception& e) {
+      out.error = e.what();
+    }
     caf::anon_send(answer_to, open_atom::value, shard, std::move(out));
     self->quit();
   }};

@@ -1,3 +1,4 @@
+#include "actors/base/exceptions.hpp"
 #include "actors/store/error.hpp"
 #include "actors/store/shard.hpp"
 #include "actors/store/snapshot_stream.hpp"
@@ -18,6 +19,9 @@ void shard::send_snapshot(raft::server_id to) {
                    meta->index.value << 16 ^ ++tickets_};
   senders_[to.value] = spawn_blocking(*self_, *with_.environment, snapshot_sender, std::move(job), peer->second,
                                       snapshot_listener_actor(self_));
+  report_exception(senders_[to.value], self_->address(), [to](const caf::error& reason) {
+    return caf::make_message(written_atom::value, snapshot_sent{to, text_of(reason)});
+  });
 }
 
 void shard::sent(const snapshot_sent& done) {
@@ -32,9 +36,13 @@ void shard::sent(const snapshot_sent& done) {
 caf::result<std::uint32_t> shard::piece(const shared<snapshot_piece>& p) {
   if (p && p->stream == received_) return p->number + 1; // Our last answer was lost.
   if (stopped_ || installing_ || !p) return make_error(errc::unavailable, "the member takes no snapshot now");
-  if (!receiver_)
+  if (!receiver_) {
     receiver_ = caf::actor_cast<caf::actor>(spawn_blocking(*self_, *with_.environment, snapshot_receiver, with_.files,
                                                            config_, snapshot_listener_actor(self_)));
+    report_exception(receiver_, self_->address(), [](const caf::error& reason) {
+      return caf::make_message(written_atom::value, snapshot_received{{}, {}, {}, 0, text_of(reason)});
+    });
+  }
   return self_->delegate(caf::actor_cast<snapshot_receiver_actor>(receiver_), data_atom::value, p);
 }
 

@@ -1,4 +1,5 @@
 #include "net/discovery/listener.hpp"
+#include "net/asio/guard.hpp"
 #include "net/discovery/message.hpp"
 #include <array>
 #include <boost/asio/ip/udp.hpp>
@@ -83,7 +84,7 @@ void listener::core::join() {
 void listener::core::receive() {
   socket.async_receive_from(asio::buffer(buffer), from, [self = shared_from_this()](error_code e, std::size_t n) {
     if (self->closed) return;
-    if (!e) self->answer(n);
+    if (!e) guarded("discovery", [&] { self->answer(n); });
     self->receive(); // An error here is an earlier answer that came back.
   });
 }

@@ -1,4 +1,5 @@
 #include "net/dns/server.hpp"
+#include "net/asio/guard.hpp"
 #include "net/dns/client_budget.hpp"
 #include <algorithm>
 #include <array>
@@ -121,7 +122,7 @@ error_code server::core::open() {
 void server::core::receive() {
   socket.async_receive_from(asio::buffer(buffer), from, [self = shared_from_this()](error_code e, std::size_t n) {
     if (self->closed) return;
-    if (!e) self->datagram(n);
+    if (!e) guarded("dns", [&] { self->datagram(n); });
     self->receive(); // An error here is an earlier datagram that came back.
   });
 }

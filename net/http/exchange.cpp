@@ -110,7 +110,7 @@ void exchange::on_close(std::function<void()> callback) {
   io_->post(std::move(callback));
 }
 
-void exchange::run(command& what) {
+void exchange::run(command& what) try {
   if (sink_ == nullptr) return;
   const auto self = shared_from_this();
   switch (what.what) {
@@ -134,6 +134,9 @@ void exchange::run(command& what) {
     }
     default: break;
   }
+} catch (...) {
+  if (sink_ != nullptr) sink_->abort(*this); // The client must not wait for the rest.
+  throw;
 }
 
 void exchange::detach(bool complete) {

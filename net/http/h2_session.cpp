@@ -1,4 +1,5 @@
 #include "net/http/h2_session.hpp"
+#include "net/asio/guard.hpp"
 #include "net/http/h2_stream.hpp"
 #include <array>
 #include <nghttp2/nghttp2.h>
@@ -76,14 +77,15 @@ int on_stream_close(nghttp2_session* session, std::int32_t id, std::uint32_t, vo
 
 nghttp2_session_callbacks* callbacks() {
   static nghttp2_session_callbacks* const made = [] {
+    constexpr int failure = NGHTTP2_ERR_CALLBACK_FAILURE;
     nghttp2_session_callbacks* all = nullptr;
     nghttp2_session_callbacks_new(&all);
-    nghttp2_session_callbacks_set_on_begin_headers_callback(all, &on_begin_headers);
-    nghttp2_session_callbacks_set_on_header_callback(all, &on_header);
-    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(all, &on_data);
-    nghttp2_session_callbacks_set_on_frame_recv_callback(all, &on_frame);
-    nghttp2_session_callbacks_set_on_frame_send_callback(all, &on_frame_sent);
-    nghttp2_session_callbacks_set_on_stream_close_callback(all, &on_stream_close);
+    nghttp2_session_callbacks_set_on_begin_headers_callback(all, &c_callback<&on_begin_headers, failure>);
+    nghttp2_session_callbacks_set_on_header_callback(all, &c_callback<&on_header, failure>);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(all, &c_callback<&on_data, failure>);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(all, &c_callback<&on_frame, failure>);
+    nghttp2_session_callbacks_set_on_frame_send_callback(all, &c_callback<&on_frame_sent, failure>);
+    nghttp2_session_callbacks_set_on_stream_close_callback(all, &c_callback<&on_stream_close, failure>);
     return all;
   }();
   return made;

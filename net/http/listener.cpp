@@ -1,4 +1,5 @@
 #include "net/http/listener.hpp"
+#include "net/asio/guard.hpp"
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/v6_only.hpp>
@@ -119,7 +120,7 @@ void listener::impl::accept() {
       }
       if (admit()) {
         if (at == 0) {
-          welcome(at, std::move(socket));
+          guarded("http", [&] { welcome(at, std::move(socket)); });
         } else {
           auto moved = std::make_shared<tcp::socket>(std::move(socket));
           loops[at]->post([this, at, moved] { welcome(at, std::move(*moved)); });

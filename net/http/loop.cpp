@@ -1,4 +1,5 @@
 #include "net/http/loop.hpp"
+#include "net/asio/guard.hpp"
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -23,6 +24,12 @@ constexpr auto round_time = std::chrono::microseconds(500);
 
 /// Commands that keep coming must not keep the sockets from being read.
 constexpr int rounds_max = 64;
+
+/// If the work of a connection throws, that connection ends and the others go on.
+template <class Owner> void run_for(Owner& owner, void (Owner::*work)()) {
+  auto* connection = dynamic_cast<resident*>(&owner); // Other owners may not outlive their work.
+  if (!guarded("http", [&] { (owner.*work)(); }) && connection) guarded("http", [&] { connection->evict(); });
+}
 
 class task final : public target {
 public:
@@ -54,7 +61,10 @@ std::shared_ptr<loop> loop::start(std::string name) {
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);
     pthread_setname_np(pthread_self(), raw->name_.substr(0, 15).c_str());
-    raw->context_->run();
+    while (!guarded("http", [raw] { raw->context_->run(); })) {
+      raw->in_step_ = false; // The next step completes the one that threw.
+      asio::post(*raw->context_, [raw] { raw->step([] {}); });
+    }
   });
   return self;
 }
@@ -140,7 +150,7 @@ bool loop::run_commands() {
       return false;
     }
   }
-  for (auto& each : batch_) each.to->run(each);
+  for (auto& each : batch_) guarded("http", [&] { each.to->run(each); });
   batch_.clear();
   return true;
 }
@@ -156,7 +166,7 @@ void loop::settle() {
     ready.swap(dirty_);
     for (const auto& each : ready) {
       each->dirty = false;
-      each->flush();
+      run_for(*each, &flushable::flush);
     }
     busy |= !ready.empty();
     std::vector<std::shared_ptr<void>> dead;
@@ -213,7 +223,7 @@ void loop::on_timer() {
     auto& due = *deadlines_.begin()->second;
     deadlines_.erase(deadlines_.begin());
     due.queued = clock::time_point::max();
-    if (due.deadline <= now_) due.expired();
+    if (due.deadline <= now_) run_for(due, &timed::expired);
     else if (due.deadline != clock::time_point::max()) expire_at(due, due.deadline);
   }
 }

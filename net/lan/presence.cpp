@@ -1,4 +1,5 @@
 #include "net/lan/presence.hpp"
+#include "net/asio/guard.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/lan/relay.hpp"
 #include "net/netlink/leased_address.hpp"
@@ -35,7 +36,7 @@ public:
       socket->assign(made);
       receive(*socket);
     }
-    thread_ = std::thread([this] { io_.run(); });
+    thread_ = std::thread([this] { run_guarded("lan", io_); });
     return {};
   }
   /// What was asked for before is still done.
@@ -146,8 +147,10 @@ private:
     socket.async_wait(descriptor::wait_read, [this, &socket](const boost::system::error_code& error) {
       if (error) return;
       // A flood must leave time for the advertisements of this node.
-      for (int left = 64; left > 0 && read_frame(socket);)
-        --left;
+      guarded("lan", [&] {
+        for (int left = 64; left > 0 && read_frame(socket);)
+          --left;
+      });
       receive(socket);
     });
   }

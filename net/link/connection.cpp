@@ -194,7 +194,7 @@ void connection::await(asio::ip::tcp::socket::wait_type what) {
   socket_.async_wait(what, [self = shared_from_this()](error_code) { self->read(); });
 }
 
-void connection::read() {
+void connection::read() try {
   if (shut_) return;
   tls::outcome got;
   {
@@ -213,6 +213,9 @@ void connection::read() {
     if (e) self->shut();
     else self->inbound();
   });
+} catch (...) {
+  shut(); // The peer dials again; a link that no longer reads would look alive.
+  throw;
 }
 
 void connection::outbound() {

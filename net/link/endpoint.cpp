@@ -1,4 +1,5 @@
 #include "net/link/endpoint.hpp"
+#include "net/asio/guard.hpp"
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 #include <pthread.h>
@@ -54,7 +55,7 @@ tl::expected<std::unique_ptr<endpoint>, std::string> endpoint::start(endpoint_co
   out->accept();
   out->thread_ = std::thread([e = out.get()] {
     pthread_setname_np(pthread_self(), "link");
-    e->io_.run();
+    run_guarded("link", e->io_);
   });
   return out;
 }
@@ -93,7 +94,7 @@ void endpoint::accept() {
         if (!e) accept();
       });
     }
-    welcome(std::move(socket));
+    guarded("link", [&] { welcome(std::move(socket)); });
     accept();
   });
 }

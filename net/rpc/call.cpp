@@ -57,7 +57,7 @@ void call::finish_with(std::string prefixed) {
   submit(verb_finish, std::make_shared<const std::string>(std::move(prefixed)));
 }
 
-void call::run(http::command& what) {
+void call::run(http::command& what) try {
   if (at_ == nullptr || finished_) return;
   switch (what.what) {
     case verb_want: wanted_ = true; return deliver();
@@ -66,6 +66,9 @@ void call::run(http::command& what) {
       if (what.bytes) out_.push_back(std::move(what.bytes));
       return end(what.extra ? std::move(*std::static_pointer_cast<status>(what.extra)) : status{});
   }
+} catch (...) {
+  if (at_ != nullptr) end({code::internal, "internal error"}); // The client must not wait for the rest.
+  throw;
 }
 
 void call::end(status s) {

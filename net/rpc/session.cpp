@@ -1,4 +1,5 @@
 #include "net/rpc/session.hpp"
+#include "net/asio/guard.hpp"
 #include <array>
 #include <nghttp2/nghttp2.h>
 
@@ -80,14 +81,15 @@ struct session_callbacks {
   }
   static nghttp2_session_callbacks* all() {
     static nghttp2_session_callbacks* const made = [] {
+      constexpr int failure = NGHTTP2_ERR_CALLBACK_FAILURE;
       nghttp2_session_callbacks* out = nullptr;
       nghttp2_session_callbacks_new(&out);
-      nghttp2_session_callbacks_set_on_begin_headers_callback(out, &begin_headers);
-      nghttp2_session_callbacks_set_on_header_callback(out, &header);
-      nghttp2_session_callbacks_set_on_data_chunk_recv_callback(out, &data);
-      nghttp2_session_callbacks_set_on_frame_recv_callback(out, &frame_received);
-      nghttp2_session_callbacks_set_on_frame_send_callback(out, &frame_sent);
-      nghttp2_session_callbacks_set_on_stream_close_callback(out, &stream_closed);
+      nghttp2_session_callbacks_set_on_begin_headers_callback(out, &c_callback<&begin_headers, failure>);
+      nghttp2_session_callbacks_set_on_header_callback(out, &c_callback<&header, failure>);
+      nghttp2_session_callbacks_set_on_data_chunk_recv_callback(out, &c_callback<&data, failure>);
+      nghttp2_session_callbacks_set_on_frame_recv_callback(out, &c_callback<&frame_received, failure>);
+      nghttp2_session_callbacks_set_on_frame_send_callback(out, &c_callback<&frame_sent, failure>);
+      nghttp2_session_callbacks_set_on_stream_close_callback(out, &c_callback<&stream_closed, failure>);
       return out;
     }();
     return made;

@@ -11,6 +11,7 @@ namespace troupe::actors::runtime {
 struct fake_backend final : backend {
   std::vector<std::string> diary;
   std::set<std::string> failing;       ///< verbs that fail
+  std::set<std::string> throwing;      ///< verbs that throw
   std::set<int> deadly{9, 15};         ///< signals that end a container
   std::function<void(std::string)> on_end;
   recovered before;
@@ -18,6 +19,7 @@ struct fake_backend final : backend {
 
   outcome verb(const std::string& name, const std::string& what) {
     diary.push_back(name + " " + what);
+    if (throwing.contains(name)) throw std::runtime_error(name + " threw");
     if (failing.contains(name)) return tl::unexpected(name + " failed");
     return {};
   }

@@ -54,6 +54,26 @@ TEST_F(pods_test, the_verbs_of_one_pod_happen_in_their_order) {
   EXPECT_EQ(machine->diary, (diary{"make_sandbox p", "make a", "start a"}));
 }
 
+TEST_F(pods_test, an_exception_fails_one_operation_and_costs_no_worker) {
+  const auto s = sandbox("p");
+  machine->throwing = {"make"};
+  for (auto name : {"a", "b", "c"}) { // More than there are workers.
+    last.clear();
+    EXPECT_EQ(container(s, name), "");
+    EXPECT_NE(last.find("make threw"), std::string::npos) << last;
+  }
+  machine->throwing.clear();
+  EXPECT_EQ(state(started(s, "a")), container_state::running);
+}
+
+TEST_F(pods_test, an_exception_in_other_work_stops_the_runtime_for_its_supervisor) {
+  const auto reason = std::make_shared<caf::error>();
+  actor->attach_functor([reason](const caf::error& e) { *reason = e; });
+  machine->throwing = {"cidr"};
+  tell(write_atom::value, std::string("10.0.0.0/24"));
+  EXPECT_EQ(code_of(*reason), errc::unhandled_exception);
+}
+
 TEST_F(pods_test, host_ports_are_looked_after_while_there_are_any) {
   auto looks = [&] { return std::count(machine->diary.begin(), machine->diary.end(), "keep_ports p"); };
   auto pass = [&](std::chrono::seconds time) {

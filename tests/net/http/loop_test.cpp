@@ -80,6 +80,22 @@ TEST(loop, what_waits_for_the_end_of_a_round_does_not_wait_for_all_of_a_long_one
   EXPECT_EQ(seen, (std::vector<std::string>{"first", "over", "last"}));
 }
 
+TEST(loop, goes_on_after_exceptions) {
+  const auto io = loop::start("test");
+  flag after_command, after_step;
+  io->post([] { throw std::runtime_error("in a command"); });
+  io->post([&] { after_command.set(); });
+  boost::asio::post(io->context(), [&] {
+    io->step([&] {
+      io->post([&] { after_step.set(); });
+      throw std::runtime_error("in a step");
+    });
+  });
+  EXPECT_TRUE(after_command.wait());
+  EXPECT_TRUE(after_step.wait());
+  io->stop();
+}
+
 TEST(loop, refuses_commands_after_its_end) {
   const auto io = loop::start("test");
   io->stop();
