@@ -68,6 +68,7 @@ struct server_context {
   std::size_t waiting_max = 4096; ///< calls of one worker in progress; more get 429
   int seats = 300;                ///< of one worker, which priority levels share
   std::shared_ptr<const policies::authentication::providers> providers{}; ///< null: nobody else is asked
+  std::vector<std::string> admission_plugins{}; ///< the optional ones that are enabled
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

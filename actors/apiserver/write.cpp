@@ -3,6 +3,7 @@
 #include "actors/apiserver/type_hooks.hpp"
 #include "net/certificates/base64.hpp"
 #include "net/certificates/key_pair.hpp"
+#include "policies/admission/optional_plugins.hpp"
 #include <filesystem>
 
 namespace troupe::actors::apiserver {
@@ -59,7 +60,7 @@ void check(worker_state& w, const write_ptr& x) {
   auto outcome = pipeline::check(x->context, *x->body, x->current.pointer().get());
   if (!outcome) return w.fail(x->op, outcome.error());
   x->outcome = *outcome;
-  proceed(w, x);
+  conclude(w, x, policies::admission::check_optional(w.context->admission_plugins, *x->context.asked));
 }
 
 /// Objects come into a new storage version by being written as they are.

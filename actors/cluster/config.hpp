@@ -42,6 +42,7 @@ struct access_config {
   std::string issuer_url, client_id, ca_file, username_claim = "sub", username_prefix, groups_claim, groups_prefix;
   std::vector<std::string> required_claims, signing_algorithms;
   review_webhook_config tokens{"2m", ""}, rights{"5m", "30s"};
+  std::vector<std::string> admission_plugins{}; ///< enabled in addition to those that are always on
 };
 
 /// The values of --cluster-cidr, --service-cidr and --cluster-domain; empty if the flag was not given.

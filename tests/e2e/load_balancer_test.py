@@ -161,7 +161,9 @@ def test_addresses_of_a_pool_are_announced_and_outlive_their_nodes(c: Any) -> No
         for host in (client, *hosts):
             host.run("ip", "address", "add", f"fd77::{host.number}/64", "dev", "eth0", "nodad")
         fleet = Fleet(c, hosts, "embedded", ["--load-balancer-pool", "10.77.0.200-10.77.0.201,fd77::a:0/120"])
-        fleet.up(hosts[0])
+        fleet.up(hosts[0], "--kube-apiserver-arg=enable-admission-plugins=NodeRestriction,DenyServiceExternalIPs")
+        denied = fleet.kubectl(hosts[0]).call("create", "-f", "-", stdin=service("x", "web", externalIPs=["10.77.0.9"]))
+        expect_in("Use of external IPs is denied by admission control", denied.stderr)
         fleet.join(hosts[1])
         fleet.join(hosts[2], roles="worker")
         k = fleet.kubectl(hosts[0])

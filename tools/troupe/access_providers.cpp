@@ -1,5 +1,7 @@
 #include "tools/troupe/access_providers.hpp"
+#include "policies/admission/optional_plugins.hpp"
 #include "policies/chaos/scenario.hpp"
+#include "policies/services/address_span.hpp"
 #include "tools/bench/kubeconfig.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/flag_group.hpp"
@@ -57,9 +59,31 @@ tl::expected<std::vector<authentication::issuer>, std::string> issuers_of(const 
       .map([](auto&& one) { return std::vector{std::move(one)}; });
 }
 
+/// k3s passes the flag of kube-apiserver as --kube-apiserver-arg=enable-admission-plugins=NAMES.
+void declare_admission_plugins(CLI::App& app, std::vector<std::string>& enabled) {
+  const flag_group admission(app, "Admission (use the same values on all control-plane nodes)");
+  auto declare = [&](const std::string& flag, const std::string& prefix, const std::string& help) {
+    auto enable = [&enabled, flag, prefix](const std::vector<std::string>& values) {
+      for (std::string_view value : values) {
+        if (!value.starts_with(prefix)) throw CLI::ValidationError(flag, "only " + prefix + "NAMES is supported");
+        for (auto name : policies::services::comma_separated(value.substr(prefix.size()))) {
+          if (auto error = policies::admission::plugin_name_error(name); !error.empty())
+            throw CLI::ValidationError(flag, error);
+          enabled.emplace_back(name);
+        }
+      }
+    };
+    admission.add_function<std::vector<std::string>>(flag, prefix + "NAMES", enable, help);
+  };
+  declare("--enable-admission-plugins", "",
+          "Comma-separated admission plugins to enable; DenyServiceExternalIPs is the only optional one");
+  declare("--kube-apiserver-arg", "enable-admission-plugins=", "The k3s spelling of --enable-admission-plugins");
+}
+
 } // namespace
 
 void declare_access_providers(CLI::App& app, actors::cluster::access_config& c) {
+  declare_admission_plugins(app, c.admission_plugins);
   const flag_group oidc(app, "OpenID Connect");
   oidc.add("--authentication-config", "FILE", c.configuration_file,
            "AuthenticationConfiguration file with one or more providers; replaces the --oidc flags");
