@@ -6,6 +6,7 @@
 #include "actors/devices/claims.hpp"
 #include "actors/devices/devices.hpp"
 #include "actors/dns/dns.hpp"
+#include "actors/events/node_conditions.hpp"
 #include "actors/ingress/driver.hpp"
 #include "actors/ingress/router.hpp"
 #include "actors/kubelet/kubelet.hpp"
@@ -19,6 +20,7 @@
 #include "actors/proxy/proxy.hpp"
 #include "actors/runtime/hollow.hpp"
 #include "policies/api/release.hpp"
+#include "policies/cloud/provider_url.hpp"
 #include "policies/node/node_options.hpp"
 #include "policies/node/pod_network.hpp"
 #include "policies/node/sysctl.hpp"
@@ -254,6 +256,19 @@ child_spec network_policies_of(const cluster_config& c, const node_parts& p) {
           }};
 }
 
+child_spec node_conditions_of(const cluster_config& c, const node_parts& p) {
+  return {.name = events::node_conditions_role, .make = [name = c.node_name, p](caf::event_based_actor* parent) {
+            return events::spawn_node_conditions(*parent, p.directory, name, [env = p.env] { return env->now(); });
+          }};
+}
+
+/// The TCP ports on which this process listens; 0 stands for none.
+std::vector<std::uint16_t> own_tcp_ports(const cluster_config& c) {
+  const auto etcd = policies::cloud::parse_provider_url(c.etcd_url);
+  return {c.control_plane ? c.api_port : std::uint16_t{0}, c.link_port, c.kubelet_port,
+          etcd ? etcd->port : std::uint16_t{0}};
+}
+
 child_spec ingress_of(const cluster_config& c, const node_parts& p) {
   return {.name = "ingress", .make = [c, p](caf::event_based_actor* parent) {
             auto driver = ingress::haproxy_driver(p.env, c.run_dir, c.ingress_http_port, c.ingress_https_port);
@@ -306,6 +321,7 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
     out.push_back(routes_of(c, p)); // Pods are told what packets the way to other nodes takes.
     out.push_back(network_policies_of(c, p));
     out.push_back(real_node(c, p));
+    out.push_back(node_conditions_of(c, p));
     out.push_back(ingress_of(c, p));
     out.push_back({.name = "proxy", .make = [c, p](caf::event_based_actor* parent) {
                      return proxy::spawn_proxy(*parent, p.env, p.directory,
@@ -316,8 +332,7 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
                                                 .pod_cidr = c.pod_cidr,
                                                 .dns_address = c.dns_address,
                                                 .node_ip = c.node_ip,
-                                                .own_ports = {c.control_plane ? c.api_port : std::uint16_t{0},
-                                                              c.link_port, c.kubelet_port},
+                                                .own_ports = own_tcp_ports(c),
                                                 .answers_health_checks = true});
                    }});
     out.push_back(address_speaker(c, p.directory));

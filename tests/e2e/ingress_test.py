@@ -239,6 +239,11 @@ def endpoints_need_no_new_process(k: Any, client: Client, node: Host) -> None:
     expect(set(proxies(node)) <= set(before), f"{before} have become {proxies(node)}")
 
 
+def proxy_condition(k: Any, host: Host, wanted: str) -> None:
+    path = "jsonpath={range .status.conditions[?(@.type=='IngressProxyUnavailable')]}{.status} {.reason}{end}"
+    wait_for(f"the node condition {wanted}", lambda: k.run("get", "node", host.name, "-o", path) == wanted)
+
+
 def test_ingresses_are_served_by_both_nodes(c: Any) -> None:
     with Hosts(2) as hosts, contextlib.ExitStack() as stack:
         fleet = two_nodes(c, hosts)
@@ -260,7 +265,9 @@ def test_ingresses_are_served_by_both_nodes(c: Any) -> None:
             k.apply(ingress("first", rule("first.test", ("Prefix", "/", "moving"))))
             told(k, "first", "PortInUse", f"node {first.name}: port 80 is taken")
             has_addresses(k, "first", worker)
+            proxy_condition(k, first, "True PortInUse")
         has_addresses(k, "first", first, worker)
+        proxy_condition(k, first, "False Recovered")
         has_addresses(k, "theirs")
         Client(hosts, first).comes_to("one", "first.test")
         client.comes_to("one", "first.test")

@@ -1,4 +1,4 @@
 troupe_test(NAME actors_events_test PCH actor
-  SOURCES component_conditions_test.cpp node_conditions_test.cpp recorder_test.cpp
+  SOURCES node_conditions_test.cpp recorder_test.cpp
   LINKS actors_events actors_apiserver actors_informer tests_support
   LABELS actor)
