@@ -13,8 +13,6 @@ namespace troupe::tools {
 
 namespace {
 
-using policies::documents::document;
-
 std::vector<std::string> setting_names(const CLI::App& app) {
   std::vector<std::string> out;
   for (auto* each : app.get_options())
@@ -63,10 +61,10 @@ void apply_setting(CLI::App& app, const std::string& name, const api::json::valu
 }
 
 /// The value of the document is an object, or null for an empty file.
-tl::expected<document, std::string> load_settings_file(const std::string& file) {
+tl::expected<policies::documents::document, std::string> load_settings_file(const std::string& file) {
   const auto bytes = read_bytes(file);
   if (!bytes) return tl::make_unexpected(bytes.error());
-  auto loaded = document::read(*bytes, {.as_written = true});
+  auto loaded = policies::documents::document::read(*bytes, {.as_written = true});
   if (!loaded) return tl::make_unexpected(loaded.error().text(file));
   if (!loaded->value().is_null() && !loaded->value().is_object())
     return tl::make_unexpected(
