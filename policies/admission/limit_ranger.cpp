@@ -1,5 +1,6 @@
 #include "policies/admission/amounts.hpp"
 #include "policies/admission/plugins.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -30,6 +31,18 @@ strings fill(json::object& container, std::string_view list, const json::object&
   }
   std::sort(set.begin(), set.end());
   return set;
+}
+
+/// Every default and bound is applied to every container.
+std::size_t rules_for_containers(const json::object& pod, const std::vector<api::object_ptr>& ranges) {
+  std::size_t rules = 0;
+  for (auto& range : ranges)
+    for_each_limit(*range, [&](const json::object& limit, std::string_view) {
+      for (auto& member : limit)
+        if (auto* amounts = member.value().if_object()) rules += amounts->size();
+    });
+  return rules *
+         (api::list_at(pod, {"spec", "containers"}).size() + api::list_at(pod, {"spec", "initContainers"}).size());
 }
 
 void apply_defaults(json::object& pod, const api::object& range, strings& notes) {
@@ -142,8 +155,14 @@ void check_claim(strings& errors, const json::object& claim, const json::object&
 
 outcome apply_limit_ranges(request& req, const lookup& view) {
   if (!about_pod(req) || req.what != operation::create || !api::object_at(*req.object, {"spec"})) return {};
+  const auto ranges = view.list(types::limit_ranges, req.ns);
+  constexpr std::size_t rules_max = 100'000;
+  if (const auto rules = rules_for_containers(*req.object, ranges); rules > rules_max)
+    return refuse(req, fmt::format("the LimitRanges of the namespace apply {} defaults and bounds to the containers of "
+                                   "the pod, and the limit is {}",
+                                   rules, rules_max));
   strings notes;
-  for (auto& range : view.list(types::limit_ranges, req.ns))
+  for (auto& range : ranges)
     apply_defaults(*req.object, *range, notes);
   if (!notes.empty())
     api::set_at(*req.object, {"metadata", "annotations", "kubernetes.io/limit-ranger"},

@@ -1,4 +1,5 @@
 // Inputs whose parts multiply: each has a limit, or costs no more than its size.
+#include "policies/admission/plugins.hpp"
 #include "policies/managed_fields/entries.hpp"
 #include "policies/node/volume.hpp"
 #include "policies/patch/strategic_merge.hpp"
@@ -46,6 +47,25 @@ TEST(multiplication, a_pod_has_at_most_a_thousand_containers) {
   const auto errors = pod_errors({"spec", "initContainers"}, more);
   ASSERT_EQ(errors.size(), 1U);
   EXPECT_EQ(errors.front().message(), "Too many: 1001: must have at most 1000 items");
+}
+
+TEST(multiplication, defaults_of_a_limit_range_times_containers_have_a_limit) {
+  struct one_range final : admission::lookup {
+    api::object_ptr range;
+    api::object_ptr find(const api::group_resource&, const api::object_key&) const override { return nullptr; }
+    std::vector<api::object_ptr> list(const api::group_resource&, std::string_view) const override { return {range}; }
+  } view;
+  json::object limit{{"type", "Container"}}, range;
+  for (int i = 0; i < 200; ++i)
+    api::set_at(limit, {"default", fmt::format("example.com/r{}", i)}, "1");
+  api::set_at(range, {"spec", "limits"}, json::array(1, json::value(limit)));
+  view.range = api::object::make(range);
+  for (const std::size_t containers : {2U, 501U}) {
+    auto pod = sample_of(pod_type());
+    api::set_at(pod, {"spec", "containers"}, repeated_item(containers, "{}"));
+    admission::request request{.resource = admission::types::pods, .object = &pod};
+    EXPECT_EQ(admission::apply_limit_ranges(request, view).has_value(), containers == 2);
+  }
 }
 
 TEST(multiplication, a_long_label_is_not_copied_for_every_mention) {

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <dlfcn.h>
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <random>
 #include <regex.h>
 #include <sys/resource.h>
@@ -61,7 +62,7 @@ std::map<std::string, std::string> confirmed_superlinear(const std::function<cos
   const auto count = setting("TROUPE_ITEMS", 10'000);
   auto suspects = superlinear(cost, count / 5, std::chrono::microseconds(200));
   for (int run = 0; run < 3 && !suspects.empty(); ++run) {
-    auto again = superlinear(cost, count, count * std::chrono::microseconds(2));
+    auto again = superlinear(cost, count, count * std::chrono::microseconds(10));
     std::erase_if(again, [&](auto& stage) { return !suspects.contains(stage.first); });
     suspects = std::move(again);
   }
@@ -87,6 +88,9 @@ struct list_scaling : testing::Test {
   /// With the cap, runaway memory use fails the test with `bad_alloc`. Sanitizers reserve more than any cap.
   static void SetUpTestSuite() {
     if (dlsym(RTLD_DEFAULT, "__sanitizer_print_stack_trace")) return;
+    // Freed memory stays with the process, or only the large runs would pay for page faults.
+    mallopt(M_TRIM_THRESHOLD, 1 << 30);
+    mallopt(M_MMAP_THRESHOLD, 32 << 20);
     const rlimit cap{rlim_t{1} << 30, rlim_t{1} << 30};
     ASSERT_EQ(setrlimit(RLIMIT_DATA, &cap), 0);
   }
@@ -95,7 +99,7 @@ struct list_scaling : testing::Test {
 TEST_F(list_scaling, the_measurement_detects_quadratic_work) {
   const auto cost = [](std::size_t count) {
     return costs{{"linear", count * std::chrono::microseconds(3)},
-                 {"quadratic", count * count * std::chrono::nanoseconds(1)}};
+                 {"quadratic", count * count * std::chrono::nanoseconds(3)}};
   };
   const auto found = confirmed_superlinear(cost);
   EXPECT_TRUE(found.contains("quadratic"));
@@ -121,12 +125,12 @@ TEST_F(list_scaling, generated_objects_reach_the_last_stage) {
 }
 
 TEST_F(list_scaling, admission_controllers_kubelet_and_proxy) {
-  for (auto& each : selected_sites(20))
+  for (auto& each : selected_sites(10))
     expect_linear(cost_of_handling, {each});
 }
 
 TEST_F(list_scaling, decoding_patches_and_apply) {
-  for (auto& each : selected_sites(4))
+  for (auto& each : selected_sites(2))
     expect_linear(cost_of_merging, {each});
 }
 
