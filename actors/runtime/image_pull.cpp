@@ -1,3 +1,4 @@
+#include "actors/base/exceptions.hpp"
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/image_store.hpp"
 #include "net/registry/blob.hpp"
@@ -54,7 +55,13 @@ void download(registry::repository& from, const oci::descriptor& layer, block_pi
 class layer_download {
 public:
   layer_download(registry::repository& from, const oci::descriptor& layer, std::atomic<std::uint64_t>& done)
-      : thread_([this, &from, &layer, &done] { download(from, layer, pipe_, done); }) {}
+      : thread_([this, &from, &layer, &done] {
+          try {
+            download(from, layer, pipe_, done);
+          } catch (const std::exception& e) {
+            pipe_.finish(std::string("failed to copy: ") + e.what());
+          }
+        }) {}
   ~layer_download() {
     pipe_.abandon();
     thread_.join();
@@ -162,7 +169,7 @@ private:
           if (next == order.size() || !error.empty()) return;
           at = order[next++];
         }
-        auto done = fetch_layer(manifest.layers[at], ids[at]);
+        auto done = or_error([&] { return fetch_layer(manifest.layers[at], ids[at]); });
         std::lock_guard guard(mutex);
         if (!done && error.empty()) error = done.error();
       }

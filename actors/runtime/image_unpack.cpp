@@ -8,10 +8,10 @@
 #include <clocale>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <future>
 #include <memory>
 #include <sched.h>
 #include <sys/stat.h>
-#include <thread>
 #include <utility>
 
 namespace troupe::actors::runtime {
@@ -171,7 +171,7 @@ outcome unpack_entries(archive* from, layer_writer& to) {
 /// A thread of its own gives the work its own root directory and its own locale.
 outcome in_own_root(const std::string& directory, const std::function<outcome()>& work) {
   outcome out;
-  std::thread([&] {
+  std::async(std::launch::async, [&] {
     auto utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     if (utf8) ::uselocale(utf8);
     if (::unshare(CLONE_FS) != 0 || ::chroot(directory.c_str()) != 0 || ::chdir("/") != 0)
@@ -182,7 +182,7 @@ outcome in_own_root(const std::string& directory, const std::function<outcome()>
       ::uselocale(LC_GLOBAL_LOCALE);
       ::freelocale(utf8);
     }
-  }).join();
+  }).get();
   return out;
 }
 

@@ -1,4 +1,5 @@
 #include "net/http/connection.hpp"
+#include "net/asio/guard.hpp"
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <cerrno>
@@ -29,6 +30,13 @@ constexpr std::string_view plain_to_tls =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 /// Reads of one step on a closing connection before others get their turn.
 constexpr int linger_reads_max = 16;
+
+/// One step of the loop for a connection, which ends if the step throws.
+template <class Action> void step_of(connection& link, Action action) {
+  link.io().step([&] {
+    if (!guarded("http", action)) link.end(ending::failed);
+  });
+}
 
 } // namespace
 
@@ -80,7 +88,7 @@ void connection::wait_readable() {
   if (reading_ || phase_ == phase::over || (paused_ && phase_ != phase::lingering)) return;
   reading_ = true;
   socket_.async_wait(asio::ip::tcp::socket::wait_read, [self = shared_from_this()](boost::system::error_code error) {
-    self->io_.step([&] {
+    step_of(*self, [&] {
       self->reading_ = false;
       if (error || self->phase_ == phase::over) return;
       if (self->phase_ == phase::handshake) self->handshake();
@@ -94,7 +102,7 @@ void connection::wait_writable() {
   if (writing_ || phase_ == phase::over) return;
   writing_ = true;
   socket_.async_wait(asio::ip::tcp::socket::wait_write, [self = shared_from_this()](boost::system::error_code error) {
-    self->io_.step([&] {
+    step_of(*self, [&] {
       self->writing_ = false;
       if (error || self->phase_ == phase::over) return;
       if (self->phase_ == phase::handshake) self->handshake();
@@ -129,7 +137,7 @@ void connection::resume_reading() {
   // Through the socket rather than at once: the caller may be in the middle of handling earlier bytes.
   if (channel_->has_buffered()) {
     asio::post(socket_.get_executor(), [self = shared_from_this()] {
-      self->io_.step([&] {
+      step_of(*self, [&] {
         if (self->phase_ == phase::open) self->on_readable();
       });
     });
@@ -287,7 +295,7 @@ void connection::end(ending why) {
   std::vector<segment>().swap(out_);
   head_ = offset_ = queued_ = 0;
   auto last = std::move(driver_);
-  last->closed(why);
+  guarded("http", [&] { last->closed(why); });
   // The driver may be on the stack, and so may be our caller.
   io_.bury(std::shared_ptr<driver>(std::move(last)));
   const auto self = shared_from_this();

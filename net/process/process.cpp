@@ -6,13 +6,13 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <functional>
+#include <future>
 #include <poll.h>
 #include <sched.h>
 #include <spawn.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <thread>
 
 namespace troupe::net::process {
 
@@ -73,14 +73,14 @@ int prepare_files(spawn_setup& setup, const launch& what, std::vector<fd>& moved
 /// The mask belongs to the process; only a thread that has left its company has one of its own.
 int with_mask(int mask, const std::function<int()>& work) {
   int error = 0;
-  std::thread([&] {
+  std::async(std::launch::async, [&] {
     if (::unshare(CLONE_FS) != 0) {
       error = errno;
       return;
     }
     ::umask(static_cast<mode_t>(mask));
     error = work();
-  }).join();
+  }).get();
   return error;
 }
 

@@ -38,6 +38,20 @@ TEST(connection, large_answers_arrive_whole_over_both_transports) {
   }
 }
 
+TEST(connection, an_exception_closes_only_its_connection) {
+  const auto knows = [](const request& head) -> bool {
+    if (head.path == "/throw") throw std::runtime_error("broken");
+    return true;
+  };
+  loopback world([](const request&, const responder& answer) { answer.respond(200, {}, ""); }, false, {}, knows);
+  raw_peer bystander(world.server->port()), failing(world.server->port());
+  failing.send("POST /throw HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx");
+  EXPECT_EQ(failing.read(), "");
+  EXPECT_TRUE(failing.ended());
+  bystander.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  EXPECT_TRUE(bystander.read("\r\n\r\n").starts_with("HTTP/1.1 200 "));
+}
+
 TEST(connection, traffic_is_counted) {
   loopback world([](const request&, const responder& answer) { answer.respond(200, {}, std::string(1000, 'x')); });
   ASSERT_TRUE(world.client()->call({}).has_value());
