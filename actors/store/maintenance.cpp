@@ -1,5 +1,6 @@
 #include "actors/store/error.hpp"
 #include "actors/store/shard.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include <caf/actor_clock.hpp>
 #include <spdlog/spdlog.h>
 #include <utility>
@@ -106,7 +107,9 @@ void shard::trim_log() {
     kv().age();
     fsm_->empty_cache();
   }
-  if (much || ((idle || late) && (bytes_applied_ >= idle_flush_bytes || scrubbed))) {
+  // Optional flushes lead to compactions, which could use up the disk reserve.
+  const bool ample = storage::engine::current_disk_level() == storage::engine::disk_level::ample;
+  if (much || (ample && (idle || late) && (bytes_applied_ >= idle_flush_bytes || scrubbed))) {
     if (auto ok = kv().start_flush(); !ok) return fail("flush", ok.error().text());
     flush_started_ = applied;
     bytes_applied_ = 0;

@@ -1,6 +1,7 @@
 #include "actors/store/error.hpp"
 #include "actors/store/hasher.hpp"
 #include "actors/store/shard.hpp"
+#include "storage/engine/disk_reserve.hpp"
 
 namespace troupe::actors::store {
 
@@ -18,6 +19,24 @@ caf::message message_of(mvcc::reply& r) {
     out.header_revision = std::get<mvcc::revision>(r);
   }
   return caf::make_message(share(std::move(out)));
+}
+
+/// Whether the disk has room for every put of a transaction.
+bool fits_on_disk(const mvcc::txn_request& txn, mvcc::state& state, storage::engine::disk_level level) {
+  if (level == storage::engine::disk_level::ample) return true;
+  for (auto* branch : {&txn.success, &txn.failure})
+    for (auto& operation : *branch) {
+      auto* nested = std::get_if<std::shared_ptr<const mvcc::txn_request>>(&operation);
+      if (nested && *nested && !fits_on_disk(**nested, state, level)) return false;
+      auto* put = std::get_if<mvcc::put_request>(&operation);
+      if (!put || !put->value) continue;
+      mvcc::range_request lookup;
+      lookup.keys.key = put->key;
+      auto old = state.range(lookup);
+      const auto old_bytes = old && !old->kvs.empty() && old->kvs[0]->value ? old->kvs[0]->value->size() : 0;
+      if (!storage::engine::admits_put(level, old_bytes, put->value->size())) return false;
+    }
+  return true;
 }
 
 } // namespace
@@ -74,6 +93,9 @@ caf::result<shared<mvcc::txn_response>> shard::write_here(const shared<mvcc::txn
 void shard::write_here(const shared<mvcc::txn_request>& request, asker who) {
   if (!request) return who.deliver(make_error(errc::invalid_argument, "no request"));
   if (auto ok = check(*request, config_.operations_max); !ok) return who.deliver(to_error(ok.error()));
+  if (!stopped_ && leads() && !fits_on_disk(*request, kv(), storage::engine::current_disk_level()))
+    return who.deliver(make_error(errc::storage_failed, "the disk of the store's leader is full; delete pods, PVCs or "
+                                                        "files there to free space"));
   auto id = propose(encode(*request));
   if (!id) return who.deliver(std::move(id.error()));
   waiting_.push_back({*id, std::move(who)});

@@ -1,4 +1,5 @@
 #include "storage/engine/rocksdb_engine.hpp"
+#include "storage/engine/reserved_files.hpp"
 #include "storage/engine/rocksdb_cursors.hpp"
 #include "storage/engine/wal_check.hpp"
 #include <algorithm>
@@ -31,7 +32,7 @@ public:
 /// bring to the disk. Behind the last record lie zeros until the log is closed, which ends it as well as its size.
 class sized_logs final : public rocksdb::FileSystemWrapper {
 public:
-  sized_logs() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  sized_logs() : FileSystemWrapper(std::make_shared<reserved_files>()) {}
   const char* Name() const override { return "troupe.sized_logs"; }
   rocksdb::FileOptions OptimizeForLogWrite(const rocksdb::FileOptions& o,
                                            const rocksdb::DBOptions& db) const override {
@@ -44,7 +45,7 @@ public:
 /// Files that nobody wants back after a crash: their syncs would only be in the way of others'.
 class unsynced_files final : public rocksdb::FileSystemWrapper {
 public:
-  unsynced_files() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  unsynced_files() : FileSystemWrapper(std::make_shared<reserved_files>()) {}
   const char* Name() const override { return "troupe.unsynced_files"; }
   rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& o,
                                     std::unique_ptr<rocksdb::FSWritableFile>* out,

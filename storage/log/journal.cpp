@@ -1,6 +1,7 @@
 #include "storage/log/journal.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/engine/directory.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include "storage/log/journal_file.hpp"
 #include "storage/raft/encoding.hpp"
 #include <algorithm>
@@ -245,7 +246,9 @@ engine::result<void> journal::begin_file(std::size_t room) {
   constexpr std::uint64_t largest = std::uint64_t{1} << 31;
   if (room > largest) return engine::failure(engine::error{engine::errc::invalid, "a write of more than 2 GiB"});
   const std::uint64_t least = beginning.size() + room;
-  auto bytes = std::max(file_bytes_, least);
+  // On a full disk the file comes from the reserve, which has to last.
+  const bool ample = engine::current_disk_level() == engine::disk_level::ample;
+  auto bytes = std::max(ample ? file_bytes_ : file_bytes_ / 16, least);
   auto file = journal_file::create(name_of(head.number), beginning, bytes);
   // On a disk that is nearly full a smaller one does, too: perhaps the next cut of the log makes room.
   while (!file && file.error().code == engine::errc::no_space && bytes > least) {

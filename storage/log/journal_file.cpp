@@ -1,5 +1,6 @@
 #include "storage/log/journal_file.hpp"
 #include "storage/engine/directory.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -20,6 +21,7 @@ engine::failure io_error(std::string_view doing, const std::string& path) {
 
 /// Without it the file grows as it is written, which only costs time.
 bool reserve(int fd, std::uint64_t bytes) {
+  engine::allocate_with_reserve(fd, 0, bytes);
   int done = 0;
   do done = ::fallocate(fd, 0, 0, static_cast<off_t>(bytes));
   while (done != 0 && errno == EINTR);

@@ -1,7 +1,12 @@
 """A node whose disk is nearly full takes no pods, and says so to those who wait for one."""
 
+import contextlib
+import os
+import subprocess
+
+import cluster
 from cluster_test import beside
-from harness import Kubectl, deployment, expect_in, run_command, wait_for
+from harness import Kubectl, config_map, deployment, expect_equal, expect_in, run_command, wait_for
 
 RUNS = "clusters"
 
@@ -24,3 +29,38 @@ def test_a_full_disk_is_named_as_the_cause(k: Kubectl) -> None:
             expect_in("eviction_threshold_met", full.log_tail())
         finally:
             full.stop()
+
+
+def test_a_node_on_a_full_disk_starts_and_serves_deletes(k: Kubectl) -> None:
+    with k.folder() as folder:
+        node = cluster.Cluster(k.cluster.troupe, folder, "filled", "hollow")
+        own = Kubectl(k.binary, k.minor, node, k.env["HOME"], "default")
+
+        def fill() -> None:
+            with open(os.path.join(node.dir, "filler"), "ab", buffering=0) as filler, contextlib.suppress(OSError):
+                while True:
+                    filler.write(bytes(1 << 16))
+
+        def create_large(name: str) -> str:
+            return own.call("create", "-f", "-", stdin=config_map(name, text=os.urandom(100_000).hex())).stderr
+
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", node.dir], check=True)
+        try:
+            node.start()
+            reserve = os.path.join(node.dir, "store/reserve")
+            wait_for("the reserve", lambda: os.path.exists(reserve) and os.path.getsize(reserve) > 0)
+            for name in ("before", "after"):
+                expect_equal(create_large(name), "")
+            fill()
+            wait_for("a rejection", lambda: "is full" in create_large(os.urandom(8).hex()))
+            own.run("delete", "configmap", "before")
+            node.kill()
+            fill()
+            node.start()
+            fill()
+            own.run("delete", "configmap", "after")
+            os.remove(os.path.join(node.dir, "filler"))
+            wait_for("large writes to pass again", lambda: create_large("again") == "")
+        finally:
+            node.stop(purge=False)
+            subprocess.run(["umount", "--lazy", node.dir], check=True)

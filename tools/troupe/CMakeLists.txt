@@ -7,7 +7,7 @@ troupe_library(NAME tools_troupe PCH glue
   LINKS actors_apiserver actors_backup actors_chaos actors_cluster actors_directory actors_etcd actors_node_api actors_join actors_kubelet_port actors_link actors_metrics actors_network actors_shards actors_supervisor
         net_certificates net_discovery net_etcd net_http policies_api policies_authentication policies_cluster policies_joining policies_node tools_bench
         tools_options
-  PRIVATE_LINKS actors_inspector net_netlink net_websocket policies_admission policies_chaos policies_cloud policies_documents policies_load_balancer policies_network policies_validation tools_dashboard tools_store)
+  PRIVATE_LINKS actors_inspector net_netlink net_websocket policies_admission policies_chaos policies_cloud policies_documents policies_load_balancer policies_network policies_validation storage_engine tools_dashboard tools_store)
 target_compile_definitions(tools_troupe PRIVATE TROUPE_VERSION="${PROJECT_VERSION}")
 
 add_executable(troupe main.cpp)

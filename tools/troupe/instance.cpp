@@ -326,7 +326,8 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
                     pid ? std::to_string(*pid) : "unknown", data_dir));
   }
   auto text = std::to_string(getpid()) + "\n";
-  if (ftruncate(fd, 0) != 0 || pwrite(fd, text.data(), text.size(), 0) < 0) {
+  // Overwriting keeps the file's block, which a full disk would not give back.
+  if (pwrite(fd, text.data(), text.size(), 0) < 0 || ftruncate(fd, static_cast<off_t>(text.size())) != 0) {
     close(fd);
     return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
   }

@@ -1,6 +1,7 @@
 #include "tools/troupe/run.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "policies/node/node_options.hpp"
+#include "storage/engine/disk_reserve.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
@@ -66,10 +67,21 @@ int leave(cluster_process& cluster) {
   return leave_cluster(config);
 }
 
-int serve(cluster_process& cluster, const late_network& network, const sigset_t& signals) {
+void refresh_reserve(storage::engine::disk_reserve& reserve, storage::engine::disk_level& last) {
+  const auto level = reserve.refresh();
+  if (level == std::exchange(last, level)) return;
+  if (level == storage::engine::disk_level::ample) return spdlog::info("store: disk_has_room");
+  spdlog::warn("store: disk_full rejects=\"{}\"",
+               level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates");
+}
+
+int serve(cluster_process& cluster, const late_network& network, const sigset_t& signals,
+          storage::engine::disk_reserve& reserve) {
   constexpr int seconds_to_rest = 10; // After the start: components have what they need by then.
   constexpr int seconds_between_releases = 60, releases_between_sweeps = 5;
+  auto disk = storage::engine::disk_level::ample;
   for (int second = 0;; ++second) {
+    refresh_reserve(reserve, disk);
     timespec limit{1, 0};
     int s = sigtimedwait(&signals, nullptr, &limit);
     if (s == SIGINT || s == SIGTERM || s == SIGHUP) break;
@@ -202,6 +214,7 @@ int run_member(start_settings s, const cluster_config& config, std::chrono::stea
   auto manager = service_manager::of_this_process();
   auto lock = data_dir_lock::take(config.data_dir);
   if (!lock) return fail(s, lock.error());
+  storage::engine::disk_reserve reserve(config.data_dir + "/store");
   if (auto closed = close_directories(config); !closed)
     spdlog::warn("troupe: left_open_to_others why=\"{}\"", closed.error());
   auto keys = open_pki(config);
@@ -231,7 +244,7 @@ int run_member(start_settings s, const cluster_config& config, std::chrono::stea
     std::fflush(stdout);
   }
   manager.ready("ready");
-  return serve(**cluster, network, signals);
+  return serve(**cluster, network, signals, reserve);
 }
 
 } // namespace troupe::tools
