@@ -1,6 +1,6 @@
 # Integration, because CPU times and the memory cap need the release build without sanitizers.
 troupe_test(NAME policies_scaling_test ALONE SOURCES growth.cpp multiplication_test.cpp scaling_test.cpp stages.cpp
-  LINKS policies_controllers policies_network_policy policies_node policies_pipeline policies_printing
+  LINKS policies_controllers policies_network_policy policies_node policies_patch policies_pipeline policies_printing
     policies_scheduling policies_services
   LABELS integration)
 add_test(NAME policies_scaling_nightly COMMAND policies_scaling_test)
