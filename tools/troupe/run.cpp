@@ -75,6 +75,15 @@ void refresh_reserve(storage::engine::disk_reserve& reserve, storage::engine::di
                level == storage::engine::disk_level::low ? "large new objects" : "new objects and large updates");
 }
 
+bool is_stop_signal(int number) { return number == SIGINT || number == SIGTERM || number == SIGHUP; }
+
+int stop_on_signal(cluster_process& cluster) {
+  if (host_is_stopping()) return end_with_host(cluster);
+  fmt::print(stderr, "troupe: stopping; containers keep running until you run 'troupe down'\n");
+  cluster.stop();
+  return 0;
+}
+
 int serve(cluster_process& cluster, const late_network& network, const sigset_t& signals,
           storage::engine::disk_reserve& reserve) {
   constexpr int seconds_to_rest = 10; // After the start: components have what they need by then.
@@ -84,7 +93,7 @@ int serve(cluster_process& cluster, const late_network& network, const sigset_t&
     refresh_reserve(reserve, disk);
     timespec limit{1, 0};
     int s = sigtimedwait(&signals, nullptr, &limit);
-    if (s == SIGINT || s == SIGTERM || s == SIGHUP) break;
+    if (is_stop_signal(s)) return stop_on_signal(cluster);
     // What a burst of work has touched of the program goes again, too.
     if (second % (seconds_between_releases * releases_between_sweeps) == seconds_to_rest) release_start_memory();
     else if (second % seconds_between_releases == 0) release_free_memory();
@@ -96,10 +105,6 @@ int serve(cluster_process& cluster, const late_network& network, const sigset_t&
       return network.start_again();
     }
   }
-  if (host_is_stopping()) return end_with_host(cluster);
-  fmt::print(stderr, "troupe: stopping; containers keep running until you run 'troupe down'\n");
-  cluster.stop();
-  return 0;
 }
 
 /// What a start waits for, from the first call until the node can run pods.
@@ -147,10 +152,10 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
   for (start_progress progress;;) {
     const timespec limit{0, std::chrono::nanoseconds(progress.poll_interval).count()};
     int got = sigtimedwait(&signals, nullptr, &limit);
-    if (got == SIGINT || got == SIGTERM) {
-      if (ready && host_is_stopping()) return tl::make_unexpected(end_with_host(cluster));
+    // A node may serve the API for a long time without being Ready. Stopping it is then not a failure.
+    if (ready && is_stop_signal(got)) return tl::make_unexpected(stop_on_signal(cluster));
+    if (got == SIGINT || got == SIGTERM)
       return tl::make_unexpected(fail(s, "stopped by a signal before the node was ready"));
-    }
     if (cluster.failed()) return tl::make_unexpected(fail(s, "a component failed during startup; see the log"));
     if (cluster.removed()) {
       to.failed(removed_text(cluster.config().data_dir));
