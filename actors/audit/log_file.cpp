@@ -1,4 +1,5 @@
 #include "actors/audit/log_file.hpp"
+#include "net/owned/directory.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -35,7 +36,7 @@ tl::expected<void, std::string> log_file::open() {
   std::error_code error;
   // Whatever is in the folder, nobody else finds the log in a new one.
   if (!folder.empty() && !fs::exists(folder, error) && fs::create_directories(folder, error))
-    fs::permissions(folder, fs::perms::owner_all, error);
+    (void)net::owned::directory(folder).set_mode(0700);
   fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (fd_ < 0) return failure("open", path_);
   struct stat found {};

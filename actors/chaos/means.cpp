@@ -41,7 +41,7 @@ means::outcome kill_container(const std::string& instance, random_source& chance
   std::erase_if(all, [&](auto& c) { return c.instance != instance; });
   if (all.empty()) return failure("no container runs there");
   auto& chosen = all[chance() % all.size()];
-  if (::kill(static_cast<pid_t>(chosen.first_pid), SIGKILL) != 0) return failure("the container has ended by itself");
+  if (!runtime::kill_first_process(chosen)) return failure("the container has ended by itself");
   return {};
 }
 
@@ -63,7 +63,7 @@ means real_means(std::string instance, std::vector<std::string> keeper) {
     if (auto tables = kernel.run("list tables")) static_cast<void>(kernel.run(nftables::mend_all(instance, *tables)));
   }
   means out;
-  out.crash = [] { ::kill(::getpid(), SIGKILL); };
+  out.crash = [] { std::raise(SIGKILL); };
   out.hold = [keeper](milliseconds time) { return hold(keeper, time); };
   out.cut = [instance](std::uint64_t number, const std::vector<std::string>& others, bool both, milliseconds time,
                        std::uint32_t percent) {

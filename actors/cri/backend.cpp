@@ -8,6 +8,7 @@
 #include "actors/runtime/process_end.hpp"
 #include "actors/runtime/termination.hpp"
 #include "actors/runtime/usage.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/oci/cgroup.hpp"
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
@@ -211,8 +212,8 @@ runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
       continue;
     shared = shared || o.cgroup == s.cgroup;
   }
-  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove(s.cgroup);
-  return files::remove_tree(where_.sandbox(s.status.id));
+  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove({config_.node.instance, s.cgroup});
+  return net::owned::directory(where_.sandboxes()).remove(s.status.id);
 }
 
 bool cri_backend::sandbox_lives(const sandbox_record& s) {
@@ -348,9 +349,9 @@ std::vector<std::string> cri_backend::purge_everything() {
   }
   for (auto& stay : network_.remove())
     left.push_back(stay);
-  for (auto& stay : cgroups_.remove(oci::cgroup_root(config_.node.instance)))
+  for (auto& stay : cgroups_.remove(runtime::owned_cgroup::root_of(config_.node.instance)))
     left.push_back("control group " + stay);
-  note(files::remove_tree(where_.run));
+  note(net::owned::directory(where_.run).remove_self());
   return left;
 }
 

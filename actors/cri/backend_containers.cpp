@@ -7,6 +7,7 @@
 #include "actors/runtime/machine.hpp"
 #include "actors/runtime/process_end.hpp"
 #include "actors/runtime/termination.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -136,8 +137,8 @@ runtime::backend::outcome cri_backend::remove_container(const container_record& 
   r.set_container_id(c.status.id);
   if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
     return tl::unexpected(text_of(done.error()));
-  (void)files::remove_tree(where_.exit_file(c.status.id));
-  return files::remove_tree(where_.container(c.status.id));
+  (void)net::owned::directory(where_.exits()).remove(c.status.id);
+  return net::owned::directory(where_.containers()).remove(c.status.id);
 }
 
 runtime::backend::outcome cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {

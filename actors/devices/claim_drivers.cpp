@@ -2,6 +2,7 @@
 #include "actors/runtime/files.hpp"
 #include "net/csi/client.hpp"
 #include "net/devices/dra_client.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -129,7 +130,7 @@ void claims_state::wipe(const std::string& driver_name) {
         // It may listen again without making its socket in the registry anew.
         if (!found->second.registration.empty()) silent.insert(found->second.registration);
         drivers.erase(found);
-        (void)runtime::files::remove_tree(config.home + "/drivers/" + driver_name);
+        (void)net::owned::directory(config.home + "/drivers").remove(driver_name);
         arm();
       },
       failed);

@@ -4,6 +4,7 @@
 #include "actors/runtime/answer.hpp"
 #include "actors/runtime/files.hpp"
 #include "net/devices/dra_client.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/node/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -190,7 +191,8 @@ void claims_state::release(const std::string& pod, const done_function& done) {
       if (claim.pods.empty() && clients) {
         for (auto& each : *clients)
           if (why.empty()) why = unprepare_at(each, request_about(claim));
-        if (why.empty()) (void)runtime::files::remove_tree(claim_file(home, claim)); // Else it is done once more.
+        // After a failure the file stays, so that the claim is unprepared again.
+        if (why.empty()) (void)net::owned::directory(home + "/claims").remove(claim.uid + ".json");
       }
       return [=, this] {
         if (!why.empty()) return done(why);

@@ -4,6 +4,7 @@
 #include "actors/kubelet/pod_files.hpp"
 #include "actors/kubelet/project_quota.hpp"
 #include "actors/kubelet/volume_group.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/volumes/storage.hpp"
 #include <cerrno>
 #include <cstring>
@@ -46,9 +47,11 @@ void make(const std::string& home, const std::string& volume, std::int64_t bytes
   std::error_code ignored;
   if (!fs::is_directory(path, ignored)) {
     fs::create_directories(home);
-    fs::permissions(home, fs::perms(0700)); // Containers see what is mounted, not the path to it.
     fs::create_directory(fresh);
-    fs::permissions(fresh, fs::perms(0777)); // Every user of every container may write there, as in an emptyDir.
+    // Containers see the mount, not the path to it. Every user may write to the volume, as to an emptyDir.
+    const net::owned::directory volumes_home(home);
+    auto done = volumes_home.set_mode(0700).and_then([&] { return volumes_home.set_mode(".new-" + volume, 0777); });
+    if (!done) throw std::runtime_error(done.error());
     fs::rename(fresh, path);
     sync_directory(home);
   }
@@ -59,6 +62,7 @@ void remove(const std::string& home, const std::string& volume) {
   auto path = place_of(home, volume), old = fmt::format("{}/.old-{}", home, volume);
   std::error_code ignored;
   remove_tree(old); // Of an attempt that was cut short.
+  remove_tree(fmt::format("{}/.new-{}", home, volume));
   // Nobody may take half a volume for a whole one.
   if (fs::is_directory(path, ignored)) fs::rename(path, old);
   remove_tree(old);

@@ -3,6 +3,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod_files.hpp"
+#include "net/owned/directory.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <stdexcept>
@@ -80,8 +81,8 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self) {
     [](remove_atom, const std::string& directory, const std::string& logs) -> caf::result<void> {
       try {
         remove_tree(directory);
-        std::error_code ignored;
-        if (!logs.empty()) fs::remove_all(logs, ignored);
+        const fs::path log(logs);
+        (void)net::owned::directory(log.parent_path()).remove(log.filename().string());
       } catch (const std::exception& e) {
         return make_error(errc::runtime_failed, e.what());
       }

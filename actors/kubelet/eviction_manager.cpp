@@ -1,5 +1,6 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/inspect.hpp"
 #include "actors/base/vitals.hpp"
 #include <algorithm>
 #include <filesystem>

@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod_files.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/node/atomic_layout.hpp"
 #include <cerrno>
 #include <cstring>
@@ -43,14 +44,34 @@ std::optional<volume_files> present_files(const fs::path& root) {
   return out;
 }
 
+void require(const net::owned::outcome& done) {
+  if (!done) throw std::runtime_error(done.error());
+}
+
 /// Makes what is missing of a path that containers of any user walk, whatever the umask.
-void make_open_directories(const fs::path& path) {
-  std::error_code ignored;
-  std::vector<fs::path> missing;
-  for (auto part = path; !fs::exists(part, ignored) && part != part.parent_path(); part = part.parent_path())
-    missing.push_back(part);
-  fs::create_directories(path);
-  for (auto& part : missing) fs::permissions(part, fs::perms(0755));
+void make_open_directories(const fs::path& path) { require(net::owned::make_directories(path, 0755)); }
+
+/// Every user of every container may write into an emptyDir.
+void open_to_all(const std::string& path, std::int64_t group) {
+  const auto volume = net::owned::directory(path).self();
+  if (!volume) throw std::runtime_error(volume.error());
+  if (group >= 0)
+    if (auto done = volume->set_owner(-1, group); !done && errno != EPERM) require(done);
+  require(volume->set_mode(group < 0 ? 0777 : 02777));
+}
+
+/// Makes the top level of a content volume match its files. This also completes an update that a crash interrupted.
+void settle_links(const fs::path& root, const volume_files& files) {
+  auto wanted = policies::node::linked_names(files);
+  const auto current = fs::read_symlink(root / "..data");
+  const net::owned::directory volume(root);
+  for (auto& entry : fs::directory_iterator(root)) {
+    const auto name = entry.path().filename().string();
+    if (name == "..data" || name == current || (entry.is_symlink() && wanted.erase(name) > 0)) continue;
+    // Other entries are mount points of volumes that a container nests in this one.
+    if (name.starts_with("..") || entry.is_symlink() || wanted.contains(name)) (void)volume.remove(name);
+  }
+  for (auto& name : wanted) fs::create_symlink(fs::path("..data") / name, root / name);
 }
 
 void write_new(const fs::path& path, const volume_file& file, std::int64_t group) {
@@ -120,23 +141,17 @@ void write_content(const std::string& root_path, const volume_files& files, std:
   if (group >= 0) // Compare what will lie on the disk.
     for (auto& [path, file] : wanted) file.mode |= (file.mode & 0400) >> 3;
   auto plan = policies::node::plan_atomic_write(present.value_or(volume_files{}), wanted, !present, now);
-  if (!plan) return;
-  auto directory = root / plan->directory;
-  fs::create_directories(directory);
-  fs::permissions(directory, fs::perms(0755));
-  for (auto& [path, file] : files) write_new(directory / path, file, group);
-  std::error_code ignored;
-  auto old = fs::read_symlink(root / "..data", ignored);
-  auto fresh = root / "..data_tmp";
-  fs::remove(fresh, ignored);
-  fs::create_symlink(plan->directory, fresh);
-  fs::rename(fresh, root / "..data");
-  for (auto& name : plan->new_links) {
-    fs::remove(root / name, ignored);
-    fs::create_symlink(fs::path("..data") / name, root / name);
+  if (plan) {
+    auto directory = root / plan->directory;
+    make_open_directories(directory);
+    for (auto& [path, file] : files) write_new(directory / path, file, group);
+    std::error_code ignored;
+    auto fresh = root / "..data_tmp";
+    fs::remove(fresh, ignored);
+    fs::create_symlink(plan->directory, fresh);
+    fs::rename(fresh, root / "..data");
   }
-  for (auto& name : plan->stale_links) fs::remove(root / name, ignored);
-  if (!old.empty() && old != plan->directory) fs::remove_all(root / old, ignored);
+  settle_links(root, files);
 }
 
 void make_volume(const volume_order& order, std::int64_t group, api::time_point now) {
@@ -145,45 +160,38 @@ void make_volume(const volume_order& order, std::int64_t group, api::time_point 
   if (place.kind == volume_kind::image) return;   // The runtime sees to it.
   if (place.kind == volume_kind::host_path) return make_host_path(place);
   std::error_code ignored;
-  bool fresh = !fs::exists(place.path, ignored);
-  fs::create_directories(place.path);
+  if (!fs::exists(place.path, ignored)) {
+    // The directory gets its name last, so that a crash cannot leave a volume with the wrong mode.
+    const fs::path path(place.path), draft = path.parent_path() / (".new-" + path.filename().string());
+    fs::create_directories(draft);
+    if (place.kind == volume_kind::content)
+      require(net::owned::directory(draft).set_mode(0755));
+    else
+      open_to_all(draft, group);
+    fs::rename(draft, path);
+  }
   bool memory = place.kind == volume_kind::memory || (place.kind == volume_kind::content && place.in_memory);
   if (!place.page_size.empty())
     mount_huge_pages(place.path, place.page_size, place.size_limit);
   else if (memory)
     mount_tmpfs(place.path, place.kind == volume_kind::memory ? place.size_limit : 0);
-  if (place.kind == volume_kind::content) {
-    if (fresh && !memory) fs::permissions(place.path, fs::perms(0755));
+  if (place.kind == volume_kind::content)
     write_content(place.path, order.files, group, now);
-    return;
-  }
-  if (!fresh && !memory) return;
-  // Every user of every container may write into an emptyDir.
-  fs::permissions(place.path, fs::perms(0777));
-  if (group < 0) return;
-  if (::chown(place.path.c_str(), static_cast<uid_t>(-1), static_cast<gid_t>(group)) != 0 && errno != EPERM)
-    fail("chown", place.path);
-  ::chmod(place.path.c_str(), 02777);
+  else if (memory || !place.page_size.empty())
+    open_to_all(place.path, group);
 }
 
 std::int64_t disk_use(const std::string& directory, std::int64_t enough) {
   constexpr std::int64_t block = 512; // Of st_blocks, whatever the file system's own is.
-  struct stat top {}, s {};
+  struct stat top {};
   if (::lstat(directory.c_str(), &top) != 0) return 0;
   std::int64_t used = top.st_blocks * block;
   std::set<ino_t> linked;
-  std::error_code ec;
-  constexpr auto options = fs::directory_options::skip_permission_denied;
-  for (fs::recursive_directory_iterator at(directory, options, ec), end; !ec && at != end; at.increment(ec)) {
-    if (::lstat(at->path().c_str(), &s) != 0) continue; // It went just now.
-    if (s.st_dev != top.st_dev) {
-      at.disable_recursion_pending();
-      continue;
-    }
-    if (s.st_nlink > 1 && !S_ISDIR(s.st_mode) && !linked.insert(s.st_ino).second) continue;
-    used += s.st_blocks * block;
-    if (used > enough) break;
-  }
+  (void)net::owned::directory(directory).walk([&](const net::owned::entry& e) {
+    auto& s = e.self.status();
+    if (s.st_nlink <= 1 || S_ISDIR(s.st_mode) || linked.insert(s.st_ino).second) used += s.st_blocks * block;
+    return used <= enough;
+  });
   return used;
 }
 

@@ -1,12 +1,12 @@
 #include "actors/kubelet/pod_files.hpp"
-#include "actors/kubelet/pod_mounts.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/mounts.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <linux/openat2.h>
 #include <sstream>
 #include <stdexcept>
@@ -56,9 +56,8 @@ int open_or_make(int root, const std::string& path) {
       if (errno != ENOENT) return -1;
       descriptor parent(done.empty() ? ::dup(root) : open_beneath(root, done));
       if (parent.fd < 0 || (::mkdirat(parent.fd, part.c_str(), 0700) != 0 && errno != EEXIST)) return -1;
-      descriptor made(open_beneath(root, next));
-      auto itself = fmt::format("/proc/self/fd/{}", made.fd);
-      if (made.fd < 0 || ::chmod(itself.c_str(), like.st_mode & 07777) != 0) return -1;
+      descriptor made(::openat(parent.fd, part.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+      if (made.fd < 0 || ::fchmod(made.fd, like.st_mode & 07777) != 0) return -1;
     }
     done = next;
   }
@@ -71,51 +70,31 @@ std::string resolved_path(int fd) {
 }
 
 /// Binds what the descriptor stands for to `pin`; false where the process must not mount.
-bool bind(int fd, const std::string& pin) {
+bool bind(int fd, const std::string& pins, const std::string& name) {
+  const auto pin = pins + "/" + name;
+  // The mount of an earlier attempt goes first: creating the pin would otherwise truncate the file in the volume.
+  if (auto done = net::owned::directory(pins).unmount(name); !done) throw std::runtime_error(done.error());
   struct stat st {};
   if (::fstat(fd, &st) != 0) return false;
   if (S_ISDIR(st.st_mode))
     fs::create_directories(pin);
   else
     write_file(pin, "", 0644);
-  ::umount2(pin.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW); // of an earlier attempt
   auto source = fmt::format("/proc/self/fd/{}", fd);
   if (::mount(source.c_str(), pin.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0) return true;
   if (errno == EPERM || errno == EACCES) return false;
   throw std::runtime_error(fmt::format("bind {}: {}", pin, std::strerror(errno)));
 }
 
-std::string unescaped(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\' && i + 3 < text.size()) {
-      out += static_cast<char>((text[i + 1] - '0') * 64 + (text[i + 2] - '0') * 8 + (text[i + 3] - '0'));
-      i += 3;
-    } else {
-      out += text[i];
-    }
-  }
-  return out;
-}
-
-std::vector<std::string> mounts_below(const std::string& path) {
-  std::vector<std::string> out;
-  std::ifstream table("/proc/self/mountinfo");
-  for (std::string line; std::getline(table, line);) {
-    std::istringstream fields(line);
-    std::string id, parent, device, root, where;
-    fields >> id >> parent >> device >> root >> where;
-    where = unescaped(where);
-    if (where == path || where.starts_with(path + "/")) out.push_back(where);
-  }
-  return out;
+bool is_mount_point(const std::string& path) {
+  const auto real = fs::canonical(path).string();
+  return std::ranges::count(net::owned::mount_points(real), real) > 0;
 }
 
 } // namespace
 
 void mount_tmpfs(const std::string& path, std::int64_t size_limit) {
-  auto present = mounts_below(path);
-  if (std::find(present.begin(), present.end(), path) != present.end()) return;
+  if (is_mount_point(path)) return;
   auto options = size_limit > 0 ? fmt::format("mode=0777,size={}", size_limit) : std::string("mode=0777");
   // Kernels before 6.4 do not know how to keep it from the swap.
   for (auto& o : {options + ",noswap", options})
@@ -124,8 +103,7 @@ void mount_tmpfs(const std::string& path, std::int64_t size_limit) {
 }
 
 void mount_huge_pages(const std::string& path, const std::string& page_size, std::int64_t size_limit) {
-  auto present = mounts_below(path);
-  if (std::find(present.begin(), present.end(), path) != present.end()) return;
+  if (is_mount_point(path)) return;
   auto options = "mode=0777,pagesize=" + page_size.substr(0, page_size.size() - 1); // The kernel says "2M".
   if (size_limit > 0) options += fmt::format(",size={}", size_limit);
   if (::mount("hugetlbfs", path.c_str(), "hugetlbfs", MS_NOSUID | MS_NODEV | MS_NOATIME, options.c_str()) != 0)
@@ -145,30 +123,19 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     if (target.fd < 0)
       throw std::runtime_error(fmt::format("failed to prepare subPath for volumeMount of \"{}\": {}",
                                            m.mount.container_path, std::strerror(errno)));
-    auto pin = fmt::format("{}/{}", pins, number - 1);
-    out.back().host_path = !pins.empty() && bind(target.fd, pin) ? pin : resolved_path(target.fd);
+    auto name = std::to_string(number - 1);
+    out.back().host_path = !pins.empty() && bind(target.fd, pins, name) ? pins + "/" + name : resolved_path(target.fd);
   }
   return out;
 }
 
-void unmount_below(const std::string& path) {
-  std::error_code ignored;
-  if (path.empty() || !fs::exists(path, ignored)) return;
-  auto real = fs::canonical(path, ignored).string();
-  auto mounts = mounts_below(real);
-  // The last one mounted lies on top.
-  for (auto m = mounts.rbegin(); m != mounts.rend(); ++m) ::umount2(m->c_str(), MNT_DETACH | UMOUNT_NOFOLLOW);
-  if (auto left = mounts_below(real); !left.empty())
-    throw std::runtime_error(fmt::format("cannot unmount {}", left.front()));
-}
-
 void remove_tree(const std::string& path) {
-  std::error_code problem;
-  if (path.empty() || !fs::exists(path, problem)) return;
-  auto real = fs::canonical(path, problem).string();
-  unmount_below(real);
-  fs::remove_all(real, problem);
-  if (problem) throw std::runtime_error(fmt::format("remove {}: {}", real, problem.message()));
+  if (path.empty()) return;
+  const auto slash = path.rfind('/');
+  const net::owned::directory parent(path.substr(0, slash));
+  const auto name = path.substr(slash + 1);
+  if (auto done = parent.unmount(name).and_then([&] { return parent.remove(name); }); !done)
+    throw std::runtime_error(done.error());
 }
 
 } // namespace troupe::actors::kubelet

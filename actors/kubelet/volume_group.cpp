@@ -1,29 +1,18 @@
 #include "actors/kubelet/volume_group.hpp"
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
-#include <fmt/format.h>
+#include "net/owned/directory.hpp"
 #include <stdexcept>
-#include <string_view>
-#include <sys/stat.h>
-#include <unistd.h>
 
 namespace troupe::actors::kubelet {
 
 namespace {
 
-[[noreturn]] void group_failed(std::string_view what, const std::string& path) {
-  throw std::runtime_error(fmt::format("{} {}: {}", what, path, std::strerror(errno)));
-}
-
-/// The group may do what the owner may, and gets what is made later.
-void give(const std::string& path, std::int64_t group, bool directory) {
-  struct stat s {};
-  if (::lstat(path.c_str(), &s) != 0) return; // It went just now.
-  if (S_ISLNK(s.st_mode)) return;
-  if (::lchown(path.c_str(), static_cast<uid_t>(-1), static_cast<gid_t>(group)) != 0) group_failed("chown", path);
-  auto wanted = s.st_mode | 0660U | (directory ? 02110U : 0U);
-  if (::chmod(path.c_str(), wanted & 07777U) != 0) group_failed("chmod", path);
+/// The group gets read and write access, and new files in a directory inherit the group.
+void give(const net::owned::file& file, std::int64_t group) {
+  const auto mode = file.status().st_mode;
+  if (S_ISLNK(mode)) return;
+  auto done = file.set_owner(-1, group);
+  if (done) done = file.set_mode((mode | 0660U | (S_ISDIR(mode) ? 02110U : 0U)) & 07777U);
+  if (!done) throw std::runtime_error(done.error());
 }
 
 } // namespace
@@ -31,14 +20,19 @@ void give(const std::string& path, std::int64_t group, bool directory) {
 void give_to_group(const std::string& root, std::int64_t group, policies::node::group_change change) {
   using policies::node::group_change;
   if (change == group_change::none) return;
-  struct stat s {};
+  const net::owned::directory volume(root);
+  const auto top = volume.self();
+  if (!top) throw std::runtime_error(top.error());
   constexpr mode_t needed = 02770;
-  if (change == group_change::on_root_mismatch && ::stat(root.c_str(), &s) == 0 &&
-      s.st_gid == static_cast<gid_t>(group) && (s.st_mode & needed) == needed)
+  if (change == group_change::on_root_mismatch && top->status().st_gid == static_cast<gid_t>(group) &&
+      (top->status().st_mode & needed) == needed)
     return;
-  for (auto& entry : std::filesystem::recursive_directory_iterator(root))
-    give(entry.path(), group, entry.is_directory());
-  give(root, group, true); // Last, so that it says that the rest is done.
+  const auto walked = volume.walk([&](const net::owned::entry& e) {
+    give(e.self, group);
+    return true;
+  });
+  if (!walked) throw std::runtime_error(walked.error());
+  give(*top, group); // The root changes last, because its state says that the rest is done.
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,6 +1,7 @@
 #include "actors/base/error.hpp"
 #include "actors/kubelet/pod_files.hpp"
 #include "actors/mounts/mounter.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/node/environment.hpp"
 #include "policies/volumes/driver_volume.hpp"
 #include <filesystem>
@@ -146,7 +147,7 @@ void mounter_state::give_back_disks(const std::string& pod_directory, step done)
       std::error_code problem;
       fs::remove(mine, problem);
       if (!fs::is_empty(place / "pods", problem)) return next();
-      fs::remove_all(place, problem);
+      (void)net::owned::directory(disks_below(config.home)).remove(place.filename().string());
       if (has_others(config.home, disk.target)) return next();
       // A target that does not answer keeps nobody: its session ends with the host.
       run_all("", volumes::logout_commands(disk), next, [next](const std::string&) { next(); });

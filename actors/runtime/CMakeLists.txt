@@ -14,5 +14,5 @@ find_package(LibArchive REQUIRED)
 troupe_library(NAME actors_runtime PCH glue
   SOURCES *
   APART pause.cpp
-  LINKS actors_base actors_metrics actors_streams policies_documents policies_metrics policies_oci net_cni net_process net_registry net_asio
+  LINKS actors_base actors_metrics actors_streams policies_documents policies_metrics policies_oci net_cni net_owned net_process net_registry net_asio
   PRIVATE_LINKS net_netlink net_nftables policies_network LibArchive::LibArchive OpenSSL::Crypto ZLIB::ZLIB isal)

@@ -1,8 +1,11 @@
 #include "actors/runtime/cgroups.hpp"
 #include "actors/runtime/files.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/process.hpp"
 #include "policies/metrics/control_group.hpp"
 #include <cerrno>
 #include <charconv>
+#include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -13,9 +16,6 @@ namespace troupe::actors::runtime {
 namespace oci = policies::oci;
 
 namespace {
-
-/// A record that was never saved has an empty path, which names the cgroup of every process on the host.
-bool is_root_cgroup(const std::string& path) { return path.find_first_not_of('/') == std::string::npos; }
 
 std::vector<int> pids_in(const std::string& procs_file) {
   std::vector<int> out;
@@ -31,6 +31,23 @@ std::vector<int> pids_in(const std::string& procs_file) {
 }
 
 } // namespace
+
+owned_cgroup owned_cgroup::root_of(std::string_view instance) {
+  owned_cgroup out;
+  if (instance.find('/') == instance.npos) out.path_ = oci::cgroup_root(instance);
+  return out;
+}
+
+owned_cgroup::owned_cgroup(std::string_view instance, std::string_view path) {
+  const auto root = root_of(instance);
+  if (path.starts_with(root.path_ + "/")) *this = root.child(path.substr(root.path_.size() + 1));
+}
+
+owned_cgroup owned_cgroup::child(std::string_view name) const {
+  owned_cgroup out;
+  if (*this && net::owned::is_strictly_below(name)) out.path_ = fmt::format("{}/{}", path_, name);
+  return out;
+}
 
 cgroups::cgroups(std::string mount) : mount_(std::move(mount)) {
   version_ = files::exists(mount_ + "/cgroup.controllers") ? oci::cgroup_version::v2 : oci::cgroup_version::v1;
@@ -102,8 +119,10 @@ cgroups::outcome cgroups::make(const std::string& path, const oci::resources& li
         for (auto* c : {"+cpu", "+memory", "+pids", "+hugetlb"})
           (void)files::put(base + path.substr(0, slash) + "/cgroup.subtree_control", c);
       }
-      if (::mkdir((base + path.substr(0, at)).c_str(), 0755) != 0 && errno != EEXIST)
-        return files::failure("make control group " + path);
+      const auto directory = base + path.substr(0, at);
+      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return files::failure("make control group " + path);
+      // runc walks this path as the root user of a pod's user namespace, and the node's umask would keep it out.
+      (void)net::owned::directory(directory).set_mode(0755);
     }
   }
   for (auto& w : oci::limit_writes(version_, supported(limits)))
@@ -119,9 +138,31 @@ cgroups::outcome cgroups::enter(const std::string& path, int pid) const {
   return {};
 }
 
-std::vector<int> cgroups::processes(const std::string& path) const {
-  if (is_root_cgroup(path)) return {};
-  return pids_in(file("pids", path, "cgroup.procs"));
+std::vector<int> cgroups::processes(const owned_cgroup& group) const {
+  std::vector<int> out;
+  if (!group) return out;
+  (void)net::owned::directory(file("pids", group.path(), "")).walk([&](const net::owned::entry& e) {
+    if (e.name != "cgroup.procs") return true;
+    auto found = pids_in(fmt::format("/proc/self/fd/{}/{}", e.parent, e.name));
+    out.insert(out.end(), found.begin(), found.end());
+    return true;
+  });
+  return out;
+}
+
+bool cgroups::kill_processes(const owned_cgroup& group, std::chrono::milliseconds timeout) const {
+  return net::owned::kill_all([&] { return processes(group); }, timeout);
+}
+
+std::set<std::string> cgroups::children(const owned_cgroup& group) const {
+  std::set<std::string> out;
+  if (!group) return out;
+  for (auto& h : hierarchies_) {
+    std::error_code ec, ignored;
+    for (std::filesystem::directory_iterator it(h + group.path(), ec), end; !ec && it != end; it.increment(ec))
+      if (it->is_directory(ignored)) out.insert(it->path().filename().string());
+  }
+  return out;
 }
 
 usage cgroups::read(const std::string& path, detail wanted) const {
@@ -136,19 +177,18 @@ std::uint64_t cgroups::oom_kills(const std::string& path) const {
   return oci::stat_value(files::read(file("memory", path, name)).value_or(""), "oom_kill");
 }
 
-std::vector<std::string> cgroups::remove(const std::string& path) const {
+std::vector<std::string> cgroups::remove(const owned_cgroup& group) const {
   std::vector<std::string> stay;
-  if (is_root_cgroup(path)) return stay;
+  if (!group) return stay;
   for (auto& h : hierarchies_) {
-    auto top = h + path;
-    std::vector<std::string> found;
-    std::error_code ec;
-    if (files::exists(top)) found.push_back(top);
-    for (std::filesystem::recursive_directory_iterator it(top, ec), end; !ec && it != end; it.increment(ec))
-      if (it->is_directory(ec)) found.push_back(it->path().string());
-    // Children come after their parents in this walk.
-    for (auto at = found.rbegin(); at != found.rend(); ++at)
-      if (::rmdir(at->c_str()) != 0 && errno != ENOENT) stay.push_back(*at);
+    const auto top = h + group.path();
+    if (::rmdir(top.c_str()) == 0 || errno == ENOENT) continue;
+    // The files of a cgroup cannot be unlinked. They disappear with their directory.
+    (void)net::owned::directory(top).walk([](const net::owned::entry& e) {
+      if (S_ISDIR(e.self.status().st_mode)) ::unlinkat(e.parent, e.name.c_str(), AT_REMOVEDIR);
+      return true;
+    });
+    if (::rmdir(top.c_str()) != 0 && errno != ENOENT) stay.push_back(top);
   }
   return stay;
 }

@@ -1,11 +1,29 @@
 #pragma once
 #include "actors/runtime/messages.hpp"
 #include "policies/oci/cgroup.hpp"
+#include <chrono>
+#include <set>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
 
 namespace troupe::actors::runtime {
+
+/// The root cgroup of an instance, or a cgroup strictly below it. Only these can be killed or removed.
+class owned_cgroup {
+public:
+  [[nodiscard]] static owned_cgroup root_of(std::string_view instance);
+  /// A path that is not strictly below the root of the instance gives a value that names no cgroup.
+  owned_cgroup(std::string_view instance, std::string_view path);
+
+  [[nodiscard]] owned_cgroup child(std::string_view name) const;
+  explicit operator bool() const noexcept { return !path_.empty(); }
+  [[nodiscard]] const std::string& path() const noexcept { return path_; }
+
+private:
+  owned_cgroup() = default;
+  std::string path_;
+};
 
 /// The control groups of a machine, version 1 or 2, below a mount point that tests replace.
 class cgroups {
@@ -26,13 +44,18 @@ public:
   [[nodiscard]] outcome make(const std::string& path, const policies::oci::resources& limits) const;
   /// Puts a process into the group.
   [[nodiscard]] outcome enter(const std::string& path, int pid) const;
-  [[nodiscard]] std::vector<int> processes(const std::string& path) const;
+  /// The PIDs in the cgroup and in those below it.
+  [[nodiscard]] std::vector<int> processes(const owned_cgroup& group) const;
+  /// Sends SIGKILL to these processes. Returns false if some remain after the timeout.
+  bool kill_processes(const owned_cgroup& group, std::chrono::milliseconds timeout) const;
+  /// The names of the cgroups directly below it, in any hierarchy.
+  [[nodiscard]] std::set<std::string> children(const owned_cgroup& group) const;
   /// What the processes of the group use, and those of the groups below it.
   [[nodiscard]] usage read(const std::string& path, detail wanted = detail::all) const;
   /// How many processes of the group the kernel killed for lack of memory.
   [[nodiscard]] std::uint64_t oom_kills(const std::string& path) const;
   /// Removes the group and all below it, in every hierarchy; answers the directories that stay.
-  [[nodiscard]] std::vector<std::string> remove(const std::string& path) const;
+  [[nodiscard]] std::vector<std::string> remove(const owned_cgroup& group) const;
 
 private:
   [[nodiscard]] std::string file(std::string_view controller, const std::string& path, std::string_view name) const;

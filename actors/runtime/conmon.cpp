@@ -93,7 +93,7 @@ std::uint32_t conmon_pid(const std::string& bundle) {
   if (pid == 0) return 0;
   // A reused pid has another command line.
   auto line = files::read(fmt::format("/proc/{}/cmdline", pid), 64 * 1024).value_or("");
-  return line.find(bundle) != std::string::npos ? pid : 0;
+  return line.find(fmt::format("{0}-b{0}{1}{0}", '\0', bundle)) != std::string::npos ? pid : 0;
 }
 
 } // namespace troupe::actors::runtime

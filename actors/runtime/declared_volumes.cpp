@@ -1,5 +1,6 @@
 #include "actors/runtime/declared_volumes.hpp"
 #include "actors/runtime/root_path.hpp"
+#include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/oci/mounts.hpp"
 #include <algorithm>
@@ -29,10 +30,9 @@ std::string mount_destination(const std::string& root, const std::string& path) 
 /// `source` is empty if the image does not have the directory.
 files::outcome fill_declared_volume(const std::string& source, const std::string& volume, std::int64_t owner) {
   if (auto done = files::make_directories(volume); !done) return done;
-  if (source.empty()) {
-    if (::chown(volume.c_str(), static_cast<uid_t>(owner), static_cast<gid_t>(owner)) == 0) return {};
-    return files::failure("chown " + volume);
-  }
+  if (source.empty())
+    return net::owned::directory(volume).self().and_then(
+        [&](const auto& made) { return made.set_owner(owner, owner); });
   auto copied = net::process::run({.argv = {"cp", "-a", source + "/.", volume}, .limit = volume_copy_timeout});
   if (!copied.ok()) return tl::unexpected(copied.timed_out ? "the copy timed out" : copied.err);
   return {};

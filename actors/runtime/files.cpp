@@ -1,4 +1,5 @@
 #include "actors/runtime/files.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -67,22 +68,11 @@ outcome put(const std::string& path, std::string_view content) {
   return {};
 }
 
-outcome make_directories(const std::string& path, unsigned mode) {
-  for (std::size_t at = 1; at <= path.size(); ++at) {
-    if (at < path.size() && path[at] != '/') continue;
-    auto part = path.substr(0, at);
-    if (::mkdir(part.c_str(), mode) == 0 ? ::chmod(part.c_str(), mode) != 0 : errno != EEXIST)
-      return failure("make directory " + path);
-  }
-  return {};
-}
+outcome make_directories(const std::string& path, unsigned mode) { return net::owned::make_directories(path, mode); }
 
 outcome remove_tree(const std::string& path) {
-  std::error_code ec;
-  std::filesystem::remove_all(path, ec);
-  if (ec && ec != std::errc::no_such_file_or_directory)
-    return tl::unexpected(fmt::format("remove {}: {}", path, ec.message()));
-  return {};
+  const auto slash = path.rfind('/');
+  return net::owned::directory(path.substr(0, slash)).remove(path.substr(slash + 1));
 }
 
 std::vector<std::string> names(const std::string& path) {

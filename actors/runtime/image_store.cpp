@@ -1,9 +1,11 @@
 #include "actors/runtime/image_store.hpp"
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/json_codec.hpp"
+#include "actors/runtime/work_directory.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
+#include <array>
 #include <charconv>
-#include <csignal>
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
@@ -52,18 +54,48 @@ private:
 
 image_store::image_store(std::string directory) : directory_(std::move(directory)), layers_(directory_) {}
 
+namespace {
+
+/// The second file is a copy. Images that were loaded from archives cannot be pulled again if the index is lost.
+constexpr std::array index_files{"/index.json", "/index.backup.json"};
+
+outcome sync_path(const std::string& path) {
+  const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file || ::fsync(file.number()) != 0) return files::failure("sync " + path);
+  return {};
+}
+
+std::set<std::string> layer_names(const std::vector<stored_image>& all) {
+  std::set<std::string> out;
+  for (auto& image : all)
+    for (auto& layer : image.layers) out.insert(image_store::layer_name(layer));
+  return out;
+}
+
+/// After a power failure, the file has its old or its new content.
+outcome replace_durably(const std::string& path, const std::string& content) {
+  const auto draft = path + ".new";
+  if (auto done = files::write(draft, content).and_then([&] { return sync_path(draft); }); !done) return done;
+  if (::rename(draft.c_str(), path.c_str()) != 0) return files::failure("replace " + path);
+  return {};
+}
+
+} // namespace
+
 std::vector<stored_image> image_store::list() const {
   std::vector<stored_image> out;
-  if (auto text = files::read(directory_ + "/index.json")) {
-    boost::system::error_code ec;
-    auto v = api::json::parse(*text, ec);
-    if (!ec) codec::decode(v, out);
-  }
+  for (auto* name : index_files)
+    if (from_json(files::read(directory_ + name).value_or(""), out)) break;
   return out;
 }
 
 outcome image_store::write_index(const std::vector<stored_image>& all) {
-  return files::write(directory_ + "/index.json", api::json::serialize(codec::encode(all)));
+  // The names of new layers must be durable before an index refers to them.
+  if (auto done = sync_path(layer_root()); !done) return done;
+  const auto text = to_json(all);
+  for (auto* name : index_files)
+    if (auto done = replace_durably(directory_ + name, text); !done) return done;
+  return sync_path(directory_);
 }
 
 std::optional<stored_image> image_store::find(const std::string& text) const {
@@ -150,21 +182,21 @@ outcome image_store::remove(const std::string& text) {
   }
   std::erase_if(all, [](auto& i) { return i.id.empty(); });
   if (auto written = write_index(all); !written) return written;
-  std::set<std::string> used;
-  for (auto& i : all)
-    for (auto& l : i.layers) used.insert(layer_name(l));
-  layers_.sweep(used);
+  layers_.sweep(layer_names(all));
   return {};
 }
 
 void image_store::clean() {
-  for (auto& name : files::names(directory_ + "/tmp")) {
-    int pid = 0;
-    auto dash = name.find('-');
-    std::from_chars(name.data(), name.data() + std::min(dash, name.size()), pid);
-    if (dash != std::string::npos && ::kill(pid, 0) == 0) continue;
-    (void)files::remove_tree(directory_ + "/tmp/" + name);
-  }
+  work_directory::remove_abandoned(directory_);
+  lock held(directory_);
+  for (auto& name : files::names(directory_))
+    if (name.starts_with("index.") && (name.find(".new") != name.npos || name.find(".tmp") != name.npos))
+      (void)net::owned::directory(directory_).remove(name);
+  const auto all = list();
+  auto is_current = [&](auto* name) { return files::read(directory_ + name) == to_json(all); };
+  // Layers are removed only when both copies of the index agree that no image uses them.
+  if (!std::ranges::all_of(index_files, is_current) && (all.empty() || !write_index(all))) return;
+  layers_.sweep(layer_names(all));
 }
 
 pull_progress image_store::progress(const std::string& image) const {
@@ -183,12 +215,7 @@ disk_usage image_store::usage() const {
   out.available_bytes = s.f_bavail * s.f_frsize;
   out.capacity_inodes = s.f_files;
   out.available_inodes = s.f_favail;
-  for (auto& l : files::names(layer_root())) {
-    std::error_code ec;
-    for (std::filesystem::recursive_directory_iterator it(layer_root() + "/" + l, ec), end; !ec && it != end;
-         it.increment(ec))
-      ++out.used_inodes;
-  }
+  (void)net::owned::directory(layer_root()).walk([&](const net::owned::entry&) { return ++out.used_inodes > 0; });
   return out;
 }
 

@@ -83,7 +83,7 @@ layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_i
   if (auto done = record_implied(name, implied); !done) return done;
   // The layer must be whole on disk before it has its name: a name is trusted after a crash.
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  ::syncfs(directory.number());
+  if (!directory || ::syncfs(directory.number()) != 0) return files::failure("sync layer " + diff_id);
   auto final = root() + "/" + name;
   if (::rename(fresh.c_str(), final.c_str()) != 0) return files::failure("name layer " + final);
   return {};

@@ -1,4 +1,5 @@
 #include "actors/runtime/layer_writer.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/oci/layer.hpp"
 #include <archive.h>
 #include <archive_entry.h>
@@ -156,7 +157,7 @@ outcome layer_writer::make_room(const std::string& name, bool for_directory) {
   if (for_directory && S_ISDIR(s.st_mode)) return {};
   parent_name_.reset();
   implied_.erase(implied_.lower_bound(path + '/'), implied_.lower_bound(path + static_cast<char>('/' + 1)));
-  return files::remove_tree(root_ + "/" + path);
+  return net::owned::directory(root_).remove(path);
 }
 
 outcome layer_writer::write_hard_link(const std::string& target, const std::string& name) {

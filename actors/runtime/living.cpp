@@ -1,7 +1,9 @@
 #include "actors/runtime/living.hpp"
+#include "net/owned/process.hpp"
 #include "policies/oci/cgroup.hpp"
 #include <algorithm>
 #include <charconv>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -67,6 +69,14 @@ std::vector<living_container> living_containers() {
   }
   std::sort(out.begin(), out.end(), [](auto& a, auto& b) { return a.id < b.id; });
   return out;
+}
+
+bool kill_first_process(const living_container& c) {
+  const auto process = net::owned::process::verified(c.first_pid, [&] {
+    auto now = container_of(content("/proc/" + std::to_string(c.first_pid) + "/cgroup"));
+    return now && now->instance == c.instance && now->id == c.id;
+  });
+  return process && process->signal(SIGKILL);
 }
 
 } // namespace troupe::actors::runtime

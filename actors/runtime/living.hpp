@@ -19,5 +19,7 @@ struct living_container {
 [[nodiscard]] bool is_first(std::string_view status);
 /// Those of all instances on this machine, in the order of their ids. Blocks.
 [[nodiscard]] std::vector<living_container> living_containers();
+/// Sends SIGKILL to its first process, if that PID still belongs to the container. False if it has exited.
+[[nodiscard]] bool kill_first_process(const living_container& c);
 
 } // namespace troupe::actors::runtime

@@ -1,7 +1,5 @@
 #include "actors/runtime/machine.hpp"
-#include "actors/runtime/conmon.hpp"
 #include "actors/runtime/files.hpp"
-#include "actors/runtime/json_codec.hpp"
 #include "actors/runtime/process_end.hpp"
 #include "policies/oci/capabilities.hpp"
 #include <algorithm>
@@ -10,10 +8,8 @@
 #include <boost/asio/buffer.hpp>
 #include <charconv>
 #include <fmt/format.h>
-#include <set>
 #include <spdlog/spdlog.h>
 #include <sys/inotify.h>
-#include <sys/mount.h>
 
 namespace troupe::actors::runtime {
 
@@ -52,62 +48,6 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
   for (auto& path :
        {where_.run, where_.sandboxes(), where_.containers(), where_.exits(), where_.layers()})
     if (auto made = files::make_directories(path, 0700); !made) spdlog::error("runtime: {}", made.error());
-}
-
-backend::recovered machine::recover() {
-  recovered out;
-  auto boot = files::read("/proc/sys/kernel/random/boot_id", 64).value_or("");
-  auto before = files::read(where_.run + "/boot_id", 64);
-  bool rebooted = before && *before != boot;
-  if (rebooted) {
-    // Nothing in the kernel is ours any more, and the addresses are free.
-    for (auto program : oci::runtime_programs) (void)files::remove_tree(where_.state_of(std::string(program)));
-    (void)files::remove_tree(where_.ipam());
-  }
-  if (auto done = files::write(where_.run + "/boot_id", boot); !done) spdlog::error("runtime: {}", done.error());
-  std::set<std::string> known;
-  for (auto& id : files::names(where_.sandboxes())) {
-    sandbox_record s;
-    auto text = files::read(where_.sandbox(id) + "/state.json");
-    if (!text || !from_json(*text, s)) {
-      s.status.id = id;
-      (void)remove_sandbox(s);
-      continue;
-    }
-    s.status.ready = s.status.ready && !rebooted && sandbox_lives(s);
-    if (s.status.ready) adopted_.emplace_back(id, s.pause_pid);
-    out.sandboxes.push_back(std::move(s));
-  }
-  for (auto& id : files::names(where_.containers())) {
-    container_record c;
-    auto text = files::read(where_.container(id) + "/state.json");
-    c.status.id = id;
-    if (!text || !from_json(*text, c)) {
-      (void)remove_container(c);
-      continue;
-    }
-    known.insert(id);
-    auto& status = c.status;
-    // conmon was started and this program died before it knew the outcome: nobody was told that the container runs.
-    if (status.state == container_state::created && files::exists(where_.container(id) + "/conmon.pid")) {
-      release(c);
-      status.state = container_state::exited;
-      status.exit_code = 128;
-      status.reason = "StartError";
-      status.message = "the node agent ended while the container was being started";
-      status.finished_us = now_us();
-      (void)save(c);
-    }
-    if (rebooted && status.state == container_state::running) status.pid = 0;
-    if (status.state == container_state::running) {
-      adopted_.emplace_back(id, status.pid);
-      adopted_.emplace_back(id, conmon_pid(where_.container(id)));
-    }
-    out.containers.push_back(std::move(c));
-  }
-  for (auto& id : files::names(where_.layers()))
-    if (!known.contains(id)) (void)files::remove_tree(where_.layer(id));
-  return out;
 }
 
 namespace {

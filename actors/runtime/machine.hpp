@@ -9,6 +9,7 @@
 #include "actors/runtime/pod_network.hpp"
 #include "actors/runtime/pump.hpp"
 #include "net/cni/plugin.hpp"
+#include "net/owned/process.hpp"
 #include "policies/oci/handler.hpp"
 #include "policies/oci/spec.hpp"
 #include <map>
@@ -66,6 +67,7 @@ private:
   outcome attach(sandbox_record& s);
   outcome start_pause(sandbox_record& s);
   outcome write_sandbox_files(const sandbox_record& s);
+  outcome mount_shm(const sandbox_record& s);
   outcome save(const sandbox_record& s) const;
   // machine_container.cpp
   outcome mount_root(const sandbox_record& s, const container_record& c, const stored_image& image);
@@ -79,9 +81,18 @@ private:
   /// Puts the images that the container mounts where its mounts say then.
   outcome mount_image_volumes(container_record& c);
   outcome mount_layers(const stored_image& image, const std::string& at);
-  void unmount_image_volumes(const std::string& container);
   std::string pid_namespace(const sandbox_record& s, const container_record& c) const;
+  // machine_recover.cpp
+  std::optional<sandbox_record> recover_sandbox(const std::string& id, bool rebooted);
+  std::optional<container_record> recover_container(const std::string& id, const recovered& found, bool rebooted);
+  void resume_container(const container_record& c);
+  void discard_sandbox(const std::string& id);
+  void discard_container(const std::string& id);
+  void remove_stray_cgroups(const recovered& found);
+  void remove_stray_files(const recovered& found);
+  void kill_stray_pauses(const recovered& found) const;
   // machine.cpp
+  [[nodiscard]] owned_cgroup own(const std::string& cgroup) const { return {config_.instance, cgroup}; }
   /// Reports the id of a container or sandbox when that process ends; nothing for pid 0.
   void watch_process(const std::string& id, std::uint32_t pid);
   [[nodiscard]] std::int64_t now_us() const { return env_->now().time_since_epoch().count(); }
@@ -101,6 +112,9 @@ private:
   std::map<std::string, std::uint32_t> ports_seen_; ///< by sandbox: packet filter that had its host ports
 };
 
+/// How long to wait for processes to exit after SIGKILL.
+inline constexpr std::chrono::seconds kill_timeout{5};
+
 /// What this process may give to containers: its capability bounds and lowest OOM score.
 [[nodiscard]] policies::oci::machine_limits machine_limits();
 
@@ -108,6 +122,8 @@ private:
 [[nodiscard]] std::uint64_t start_ticks(std::uint32_t pid);
 /// True if the process is the one that had that start time and still runs.
 [[nodiscard]] bool is_running(std::uint32_t pid, std::uint64_t ticks);
+/// The process with that PID and start time, if it still runs.
+[[nodiscard]] std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint64_t ticks);
 /// Signals it if it still is that process; false if it is gone.
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number);
 

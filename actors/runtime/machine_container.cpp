@@ -6,7 +6,9 @@
 #include "actors/runtime/layer_stack.hpp"
 #include "actors/runtime/machine.hpp"
 #include "actors/runtime/user_map.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/oci/seccomp.hpp"
+#include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
 #include <cctype>
 #include <cerrno>
@@ -176,7 +178,8 @@ backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, co
 }
 
 std::string machine::program_of(const std::string& container) const {
-  return files::read(where_.program_file(container)).value_or(std::string(oci::default_program));
+  auto saved = files::read(where_.program_file(container)).value_or("");
+  return std::ranges::count(oci::runtime_programs, saved) > 0 ? saved : std::string(oci::default_program);
 }
 
 backend::result<container_record> machine::make_container(const sandbox_record& s, container_record c) {
@@ -220,10 +223,9 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
 
 backend::outcome machine::remove_container(const container_record& c) {
   release(c);
-  auto directory = where_.container(c.status.id);
-  if (auto done = files::remove_tree(directory); !done) return done;
-  ::unlink(where_.exit_file(c.status.id).c_str());
-  return files::remove_tree(where_.layer(c.status.id));
+  for (auto& parent : {where_.containers(), where_.exits(), where_.layers()})
+    if (auto done = net::owned::directory(parent).remove(c.status.id); !done) return done;
+  return {};
 }
 
 } // namespace troupe::actors::runtime

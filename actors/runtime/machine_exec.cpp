@@ -2,6 +2,7 @@
 #include "actors/runtime/machine.hpp"
 #include "net/process/process.hpp"
 #include "policies/oci/pull_error.hpp"
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <boost/asio/buffer.hpp>
@@ -24,8 +25,11 @@ namespace {
 /// One command that is collected to its end.
 class exec_call : public std::enable_shared_from_this<exec_call> {
 public:
-  exec_call(asio::io_context& io, std::string process, std::function<void(exec_result)> done)
-    : out_(io), err_(io), handle_(io), timer_(io), process_(std::move(process)), done_(std::move(done)) {}
+  /// `in_container` tells whether a PID belongs to the container.
+  exec_call(asio::io_context& io, std::string process, std::function<bool(int)> in_container,
+            std::function<void(exec_result)> done)
+    : out_(io), err_(io), handle_(io), timer_(io), process_(std::move(process)),
+      in_container_(std::move(in_container)), done_(std::move(done)) {}
 
   void start(const std::vector<std::string>& argv, std::uint32_t limit_ms) {
     int o[2] = {-1, -1}, e[2] = {-1, -1};
@@ -97,8 +101,8 @@ private:
     auto text = files::read(process_ + ".pid", 32).value_or("");
     int pid = 0;
     std::from_chars(text.data(), text.data() + text.size(), pid);
-    if (pid > 1) ::kill(pid, SIGKILL);
-    if (child_.pid > 0) ::kill(child_.pid, SIGKILL);
+    if (auto command = net::owned::process::verified(pid, [&] { return in_container_(pid); })) command->signal(SIGKILL);
+    net::owned::signal_child(child_, SIGKILL);
   }
 
   void finish() {
@@ -123,6 +127,7 @@ private:
   asio::posix::stream_descriptor out_, err_, handle_;
   asio::steady_timer timer_;
   std::string process_;
+  std::function<bool(int)> in_container_;
   std::function<void(exec_result)> done_;
   net::process::child child_;
   exec_result result_;
@@ -162,10 +167,13 @@ std::vector<std::string> machine::exec_arguments(const std::string& container, c
 void machine::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
                    std::function<void(exec_result)> done) {
   auto id = c.status.id;
-  io_->post([this, me = shared_from_this(), id, command, limit_ms, done = std::move(done)]() mutable {
+  auto in_container = [groups = cgroups_, group = own(c.cgroup)](int pid) {
+    return std::ranges::count(groups.processes(group), pid) > 0;
+  };
+  io_->post([this, me = shared_from_this(), id, command, limit_ms, in_container, done = std::move(done)]() mutable {
     auto process = process_file(id, command, false);
     if (!process) return done({.exit_code = -1, .err = process.error()});
-    std::make_shared<exec_call>(io_->context(), *process, std::move(done))
+    std::make_shared<exec_call>(io_->context(), *process, in_container, std::move(done))
         ->start(exec_arguments(id, *process, false), limit_ms);
   });
 }

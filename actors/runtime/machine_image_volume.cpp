@@ -49,10 +49,4 @@ backend::outcome machine::mount_image_volumes(container_record& c) {
   return {};
 }
 
-void machine::unmount_image_volumes(const std::string& container) {
-  auto directory = where_.container(container) + "/images";
-  for (auto& name : files::names(directory))
-    (void)::umount2((directory + "/" + name).c_str(), MNT_DETACH | UMOUNT_NOFOLLOW);
-}
-
 } // namespace troupe::actors::runtime

@@ -4,6 +4,7 @@
 #include "actors/runtime/machine.hpp"
 #include "actors/runtime/termination.hpp"
 #include "actors/runtime/usage.hpp"
+#include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/oci/pull_error.hpp"
 #include <algorithm>
@@ -12,9 +13,7 @@
 #include <csignal>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -58,11 +57,13 @@ bool is_running(std::uint32_t pid, std::uint64_t ticks) {
   return at != std::string::npos && at + 2 < text.size() && text[at + 2] != 'Z' && text[at + 2] != 'X';
 }
 
+std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint64_t ticks) {
+  return net::owned::process::verified(pid, [&] { return is_running(pid, ticks); });
+}
+
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number) {
-  // The descriptor pins the process, so that it is the checked one that gets the signal.
-  net::process::fd handle(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
-  if (!handle || !is_running(pid, ticks)) return false;
-  return ::syscall(SYS_pidfd_send_signal, handle.number(), number, nullptr, 0) == 0;
+  const auto process = running_process(pid, ticks);
+  return process && process->signal(number);
 }
 
 backend::result<container_record> machine::start_container(const container_record& c) {
@@ -103,7 +104,7 @@ backend::outcome machine::signal(const container_record& c, int number) {
   signal_process(c.status.pid, c.start_ticks, number);
   if (number != SIGKILL) return {};
   // With a pid namespace of its own the kernel ends all processes with the first; without, they are ended here.
-  for (int pid : cgroups_.processes(c.cgroup)) (void)::kill(pid, SIGKILL);
+  cgroups_.kill_processes(own(c.cgroup), {});
   return {};
 }
 
@@ -132,17 +133,17 @@ container_record machine::collect(const container_record& c) {
 
 /// Gives back what only a running container needs: runc's state, the group, the mount.
 void machine::release(const container_record& c) {
-  auto bundle = where_.container(c.status.id);
-  for (int pid : cgroups_.processes(c.cgroup)) (void)::kill(pid, SIGKILL);
-  auto program = program_of(c.status.id);
-  auto state = where_.state_of(program);
-  if (files::exists(state + "/" + c.status.id))
-    (void)net::process::run({.argv = {program, "--root", state, "delete", "--force", c.status.id}});
-  if (!c.cgroup.empty()) (void)cgroups_.remove(c.cgroup);
-  (void)::umount2((bundle + "/rootfs").c_str(), MNT_DETACH);
-  unmount_image_volumes(c.status.id);
-  for (auto& name : files::names(bundle + "/mounts"))
-    (void)::umount2((bundle + "/mounts/" + name).c_str(), MNT_DETACH | UMOUNT_NOFOLLOW);
+  auto& id = c.status.id;
+  cgroups_.kill_processes(own(c.cgroup), kill_timeout);
+  for (auto name : oci::runtime_programs) {
+    const std::string program(name), state = where_.state_of(program);
+    if (id.empty() || !files::exists(state + "/" + id)) continue;
+    (void)net::process::run({.argv = {program, "--root", state, "delete", "--force", id}});
+    // The runtime keeps the directory if it cannot read its state file.
+    (void)net::owned::directory(state).remove(id);
+  }
+  (void)cgroups_.remove(own(c.cgroup));
+  (void)net::owned::directory(where_.containers()).unmount(id);
 }
 
 backend::outcome machine::rotate_log(const container_record& c, std::uint32_t keep) {

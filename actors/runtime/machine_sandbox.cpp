@@ -4,6 +4,7 @@
 #include "actors/runtime/pause.hpp"
 #include "net/netlink/namespace.hpp"
 #include "net/nftables/generation.hpp"
+#include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include <algorithm>
 #include <cerrno>
@@ -94,11 +95,19 @@ backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
   auto directory = where_.sandbox(s.status.id);
   auto resolv = oci::resolv_conf(config.dns);
   if (resolv.empty()) resolv = files::read("/etc/resolv.conf", 64 * 1024).value_or("");
-  if (auto done = files::write(directory + "/resolv.conf", resolv, 0644); !done) return done;
   auto hostname = config.hostname.empty() ? node_hostname() : config.hostname;
-  if (auto done = files::write(directory + "/hostname", hostname + "\n", 0644); !done) return done;
-  if (config.host_ipc) return {};
-  auto shm = directory + "/shm";
+  for (auto& [name, content] : {std::pair{"/resolv.conf", resolv}, {"/hostname", hostname + "\n"}}) {
+    auto path = directory + name;
+    auto present = files::read(path);
+    if (present && (present->size() >= content.size() || !content.starts_with(*present))) continue;
+    // A truncated file is repaired in place, because running containers have it mounted.
+    if (auto done = present ? files::put(path, content) : files::write(path, content, 0644); !done) return done;
+  }
+  return {};
+}
+
+backend::outcome machine::mount_shm(const sandbox_record& s) {
+  auto shm = where_.sandbox(s.status.id) + "/shm";
   if (auto made = files::make_directories(shm); !made) return made;
   if (::mount("shm", shm.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=1777,size=65536k") != 0)
     return files::failure("mount " + shm);
@@ -200,6 +209,8 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
     }
     if (auto done = netlink::make_namespaces(spaces); !done) return done;
     if (auto done = write_sandbox_files(s); !done) return done;
+    if (!config.host_ipc)
+      if (auto done = mount_shm(s); !done) return done;
     if (config.share_processes && !config.host_pid)
       if (auto done = start_pause(s); !done) return done;
     if (!config.host_network)
@@ -227,6 +238,12 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
     if (!done && out) out = std::move(done);
   };
   auto& config = s.status.config;
+  auto directory = where_.sandbox(s.status.id);
+  auto stopped = s;
+  stopped.status.ready = false;
+  // Saved first, so that a crash cannot leave a sandbox that looks ready and has no network. The stop continues if the
+  // disk is full.
+  if (files::exists(directory)) (void)save(stopped);
   if (s.pause_pid != 0 && start_ticks(s.pause_pid) == s.pause_ticks) {
     signal_process(s.pause_pid, s.pause_ticks, SIGKILL);
     // Also one that ended by itself is reaped here. Fails at once for a child of an earlier process.
@@ -238,11 +255,8 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
     if (!s.pod_cidr.empty())
       note(plugins_.remove(network_.description(s.pod_cidr), ports_of(config), to, previous_result(s)));
   }
-  auto directory = where_.sandbox(s.status.id);
   for (auto* name : {"/net", "/ipc", "/uts", "/user"}) note(netlink::unpin(directory + name));
   if (files::exists(directory)) {
-    auto stopped = s;
-    stopped.status.ready = false;
     stopped.pause_pid = 0;
     if (out) stopped.pod_cidr.clear(), stopped.network.clear();
     note(save(stopped));
@@ -251,13 +265,9 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
 }
 
 backend::outcome machine::remove_sandbox(const sandbox_record& s) {
-  auto directory = where_.sandbox(s.status.id);
-  if (::umount2((directory + "/shm").c_str(), MNT_DETACH) != 0 && errno != EINVAL && errno != ENOENT)
-    return files::failure("unmount shm of sandbox " + s.status.id);
-  // One whose making was cut short may never have been stopped.
-  for (auto* name : {"/net", "/ipc", "/uts", "/user"})
-    if (auto done = netlink::unpin(directory + name); !done) return done;
-  if (s.status.config.share_processes) (void)cgroups_.remove(oci::pause_group(s.cgroup, s.status.id));
+  const net::owned::directory sandboxes(where_.sandboxes());
+  if (auto done = sandboxes.unmount(s.status.id); !done) return done;
+  if (s.status.config.share_processes) (void)cgroups_.remove(own(oci::pause_group(s.cgroup, s.status.id)));
   // Another sandbox of the same pod may use the group: then it stays for that one to remove.
   bool shared = false;
   for (auto& other : files::names(where_.sandboxes())) {
@@ -266,8 +276,8 @@ backend::outcome machine::remove_sandbox(const sandbox_record& s) {
     if (from_json(files::read(where_.sandbox(other) + "/state.json").value_or(""), o))
       shared = shared || o.cgroup == s.cgroup;
   }
-  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove(s.cgroup);
-  return files::remove_tree(directory);
+  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove(own(s.cgroup));
+  return sandboxes.remove(s.status.id);
 }
 
 } // namespace troupe::actors::runtime

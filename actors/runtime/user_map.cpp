@@ -2,6 +2,7 @@
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/layer_stack.hpp"
 #include "net/netlink/namespace.hpp"
+#include "net/owned/directory.hpp"
 #include <cerrno>
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -44,6 +45,10 @@ outcome mount_mapped(const std::string& from, const std::string& to, const std::
   return {};
 }
 
+outcome give_to_user(const net::owned::directory& directory, std::int64_t user) {
+  return directory.self().and_then([&](const net::owned::file& found) { return found.set_owner(user, user); });
+}
+
 } // namespace
 
 bool can_map_users(const std::string& directory, const std::string& scratch) {
@@ -56,36 +61,30 @@ bool can_map_users(const std::string& directory, const std::string& scratch) {
 
 outcome let_through(const std::string& run, const std::string& containers, const std::string& container,
                     std::int64_t first_user) {
+  const net::owned::directory all(containers);
   for (auto& name : files::names(containers)) // Earlier versions left them open, as the way there was closed.
-    if (::chmod((containers + "/" + name).c_str(), 0700) != 0 && errno != ENOENT)
-      return files::failure("close " + containers + "/" + name);
-  auto own = containers + "/" + container;
-  const auto owner = static_cast<uid_t>(first_user);
-  if (::chown(own.c_str(), owner, owner) != 0) return files::failure("chown " + own);
-  for (auto& path : {containers, run})
-    if (::chmod(path.c_str(), 0711) != 0) return files::failure("chmod " + path);
-  return {};
+    if (auto found = all.open(name))
+      if (auto done = found->set_mode(0700); !done) return done;
+  if (auto done = give_to_user(all.below(container), first_user); !done) return done;
+  return all.set_mode(0711).and_then([&] { return net::owned::directory(run).set_mode(0711); });
 }
 
 outcome mount_mapped_root(const mapped_root& r) {
-  const auto owner = static_cast<uid_t>(r.first_user);
-  if (::chown(r.upper.c_str(), owner, owner) != 0) return files::failure("chown " + r.upper);
+  if (auto done = give_to_user(net::owned::directory(r.upper), r.first_user); !done) return done;
   overlay_mount overlay{.base = r.scratch, .lowers = {}, .upper = r.upper, .work = r.work, .target = r.root};
-  std::vector<std::string> mounted;
   auto mount_all = [&]() -> outcome {
     for (std::size_t i = 0; i < r.layers.size(); ++i) {
       auto name = std::to_string(i);
       if (auto done = files::make_directories(r.scratch + "/" + name); !done) return done;
       if (auto done = mount_mapped(r.layers[i], r.scratch + "/" + name, r.users); !done) return done;
-      mounted.push_back(r.scratch + "/" + name);
       overlay.lowers.push_back(name);
     }
     return mount_overlay(overlay);
   };
   auto out = mount_all();
-  for (auto& path : mounted)
-    (void)::umount2(path.c_str(), MNT_DETACH); // The overlay has copies of its own.
-  (void)files::remove_tree(r.scratch);
+  const net::owned::directory scratch(r.scratch);
+  (void)scratch.unmount_content(); // The overlay has copies of its own.
+  (void)scratch.remove_self();
   return out;
 }
 

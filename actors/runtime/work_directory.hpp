@@ -1,29 +1,24 @@
 #pragma once
-#include "actors/runtime/files.hpp"
-#include <atomic>
-#include <fmt/format.h>
+#include "net/process/fd.hpp"
 #include <string>
-#include <unistd.h>
 
 namespace troupe::actors::runtime {
 
-/// A directory of an image store for work in progress that goes with its owner. Its name tells the process, so that
-/// what a dead one left can be told from what is under way.
+/// A temporary directory of an image store. It is locked while this object lives, and removed with it.
 class work_directory {
 public:
-  explicit work_directory(const std::string& store)
-      : path_(fmt::format("{}/tmp/{}-{}", store, ::getpid(), ++counter_)) {
-    (void)files::remove_tree(path_);
-    (void)files::make_directories(path_, 0700);
-  }
-  ~work_directory() { (void)files::remove_tree(path_); }
+  explicit work_directory(const std::string& store);
+  ~work_directory();
   work_directory(const work_directory&) = delete;
   work_directory& operator=(const work_directory&) = delete;
   [[nodiscard]] const std::string& path() const { return path_; }
 
+  /// Removes the directories that crashed processes left.
+  static void remove_abandoned(const std::string& store);
+
 private:
-  static inline std::atomic<unsigned> counter_{0};
-  std::string path_;
+  std::string parent_, name_, path_;
+  net::process::fd lock_;
 };
 
 } // namespace troupe::actors::runtime

@@ -5,4 +5,4 @@ troupe_library(NAME actors_store PCH actor
           transport.cpp unsettled.cpp
   APART watches.cpp
   LINKS actors_base actors_directory actors_metrics policies_cluster policies_inspection storage_engine storage_log storage_mvcc storage_raft storage_snapshot
-  PRIVATE_LINKS policies_mutations)
+  PRIVATE_LINKS net_owned policies_mutations)

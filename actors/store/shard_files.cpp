@@ -1,6 +1,7 @@
 #include "actors/store/shard_files.hpp"
 #include "actors/base/chance.hpp"
 #include "actors/store/sync_board.hpp"
+#include "net/owned/directory.hpp"
 #include "storage/log/journal.hpp"
 #include <algorithm>
 #include <cerrno>
@@ -53,8 +54,7 @@ log_result open_log_database(const store_config& c) {
 /// Up to layout 1 the log was a database. It stays until the directory is declared to have the new layout, so that a
 /// crash on the way costs nothing.
 engine::result<void> copy_old_log(const store_config& c) {
-  std::error_code error;
-  std::filesystem::remove_all(c.path + "/journal", error);
+  (void)net::owned::directory(c.path).remove("journal");
   auto from = open_log_database(c);
   if (!from) return tl::unexpected(from.error());
   if ((*from)->fresh()) return engine::failure(engine::error{engine::errc::damaged, c.path + "/log is empty"});
@@ -135,8 +135,7 @@ engine::result<void> io_error(std::string_view doing, const std::error_code& e) 
 void drop_incoming(const store_config& c) {
   std::error_code ignored;
   fs::remove(incoming_mark(c), ignored);
-  fs::remove_all(incoming_path(c), ignored);
-  fs::remove_all(c.path + "/state.old", ignored);
+  for (auto* name : {"state.incoming", "state.old"}) (void)net::owned::directory(c.path).remove(name);
 }
 
 /// Renames so that at every instant a restart finds either state.
@@ -144,8 +143,9 @@ engine::result<void> swap_directories(const store_config& c) {
   std::error_code error;
   auto state = c.path + "/state", old = c.path + "/state.old";
   if (fs::exists(incoming_path(c))) {
-    fs::remove_all(old, error);
-    if (!error && fs::exists(state)) fs::rename(state, old, error);
+    if (auto removed = net::owned::directory(c.path).remove("state.old"); !removed)
+      return engine::failure(engine::error{engine::errc::io, "install the received state: " + removed.error()});
+    if (fs::exists(state)) fs::rename(state, old, error);
     if (!error) fs::rename(incoming_path(c), state, error);
     if (error) return io_error("install the received state", error);
     if (auto ok = engine::sync_directory(c.path); !ok) return ok;
@@ -246,10 +246,8 @@ engine::result<std::shared_ptr<shard_files>> open_shard(const store_config& c) {
     if (files->directory->format() < 2)
       if (auto ok = copy_old_log(c); !ok) return tl::unexpected(ok.error());
   }
-  if (c.forgetful && !memory) {
-    std::error_code ignored; // What a crash has left; the databases make their places themselves.
-    fs::remove_all(c.path, ignored);
-  }
+  // A crash may have left files. The databases create their directories again.
+  if (c.forgetful && !memory) (void)net::owned::directory(c.path).remove_self();
   if (keeps && (fs::exists(incoming_path(c)) || fs::exists(incoming_mark(c)) || fs::exists(c.path + "/state.old"))) {
     auto log = open_log(c);
     if (!log) return tl::unexpected(log.error());
@@ -274,8 +272,7 @@ engine::result<std::shared_ptr<shard_files>> open_shard(const store_config& c) {
   if (auto ok = check_fit(*files); !ok) return tl::unexpected(ok.error());
   if (keeps) {
     if (auto ok = files->directory->complete(); !ok) return tl::unexpected(ok.error());
-    std::error_code ignored;
-    fs::remove_all(c.path + "/log", ignored);
+    (void)net::owned::directory(c.path).remove("log");
   }
   return files;
 }

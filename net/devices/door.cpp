@@ -96,11 +96,12 @@ tl::expected<std::unique_ptr<door>, std::string> door::open(const std::string& p
   made->listener.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!made->listener) return trouble("make a socket");
   ::unlink(path.c_str());
-  if (::bind(made->listener.number(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0)
+  // The file that `bind` creates gets the mode of the socket.
+  if (::fchmod(made->listener.number(), 0600) != 0 ||
+      ::bind(made->listener.number(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0)
     return trouble("listen at " + path);
   made->path = path;
-  if (::chmod(path.c_str(), 0600) != 0 || ::listen(made->listener.number(), SOMAXCONN) != 0)
-    return trouble("listen at " + path);
+  if (::listen(made->listener.number(), SOMAXCONN) != 0) return trouble("listen at " + path);
   made->accepting = std::thread([i = made.get()] { i->accept_all(); });
   return std::unique_ptr<door>(new door(std::move(made)));
 }

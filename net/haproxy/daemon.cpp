@@ -3,6 +3,8 @@
 #include "net/certificates/files.hpp"
 #include "net/certificates/key_pair.hpp"
 #include "net/haproxy/servers.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include <algorithm>
 #include <csignal>
@@ -10,10 +12,8 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
-#include <poll.h>
 #include <pwd.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/un.h>
 
 namespace troupe::net::haproxy {
@@ -53,15 +53,10 @@ std::optional<std::string> ask_proxy(const std::string& directory, std::string l
 std::vector<int> processes_of(const std::string& directory) {
   using namespace std::string_literals;
   const auto mark = "\0-D\0-f\0"s + path_in(directory, main_file) + '\0';
-  std::vector<int> out;
-  std::error_code error;
-  for (fs::directory_iterator at("/proc", error), end; !error && at != end; at.increment(error)) {
-    int pid = std::atoi(at->path().filename().c_str());
-    std::string arguments;
-    if (pid > 0) std::getline(std::ifstream(at->path() / "cmdline"), arguments, '\n');
-    if (auto found = arguments.find(mark); found != arguments.npos && found == arguments.find('\0')) out.push_back(pid);
-  }
-  return out;
+  return owned::find_processes([&](const std::string& arguments) {
+    const auto found = arguments.find(mark);
+    return found != arguments.npos && found == arguments.find('\0');
+  });
 }
 
 /// The first alert, without the prefix of its line.
@@ -107,8 +102,8 @@ tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_
   if (::getpwnam_r(how_.user.c_str(), &entry, room, sizeof room, &found) != 0 || !found) how_.user = "nobody";
   std::error_code error;
   fs::create_directories(path_in(how_.directory, empty_directory), error);
-  if (!error) fs::permissions(how_.directory, fs::perms::owner_all, error);
   if (error) return tl::unexpected(fmt::format("{}: {}", how_.directory, error.message()));
+  if (auto closed = owned::directory(how_.directory).set_mode(0700); !closed) return closed;
   auto fallback = path_in(how_.directory, fallback_certificate_file);
   if (fs::exists(fallback, error)) return {};
   auto made = certificates::make_authority("Troupe ingress fallback", {now}, certificates::system_random());
@@ -223,17 +218,13 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
 }
 
 tl::expected<void, std::string> stop(const std::string& directory) {
-  std::error_code error;
-  for (int pid : processes_of(directory)) {
-    process::fd handle(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
-    if (!handle) continue;
-    ::syscall(SYS_pidfd_send_signal, handle.number(), SIGKILL, nullptr, 0);
-    pollfd ended{handle.number(), POLLIN, 0};
-    if (::poll(&ended, 1, 10'000) == 0) return tl::unexpected(fmt::format("process {} does not end", pid));
-  }
-  fs::remove_all(directory, error);
-  if (error) return tl::unexpected(fmt::format("{}: {}", directory, error.message()));
-  return {};
+  int stuck = 0;
+  owned::process::for_each([&] { return processes_of(directory); },
+                           [&](const owned::process& proxy) {
+                             if (proxy.signal(SIGKILL) && !proxy.wait(std::chrono::seconds(10))) stuck = proxy.pid();
+                           });
+  if (stuck != 0) return tl::unexpected(fmt::format("process {} does not end", stuck));
+  return owned::directory(directory).remove_self();
 }
 
 } // namespace troupe::net::haproxy

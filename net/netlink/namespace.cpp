@@ -1,5 +1,7 @@
 #include "net/netlink/namespace.hpp"
 #include "net/netlink/link.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/process.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
@@ -9,6 +11,7 @@
 #include <linux/magic.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
@@ -55,15 +58,19 @@ constexpr std::int64_t users_of_namespace = 65536;
 /// program has threads.
 class holder {
 public:
-  explicit holder(int flags)
-      : pid_(static_cast<pid_t>(::syscall(SYS_clone, flags | CLONE_FILES | SIGCHLD, nullptr, nullptr, nullptr, 0))) {
-    if (pid_ == 0)
-      for (;;)
-        ::syscall(SYS_ppoll, nullptr, 0, nullptr, nullptr, 0); // Nothing of the C library: its locks may be held.
+  explicit holder(int flags) {
+    const auto parent = ::getpid();
+    pid_ = static_cast<pid_t>(::syscall(SYS_clone, flags | CLONE_FILES | SIGCHLD, nullptr, nullptr, nullptr, 0));
+    if (pid_ != 0) return;
+    // The child avoids the C library, whose locks may be held. It shares the node's descriptors, so if it outlived the
+    // node it would keep the ports and the lock of the data directory.
+    ::syscall(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+    if (::syscall(SYS_getppid) != parent) ::syscall(SYS_exit, 0);
+    for (;;) ::syscall(SYS_ppoll, nullptr, 0, nullptr, nullptr, 0);
   }
   ~holder() {
     if (pid_ <= 0) return;
-    ::kill(pid_, SIGKILL);
+    owned::signal_child({.pid = pid_}, SIGKILL);
     ::waitpid(pid_, nullptr, 0);
   }
   holder(const holder&) = delete;
@@ -136,9 +143,9 @@ outcome make_namespaces(const namespace_request& request) {
 }
 
 outcome unpin(const std::string& path) {
-  while (::umount2(path.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
-  }
-  if (errno != EINVAL && errno != ENOENT) return failure("unpin " + path);
+  if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) return {};
+  const auto slash = path.rfind('/');
+  if (auto done = owned::directory(path.substr(0, slash)).unmount(path.substr(slash + 1)); !done) return done;
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return failure("remove " + path);
   return {};
 }

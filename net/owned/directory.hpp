@@ -65,6 +65,8 @@ public:
   [[nodiscard]] outcome remove_self() const;
   /// Detaches all mounts at and below the path. The originals of recursive bind mounts stay mounted.
   [[nodiscard]] outcome unmount(std::string_view path) const;
+  /// Detaches all mounts below the directory, but not one at the directory itself.
+  [[nodiscard]] outcome unmount_content() const;
   /// Visits everything below the directory, each directory after its content, until `visit` returns false. Skips mount
   /// points and files that vanish. Uses a constant number of descriptors and no recursion.
   [[nodiscard]] outcome walk(const std::function<bool(const entry&)>& visit) const;
@@ -74,6 +76,8 @@ private:
   /// The directory that contains the last name of the path.
   [[nodiscard]] directory parent_of(std::string_view path) const;
   [[nodiscard]] outcome remove_content() const;
+  /// An empty path stands for everything below the directory.
+  [[nodiscard]] outcome detach_all(std::string_view path) const;
   [[nodiscard]] outcome detach(std::string_view path, bool has_submounts) const;
   [[nodiscard]] tl::unexpected<std::string> not_open() const;
 

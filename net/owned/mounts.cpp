@@ -64,19 +64,32 @@ outcome directory::detach(std::string_view path, bool has_submounts) const {
 outcome directory::unmount(std::string_view path) const {
   const auto parent = parent_of(path);
   if (!parent.handle_) return parent.error_ == ENOENT ? outcome() : parent.not_open();
+  return detach_all(path);
+}
+
+outcome directory::unmount_content() const {
+  if (!handle_) return error_ == ENOENT ? outcome() : not_open();
+  return detach_all("");
+}
+
+outcome directory::detach_all(std::string_view path) const {
   std::error_code error;
   const auto root = std::filesystem::read_symlink(path_of_descriptor(handle_.number()), error).string();
   if (error) return tl::unexpected(fmt::format("resolve {}: {}", path_, error.message()));
-  const auto top = fmt::format("{}/{}", root, path);
+  auto mounted = [&] {
+    auto points = mount_points(path.empty() ? root : fmt::format("{}/{}", root, path));
+    std::erase(points, root);
+    return points;
+  };
   // Each round uncovers the mounts that were stacked below those of the round before.
-  for (auto points = mount_points(top); !points.empty();) {
+  for (auto points = mounted(); !points.empty();) {
     outcome result;
     for (auto& point : points) {
       if (std::ranges::any_of(points, [&](auto& other) { return is_inside(point, other); })) continue;
       const bool has_submounts = std::ranges::any_of(points, [&](auto& other) { return is_inside(other, point); });
       if (auto done = detach(std::string_view(point).substr(root.size() + 1), has_submounts); !done) result = done;
     }
-    auto left = mount_points(top);
+    auto left = mounted();
     if (left.size() >= points.size()) return result ? tl::unexpected("cannot unmount " + left.front()) : result;
     points = std::move(left);
   }

@@ -1,5 +1,6 @@
 #include "tools/backup/restore_cluster.hpp"
 #include "net/certificates/files.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/key_progress.hpp"
@@ -213,8 +214,7 @@ struct passing_folder {
   bool kept = false;
   explicit passing_folder(fs::path p, bool keep = false) : path(std::move(p)), kept(keep) {}
   ~passing_folder() {
-    std::error_code ignored;
-    if (!kept) fs::remove_all(path, ignored);
+    if (!kept) (void)net::owned::directory(path.has_filename() ? path : path.parent_path()).remove_self();
   }
   passing_folder(const passing_folder&) = delete;
   passing_folder& operator=(const passing_folder&) = delete;
@@ -245,8 +245,7 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   out.node.pod_cidr = out.members.own.pod_cidr;
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
-  std::error_code ignored;
-  fs::remove_all(made.path, ignored); // Of one that was killed.
+  (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
   editor edit(out.members, known.shards, s.one_shard);
   auto count = fill(s, made.path, out.node.node_id, known.shards, std::move(edit));
   if (!count) return tl::unexpected(count.error());

@@ -1,5 +1,6 @@
 #include "tools/backup/restore_directory.hpp"
 #include "actors/base/chance.hpp"
+#include "net/owned/directory.hpp"
 #include "storage/engine/rocksdb_engine.hpp"
 #include "storage/log/journal.hpp"
 #include "storage/mvcc/state.hpp"
@@ -73,7 +74,8 @@ tl::expected<storage::mvcc::revision, std::string> restore_directory(storage::ba
     return tl::make_unexpected(fmt::format("{} is not empty: a snapshot is restored into a new directory", target));
   auto done = fill(from, target, config);
   if (done) return done;
-  for (auto& entry : fs::directory_iterator(target, error)) fs::remove_all(entry.path(), error);
+  for (auto& entry : fs::directory_iterator(target, error))
+    (void)net::owned::directory(target).remove(entry.path().filename().string());
   if (!existed) fs::remove(target, error);
   return done;
 }

@@ -6,7 +6,7 @@ troupe_library(NAME tools_bench PCH pure
           sample.cpp startup_bench.cpp watch_loop.cpp
   APART machine.cpp
   LINKS policies_api net_http net_process
-  PRIVATE_LINKS net_certificates tools_options PkgConfig::NGHTTP2 policies_documents fmt::fmt)
+  PRIVATE_LINKS net_certificates net_owned tools_options PkgConfig::NGHTTP2 policies_documents fmt::fmt)
 set(build_type ${CMAKE_BUILD_TYPE})
 if(TROUPE_SANITIZE)
   set(build_type "${TROUPE_SANITIZE} sanitized")

@@ -1,4 +1,6 @@
 #include "tools/bench/own_cluster.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/process.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/link.hpp"
 #include "tools/bench/response_scan.hpp"
@@ -96,14 +98,13 @@ tl::expected<std::unique_ptr<own_cluster>, std::string> own_cluster::prepare(own
 own_cluster::~own_cluster() {
   // Everything of it goes, so that nothing is gained by an orderly end.
   if (child_.pid >= 0) {
-    ::kill(child_.pid, SIGKILL);
+    net::owned::signal_child(child_, SIGKILL);
     static_cast<void>(process::reap(child_));
     child_ = {};
   }
   if (std::filesystem::exists(data_dir() + "/cluster.json"))
     if (const auto gone = run({"down", "--purge"}); !gone) fmt::print(stderr, "troupe bench: {}\n", gone.error());
-  std::error_code error;
-  std::filesystem::remove_all(folder_, error);
+  (void)net::owned::directory(folder_).remove_self();
 }
 
 tl::expected<void, std::string> own_cluster::spawn() {
@@ -187,10 +188,10 @@ tl::expected<std::unique_ptr<api_client>, std::string> own_cluster::connect() co
 
 tl::expected<void, std::string> own_cluster::stop() {
   if (child_.pid < 0) return {};
-  ::kill(child_.pid, SIGTERM);
+  net::owned::signal_child(child_, SIGTERM);
   pollfd p{child_.handle.number(), POLLIN, 0};
   const bool ended = ::poll(&p, 1, stop_limit_ms) > 0;
-  if (!ended) ::kill(child_.pid, SIGKILL);
+  if (!ended) net::owned::signal_child(child_, SIGKILL);
   static_cast<void>(process::reap(child_));
   child_ = {};
   if (!ended) return failure("troupe up did not end within 20 seconds and was killed");

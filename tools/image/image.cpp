@@ -1,4 +1,5 @@
 #include "tools/image/image.hpp"
+#include "actors/runtime/files.hpp"
 #include "actors/runtime/work_directory.hpp"
 #include "policies/api/json.hpp"
 #include "tools/image/place.hpp"

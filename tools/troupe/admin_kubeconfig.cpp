@@ -119,7 +119,8 @@ tl::expected<void, std::string> replace_kubeconfig_file(const std::string& file,
   const auto temporary = file + ".troupe";
   const auto saved = net::certificates::save_private(temporary, policies::documents::write_yaml(content));
   if (!saved) return tl::make_unexpected(saved.error().message);
-  if ((owner && ::lchown(temporary.c_str(), owner->st_uid, owner->st_gid) != 0) ||
+  const net::process::fd written(::open(temporary.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if ((owner && ::fchown(written.number(), owner->st_uid, owner->st_gid) != 0) ||
       ::rename(temporary.c_str(), file.c_str()) != 0) {
     const auto error = fmt::format("cannot replace {}: {}", file, std::strerror(errno));
     ::unlink(temporary.c_str());

@@ -1,6 +1,7 @@
 #include "tools/troupe/data_removal.hpp"
 #include "actors/kubelet/pod_files.hpp"
 #include "net/certificates/files.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -16,10 +17,12 @@ namespace fs = std::filesystem;
 
 /// A mount point is emptied and stays.
 tl::expected<void, std::string> delete_data_path(const fs::path& path) {
-  std::error_code error, ignored;
-  fs::remove_all(path, error);
-  if (!error || (fs::is_directory(path, ignored) && fs::is_empty(path, ignored))) return {};
-  return tl::make_unexpected(fmt::format("cannot delete {}: {}", path.string(), error.message()));
+  std::error_code ignored;
+  const auto deleted = fs::is_directory(path, ignored)
+                           ? net::owned::directory(path).remove_self()
+                           : net::owned::directory(path.parent_path()).remove(path.filename().string());
+  if (deleted) return {};
+  return tl::make_unexpected(fmt::format("cannot delete {}: {}", path.string(), deleted.error()));
 }
 
 tl::expected<void, std::string> delete_data_entries(const fs::path& directory,

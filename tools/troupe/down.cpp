@@ -1,11 +1,10 @@
 #include "tools/troupe/down.hpp"
 #include "actors/cluster/runtime.hpp"
 #include "actors/ingress/driver.hpp"
-#include "actors/kubelet/pod_files.hpp"
-#include "actors/kubelet/pod_mounts.hpp"
 #include "actors/network/purge.hpp"
 #include "actors/network_policy/kernel.hpp"
 #include "actors/proxy/purge.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/documents/words.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
@@ -93,12 +92,10 @@ std::vector<std::string> clear_machine(const cluster_config& config, bool purge)
   // pods. What drivers have mounted for the node lies below the other.
   for (std::string_view name : {"pods", "plugins"}) {
     auto place = fmt::format("{}/{}", config.data_dir, name);
-    try {
-      if (purge) actors::kubelet::remove_tree(place);
-      else actors::kubelet::unmount_below(place);
-    } catch (const std::exception& e) {
-      left.emplace_back(fmt::format("{}: {}", place, e.what()));
-    }
+    const net::owned::directory directory(place);
+    auto done = directory.unmount_content();
+    if (done && purge) done = directory.remove_self();
+    if (!done) left.push_back(fmt::format("{}: {}", place, done.error()));
   }
   for (auto& more : actors::proxy::purge(config.instance, config.dns_address)) left.push_back(std::move(more));
   for (auto& more : actors::network_policy::purge(config.instance)) left.push_back(std::move(more));
@@ -116,7 +113,7 @@ int run_down(const down_settings& s) {
   if (pid && !is_document(s.format)) fmt::print("Stopping the node in {} (process {}) …\n", folder, *pid);
   // The unit stops first, because systemd would restart a process that exits unexpectedly.
   if (config) stop_unit(config->instance);
-  if (auto still = running_in(folder); still && !stop_process(*still))
+  if (auto still = running_in(folder); still && !stop_process(*still, folder))
     return complain(fmt::format("process {} did not exit, even after SIGKILL", *still));
   // A purge also deletes a directory whose cluster.json is damaged, and a reset can be repeated.
   if (!config && s.deletes != deletion::everything) {

@@ -1,5 +1,6 @@
 #include "tools/troupe/instance.hpp"
 #include "net/certificates/random.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
 #include "policies/joining/admission.hpp"
 #include "tools/troupe/data_removal.hpp"
@@ -49,26 +50,16 @@ tl::expected<json::object, std::string> read_json(const fs::path& file) {
   return std::move(value.get_object());
 }
 
-/// Makes what is missing of a path that others walk too, whatever the umask.
-void make_open_directories(const fs::path& path, std::error_code& error) {
-  std::vector<fs::path> missing;
-  for (auto part = path; !part.empty() && !fs::exists(part, error); part = part.parent_path()) {
-    if (!part.filename().empty()) missing.push_back(part);
-    if (part == part.parent_path()) break;
-  }
-  fs::create_directories(path, error);
-  for (auto& part : missing) ::chmod(part.c_str(), 0755);
-}
-
 /// Other users read it: the numbers that are taken, and whether a node runs.
 bool write_json(const fs::path& file, const json::object& document) {
   std::error_code error;
-  make_open_directories(file.parent_path(), error);
+  (void)net::owned::make_directories(file.parent_path(), 0755);
   auto fresh = file.string() + ".new";
   std::ofstream out(fresh, std::ios::trunc);
   out << json::serialize(document) << "\n";
   out.close();
-  if (!out || ::chmod(fresh.c_str(), 0644) != 0) return false;
+  if (!out || !net::owned::directory(file.parent_path()).set_mode(file.filename().string() + ".new", 0644))
+    return false;
   fs::rename(fresh, file, error);
   return !error;
 }
@@ -225,7 +216,8 @@ tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const clu
 
 tl::expected<void, std::string> make_data_dir(cluster_config& c) {
   std::error_code error;
-  make_open_directories(c.data_dir, error);
+  (void)net::owned::make_directories(c.data_dir, 0755);
+  fs::create_directories(c.data_dir, error); // This call reports why the path is not a directory.
   if (error)
     return tl::make_unexpected(fmt::format("cannot create the data directory {}: {}", c.data_dir, error.message()));
   c.data_dir = fs::canonical(c.data_dir, error).string();

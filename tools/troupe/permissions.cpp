@@ -1,8 +1,7 @@
 #include "tools/troupe/permissions.hpp"
+#include "net/owned/directory.hpp"
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
 #include <string_view>
@@ -19,11 +18,12 @@ constexpr mode_t others = S_IRWXO, group_writes = S_IWGRP;
 constexpr std::array<std::string_view, 3> open_names{"cluster.json", "lock", "pki"};
 
 tl::expected<void, std::string> close_to_others(const fs::path& path) {
-  struct stat s {};
-  if (::lstat(path.c_str(), &s) != 0) return {}; // It went meanwhile.
-  if (S_ISLNK(s.st_mode) || (s.st_mode & (others | group_writes)) == 0) return {};
-  if (::chmod(path.c_str(), s.st_mode & 07777 & ~(others | group_writes)) != 0)
-    return tl::make_unexpected(fmt::format("close {} to other users: {}", path.string(), std::strerror(errno)));
+  const auto file = net::owned::directory(path.parent_path()).open(path.filename().string());
+  if (!file) return {}; // It was removed meanwhile.
+  const auto mode = file->status().st_mode & 07777;
+  if ((mode & (others | group_writes)) == 0) return {};
+  if (auto done = file->set_mode(mode & ~(others | group_writes)); !done)
+    return tl::make_unexpected(fmt::format("close {} to other users: {}", path.string(), done.error()));
   return {};
 }
 

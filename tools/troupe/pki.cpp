@@ -1,5 +1,6 @@
 #include "tools/troupe/pki.hpp"
 #include "net/certificates/files.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/cluster/identity.hpp"
 #include "policies/network/subnet.hpp"
 #include "policies/node/node_options.hpp"
@@ -139,7 +140,7 @@ tl::expected<pki, std::string> open_pki(const cluster_config& config) {
   std::error_code error;
   fs::create_directories(folder, error);
   if (error) return tl::make_unexpected(fmt::format("cannot create {}: {}", folder.string(), error.message()));
-  fs::permissions(folder, fs::perms(0755), error); // Others need the certificates; each key is its owner's alone.
+  (void)net::owned::directory(folder).set_mode(0755); // Other users need the certificates; the keys are private.
   if (!config.control_plane) return worker_pki(folder);
   auto now = std::chrono::system_clock::now();
   auto authority = authority_in(folder, config.founder, now);

@@ -1,4 +1,5 @@
 #include "tools/troupe/service.hpp"
+#include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node.hpp"
@@ -8,8 +9,6 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
-#include <poll.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace troupe::tools {
@@ -39,25 +38,16 @@ bool is_joined_node(const start_settings& s) {
   return known ? !known->founder : s.joins();
 }
 
-/// Waits for the end of a process that is not our child; false after the limit.
-bool gone(int pidfd) {
-  pollfd p{pidfd, POLLIN, 0};
-  return poll(&p, 1, process_limit_ms) > 0;
-}
-
 } // namespace
 
-bool stop_process(pid_t pid) {
-  int pidfd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
-  if (pidfd < 0) return errno == ESRCH;
-  kill(pid, SIGTERM);
-  bool ended = gone(pidfd);
-  if (!ended) {
-    kill(pid, SIGKILL);
-    ended = gone(pidfd);
+bool stop_process(pid_t pid, const std::string& data_dir) {
+  const auto node = net::owned::process::verified(pid, [&] { return running_in(data_dir) == pid; });
+  if (!node) return !running_in(data_dir);
+  for (int number : {SIGTERM, SIGKILL}) {
+    node->signal(number);
+    if (node->wait(std::chrono::milliseconds(process_limit_ms))) return true;
   }
-  close(pidfd);
-  return ended;
+  return false;
 }
 
 void stop_unit(const std::string& instance) {
@@ -74,7 +64,7 @@ int run_service(start_settings s, const std::vector<std::string>& arguments) {
   if (!place) return complain(place.error());
   if (auto other = running_in(place->data_dir)) {
     fmt::print(stderr, "troupe: taking over from process {}; containers keep running\n", *other);
-    if (!stop_process(*other)) return complain(fmt::format("process {} did not exit", *other));
+    if (!stop_process(*other, place->data_dir)) return complain(fmt::format("process {} did not exit", *other));
   }
   note_unit(place->instance, s.unit);
   return is_joined_node(s) ? run_node(std::move(s), arguments) : run_up(std::move(s), arguments);

@@ -14,7 +14,7 @@ namespace troupe::tools {
 /// Tells systemd to stop the unit that runs the node of an instance, if one does; waits for its end.
 void stop_unit(const std::string& instance);
 
-/// Ends a process that is not our child, in the end by SIGKILL; false if it is still there.
-[[nodiscard]] bool stop_process(pid_t pid);
+/// Stops the process if it still holds the lock of the data directory, with SIGKILL if necessary. False if it remains.
+[[nodiscard]] bool stop_process(pid_t pid, const std::string& data_dir);
 
 } // namespace troupe::tools

@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod_files.hpp"
+#include "actors/kubelet/volume_group.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>
@@ -44,6 +45,31 @@ TEST_F(pod_files, content_is_replaced_as_a_whole_and_old_files_go) {
   EXPECT_EQ(read(root / "v/b"), "3");
   EXPECT_FALSE(fs::exists(fs::symlink_status(root / "v/a")));
   EXPECT_FALSE(fs::exists(root / "v" / first)) << "the old directory is gone";
+}
+
+TEST_F(pod_files, an_interrupted_update_of_content_is_completed) {
+  const policies::node::volume_files files{{"a", {"1", 0644}}};
+  write_content((root / "v").string(), files, -1, noon);
+  fs::rename(root / "v/a", root / "v/stale");
+  fs::create_directories(root / "v/..2026_old/d");
+  fs::create_directory(root / "v/nested-mount-point");
+  write_content((root / "v").string(), files, -1, noon);
+  EXPECT_EQ(read(root / "v/a"), "1");
+  EXPECT_FALSE(fs::is_symlink(root / "v/stale"));
+  EXPECT_FALSE(fs::exists(root / "v/..2026_old"));
+  EXPECT_TRUE(fs::exists(root / "v/nested-mount-point"));
+}
+
+TEST_F(pod_files, the_group_of_a_pod_gets_its_volume_and_nothing_behind_a_link) {
+  write_file((root / "v/d/file").string(), "", 0400);
+  write_file((root / "outside/file").string(), "", 0400);
+  fs::create_directory_symlink(root / "outside", root / "v/directory-link");
+  fs::create_symlink(root / "outside/file", root / "v/file-link");
+  give_to_group((root / "v").string(), ::getegid(), policies::node::group_change::always);
+  EXPECT_EQ(mode(root / "v/d/file"), 0660u);
+  EXPECT_EQ(mode(root / "v/d") & 02770, 02770u);
+  EXPECT_EQ(mode(root / "outside/file"), 0400u);
+  EXPECT_EQ(mode(root / "outside") & 02000, 0u);
 }
 
 TEST_F(pod_files, an_empty_dir_is_open_to_all_users) {
@@ -140,6 +166,9 @@ TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {
   auto resolved = resolve_mounts({m}, pins);
   if (resolved[0].host_path != pins + "/0") GTEST_SKIP() << "this machine does not let us mount";
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data");
+  m.sub_path = "keep/file";
+  for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins + "2")[0].host_path), "data");
+  EXPECT_THROW(remove_tree((root / "pod/").string()), std::runtime_error) << "the path of a pod without a UID";
   remove_tree((root / "pod").string());
   EXPECT_FALSE(fs::exists(root / "pod"));
   EXPECT_EQ(read(root / "outside/keep/file"), "data") << "nothing is deleted through a mount";

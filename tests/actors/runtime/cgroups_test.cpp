@@ -28,7 +28,6 @@ struct cgroups_test : testing::Test {
 
 TEST_F(cgroups_test, version_1_is_read_from_its_hierarchies) {
   put("pids/p/c/pids.current", "5\n");
-  put("pids/p/c/cgroup.procs", "10\n11\n");
   put("cpuacct/p/c/cpuacct.usage", "123456789\n");
   put("memory/p/c/memory.usage_in_bytes", "10000\n");
   put("memory/p/c/memory.stat", "cache 1\ntotal_inactive_file 4000\ntotal_rss 3000\n");
@@ -42,25 +41,34 @@ TEST_F(cgroups_test, version_1_is_read_from_its_hierarchies) {
   EXPECT_EQ(u.rss_bytes, 3000u);
   EXPECT_EQ(u.processes, 5u);
   EXPECT_EQ(c.oom_kills("/p/c"), 2u);
-  EXPECT_EQ(c.processes("/p/c"), (std::vector<int>{10, 11}));
   EXPECT_EQ(c.read("/none").cpu_ns, 0u);
 }
 
-TEST_F(cgroups_test, the_root_cgroup_has_no_processes_of_ours_and_is_never_removed) {
+TEST_F(cgroups_test, only_cgroups_below_the_root_of_the_instance_can_be_named) {
   put("pids/cgroup.procs", "1\n2\n");
-  fs::create_directories(mount / "pids/bystander");
+  put("pids/kubepods-a/pod1/cgroup.procs", "10\n11\n");
+  put("pids/kubepods-a/pod1/nested/cgroup.procs", "12\n");
+  fs::create_directories(mount / "pids/kubepods-ab/pod1");
   cgroups c(mount.string());
-  for (auto* root : {"", "/", "//"}) {
-    EXPECT_EQ(c.processes(root), std::vector<int>{});
-    (void)c.remove(root);
-    EXPECT_TRUE(fs::exists(mount / "pids/bystander"));
+  for (auto* path : {"", "/", "//", "/kubepods-a", "/kubepods-a/", "/kubepods-a//", "/kubepods-a/.", "/kubepods-a/..",
+                     "/kubepods-a/pod1/../..", "/kubepods-ab/pod1", "kubepods-a/pod1"}) {
+    const owned_cgroup group("a", path);
+    EXPECT_FALSE(group) << path;
+    EXPECT_FALSE(group.child("pod1")) << path;
+    EXPECT_EQ(c.processes(group), std::vector<int>{}) << path;
+    (void)c.remove(group);
+    EXPECT_TRUE(fs::exists(mount / "pids/kubepods-ab/pod1")) << path;
   }
+  EXPECT_FALSE(owned_cgroup::root_of("a/.."));
+  const auto pids = c.processes({"a", "/kubepods-a/pod1"});
+  EXPECT_EQ(std::set<int>(pids.begin(), pids.end()), (std::set<int>{10, 11, 12}));
+  EXPECT_EQ(c.children(owned_cgroup::root_of("a")), std::set<std::string>{"pod1"});
 }
 
 TEST_F(cgroups_test, version_2_is_read_from_its_one_tree) {
   put("cgroup.controllers", "cpu memory pids");
   put("p/c/pids.current", "5\n");
-  put("p/c/cgroup.procs", "10\n");
+  put("kubepods-a/c/cgroup.procs", "10\n");
   put("p/c/cpu.stat", "usage_usec 123\nuser_usec 1\n");
   put("p/c/memory.current", "10000\n");
   put("p/c/memory.stat", "anon 3000\ninactive_file 4000\n");
@@ -73,7 +81,7 @@ TEST_F(cgroups_test, version_2_is_read_from_its_one_tree) {
   EXPECT_EQ(u.rss_bytes, 3000u);
   EXPECT_EQ(u.processes, 5u);
   EXPECT_EQ(c.oom_kills("/p/c"), 1u);
-  EXPECT_EQ(c.processes("/p/c"), std::vector<int>{10});
+  EXPECT_EQ(c.processes({"a", "/kubepods-a/c"}), std::vector<int>{10});
 }
 
 TEST_F(cgroups_test, a_group_is_made_in_every_hierarchy_and_its_limits_written) {
@@ -103,13 +111,13 @@ TEST_F(cgroups_test, in_a_container_its_processes_make_room_for_pods) {
 }
 
 TEST_F(cgroups_test, a_removed_group_takes_its_children_along) {
-  for (auto* h : {"cpu", "memory", "systemd"}) fs::create_directories(mount / h / "p/pod1/c1");
+  for (auto* h : {"cpu", "memory", "systemd"}) fs::create_directories(mount / h / "kubepods-a/pod1/c1");
   fs::create_directories(mount / "cpu/q");
   cgroups c(mount.string());
-  EXPECT_TRUE(c.remove("/p").empty());
-  for (auto* h : {"cpu", "memory", "systemd"}) EXPECT_FALSE(fs::exists(mount / h / "p")) << h;
+  EXPECT_TRUE(c.remove(owned_cgroup::root_of("a")).empty());
+  for (auto* h : {"cpu", "memory", "systemd"}) EXPECT_FALSE(fs::exists(mount / h / "kubepods-a")) << h;
   EXPECT_TRUE(fs::exists(mount / "cpu/q"));
-  EXPECT_TRUE(c.remove("/p").empty()) << "may be repeated";
+  EXPECT_TRUE(c.remove(owned_cgroup::root_of("a")).empty()) << "may be repeated";
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "actors/runtime/files.hpp"
 #include "actors/runtime/image_store.hpp"
+#include "actors/runtime/work_directory.hpp"
 #include "tests/actors/runtime/archive.hpp"
 #include <filesystem>
 #include <fmt/format.h>
@@ -263,12 +264,25 @@ TEST_F(image_store_test, a_layout_of_several_platforms_gives_the_nodes_own) {
   EXPECT_NE(refused.error().find("the image is for linux/" + std::string(other)), std::string::npos) << refused.error();
 }
 
+TEST_F(image_store_test, images_survive_the_loss_of_either_index_file) {
+  ASSERT_TRUE(store->load(layout({tar({{.path = "a"}})}, "bb:1")));
+  for (auto* name : {"images/index.json", "images/index.backup.json", "images/index.json"}) {
+    fs::resize_file(dir / name, 5);
+    store->clean();
+    EXPECT_TRUE(store->find("bb:1")) << name;
+  }
+  for (auto* name : {"images/index.json", "images/index.backup.json"}) fs::remove(dir / name);
+  store->clean();
+  EXPECT_EQ(files::names(store->layer_root()).size(), 1u) << "without an index, no layer is known to be unused";
+}
+
 TEST_F(image_store_test, unfinished_work_of_dead_processes_is_removed) {
   fs::create_directories(dir / "images/tmp/999999999-1");
   fs::create_directories(dir / "images/tmp/abcdef");
-  fs::create_directories(dir / ("images/tmp/" + std::to_string(::getpid()) + "-1"));
+  fs::create_directories(dir / ("images/tmp/" + std::to_string(::getpid()) + "-0")); // The PID was reused.
+  const work_directory in_use((dir / "images").string());
   store->clean();
-  EXPECT_EQ(files::names((dir / "images/tmp").string()), std::vector<std::string>{std::to_string(::getpid()) + "-1"});
+  EXPECT_EQ(files::names((dir / "images/tmp").string()), std::vector{fs::path(in_use.path()).filename().string()});
 }
 
 } // namespace

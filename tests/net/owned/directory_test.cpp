@@ -154,6 +154,8 @@ TEST_F(owned_directory, unmounts_stacked_and_recursive_mounts_but_not_their_orig
     EXPECT_EQ(mount_points(own + "/a").size(), 4u);
     EXPECT_TRUE(directory(own).unmount("a"));
     EXPECT_EQ(mount_points(top), (std::vector{top, disk, sibling}));
+    EXPECT_TRUE(directory(top).unmount_content());
+    EXPECT_EQ(mount_points(top), std::vector{top});
   });
   if (!ran) GTEST_SKIP() << "needs the privilege to mount";
 }

@@ -9,15 +9,7 @@ TEST(atomic_layout, a_first_write_links_every_top_name) {
   auto p = plan_atomic_write({}, {{"a", {"1"}}, {"d/x", {"2"}}, {"d/y", {"3"}}}, true, noon + 123456us);
   ASSERT_TRUE(p);
   EXPECT_EQ(p->directory, "..2026_11_22_12_00_00.123456000");
-  EXPECT_EQ(p->new_links, (std::vector<std::string>{"a", "d"}));
-  EXPECT_TRUE(p->stale_links.empty());
-}
-
-TEST(atomic_layout, a_change_links_only_what_is_new_and_drops_what_is_gone) {
-  auto p = plan_atomic_write({{"a", {"1"}}, {"b", {"1"}}}, {{"a", {"2"}}, {"c", {"1"}}}, false, noon);
-  ASSERT_TRUE(p);
-  EXPECT_EQ(p->new_links, std::vector<std::string>{"c"});
-  EXPECT_EQ(p->stale_links, std::vector<std::string>{"b"});
+  EXPECT_EQ(linked_names({{"a", {"1"}}, {"d/x", {"2"}}, {"d/y", {"3"}}}), (std::set<std::string>{"a", "d"}));
 }
 
 TEST(atomic_layout, equal_files_are_not_written) {

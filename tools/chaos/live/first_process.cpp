@@ -1,4 +1,5 @@
 #include "tools/chaos/live/first_process.hpp"
+#include "net/owned/process.hpp"
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -98,7 +99,7 @@ bool first_process::running() const {
 
 void first_process::stop() {
   if (process_.pid <= 0) return;
-  ::kill(process_.pid, SIGKILL);
+  net::owned::signal_child(process_, SIGKILL);
   static_cast<void>(process::reap(process_));
   process_ = {};
 }

@@ -1,5 +1,8 @@
 #include "tools/chaos/live/keeper.hpp"
 #include "actors/runtime/cgroups.hpp"
+#include "net/owned/directory.hpp"
+#include "net/owned/mounts.hpp"
+#include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
 #include "tools/options/output.hpp"
@@ -39,15 +42,15 @@ net::process::outcome call(std::vector<std::string> argv) {
 
 /// Ends what has the namespace's network; false if something does not go.
 bool end_processes(const std::string& name, std::size_t& ended) {
-  for (int n = 0; n < kill_tries; ++n) {
+  auto list = [&] {
+    std::vector<int> out;
     std::istringstream pids(call({"ip", "netns", "pids", name}).out);
-    bool any = false;
-    for (pid_t pid = 0; pids >> pid; any = true)
-      if (pid != ::getpid() && ::kill(pid, SIGKILL) == 0 && n == 0) ++ended;
-    if (!any) return true;
-    std::this_thread::sleep_for(look_again);
-  }
-  return false;
+    for (int pid = 0; pids >> pid;)
+      if (pid != ::getpid()) out.push_back(pid);
+    return out;
+  };
+  ended += list().size();
+  return net::owned::kill_all(list, std::chrono::seconds(20));
 }
 
 /// Control groups are the machine's: those of containers outlive the hosts.
@@ -57,10 +60,11 @@ void remove_groups(const std::string& folder, std::vector<std::string>& wrong) {
   for (auto& host : files::directory_iterator(folder, error)) {
     auto instance = instance_in(host.path().string() + "/data");
     if (instance.empty()) continue;
-    auto stay = groups.remove(policies::oci::cgroup_root(instance));
+    const auto root = actors::runtime::owned_cgroup::root_of(instance);
+    auto stay = groups.remove(root);
     for (int n = 0; n < kill_tries && !stay.empty(); ++n) {
       std::this_thread::sleep_for(look_again);
-      stay = groups.remove(policies::oci::cgroup_root(instance));
+      stay = groups.remove(root);
     }
     for (auto& group : stay) wrong.push_back(fmt::format("the control group {} stays", group));
   }
@@ -103,8 +107,13 @@ tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
       wrong.push_back(fmt::format("processes in {} do not end", name));
   if (ended > 0) done.push_back(fmt::format("{} processes", ended));
   remove_groups(s.folder, wrong);
-  for (auto& mount : s.mounts)
-    if (call({"umount", "--lazy", mount}).ok()) done.push_back("the mount " + mount);
+  for (auto& mount : s.mounts) {
+    std::error_code missing;
+    const auto real = files::canonical(mount, missing);
+    if (missing || net::owned::mount_points(real).empty()) continue;
+    if (net::owned::directory(s.folder).unmount(mount.substr(s.folder.size() + 1)))
+      done.push_back("the mount " + mount);
+  }
   for (auto& name : s.namespaces) {
     if (!files::exists("/run/netns/" + name)) continue;
     if (auto gone = call({"ip", "netns", "del", name}); gone.ok()) done.push_back("the namespace " + name);
@@ -112,8 +121,7 @@ tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
   }
   std::error_code error;
   if (files::exists(s.folder, error)) {
-    files::remove_all(s.folder, error);
-    if (error) wrong.push_back(fmt::format("remove {}: {}", s.folder, error.message()));
+    if (auto removed = net::owned::directory(s.folder).remove_self(); !removed) wrong.push_back(removed.error());
     else done.push_back("the folder " + s.folder);
   }
   if (!wrong.empty()) return failure(fmt::format("{}", fmt::join(wrong, "; ")));

@@ -1,4 +1,5 @@
 #include "tools/kubectl/client/system.hpp"
+#include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/kubectl/tab_writer.hpp"
 #include <algorithm>
@@ -117,8 +118,7 @@ scratch_folder::scratch_folder(const std::string& prefix) : path(fs::temp_direct
 }
 
 scratch_folder::~scratch_folder() {
-  std::error_code ignored;
-  if (!keep) fs::remove_all(path, ignored);
+  if (!keep) (void)net::owned::directory(path).remove_self();
 }
 
 int run_program(const words& line, const words& more_environment, std::string* output, bool with_input) {
