@@ -1,7 +1,9 @@
 #include "tools/chaos/live/hosts.hpp"
 #include "actors/runtime/living.hpp"
+#include "net/owned/process.hpp"
 #include "policies/chaos/faults.hpp"
 #include "tools/bench/load_plan.hpp"
+#include "tools/chaos/live/bystanders.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include <algorithm>
 #include <chrono>
@@ -179,7 +181,28 @@ done hosts::boot(std::uint64_t node) {
   auto made = first_process::boot(namespace_of(state_.id, node), name(node), place);
   if (!made) return failure(made.error());
   h.first = std::move(*made);
+  auto created = h.first.run({.argv = create_bystanders_command(bystander_directory(node)), .env = {path_variable()}});
+  if (!created.ok()) return failure(fmt::format("create the bystanders on {}: {}", name(node), created.err));
   return {};
+}
+
+std::string hosts::bystander_directory(std::uint64_t node) const {
+  return fmt::format("{}/{}/bystander", folder(), name(node));
+}
+
+void hosts::check_bystanders_of(std::uint64_t node) {
+  auto& host_process = all_[node].first;
+  if (!harm_.empty() || !host_process.running()) return;
+  auto got = host_process.run({.argv = check_bystanders_command(bystander_directory(node)), .env = {path_variable()}});
+  if (!got.ok())
+    harm_ = fmt::format("the bystanders on {} cannot be checked: {}", name(node), got.err);
+  else if (!got.out.empty())
+    harm_ = fmt::format("bystanders on {} were harmed: {}", name(node), got.out);
+}
+
+const std::string& hosts::harm_to_bystanders() {
+  for (std::uint64_t n = 1; n <= size(); ++n) check_bystanders_of(n);
+  return harm_;
 }
 
 done hosts::start(std::uint64_t node, const words& arguments) {
@@ -237,7 +260,7 @@ std::string hosts::last_words(std::uint64_t node) const {
 
 void hosts::signal(std::uint64_t node, int number) {
   auto& h = all_[node];
-  if (h.child.pid > 0) ::kill(h.child.pid, number);
+  net::owned::signal_child(h.child, number);
 }
 
 std::string hosts::instance(std::uint64_t node) const { return instance_in(data(node)); }
@@ -284,6 +307,7 @@ done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   for (auto& command : what->begin)
     if (auto ok = carry_out(command); !ok) return ok;
   if (what->kills) stop(f.node);
+  if (what->darkens) check_bystanders_of(f.node); // A power failure destroys the evidence.
   // Whoever is not ours to bury goes with the host.
   if (what->darkens) h.first.stop();
   if (what->kills_container) return kill_container(f);
@@ -309,7 +333,7 @@ done hosts::kill_container(const policies::chaos::fault& f) const {
   std::erase_if(all, [own = instance(f.node)](auto& c) { return c.instance != own; });
   if (all.empty()) return failure("no container runs there");
   auto& chosen = all[f.at_ms % all.size()];
-  if (::kill(static_cast<pid_t>(chosen.first_pid), SIGKILL) != 0) return failure("it has ended by itself");
+  if (!actors::runtime::kill_first_process(chosen)) return failure("it has ended by itself");
   return {};
 }
 

@@ -38,6 +38,8 @@ public:
   /// How the last process of the host ended: exit code, or 128 and the signal.
   [[nodiscard]] int ended(std::uint64_t node) const;
   [[nodiscard]] std::string last_words(std::uint64_t node) const;
+  /// Describes the first harm to a bystander, on any host since the run began; empty if there was none.
+  [[nodiscard]] const std::string& harm_to_bystanders();
 
   // Faults. Several may hold one host: it is back when the last one lets go.
   [[nodiscard]] tl::expected<void, std::string> begin(const policies::chaos::fault& f, const std::string& text);
@@ -59,6 +61,8 @@ private:
   [[nodiscard]] tl::expected<void, std::string> start_keeper();
   [[nodiscard]] tl::expected<void, std::string> boot(std::uint64_t node);
   void stop(std::uint64_t node);
+  [[nodiscard]] std::string bystander_directory(std::uint64_t node) const;
+  void check_bystanders_of(std::uint64_t node);
   [[nodiscard]] tl::expected<void, std::string> kill_container(const policies::chaos::fault& f) const;
   void signal(std::uint64_t node, int number);
   void disk_size(std::uint64_t node, bool full) const;
@@ -69,7 +73,7 @@ private:
   bool small_disks_;
   run_state state_;
   abilities can_;
-  std::string program_;
+  std::string program_, harm_;
   std::map<std::uint64_t, host> all_;
   std::vector<policies::chaos::fault> active_;
   net::process::child keeper_;

@@ -86,6 +86,9 @@ std::string live_run::waiting() const {
 }
 
 void live_run::verify() {
+  // Harm to the host is reported even if another check has failed before.
+  if (auto harm = hosts_ && !interrupted() ? hosts_->harm_to_bystanders() : ""; !harm.empty())
+    report_.violation = report_.violation.empty() ? harm : harm + "; " + report_.violation;
   if (!report_.violation.empty()) return;
   if (!interrupted()) catch_up();
   if (interrupted()) {
