@@ -76,6 +76,22 @@ def actor_folders():
             yield f"actors/{folder} is not in docs/internals/actors.md"
 
 
+def unowned_calls():
+    """Signals, recursive deletes, unmounts, chmod and chown that bypass the types of net/owned."""
+    calls = (r"(?<![\w.>])(kill|killpg|tgkill|sigqueue|umount2?|l?chown|chmod|fchmodat|nftw|remove_all)\((?!\))"
+             r"|fchownat\((?!.*AT_SYMLINK_NOFOLLOW)|\b(fs|files|filesystem)::permissions\("
+             r'|SYS_(kill|tgkill|pidfd_send_signal|umount2)\b|cgroup\.kill|\{"(umount|kill|pkill|chmod|chown)",|"rm", "-')
+    allowed = {
+        "net/owned/": "implements the types",
+        "net/process/": "is below net/owned, and signals only its own unreaped children",
+        "storage/engine/directory.cpp": "cannot include net/, and changes only a store directory that it has verified",
+        "storage/engine/rocksdb_engine.cpp": "cannot include net/, and removes only the directory of a volatile database",
+        "actors/runtime/layer_writer.cpp": "sets the mode of a non-link by descriptor, in a directory that is still private",
+        "actors/mounts/release.cpp": "runs umount with a timeout, because a file server can block the system call",
+    }
+    return [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith(tuple(allowed))]
+
+
 pure = ("policies/",)
 no_actors = ("policies/", "storage/", "net/")
 test_names = " ".join(f for f in files if f.startswith("tests/"))
@@ -98,6 +114,7 @@ held = [
     rule("imports upwards", list(matching(no_actors, r"#include\s*\"(actors|tools)/")) + list(matching(("actors/",), r"#include\s*\"tools/"))
          + list(matching(("policies/",), r"#include\s*\"(storage|net)/")) + list(matching(("storage/",), r"#include\s*\"net/"))
          + list(matching(("net/",), r"#include\s*\"storage/"))),
+    rule("use net/owned for this call", unowned_calls()),
     rule("sleep in tests", list(matching(("tests/",), r"sleep_for|sleep_until|\busleep\("))),
     rule("detached spawn outside actors/base", [x for x in matching(("actors/", "tools/"), r"spawn<caf::detached") if not x.startswith("actors/base/")]),
     rule("test of its name", [f for f in cpp if f.startswith(("policies/", "storage/")) and f.endswith(".cpp") and pathlib.Path(f).stem not in test_names]),
