@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
+#include <sstream>
 #include <sys/mount.h>
 
 namespace troupe::actors::runtime {
@@ -27,14 +28,24 @@ std::string mount_destination(const std::string& root, const std::string& path) 
   return rest.empty() ? "/" : rest;
 }
 
+/// An overlay lists the whiteouts of a directory that only one layer has. cp reports each of them and copies the rest.
+bool only_whiteouts_failed(const std::string& errors) {
+  std::istringstream lines(errors);
+  for (std::string line; std::getline(lines, line);)
+    if (!line.starts_with("cp: cannot stat ") || !line.ends_with(": No such file or directory")) return false;
+  return !errors.empty();
+}
+
 /// `source` is empty if the image does not have the directory.
 files::outcome fill_declared_volume(const std::string& source, const std::string& volume, std::int64_t owner) {
   if (auto done = files::make_directories(volume); !done) return done;
   if (source.empty())
     return net::owned::directory(volume).self().and_then(
         [&](const auto& made) { return made.set_owner(owner, owner); });
-  auto copied = net::process::run({.argv = {"cp", "-a", source + "/.", volume}, .limit = volume_copy_timeout});
-  if (!copied.ok()) return tl::unexpected(copied.timed_out ? "the copy timed out" : copied.err);
+  auto copied = net::process::run(
+      {.argv = {"cp", "-a", source + "/.", volume}, .env = {"LC_ALL=C"}, .limit = volume_copy_timeout});
+  if (copied.timed_out) return tl::unexpected(std::string("the copy timed out"));
+  if (!copied.ok() && !only_whiteouts_failed(copied.err)) return tl::unexpected(copied.err);
   return {};
 }
 
