@@ -3,6 +3,7 @@
 #include "actors/cri/image_volume.hpp"
 #include "actors/runtime/confinement.hpp"
 #include "actors/runtime/files.hpp"
+#include "actors/runtime/host_logs.hpp"
 #include "actors/runtime/log_rotation.hpp"
 #include "actors/runtime/machine.hpp"
 #include "actors/runtime/process_end.hpp"
@@ -43,12 +44,12 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
                                            s.status.config.log_directory, runtime::thermal_throttle_paths()});
   *r.mutable_sandbox_config() = sandbox_message(s.status.config, config_.node.instance, s.cgroup);
   // Runtimes make the file, not its directory.
-  if (auto slash = config.log_path.rfind('/'); slash != std::string::npos)
-    if (auto done = files::make_directories(config.log_path.substr(0, slash), runtime::log_mode); !done)
-      return tl::unexpected(done.error());
+  const runtime::host_logs logs(where_.data);
+  if (auto done = logs.prepare(config.log_path); !done) return tl::unexpected(done.error());
   auto made = client_.call(r);
   if (!made) return tl::unexpected(text_of(made.error()));
   c.status.id = made->container_id();
+  logs.link(config, c.status.id);
   c.status.created_us = env_->now().time_since_epoch().count();
   c.status.image_id = known.id;
   c.status.image_ref = known.digests.empty() ? known.id : known.digests.front();
@@ -133,6 +134,7 @@ container_record cri_backend::collect(const container_record& c) {
 
 runtime::backend::outcome cri_backend::remove_container(const container_record& c) {
   forget(c.status.id);
+  runtime::host_logs(where_.data).unlink(c.status.config, c.status.id);
   v1::RemoveContainerRequest r;
   r.set_container_id(c.status.id);
   if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))

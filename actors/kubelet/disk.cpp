@@ -3,7 +3,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod_files.hpp"
-#include "net/owned/directory.hpp"
+#include "actors/runtime/host_logs.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <stdexcept>
@@ -58,7 +58,11 @@ std::int64_t use_of(const policies::node::disk_limit& limit) {
     if (!directory.empty() && used <= limit.bytes_max) used += disk_use(directory, limit.bytes_max - used);
   };
   for (auto& directory : limit.directories) add(directory);
-  for (auto process : limit.processes) add(writable_layer(process));
+  for (auto process : limit.processes) {
+    const auto layer = writable_layer(process);
+    add(layer);
+    if (!layer.empty()) add(fs::path(layer).replace_filename("volumes")); // The volumes that the image declares.
+  }
   return used;
 }
 
@@ -81,8 +85,7 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self) {
     [](remove_atom, const std::string& directory, const std::string& logs) -> caf::result<void> {
       try {
         remove_tree(directory);
-        const fs::path log(logs);
-        (void)net::owned::directory(log.parent_path()).remove(log.filename().string());
+        if (!logs.empty()) (void)runtime::remove_pod_logs(logs);
       } catch (const std::exception& e) {
         return make_error(errc::runtime_failed, e.what());
       }

@@ -190,6 +190,7 @@ void kubelet_state::remove_orphans() {
     caf::anon_send(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
   }
   if (!ctx->config.disk) return;
+  remove_orphan_logs();
   self->request(ctx->config.disk, ctx->config.runtime_timeout, list_atom::value, ctx->config.pods_dir)
     .then(
       [this, known](const std::vector<std::string>& uids) {

@@ -69,6 +69,7 @@ struct kubelet_state {
   void pod_down(const caf::down_msg& down);
   void revive(const std::string& uid);
   void remove_orphans();
+  void remove_orphan_logs();
   void remove_files(const std::string& directory);
   caf::result<caf::actor> open(const shared<streams::request>& request, const caf::actor& client);
   void peer(const std::string& role, const caf::strong_actor_ptr& player);

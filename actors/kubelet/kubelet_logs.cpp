@@ -33,4 +33,17 @@ void kubelet_state::rotate_logs() {
       [this](caf::error&) { arm_rotation(); });
 }
 
+/// Removes the logs of pods that were deleted while the kubelet was down.
+void kubelet_state::remove_orphan_logs() {
+  if (ctx->config.logs_dir.empty()) return;
+  self->request(ctx->config.disk, ctx->config.runtime_timeout, list_atom::value, ctx->config.logs_dir)
+      .then(
+          [this](const std::vector<std::string>& names) {
+            for (auto& entry : names)
+              if (auto uid = entry.substr(entry.rfind('_') + 1); !pods.contains(uid) && !is_own(uid))
+                caf::anon_send(ctx->config.disk, remove_atom::value, std::string(), ctx->config.logs_dir + "/" + entry);
+          },
+          [](caf::error&) {}); // The next start tries again.
+}
+
 } // namespace troupe::actors::kubelet

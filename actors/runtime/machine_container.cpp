@@ -2,6 +2,7 @@
 #include "actors/runtime/declared_volumes.hpp"
 #include "actors/runtime/devices.hpp"
 #include "actors/runtime/files.hpp"
+#include "actors/runtime/host_logs.hpp"
 #include "actors/runtime/json_codec.hpp"
 #include "actors/runtime/layer_stack.hpp"
 #include "actors/runtime/machine.hpp"
@@ -209,9 +210,9 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
     if (auto done = files::write(directory + "/config.json", api::json::serialize(*spec)); !done) return done;
     if (auto program = oci::program_of_handler(s.status.config.handler); program != oci::default_program)
       if (auto done = files::write(where_.program_file(c.status.id), std::string(program)); !done) return done;
-    auto logs = std::filesystem::path(config.log_path).parent_path().string();
-    if (!logs.empty())
-      if (auto done = files::make_directories(logs, log_mode); !done) return done;
+    const host_logs logs(where_.data);
+    if (auto done = logs.prepare(config.log_path); !done) return done;
+    logs.link(config, c.status.id);
     return save(c);
   };
   if (auto done = make(); !done) {
@@ -222,6 +223,7 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
 }
 
 backend::outcome machine::remove_container(const container_record& c) {
+  host_logs(where_.data).unlink(c.status.config, c.status.id);
   release(c);
   for (auto& parent : {where_.containers(), where_.exits(), where_.layers()})
     if (auto done = net::owned::directory(parent).remove(c.status.id); !done) return done;

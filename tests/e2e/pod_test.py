@@ -172,6 +172,20 @@ def test_security_context(k):
     expect_not_in("wrote", out)
 
 
+def test_collectors_find_logs_until_the_pod_is_deleted(k):
+    k.apply(pod("talker", "echo spoken", spec={"restartPolicy": "Never"}))
+    wait_for("its end", lambda: k.json("get", "pod", "talker")["status"]["phase"] == "Succeeded")
+    found = k.json("get", "pod", "talker")
+    identity = found["status"]["containerStatuses"][0]["containerID"].split("//")[1]
+    directory = f"/var/log/pods/{k.namespace}_talker_{found['metadata']['uid']}"
+    link = f"/var/log/containers/talker_{k.namespace}_main-{identity}.log"
+    expect_equal(os.readlink(link), f"{directory}/main/0.log")
+    with open(link) as log:
+        expect_in("stdout F spoken", log.read())
+    k.run("delete", "pod", "talker")
+    wait_for("the removal of its logs", lambda: not os.path.lexists(link) and not os.path.lexists(directory))
+
+
 def test_limits_are_cgroups(k):
     k.apply(pod("small", resources={"requests": {"cpu": "100m"}, "limits": {"cpu": "200m", "memory": "64Mi"}}))
     k.ready("small")

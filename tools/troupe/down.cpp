@@ -4,6 +4,7 @@
 #include "actors/network/purge.hpp"
 #include "actors/network_policy/kernel.hpp"
 #include "actors/proxy/purge.hpp"
+#include "actors/runtime/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/documents/words.hpp"
 #include "tools/options/output.hpp"
@@ -52,6 +53,8 @@ bool deletion_confirmed(const down_settings& s, const std::string& folder, bool 
 std::vector<std::string> tear_down(const cluster_config& config, const down_settings& s) {
   if (!s.force && touches_kernel(config) && config.worker) actors::cluster::end_containers(config);
   auto left = clear_machine(config, s.deletes == deletion::everything);
+  if (s.deletes != deletion::nothing)
+    for (auto& failure : actors::runtime::host_logs(config.data_dir).remove_all()) left.push_back(std::move(failure));
   for (auto& item : left) fmt::print(stderr, "troupe: could not remove {}\n", item);
   std::error_code error;
   std::filesystem::remove("/run/troupe/" + config.instance + ".json", error);
