@@ -51,6 +51,6 @@ def goes_on(k, archive):
 
 
 def test_what_an_earlier_release_wrote_is_taken_over(k):
-    expect(len(ARCHIVES) >= 2, "no data of earlier releases")
+    expect(len(ARCHIVES) >= 3, "no data of earlier releases")
     for archive in ARCHIVES:
         goes_on(k, archive)

@@ -1,8 +1,9 @@
 """Makes a small data directory, a backup and a join string with a released program, for tests/e2e/formats_test.py.
 
-  python3 tests/support/keep_data.py --troupe PROGRAM --into tests/data/releases/NAME.tar.xz [--volatile]
+  python3 tests/support/keep_data.py --troupe PROGRAM --into tests/data/releases/NAME.tar.xz [--volatile] [--encrypted]
 
 With --volatile there is a volatile shard, which the map of shards tells in a format of its own.
+With --encrypted, ConfigMaps are encrypted like Secrets and the key is rotated once (shard map format 3).
 """
 
 import argparse
@@ -40,6 +41,7 @@ def main() -> int:
     parser.add_argument("--troupe", required=True)
     parser.add_argument("--into", required=True, type=pathlib.Path)
     parser.add_argument("--volatile", action="store_true")
+    parser.add_argument("--encrypted", action="store_true")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as home:
         data = pathlib.Path(home, "data")
@@ -61,6 +63,9 @@ def main() -> int:
             if options.volatile:
                 troupe("store", "shards", "add", "--volatile")
             troupe("store", "move", "configmaps", "--to", "1")
+            if options.encrypted:
+                troupe("store", "encryption", "enable", "--type", "secrets", "--type", "configmaps")
+                troupe("store", "encryption", "rotate")
             kubectl("rollout", "status", "deployment/kept", "--timeout=60s")
             pathlib.Path(home, "join").write_text(troupe("token", "create", "--ttl", "0"))
             troupe("store", "snapshot", "save", "cluster.backup")
