@@ -4,7 +4,8 @@
 
 namespace CLI {
 class App;
-}
+class Option;
+} // namespace CLI
 
 /// What `--help` knows of all commands, for the manual page and the completion of shells.
 namespace troupe::tools {
@@ -26,6 +27,14 @@ struct described_command {
   std::vector<described_option> options; ///< without --help, which all have
   std::vector<std::string> commands;     ///< names of those one word longer
 };
+
+[[nodiscard]] described_option describe_option(const CLI::Option& option);
+/// The names of an option and the type of its value, such as "-n, --namespace string".
+[[nodiscard]] std::string option_synopsis(const described_option& option);
+/// The description of an option, followed by its choices, limits, default and environment variable, in sentences.
+[[nodiscard]] std::string option_summary(const described_option& option);
+/// The text with a final full stop.
+[[nodiscard]] std::string as_sentence(std::string text);
 
 /// Every command that people are shown, each before those below it.
 [[nodiscard]] std::vector<described_command> described_commands(const CLI::App& program);

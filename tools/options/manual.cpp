@@ -24,13 +24,6 @@ std::string escape(const std::string& text) {
   return out;
 }
 
-std::string sentence(std::string text) {
-  while (!text.empty() && (text.back() == '\n' || text.back() == ' '))
-    text.pop_back();
-  if (!text.empty() && text.back() != '.' && text.back() != '?') text += '.';
-  return text;
-}
-
 std::string usage(const described_command& c) {
   auto out = "troupe" + (c.path.empty() ? "" : " " + c.path);
   bool flags = false;
@@ -48,16 +41,11 @@ std::string usage(const described_command& c) {
 std::string option_entry(const described_option& o) {
   auto head = fmt::format(".TP\n\\fB{}\\fR", escape(fmt::format("{}", fmt::join(o.names, ", "))));
   if (!o.value.empty() && !o.is_argument) head += fmt::format(" \\fI{}\\fR", escape(o.value));
-  auto text = sentence(o.description);
-  if (!o.choices.empty()) text += fmt::format(" One of: {}.", fmt::join(o.choices, ", "));
-  if (!o.limits.empty()) text += fmt::format(" Allowed: {}.", o.limits);
-  if (!o.standard.empty()) text += fmt::format(" Default: {}.", o.standard);
-  if (!o.environment.empty()) text += fmt::format(" Variable: {}.", o.environment);
-  return fmt::format("{}\n{}\n", head, escape(text));
+  return fmt::format("{}\n{}\n", head, escape(option_summary(o)));
 }
 
 std::string command_entry(const described_command& c) {
-  auto out = fmt::format(".SS \"{}\"\n{}\n", escape(usage(c)), escape(sentence(c.description)));
+  auto out = fmt::format(".SS \"{}\"\n{}\n", escape(usage(c)), escape(as_sentence(c.description)));
   std::string group = "Options";
   for (auto& o : c.options) {
     if (o.group != group && !o.is_argument) out += fmt::format(".PP\n{}:\n", escape(o.group));
@@ -68,16 +56,34 @@ std::string command_entry(const described_command& c) {
   return out;
 }
 
+/// Escapes the characters that Markdown would interpret in a table cell.
+std::string markdown_cell(const std::string& text) {
+  std::string out;
+  for (char c : text) {
+    if (c == '|' || c == '<' || c == '*') out += '\\';
+    out += c == '\n' ? ' ' : c;
+  }
+  return out;
+}
+
+std::string markdown_entry(const described_command& c) {
+  auto out = fmt::format("\n## troupe {}\n\n{}\n\n```text\n{}\n```\n", c.path, as_sentence(c.description), usage(c));
+  if (!c.options.empty()) out += "\n| Option | Description |\n|---|---|\n";
+  for (auto& o : c.options)
+    out += fmt::format("| `{}` | {} |\n", option_synopsis(o), markdown_cell(option_summary(o)));
+  return c.footer.empty() ? out : out + fmt::format("\n```text\n{}\n```\n", c.footer);
+}
+
 constexpr auto end_of_page = R"(.SH FILES
 .TP
 .I /var/lib/troupe
-What the node of this machine keeps: its store, images, volumes and logs, and the administrator's
+The node's data directory: its store, images, volumes and logs, and the administrator's
 .IR kubeconfig .
 .TP
 .I /etc/default/troupe
-Variables for
+Environment variables for
 .BR troupe.service ,
-as TROUPE_API_PORT=6443.
+such as TROUPE_API_PORT=6443.
 .SH SEE ALSO
 .BR kubectl (1),
 .BR systemctl (1),
@@ -90,15 +96,23 @@ std::string manual_page(const std::vector<described_command>& commands, const st
   auto& program = commands.front();
   // Without a date: the same program has the same page.
   auto out = fmt::format(".TH TROUPE 1 \"\" \"troupe {}\" \"User Commands\"\n.SH NAME\ntroupe \\- "
-                         "Kubernetes\\-compatible cluster in one program\n.SH SYNOPSIS\n.B troupe\n.I COMMAND\n"
+                         "Kubernetes\\-compatible cluster in one binary\n.SH SYNOPSIS\n.B troupe\n.I COMMAND\n"
                          "[\\fIOPTION\\fR]...\n.SH DESCRIPTION\n{}\n",
-                         escape(version), escape(sentence(program.description)));
-  out += ".PP\nEvery command takes \\fB\\-h\\fR and \\fB\\-\\-help\\fR. A flag beats its variable.\n";
+                         escape(version), escape(as_sentence(program.description)));
+  out += ".PP\nEvery command takes \\fB\\-h\\fR and \\fB\\-\\-help\\fR. Flags override environment variables.\n";
   if (!program.footer.empty()) out += fmt::format(".PP\n.EX\n{}\n.EE\n", escape(program.footer));
   out += ".SH COMMANDS\n";
   for (auto& c : commands)
     if (!c.path.empty()) out += command_entry(c);
   return out + end_of_page;
+}
+
+std::string markdown_reference(const std::vector<described_command>& commands) {
+  std::string out = "# Commands and flags\n\nThis page is the output of `troupe manual --markdown`. Every command also "
+                    "accepts `--help`.\n";
+  for (auto& c : commands)
+    if (!c.path.empty()) out += markdown_entry(c);
+  return out;
 }
 
 } // namespace troupe::tools

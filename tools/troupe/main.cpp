@@ -7,6 +7,7 @@
 #include "tools/inspect/command.hpp"
 #include "tools/kubectl/program/program.hpp"
 #include "tools/options/command_line.hpp"
+#include "tools/options/help.hpp"
 #include "tools/options/output.hpp"
 #include "tools/options/unknown_command.hpp"
 #include "tools/store/store.hpp"
@@ -89,7 +90,8 @@ int main(int argc, char** argv) {
   }
   keep_files_private();
   prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
-  CLI::App app{"Troupe: a Kubernetes-compatible cluster in one program."};
+  CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};
+  use_readable_help(app);
   app.require_subcommand(1);
   const auto version_line = fmt::format("troupe {} (Kubernetes API " TROUPE_KUBERNETES_RELEASE ")", program_version());
   app.set_version_flag("--version", version_line, "Print the version and exit");

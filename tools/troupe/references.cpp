@@ -11,13 +11,13 @@ namespace troupe::tools {
 
 namespace {
 
-std::string manual_text(const CLI::App& app) {
+std::string manual_text(const CLI::App& app, bool markdown) {
   auto commands = described_commands(app);
-  // Whoever makes the page, it is for administrators.
+  // The page shows root's default, no matter which user generates it.
   for (auto& c : commands)
     for (auto& o : c.options)
       if (o.standard == default_data_dir()) o.standard = "/var/lib/troupe";
-  return manual_page(commands, program_version());
+  return markdown ? markdown_reference(commands) : manual_page(commands, program_version());
 }
 
 } // namespace
@@ -31,10 +31,11 @@ std::function<std::optional<int>()> declare_references(CLI::App& app) {
   completing->footer("Examples:\n  source <(troupe completion bash)\n"
                      "  troupe completion fish > ~/.config/fish/completions/troupe.fish");
   auto* printing = app.add_subcommand("manual", "Print the manual page, which has all commands");
-  printing->footer("Examples:\n  troupe manual | man -l -");
-  return [&app, shell, completing, printing]() -> std::optional<int> {
+  auto* markdown = printing->add_flag("--markdown")->description("Print Markdown instead of a man page");
+  printing->footer("Examples:\n  troupe manual | man -l -\n  troupe manual --markdown >commands.md");
+  return [&app, shell, completing, printing, markdown]() -> std::optional<int> {
     if (*printing)
-      fmt::print("{}", manual_text(app));
+      fmt::print("{}", manual_text(app, markdown->count() > 0));
     else if (!*completing)
       return std::nullopt;
     else if (*shell == "bash")

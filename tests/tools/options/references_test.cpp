@@ -1,4 +1,5 @@
 #include "tools/options/completion.hpp"
+#include "tools/options/help.hpp"
 #include "tools/options/manual.hpp"
 #include <CLI/CLI.hpp>
 #include <cstdio>
@@ -84,6 +85,31 @@ TEST(references, the_manual_has_all_that_help_shows) {
                      "One of: embedded, hollow.", "go on \\-\\- alone", "  .hidden \\e path", "a process."})
     EXPECT_NE(page.find(part), std::string::npos) << part << "\n" << page;
   EXPECT_EQ(page.find("secret"), std::string::npos);
+}
+
+TEST(references, markdown_has_a_section_and_a_table_for_each_command) {
+  const auto page = markdown_reference(sample());
+  for (auto* part : {"\n## troupe store check\n", "| `--pid int` | a process. |",
+                     "| `-n, --number int` | how many. Default: 7. Variable: TROUPE_NUMBER. |"})
+    EXPECT_NE(page.find(part), std::string::npos) << part << "\n" << page;
+  EXPECT_EQ(page.find("secret"), std::string::npos);
+}
+
+TEST(references, help_wraps_descriptions_and_hides_parser_internals) {
+  CLI::App app;
+  use_readable_help(app);
+  unsigned count = 3;
+  auto* run = app.add_subcommand("run");
+  run->add_option("--count", count, "Number of times that the whole scenario runs, one run after another")
+      ->check(CLI::Range(1, 100))
+      ->capture_default_str();
+  run->add_flag("--a-flag-with-a-very-long-name")->description("Short");
+  const auto help = run->help();
+  EXPECT_EQ(help.substr(help.find("  --count")),
+            "  --count int                 Number of times that the whole scenario runs, one run after another.\n"
+            "                              Allowed: 1 to 100. Default: 3.\n"
+            "  --a-flag-with-a-very-long-name\n"
+            "                              Short.\n\n");
 }
 
 } // namespace
