@@ -90,7 +90,7 @@ void write_new(const fs::path& path, const volume_file& file, std::int64_t group
   }
   // A group may read what the owner may.
   auto mode = group >= 0 ? file.mode | (file.mode & 0400) >> 3 : file.mode;
-  if (group >= 0 && ::fchown(fd, static_cast<uid_t>(-1), static_cast<gid_t>(group)) != 0 && errno != EPERM) {
+  if (::fchown(fd, static_cast<uid_t>(file.owner), static_cast<gid_t>(group)) != 0 && errno != EPERM) {
     ::close(fd);
     fail("chown", path.string());
   }
@@ -138,8 +138,10 @@ void write_content(const std::string& root_path, const volume_files& files, std:
   fs::path root(root_path);
   auto present = present_files(root);
   auto wanted = files;
-  if (group >= 0) // Compare what will lie on the disk.
-    for (auto& [path, file] : wanted) file.mode |= (file.mode & 0400) >> 3;
+  for (auto& [path, file] : wanted) { // Compare bytes and modes as they will be on disk.
+    if (group >= 0) file.mode |= (file.mode & 0400) >> 3;
+    file.owner = -1;
+  }
   auto plan = policies::node::plan_atomic_write(present.value_or(volume_files{}), wanted, !present, now);
   if (plan) {
     auto directory = root / plan->directory;

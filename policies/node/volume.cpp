@@ -23,6 +23,17 @@ std::optional<std::string> bytes_of_key(const api::object& from, bool secret, st
   return text && text->is_string() ? std::optional(std::string(text->get_string())) : std::nullopt;
 }
 
+/// The user that all containers of the pod run as; -1 if they differ or one leaves the choice to its image.
+std::int64_t common_user(const api::object& pod) {
+  const auto of_pod = api::int_at(pod.spec(), {"securityContext", "runAsUser"}, -1);
+  std::set<std::int64_t> users;
+  for (auto list : {"initContainers", "containers", "ephemeralContainers"})
+    if (auto* containers = api::array_at(pod.spec(), {list}))
+      for (auto& container : *containers)
+        users.insert(api::int_at(container, {"securityContext", "runAsUser"}, of_pod));
+  return users.size() == 1 ? *users.begin() : -1;
+}
+
 struct collector {
   const api::object& pod;
   const object_source& source;
@@ -104,9 +115,10 @@ struct collector {
     token_need need{std::string(api::string_at(from, {"audience"})), api::int_at(from, {"expirationSeconds"}, 3600)};
     auto found = tokens.find(need);
     if (found == tokens.end()) return tl::unexpected(std::string("failed to fetch token: no token yet"));
-    // Without fsGroup the owner's bits are all that a token gets, unless every container runs as one user.
-    out[std::string(api::string_at(from, {"path"}))] = {found->second,
-                                                        mode == default_mode ? mode : (mode & token_mode)};
+    // A token is private if its readers are known. With fsGroup, the group's read permission is added on disk.
+    const auto user = common_user(pod);
+    const bool is_private = user >= 0 || api::int_at(pod.spec(), {"securityContext", "fsGroup"}, -1) >= 0;
+    out[std::string(api::string_at(from, {"path"}))] = {found->second, is_private ? token_mode : mode, user};
     return {};
   }
 

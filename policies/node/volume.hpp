@@ -11,6 +11,7 @@ namespace troupe::policies::node {
 struct volume_file {
   std::string bytes;
   std::uint32_t mode = 0644;
+  std::int64_t owner = -1; ///< user ID; -1: the kubelet's own
   friend bool operator==(const volume_file&, const volume_file&) = default;
 };
 /// Files of a volume by their path below its root.

@@ -59,6 +59,23 @@ TEST(volume, content) {
             "token:644:jwt;");
 }
 
+TEST(volume, a_token_is_private_if_its_readers_are_known) {
+  const std::pair<std::string, std::string> cases[] = {
+      {R"({"containers":[{}]})", "644 -1"},
+      {R"({"securityContext":{"runAsUser":1000},"containers":[{},{}]})", "600 1000"},
+      {R"({"containers":[{"securityContext":{"runAsUser":7}}]})", "600 7"},
+      {R"({"securityContext":{"fsGroup":5},"containers":[{}]})", "600 -1"},
+      {R"({"initContainers":[{}],"containers":[{"securityContext":{"runAsUser":7}}]})", "644 -1"},
+      {R"({"securityContext":{"runAsUser":1},"containers":[{},{"securityContext":{"runAsUser":2}}]})", "644 -1"},
+  };
+  const auto projected = parse_object(R"({"projected":{"sources":[{"serviceAccountToken":{"path":"t"}}]}})");
+  for (auto& [spec, expected] : cases) {
+    auto files = volume_content(*make_pod(spec), projected, source(), {}, {{{"", 3600}, "jwt"}});
+    ASSERT_TRUE(files) << spec;
+    EXPECT_EQ(fmt::format("{:o} {}", files->at("t").mode, files->at("t").owner), expected) << spec;
+  }
+}
+
 TEST(volume, tokens) {
   auto pod =
       make_pod(R"({"containers":[],"volumes":[{"name":"a","projected":{"sources":[{"serviceAccountToken":{"path":"x"}},
