@@ -5,13 +5,13 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <future>
 #include <linux/limits.h>
 #include <map>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
-#include <thread>
 
 namespace troupe::actors::runtime {
 
@@ -175,13 +175,14 @@ outcome mount_overlay(overlay_mount overlay) {
     overlay.lowers.emplace_back("empty");
   }
   outcome out;
-  std::thread([&] { // Only this thread changes its working directory.
-    if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0)
-      out = files::failure("enter " + overlay.base);
-    else
-      out = mount_overlay_here(overlay);
-  })
-      .join();
+  std::async(std::launch::async,
+             [&] { // Only this thread changes its working directory.
+               if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0)
+                 out = files::failure("enter " + overlay.base);
+               else
+                 out = mount_overlay_here(overlay);
+             })
+      .get();
   return out;
 }
 

@@ -12,13 +12,13 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <future>
 #include <sched.h>
 #include <spdlog/spdlog.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <thread>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -148,7 +148,7 @@ backend::outcome machine::start_pause(sandbox_record& s) {
   auto program = where_.run + "/pause";
   if (auto done = place_pause(program); !done) return done;
   outcome out;
-  std::thread([&] {
+  std::async(std::launch::async, [&] {
     if (::unshare(CLONE_NEWPID) != 0) {
       out = files::failure("unshare");
       return;
@@ -159,7 +159,7 @@ backend::outcome machine::start_pause(sandbox_record& s) {
       return;
     }
     s.pause_pid = static_cast<std::uint32_t>(started->pid);
-  }).join();
+  }).get();
   if (!out) return out;
   s.pause_ticks = start_ticks(s.pause_pid);
   auto group = oci::pause_group(s.cgroup, s.status.id);

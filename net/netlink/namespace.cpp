@@ -8,6 +8,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <future>
 #include <linux/magic.h>
 #include <sched.h>
 #include <sys/mount.h>
@@ -16,7 +17,6 @@
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
-#include <thread>
 #include <unistd.h>
 
 namespace troupe::net::netlink {
@@ -135,7 +135,7 @@ outcome make_in_this_thread(const namespace_request& r) {
 outcome make_namespaces(const namespace_request& request) {
   outcome out;
   // Unsharing changes the calling thread for good, so a thread is spent on it.
-  std::thread([&] { out = make_in_this_thread(request); }).join();
+  std::async(std::launch::async, [&] { out = make_in_this_thread(request); }).get();
   if (!out)
     for (auto* path : {&request.net, &request.ipc, &request.uts, &request.user})
       if (!path->empty()) (void)unpin(*path);
@@ -157,7 +157,7 @@ bool is_pinned(const std::string& path) {
 
 outcome in_network(const std::string& path, const std::function<void()>& work) {
   outcome out;
-  std::thread([&] {
+  std::async(std::launch::async, [&] {
     int n = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (n < 0) {
       out = failure("open " + path);
@@ -166,7 +166,7 @@ outcome in_network(const std::string& path, const std::function<void()>& work) {
     if (::setns(n, CLONE_NEWNET) != 0) out = failure("enter " + path);
     ::close(n);
     if (out) work();
-  }).join();
+  }).get();
   return out;
 }
 
