@@ -11,7 +11,8 @@ namespace troupe::storage::raft {
 struct envelope;
 } // namespace troupe::storage::raft
 
-/// Payloads of the store's messages. On a wire each travels as its own versioned encoding (docs/formats/storage.md).
+/// Payloads of the store's messages. On a wire each travels as its own versioned encoding
+/// (docs/reference/formats/storage.md).
 namespace troupe::actors::store {
 
 namespace mvcc = storage::mvcc;

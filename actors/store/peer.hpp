@@ -15,7 +15,7 @@ using peer_actor = caf::typed_actor<caf::reacts_to<peer_atom, shared<storage::ra
 
 using forward_atom = caf::atom_constant<caf::atom("forward")>;
 
-/// A part of a leader's state for a member that its log can't bring up to date (docs/formats/storage.md).
+/// A part of a leader's state for a member that its log can't bring up to date (docs/reference/formats/storage.md).
 struct snapshot_piece {
   std::uint64_t stream = 0;  ///< the leader's choice; a new one starts over
   std::uint64_t from = 0, term = 0;

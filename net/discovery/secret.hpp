@@ -4,7 +4,7 @@
 #include <string_view>
 #include <tl/expected.hpp>
 
-/// How a machine finds a cluster on its own network by a secret that both know (docs/formats/joining.md).
+/// How a machine finds a cluster on its own network by a secret that both know (docs/reference/formats/joining.md).
 namespace troupe::net::discovery {
 
 /// What is made of a secret by HKDF-SHA256 (RFC 5869), each part with a label of its own, so that who learns one part

@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-/// The server's side of gRPC: HTTP/2 by nghttp2 on the loops of `net/http` (docs/decisions/0005).
+/// The server's side of gRPC: HTTP/2 by nghttp2 on the loops of `net/http` (docs/internals/decisions/0005).
 namespace troupe::net::rpc {
 
 /// The codes of gRPC.

@@ -5,7 +5,7 @@
 #include <span>
 #include <tl/expected.hpp>
 
-/// The Common Expression Language as Kubernetes has it; docs/coverage/cel.md tells what is in it.
+/// The Common Expression Language as Kubernetes has it; docs/reference/cel.md tells what is in it.
 namespace troupe::policies::cel {
 
 /// Kubernetes' limits on costs at run time: of one expression, and of all that one object meets.

@@ -3,7 +3,7 @@
 #include "policies/api/time.hpp"
 #include <optional>
 
-/// What the cloud controller and a provider say to each other; docs/cloud-providers.md has the documents.
+/// What the cloud controller and a provider say to each other; docs/reference/cloud-providers.md has the documents.
 namespace troupe::policies::cloud {
 
 namespace json = boost::json;

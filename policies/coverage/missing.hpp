@@ -6,7 +6,7 @@
 #include <vector>
 
 /// What the API accepts and nothing acts on. One table (`missing_table.cpp`) is behind the warnings of writes,
-/// `troupe inspect why`, and the list in docs/coverage/missing.md.
+/// `troupe inspect why`, and the list in docs/reference/differences.md.
 namespace troupe::policies::coverage {
 
 /// Which value counts as a wish that is not met; the member just has to be there where this is null.

@@ -8,7 +8,7 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-/// What nodes and the cluster say to each other before there is a link (docs/formats/joining.md).
+/// What nodes and the cluster say to each other before there is a link (docs/reference/formats/joining.md).
 namespace troupe::policies::joining {
 
 /// Of the documents below; a change that an older peer would misread raises it.

@@ -4,7 +4,7 @@
 #include <vector>
 
 /// What a backup holds: of one shard or of several, leases and the newest version of every key at one revision
-/// (docs/formats/storage.md).
+/// (docs/reference/formats/storage.md).
 namespace troupe::storage::backup {
 
 inline constexpr std::string_view first_line = "troupe-backup 2\n";

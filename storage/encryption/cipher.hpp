@@ -8,7 +8,7 @@
 #include <string_view>
 #include <tl/expected.hpp>
 
-/// Values that lie encrypted in the store (docs/formats/storage.md).
+/// Values that lie encrypted in the store (docs/reference/formats/storage.md).
 namespace troupe::storage::encryption {
 
 /// The id of the key that a value is encrypted with; empty: it is not encrypted.

@@ -3,8 +3,8 @@
 
 namespace troupe::storage::engine {
 
-/// Layout version of the whole data directory (docs/formats/storage.md). A higher one on disk is refused; who opens one
-/// of a lower layout brings it up to this one.
+/// Layout version of the whole data directory (docs/reference/formats/storage.md). A higher one on disk is refused; who
+/// opens one of a lower layout brings it up to this one.
 inline constexpr int directory_format = 2;
 
 /// Sole ownership of a data directory, from `open` until the object goes.

@@ -5,7 +5,7 @@
 #include <string_view>
 
 /// The bytes of one file of a journal: a preamble, frames one after another, zeros behind the last. Integers are
-/// little-endian of fixed size (docs/formats/storage.md).
+/// little-endian of fixed size (docs/reference/formats/storage.md).
 namespace troupe::storage::log {
 
 /// Says whose the frames are: each begins with the salt, which is chance and not zero, so that nothing that was written

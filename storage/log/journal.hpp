@@ -12,8 +12,8 @@ class journal_file;
 
 using chance_source = std::function<std::uint32_t()>;
 
-/// The log in files of its own, to which it only appends (docs/formats/storage.md). What RocksDB would do besides is of
-/// no use to a log: keep each entry in memory, write it again in a table, merge tables.
+/// The log in files of its own, to which it only appends (docs/reference/formats/storage.md). What RocksDB would do
+/// besides is of no use to a log: keep each entry in memory, write it again in a table, merge tables.
 class journal final : public raft_log {
 public:
   journal(std::string path, chance_source chance, std::uint64_t file_bytes)

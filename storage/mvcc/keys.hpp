@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-/// How versions lie on disk (docs/formats/storage.md).
+/// How versions lie on disk (docs/reference/formats/storage.md).
 ///
 ///   family kv:        escaped key, 00 01, ~main (8 bytes), ~sub (4 bytes)  ->  version record
 ///   family revisions: main (8 bytes), sub (4 bytes)                        ->  key

@@ -1,7 +1,8 @@
 #pragma once
 #include "storage/engine/error.hpp"
 
-/// Pieces of a snapshot, as they go into a backup file (one after another) or over a wire (docs/formats/storage.md).
+/// Pieces of a snapshot, as they go into a backup file (one after another) or over a wire
+/// (docs/reference/formats/storage.md).
 namespace troupe::storage::snapshot {
 
 enum class chunk_kind : std::uint8_t {

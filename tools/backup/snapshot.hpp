@@ -9,7 +9,7 @@ namespace CLI {
 class App;
 }
 
-/// `troupe store snapshot …`: backups of a cluster, or of a store alone (docs/operations/store.md).
+/// `troupe store snapshot …`: backups of a cluster, or of a store alone (docs/guide/backup-restore.md).
 namespace troupe::tools::backup {
 
 struct snapshot_settings {

@@ -186,7 +186,8 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
   auto all = std::make_shared<chosen>();
   auto* bench = app.add_subcommand("bench", "Measure a cluster");
   bench->require_subcommand(1);
-  bench->footer("Figures are printed as a table, or with -o json or yaml for scripts. docs/benchmarks.md tells how "
+  bench->footer("Figures are printed as a table, or with -o json or yaml for scripts. docs/reference/benchmarks.md "
+                "tells how "
                 "ours were made.\n\nExamples:\n  troupe bench api --mode create --clients 64\n"
                 "  troupe bench startup\n  troupe bench idle --data-dir /var/lib/troupe -o json");
   all->api = declare_api(*bench, all->api_settings);

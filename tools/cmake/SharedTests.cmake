@@ -1,5 +1,5 @@
 # The tests of many folders in one program, so that the compiler reads CAF and Google Test less often
-# (docs/decisions/0011). Each folder still runs in a process of its own, as an entry of ctest.
+# (docs/internals/decisions/0011). Each folder still runs in a process of its own, as an entry of ctest.
 include_guard()
 
 # Gives the files of a folder to `program`. `together` may share a unit, each file of `apart` may not.

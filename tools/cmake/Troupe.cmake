@@ -24,7 +24,7 @@ target_include_directories(troupe_caf SYSTEM INTERFACE ${CAF_INCLUDE})
 target_link_libraries(troupe_caf INTERFACE caf_core caf_io Threads::Threads)
 add_library(troupe_rocksdb INTERFACE)
 troupe_link_archives(troupe_rocksdb ARCHIVES rocksdb NEEDING snappy lz4 zstd bz2 z)
-# Of the programs; tests take the C library's, sanitizers bring their own (docs/decisions/0010-jemalloc.md).
+# Of the programs; tests take the C library's, sanitizers bring their own (docs/internals/decisions/0010-jemalloc.md).
 add_library(troupe_allocator INTERFACE)
 find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
 if(NOT TROUPE_SANITIZE)

@@ -1,4 +1,4 @@
-# Many files in one unit of the compiler, which shortens a whole build (docs/decisions/0011).
+# Many files in one unit of the compiler, which shortens a whole build (docs/internals/decisions/0011).
 include_guard()
 
 # Divides files evenly into parts of at most so many; commas separate those of a part.
@@ -44,7 +44,7 @@ function(_troupe_write_units name files most result)
 endfunction()
 
 # Compiles the files of a library together with those of others of its floor that have the same flags, which saves a
-# third of the time of a whole build (docs/decisions/0011). The library itself keeps what is APART.
+# third of the time of a whole build (docs/internals/decisions/0011). The library itself keeps what is APART.
 function(_troupe_share_units floor)
   set(shared units_${floor}_${ARG_PCH})
   set_property(GLOBAL APPEND PROPERTY ${shared}_files ${ARG_SOURCES})

@@ -2,7 +2,7 @@
 
   python3 tools/cmake/links.py [ROOT]      prints what breaks the rule, and ends with 1 if there is any
 
-A compiler that gets the files of many folders together does not see it (docs/decisions/0011): each build runs this.
+A compiler that gets the files of many folders together does not see it (docs/internals/decisions/0011): each build runs this.
 """
 import pathlib
 import re

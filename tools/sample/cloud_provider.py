@@ -4,7 +4,7 @@
     cloud_provider.py --instances instances.json --state state.json [--trouble 0.4]
 
 instances.json has, by the name of each node, {"zone": …, "address": …, "shutdown": false}; an instance that is taken
-out of it is gone. state.json shows what the cloud has. docs/cloud-providers.md describes the protocol.
+out of it is gone. state.json shows what the cloud has. docs/reference/cloud-providers.md describes the protocol.
 """
 
 import argparse

@@ -1,4 +1,4 @@
-# The web shop of docs/tutorial.md: a database on a claim, and web servers that take orders. Both use the sample image.
+# The web shop of docs/guide/tutorial.md: a database on a claim, and web servers that take orders. Both use the sample image.
 apiVersion: v1
 kind: ConfigMap
 metadata:

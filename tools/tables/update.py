@@ -4,7 +4,7 @@
 
 DIR of --types holds the published modules (`staging/src/k8s.io` of a Kubernetes checkout), that of
 --discovery the files of `api/discovery` there. Without --write it only says what would change. What people add to the
-tables by hand (selectors, rules, descriptions, `off.json`) stays. docs/kubernetes-release.md says what comes next.
+tables by hand (selectors, rules, descriptions, `off.json`) stays. docs/internals/extending.md says what comes next.
 """
 
 import argparse

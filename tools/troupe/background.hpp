@@ -8,7 +8,7 @@
 /// last word is "ok", "later" or the reason why not.
 namespace troupe::tools {
 
-/// Exit statuses of `troupe up` and `troupe node` beside 0 and 1; docs/operations/running.md tells them to users.
+/// Exit statuses of `troupe up` and `troupe node` beside 0 and 1; docs/guide/configuration.md tells them to users.
 inline constexpr int status_waiting = 3, status_removed = 4;
 
 /// Starts this program again in a session of its own, waits until it is ready or waits for other nodes, and tells what

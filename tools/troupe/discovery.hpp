@@ -10,7 +10,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
-/// `troupe node --discover`, and the control-plane nodes that it finds (docs/decisions/0007).
+/// `troupe node --discover`, and the control-plane nodes that it finds (docs/internals/decisions/0007).
 namespace troupe::tools {
 
 inline constexpr const char* discovery_variable = "TROUPE_DISCOVERY_SECRET";

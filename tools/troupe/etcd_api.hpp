@@ -10,7 +10,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
-/// The switch that serves the etcd API of a cluster's store from a node of it (docs/decisions/0006).
+/// The switch that serves the etcd API of a cluster's store from a node of it (docs/internals/decisions/0006).
 namespace troupe::tools {
 
 /// Why this node can't serve it as `config` says; empty: it can, or need not.

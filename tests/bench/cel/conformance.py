@@ -1,4 +1,4 @@
-"""Runs the conformance tests of CEL and prints the tables of docs/coverage/cel.md.
+"""Runs the conformance tests of CEL and prints the results for docs/reference/conformance.md.
 
     conformance.py BUILD/tests/bench/cel/cel_evaluate CEL-SPEC/tests/simple/testdata [--verbose]
 

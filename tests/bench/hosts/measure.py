@@ -1,4 +1,4 @@
-"""Figures of a cluster of three hosts on this machine (docs/benchmarks.md). Needs root.
+"""Figures of a cluster of three hosts on this machine (docs/reference/benchmarks.md). Needs root.
 
   python3 tests/bench/hosts/measure.py --troupe build/release/troupe [--kills 50] [--cuts 10] [WHAT…]
 

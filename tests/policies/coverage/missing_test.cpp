@@ -14,7 +14,7 @@ texts told(std::string_view kind, std::string_view body) { return told_on_write(
 const std::string with_bundle = R"({"volumes": [{"projected": {"sources": [{"clusterTrustBundle": {}}]}}]})";
 
 TEST(missing, a_pod_and_the_templates_of_pods_are_looked_at_alike) {
-  const std::string says = "volumes[0].projected.sources[0].clusterTrustBundle: is left out; the file is missing";
+  const std::string says = "volumes[0].projected.sources[0].clusterTrustBundle: is ignored; no file is created";
   EXPECT_THAT(told("Pod", R"({"spec": )" + with_bundle + "}"), ElementsAre("spec." + says));
   EXPECT_THAT(told("Deployment", R"({"spec": {"template": {"spec": )" + with_bundle + "}}}"),
               ElementsAre("spec.template.spec." + says));

@@ -76,7 +76,7 @@ INSTANTIATE_TEST_SUITE_P(all, shipped_scenario, testing::ValuesIn(shipped()), []
   return name;
 });
 
-/// What has found a bug once (docs/bugs-found.md), in full length.
+/// Seeds that once found a bug run at full length.
 TEST(simulated_run, seeds_that_found_bugs_hold) {
   quiet q;
   for (auto& [scenario, seed] : std::vector<std::pair<std::string, std::uint64_t>>{
