@@ -38,7 +38,7 @@ void access_view::apply(const informer::update& update) {
 api::result<void> worker_state::allow(const policies::authorization::attributes& wanted) const {
   auto ok = apiserver::authorize(wanted, rights());
   if (ok || access.complete()) return ok;
-  return api::failure(api::service_unavailable("the server has not yet read who may do what; try again"));
+  return api::failure(api::service_unavailable("RBAC rules are not loaded yet; retry in a moment"));
 }
 
 void worker_state::decide(const authorization::attributes& wanted, const user& who,

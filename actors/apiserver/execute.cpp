@@ -145,7 +145,7 @@ void worker_state::start(const operation_ptr& op) {
     return verbs::remove_collection(*this, op);
   case verb::watch:
   case verb::connect:
-    return fail(op, api::bad_request("this request needs a connection of its own"));
+    return fail(op, api::bad_request("this request requires a dedicated connection"));
   }
 }
 

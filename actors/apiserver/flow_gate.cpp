@@ -11,8 +11,9 @@ constexpr auto queue_wait_max = std::chrono::seconds(15);
 constexpr std::size_t list_lengths_max = 4096;
 
 constexpr metrics::family dispatched{"apiserver_flowcontrol_dispatched_requests_total", "counter",
-                                     "[BETA] Requests of limited levels that have got their seats."},
-    rejected{"apiserver_flowcontrol_rejected_requests_total", "counter", "[BETA] Requests that have got no seats."},
+                                     "[BETA] Requests of limited priority levels that were dispatched."},
+    rejected{"apiserver_flowcontrol_rejected_requests_total", "counter",
+             "[BETA] Requests that were rejected by priority and fairness."},
     in_queue{"apiserver_flowcontrol_current_inqueue_requests", "gauge", "[BETA] Requests that wait for seats."};
 
 } // namespace

@@ -44,8 +44,8 @@ void answered(worker_state& w, const std::shared_ptr<search>& s) {
   }
   // A server that has just started must not say that something is missing only because it has not read it yet.
   if (s->unsure)
-    return w.fail(s->x->op,
-                  api::service_unavailable("the server has not yet read what the request refers to; try again"));
+    return w.fail(s->x->op, api::service_unavailable(
+                                "the objects that the request refers to are not loaded yet; retry in a moment"));
   proceed(w, s->x);
 }
 

@@ -15,12 +15,10 @@ object_handle served(const policies::schema::descriptor& type, const object_hand
   return api::object::make(policies::pipeline::to_served(type, *stored));
 }
 
-api::status types_unread() {
-  return api::service_unavailable("the server has not yet read which types there are; try again");
-}
+api::status types_unread() { return api::service_unavailable("resource types are not loaded yet; retry in a moment"); }
 
 api::status webhooks_unread() {
-  return api::service_unavailable("the server has not yet read which webhooks there are; try again");
+  return api::service_unavailable("webhook configurations are not loaded yet; retry in a moment");
 }
 
 reply failed(const api::status& s) {

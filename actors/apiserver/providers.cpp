@@ -95,7 +95,7 @@ void provider_client::authorize(const policies::authorization::attributes& wante
          [then](const outbound::answer& got) {
            const auto body = got.success();
            then(body ? authentication::reviewed_access(*body)
-                     : policies::authorization::verdict{.reason = "the authorization webhook does not answer"});
+                     : policies::authorization::verdict{.reason = "the authorization webhook does not respond"});
          });
 }
 
@@ -104,7 +104,7 @@ void provider_client::review(const authentication::review_webhook& webhook, std:
   if (answers_.size() >= answers_max) std::erase_if(answers_, [](auto& each) { return each.second.waiting.empty(); });
   auto& entry = answers_[key];
   if (entry.until > with_.now()) return then(outbound::answer(entry.answer));
-  if (entry.waiting.empty() && open_ >= questions_max) return then({0, "too many questions are under way"});
+  if (entry.waiting.empty() && open_ >= questions_max) return then({0, "too many webhook requests are in progress"});
   entry.waiting.push_back(std::move(then));
   if (entry.waiting.size() > 1) return;
   auto asked = outbound::review(webhook.to, std::move(question), provider_timeout);

@@ -42,7 +42,8 @@ reply reply_of(const outbound::answer& got) {
       policies::schema::parse_document(policies::schema::body_format::json, got.body, {.bytes_max = got.body.size()});
   const bool whole = got.status != 0 && document && document->is_object();
   if (!whole || (got.status >= 400 && api::string_at(*document, {"kind"}) != "Status"))
-    return failed(api::service_unavailable(got.success() ? "the server's answer is no object" : got.success().error()));
+    return failed(
+        api::service_unavailable(got.success() ? "the server's response is not an object" : got.success().error()));
   auto out = succeeded(api::object::make(document->get_object()), got.status);
   if (auto* items = api::array_at(*document, {"items"}))
     for (auto& item : *items)

@@ -27,7 +27,9 @@ void list_current(worker_state& w, const api::group_resource& type,
   });
 }
 
-api::status addresses_unread() { return api::service_unavailable("the addresses of services cannot be read now"); }
+api::status addresses_unread() {
+  return api::service_unavailable("the Service IP allocations cannot be read right now");
+}
 
 /// Reads what services and IPAddresses hold, and goes on.
 void read_addresses(worker_state& w, const write_ptr& x, std::function<void(address_table)> then) {

@@ -63,7 +63,7 @@ void verbs::subresource(worker_state& w, const operation_ptr& op) {
   if (asked == "binding") return verbs::bind(w, op);
   if (asked == "eviction") return verbs::evict(w, op);
   if (asked == "token") return verbs::issue_token(w, op);
-  w.fail(op, api::bad_request("this request needs a connection of its own"));
+  w.fail(op, api::bad_request("this request requires a dedicated connection"));
 }
 
 void verbs::bind(worker_state& w, const operation_ptr& op) {

@@ -38,7 +38,7 @@ void writer_state::write() {
   auto now = from->now();
   if (lost == told || now - told_at < silence) return;
   spdlog::error("audit: events_lost count={} why=\"{}\"", lost - told,
-                error.empty() ? "more came than could be written" : error);
+                error.empty() ? "events arrived faster than they could be written" : error);
   told = lost;
   told_at = now;
 }

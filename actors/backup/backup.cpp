@@ -20,8 +20,8 @@ api::result<void> may_have_all(const apiserver::http_exchange& x, const apiserve
   api::status s;
   s.code = 403;
   s.reason = "Forbidden";
-  s.message = fmt::format("forbidden: User \"{}\" cannot get path \"{}\": backups are for members of system:masters, "
-                          "as the admin's kubeconfig makes them",
+  s.message = fmt::format("forbidden: User \"{}\" cannot get path \"{}\": backups require membership in "
+                          "system:masters, which the admin kubeconfig has",
                           who.name, x.request.path);
   return api::failure(std::move(s));
 }
@@ -39,8 +39,9 @@ void backup_state::serve(const apiserver::http_exchange_ptr& x, const apiserver:
   if (r.method != "GET") return to->refuse(apiserver::wrong_method());
   if (sessions.size() >= config.sessions_max)
     return to->refuse(api::too_many_requests(
-      fmt::format("this node gives {} backups away already: wait for their end, or ask another one", sessions.size()),
-      10));
+        fmt::format("this node is already serving {} backups: wait for them to finish, or use another node",
+                    sessions.size()),
+        10));
   auto identity = config.identity;
   const auto options = net::http::parse_query(r.query);
   const policies::pipeline::query_map query(options.begin(), options.end());

@@ -121,13 +121,13 @@ void session_state::write_more() {
       return self->quit();
     }
     written += (*piece)->size();
-    if (!to->write(std::move(**piece))) return give_up("the client has gone");
+    if (!to->write(std::move(**piece))) return give_up("the client disconnected");
   }
 }
 
 void session_state::look() {
   auto wanted = [](const held_view& v) { return !v.state.expired() && v.group->recalled; };
-  if (std::any_of(held.begin(), held.end(), wanted)) return give_up("the member of the store needs its state back");
+  if (std::any_of(held.begin(), held.end(), wanted)) return give_up("the store member had to release its snapshot");
   self->delayed_send(self, config.look_interval, tick_atom::value);
 }
 
@@ -167,10 +167,10 @@ caf::behavior session(session_state::self_pointer self, environment_ptr env, dir
   self->send(self, retry_atom::value);
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](retry_atom) { self->state.prepare(); },
-    [=](run_atom) { self->state.write_more(); },
-    [=](tick_atom) { self->state.look(); },
-    [=](close_atom) { self->state.give_up("the client has gone"); },
+      [=](retry_atom) { self->state.prepare(); },
+      [=](run_atom) { self->state.write_more(); },
+      [=](tick_atom) { self->state.look(); },
+      [=](close_atom) { self->state.give_up("the client disconnected"); },
   };
 }
 

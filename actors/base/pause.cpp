@@ -179,8 +179,8 @@ bool taken_out(const probe& p, caf::mailbox_element& mail) {
   auto facts = facts_of(p, mail); // Only this thread puts anything in: the room is still there.
   bool request = mail.mid.is_request();
   if (request && mail.sender) {
-    auto why = fmt::format("the request was taken out of the mailbox of {} (actor {}) by an administrator",
-                           p.self->name(), p.id);
+    auto why =
+        fmt::format("an administrator removed the request from the mailbox of {} (actor {})", p.self->name(), p.id);
     mail.sender->enqueue(nullptr, mail.mid.response_id(),
                          caf::make_message(make_error(errc::unavailable, std::move(why))), nullptr);
   }

@@ -45,9 +45,9 @@ void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each)
 }
 
 chaos_state::outcome chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
-  if (under_way.size() >= faults_max) return tl::unexpected(fmt::format("{} faults are under way", faults_max));
+  if (under_way.size() >= faults_max) return tl::unexpected(fmt::format("{} faults are active", faults_max));
   if (std::find(what.addresses.begin(), what.addresses.end(), config.node_ip) != what.addresses.end())
-    return tl::unexpected(std::string("it shares its address with a node that it is to lose"));
+    return tl::unexpected(std::string("it shares its address with a node that it should be cut off from"));
   auto number = ++last;
   milliseconds time(what.for_ms);
   outcome done;
@@ -113,10 +113,10 @@ json::object chaos_state::answer(const json::object& question) {
   if (what == "heal") {
     auto count = under_way.size();
     heal();
-    if (count == 0) return {{"done", "no fault was under way"}};
+    if (count == 0) return {{"done", "no fault was active"}};
     return {{"done", fmt::format("{} fault{} over", count, count == 1 ? " is" : "s are")}};
   }
-  if (what != "list") return {{"error", fmt::format("this version does not know the order \"{}\"", what)}};
+  if (what != "list") return {{"error", fmt::format("this version does not support the command \"{}\"", what)}};
   json::array all;
   for (auto& [number, f] : under_way) {
     auto left = std::chrono::duration_cast<milliseconds>(f.until - now(self)).count();

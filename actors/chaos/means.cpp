@@ -30,7 +30,7 @@ means::outcome hold(std::vector<std::string> keeper, milliseconds time) {
 }
 
 means::outcome change_rules(const std::string& commands) {
-  if (!nftables::permitted()) return failure("the node may not program the packet filter: it does not run as root");
+  if (!nftables::permitted()) return failure("the node cannot program nftables because it does not run as root");
   auto done = nftables::client().run(commands);
   if (!done) return failure(done.error());
   return {};
@@ -41,7 +41,7 @@ means::outcome kill_container(const std::string& instance, random_source& chance
   std::erase_if(all, [&](auto& c) { return c.instance != instance; });
   if (all.empty()) return failure("no container runs there");
   auto& chosen = all[chance() % all.size()];
-  if (!runtime::kill_first_process(chosen)) return failure("the container has ended by itself");
+  if (!runtime::kill_first_process(chosen)) return failure("the container has already exited");
   return {};
 }
 

@@ -143,7 +143,7 @@ void controller_state::retry(const task& t, std::string_view why) {
 }
 
 void controller_state::ask(std::string_view operation, api::json::object request, on_answer then) {
-  if (!provider) return then({.error = "the provider is not there"});
+  if (!provider) return then({.error = "the provider is unavailable"});
   request["cluster"] = config.cluster_id;
   const caf::timespan limit = facts ? facts->timeout : rules::provider_facts{}.timeout;
   self->request(provider, limit, call_atom::value, std::string(operation), api::json::serialize(request))
@@ -156,7 +156,7 @@ void controller_state::ask(std::string_view operation, api::json::object request
             then(answer);
           },
           [then](caf::error& e) {
-            then({.error = e == caf::sec::request_timeout ? "the provider has not answered in time" : text_of(e)});
+            then({.error = e == caf::sec::request_timeout ? "the provider did not respond in time" : text_of(e)});
           });
 }
 

@@ -22,7 +22,7 @@ void controller_state::sync_instance(const task& t) {
 void controller_state::apply_instance(const task& t, const api::object_ptr& node, const api::json::object& instance) {
   using kind = rules::node_step::kind;
   const auto step = rules::next_node_step(*node, instance);
-  if (step.what == kind::wait) return retry(t, fmt::format("the provider knows no instance of node {}", node->name()));
+  if (step.what == kind::wait) return retry(t, fmt::format("the provider has no instance for node {}", node->name()));
   const auto period = rules::is_ready(*node) ? config.node_period : config.lost_node_period;
   const auto again = std::chrono::duration_cast<api::duration>(period);
   if (step.what == kind::none) return done(t, again);

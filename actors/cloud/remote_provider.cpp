@@ -66,7 +66,7 @@ struct remote_state {
     open.emplace(++last, std::pair(operation, std::move(promise)));
     client->send(std::move(request), [weak = self->address(), number = last](auto got) {
       auto text = got ? answer_of_http(got->status, got->fields.find("Retry-After"), std::move(got->body))
-                      : failed_answer("no answer from the provider: " + got.error().message);
+                      : failed_answer("no response from the provider: " + got.error().message);
       if (auto strong = caf::actor_cast<caf::actor>(weak)) caf::anon_send(strong, data_atom::value, number, text);
     });
   }
@@ -115,7 +115,7 @@ std::string answer_of_http(int status, std::string_view retry_after, std::string
   if (!api::string_at(parsed, {"error"}).empty())
     out = std::move(parsed.get_object());
   else
-    out["error"] = fmt::format("the provider has answered with the HTTP status {}", status);
+    out["error"] = fmt::format("the provider responded with HTTP status {}", status);
   unsigned seconds = 1;
   const bool told =
       std::from_chars(retry_after.data(), retry_after.data() + retry_after.size(), seconds).ec == std::errc{};

@@ -132,7 +132,7 @@ runtime::backend::outcome cri_backend::prepare_network() {
   auto written = write_network_file(directory, network_);
   if (!written) return tl::unexpected(written.error());
   for (auto until = std::chrono::steady_clock::now() + network_patience;;) {
-    std::string why = "the runtime does not speak of its network";
+    std::string why = "the runtime does not report its network status";
     for (auto& c : status->status().conditions())
       if (c.type() == "NetworkReady") {
         if (c.status()) return {};
@@ -162,7 +162,7 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
     network_.doubt();
     auto why = text_of(made.error());
     if (why.find("for systemd cgroups") != std::string::npos)
-      why += ": the runtime must manage control groups by itself, in containerd with SystemdCgroup = false";
+      why += ": the runtime must use the cgroupfs driver; in containerd, set SystemdCgroup = false";
     return tl::unexpected(std::move(why));
   }
   s.status.id = made->pod_sandbox_id();

@@ -48,10 +48,10 @@ std::string complaint(const std::string& endpoint) {
   auto version = client.call(r);
   if (version) return {};
   if (!version.error().is(net::cri::code::unimplemented))
-    return fmt::format("nobody answers at {}: {}", endpoint, version.error().message);
+    return fmt::format("no runtime responds at {}: {}", endpoint, version.error().message);
   // Packages of Docker bring containerd so.
-  return fmt::format("{} serves no CRI: in containerd's configuration \"cri\" must not be among the disabled_plugins, "
-                     "and its part must be valid",
+  return fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
+                     "disabled_plugins, and its section must be valid",
                      endpoint);
 }
 

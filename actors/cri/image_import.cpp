@@ -40,9 +40,8 @@ tl::expected<std::vector<std::string>, std::string> import_image(const std::stri
   constexpr std::string_view scheme = "unix://";
   auto socket = endpoint.starts_with(scheme) ? endpoint.substr(scheme.size()) : endpoint;
   if (process::find_program("ctr").empty())
-    return tl::unexpected<std::string>(
-        "only containerd can load images from files, by its program ctr, which is not installed here; "
-        "push the image to a registry instead");
+    return tl::unexpected<std::string>("loading images from files requires containerd's ctr command, which is not "
+                                       "installed; push the image to a registry instead");
   std::error_code error;
   const bool packed = fs::is_directory(path, error);
   auto file = packed ? archive_of(path) : path;

@@ -124,7 +124,8 @@ outcome<std::optional<driver>> meet(const std::string& socket) {
   if (info->type() != "CSIPlugin") return std::nullopt;
   auto& versions = info->supported_versions();
   if (std::ranges::none_of(versions, [](auto& v) { return v.starts_with("1.") || v.starts_with("v1."); }))
-    return tl::unexpected(fmt::format("driver {} has no version 1 of the Container Storage Interface", info->name()));
+    return tl::unexpected(
+        fmt::format("driver {} does not support version 1 of the Container Storage Interface", info->name()));
   driver out;
   out.about.name = info->name();
   out.client = std::make_shared<net::csi::client>(info->endpoint());

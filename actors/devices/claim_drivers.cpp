@@ -36,7 +36,7 @@ greeting meet_driver(const std::string& socket, const std::string& home) {
       out.driver.service = version;
   std::string problem;
   if (!is_driver_name(out.name))
-    problem = fmt::format("\"{}\" is no name of a driver", out.name);
+    problem = fmt::format("\"{}\" is not a valid driver name", out.name);
   else if (out.driver.service.empty())
     problem = "none of the services v1.DRAPlugin and v1beta1.DRAPlugin is supported by the plugin";
   else if (auto kept = runtime::files::make_directories(home + "/drivers/" + out.name, 0700); !kept)

@@ -41,7 +41,8 @@ std::string complaint_about(const ::v1beta1::RegisterRequest& r) {
       resource.starts_with("requests."))
     return fmt::format("the ResourceName \"{}\" is invalid", resource);
   if (r.endpoint().empty() || r.endpoint().find('/') != std::string::npos)
-    return fmt::format("the endpoint \"{}\" is no name of a socket beside the kubelet's", r.endpoint());
+    return fmt::format("the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory",
+                       r.endpoint());
   return {};
 }
 

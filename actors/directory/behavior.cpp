@@ -139,7 +139,7 @@ void directory_state::give_up(const std::string& role, std::uint64_t ticket) {
   auto& waiting = entry_of_role->second.waiting;
   auto found = std::find_if(waiting.begin(), waiting.end(), [&](auto& w) { return w.ticket == ticket; });
   if (found == waiting.end()) return;
-  found->promise.deliver(make_error(errc::unavailable, "nobody offers the role " + role));
+  found->promise.deliver(make_error(errc::unavailable, "no actor provides the role " + role));
   waiting.erase(found);
   prune();
 }

@@ -50,28 +50,30 @@ void inspector_state::restart_actor(std::uint64_t id, const std::string& by, con
     out[key] = std::move(text);
     then(std::move(out));
   };
-  if (!living_actor(self, id)) return answer("error", fmt::format("no actor {} lives there", id));
+  if (!living_actor(self, id)) return answer("error", fmt::format("no actor {} runs on that node", id));
   auto known = vitals();
   auto label = known.contains(id) ? known[id].label : std::string();
   auto parent = living_actor(self, parent_of(id));
   if (label.empty() || !parent)
-    return answer("error", fmt::format("actor {} has no supervisor that makes it again: restart one above it", id));
+    return answer("error",
+                  fmt::format("actor {} has no supervisor that can restart it: restart one of its ancestors", id));
   spdlog::warn("inspector: restart actor={} name={} by=\"{}\"", id, label, by);
   self->request(parent, config.actor_timeout, restart_atom::value, id, "restarted by " + by)
-    .then(
-      [=](bool there) {
-        if (!there) return answer("error", fmt::format("actor {} is about to end", id));
-        answer("done", fmt::format("{} (actor {}) ends and is made again, with all that depends on it", label, id));
-      },
-      [=](caf::error& e) { answer("error", "its supervisor does not answer: " + text_of(e)); });
+      .then(
+          [=](bool there) {
+            if (!there) return answer("error", fmt::format("actor {} is already stopping", id));
+            answer("done",
+                   fmt::format("{} (actor {}) is restarting, together with the actors that depend on it", label, id));
+          },
+          [=](caf::error& e) { answer("error", "its supervisor does not respond: " + text_of(e)); });
 }
 
 std::string inspector_state::never_held(std::uint64_t id) const {
-  if (!living_actor(self, id)) return fmt::format("no actor {} lives there", id);
+  if (!living_actor(self, id)) return fmt::format("no actor {} runs on that node", id);
   auto kind = kind_of(id);
   bool needed = std::find(std::begin(needed_by_others), std::end(needed_by_others), kind) != std::end(needed_by_others);
   if (!needed) return {};
-  return fmt::format("actor {} is a {}: it is needed to let actors go on, and is never paused", id, kind);
+  return fmt::format("actor {} is a {}: it is needed to resume actors, so it cannot be paused", id, kind);
 }
 
 void inspector_state::pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by, const on_answer& then) {
@@ -82,7 +84,7 @@ void inspector_state::pause_actor(std::uint64_t id, caf::timespan lease, const s
   if (auto why = never_held(id); !why.empty()) {
     out["error"] = why;
   } else if (seconds < 1 || seconds > hold_seconds_max) {
-    out["error"] = fmt::format("a pause takes 1 to {} seconds", hold_seconds_max);
+    out["error"] = fmt::format("a pause must last 1 to {} seconds", hold_seconds_max);
   } else if (!actors::pause(target, lease)) {
     out["error"] = fmt::format("actor {} has ended", id);
   } else {
@@ -96,7 +98,7 @@ void inspector_state::resume_actor(std::uint64_t id, const std::string& by, cons
   json::object out{{"node", config.node_id}, {"name", config.node_name}};
   auto target = living_actor(self, id);
   if (!target) {
-    out["error"] = fmt::format("no actor {} lives there", id);
+    out["error"] = fmt::format("no actor {} runs on that node", id);
   } else if (!actors::wake(target)) {
     out["error"] = fmt::format("actor {} is not paused", id);
   } else {
@@ -110,7 +112,8 @@ void inspector_state::set_log_level(const std::string& level, const std::string&
   json::object out{{"node", config.node_id}, {"name", config.node_name}};
   auto wanted = spdlog::level::from_str(level); // "off" also for what it does not know.
   if (wanted == spdlog::level::off && level != "off") {
-    out["error"] = fmt::format("\"{}\" is no log level: trace, debug, info, warning, error, critical, off", level);
+    out["error"] =
+        fmt::format("\"{}\" is not a log level: use trace, debug, info, warning, error, critical or off", level);
     return then(std::move(out));
   }
   auto before = spdlog::level::to_string_view(spdlog::get_level());

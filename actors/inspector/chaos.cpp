@@ -51,7 +51,7 @@ tl::expected<asked, api::status> chaos_asked_by(const inspector_state& s, std::s
     return out;
   }
   std::string node(net::http::first(query, "node"));
-  if (node.empty()) return failure(api::bad_request("a fault is that of a node: say which by ?node="));
+  if (node.empty()) return failure(api::bad_request("a fault applies to one node: select it with ?node="));
   out.of_a_node = true;
   out.question["order"] = "begin";
   for (auto [text, field] : {std::pair("fault", "fault"), {"actor", "actor"}})

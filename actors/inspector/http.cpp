@@ -155,8 +155,9 @@ void inspector_state::serve_visitor(const apiserver::http_exchange_ptr& x, const
   api::status s;
   s.code = 403;
   s.reason = "Forbidden";
-  s.message = fmt::format("forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate speaks for that "
-                          "node alone", who.name, node);
+  s.message = fmt::format(
+      "forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate is valid for that node only", who.name,
+      node);
   refuse(*x, s);
 }
 
@@ -172,7 +173,7 @@ void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserv
   if (!q) return refuse(*x, q.error());
   if (r.method != (q->changes ? "POST" : "GET")) return refuse(*x, apiserver::wrong_method());
   if (q->of_a_node && node.empty())
-    return refuse(*x, api::bad_request("ids of actors are those of a node: say which by ?node="));
+    return refuse(*x, api::bad_request("actor IDs are unique only within a node: select one with ?node="));
   if (q->changes) q->question["by"] = who.name;
   gather(q->question, node, [=, this, one = q->of_a_node, changes = q->changes, reason = q->reason](json::array all) {
     if (!node.empty() && all.empty())

@@ -69,7 +69,7 @@ void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
   auto gaps = i->notes.take_gaps();
   if (gaps.empty()) return i->way ? tell_way(i) : tell_reasons(*i);
   if (!api)
-    return refuse(*i->x, api::service_unavailable("there is no API server in this process: ask a control-plane node"));
+    return refuse(*i->x, api::service_unavailable("there is no API server in this process: use a control-plane node"));
   i->missing = gaps.reads.size() + (gaps.actors ? 1 : 0);
   auto arrived = [=, this] {
     if (--i->missing == 0) go_on(i);

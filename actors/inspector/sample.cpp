@@ -113,7 +113,7 @@ void inspector_state::answer(const json::object& question, on_answer then) {
   if (what == "restart") return restart_actor(id, by, then);
   if (what == "chaos") return order_chaos(question, then);
   if (what == "logLevel") return set_log_level(std::string(api::string_at(question, {"level"})), by, then);
-  base["error"] = "this version does not know the question \"" + std::string(what) + "\"";
+  base["error"] = "this version does not support the query \"" + std::string(what) + "\"";
   then(std::move(base));
 }
 

@@ -49,7 +49,7 @@ json::array describe(const std::vector<link::link_view>& all) {
 }
 
 json::object failed(const caf::error& e) {
-  if (e == caf::sec::unexpected_message) return {{"stateError", "actors of this kind do not tell their state"}};
+  if (e == caf::sec::unexpected_message) return {{"stateError", "actors of this kind do not report their state"}};
   return {{"stateError", e == caf::sec::request_timeout ? "it does not answer" : text_of(e)}};
 }
 
@@ -73,7 +73,7 @@ void ask_state(inspector_state::self_pointer self, const caf::actor& target, con
                caf::timespan timeout, on_answer next) {
   auto then = redacted(std::move(next));
   auto refused = [=](caf::error& e) { then(failed(e)); };
-  if (target == self) return then({{"stateError", "this is who answers"}});
+  if (target == self) return then({{"stateError", "this actor is handling the request"}});
   if (kind == "store") {
     self->request(target, timeout, status_atom::value)
       .then(
@@ -92,7 +92,7 @@ void ask_state(inspector_state::self_pointer self, const caf::actor& target, con
         [=](const std::string& text) {
           boost::system::error_code error;
           auto state = json::parse(text, error);
-          if (error) return then({{"stateError", "what it tells is not JSON"}});
+          if (error) return then({{"stateError", "its state is not valid JSON"}});
           then({{"state", std::move(state)}});
         },
         refused);

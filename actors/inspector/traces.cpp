@@ -181,12 +181,13 @@ void inspector_state::drain_actor(std::uint64_t id, bool end, const std::string&
   if (!found) return refuse(fmt::format("actor {} has ended", id));
   if (found->begun) {
     spdlog::warn("inspector: drain actor={} by=\"{}\"", id, by);
-    out["done"] = fmt::format("messages are taken out of the mailbox of actor {}", id);
+    out["done"] = fmt::format("removing messages from the mailbox of actor {}", id);
   }
   if (found->over) {
     spdlog::warn("inspector: drained actor={} messages={} refused={}", id, found->all, found->refused);
-    out["done"] = fmt::format("{} messages were taken out of the mailbox of actor {}; the senders of {} requests were "
-                              "told so", found->all, id, found->refused);
+    out["done"] =
+        fmt::format("{} messages were removed from the mailbox of actor {}; the senders of {} requests were notified",
+                    found->all, id, found->refused);
   }
   tell_messages(found->messages, out);
   for (auto& m : out["messages"].get_array()) m.get_object().erase("handledNs");

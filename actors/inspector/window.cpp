@@ -81,8 +81,8 @@ void window::ask(net::http::request r, net::http::responder to) const {
   if (may == visitor::refused) {
     spdlog::warn("inspector: visitor_refused user=\"{}\" address={}", shown.common_name, r.peer->address);
     return refuse(to, 403, "Forbidden",
-                  fmt::format("forbidden: User \"{}\" cannot ask node \"{}\" directly: this is for its own certificate "
-                              "and for those of system:masters",
+                  fmt::format("forbidden: User \"{}\" cannot ask node \"{}\" directly: this requires the node's own "
+                              "certificate or one of system:masters",
                               shown.common_name, host_.name));
   }
   inspector_actor target;
@@ -90,7 +90,7 @@ void window::ask(net::http::request r, net::http::responder to) const {
     std::lock_guard guard(mutex_);
     target = inspector_;
   }
-  if (!target) return refuse(to, 503, "ServiceUnavailable", "the inspector of this node is not there; try again");
+  if (!target) return refuse(to, 503, "ServiceUnavailable", "the inspector of this node is unavailable; try again");
   apiserver::user who{shown.common_name, {}, shown.organizations, {}};
   auto x = std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)});
   caf::anon_send(target, http_atom::value, apiserver::http_exchange_ptr(std::move(x)), std::move(who),

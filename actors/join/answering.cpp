@@ -11,9 +11,12 @@ using verdict = policies::joining::query_limit::verdict;
 
 const char* reason_of(discovery::fault f) {
   switch (f) {
-  case discovery::fault::forged: return "it was made with another secret";
-  case discovery::fault::other_version: return "it is of another version";
-  default: return "it has no sense";
+  case discovery::fault::forged:
+    return "it was signed with another secret";
+  case discovery::fault::other_version:
+    return "it has another protocol version";
+  default:
+    return "it is malformed";
   }
 }
 

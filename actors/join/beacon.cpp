@@ -64,7 +64,7 @@ void beacon_state::make_token(const registry& all) {
   }
   auto token = new_token(config.token_id, config.token_secret, random);
   token.created = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
-  token.description = "made for 'troupe node --discover'";
+  token.description = "created for 'troupe node --discover'";
   store::mvcc::txn_request txn;
   replace(txn, policies::joining::token_record_key(token.id), 0, policies::joining::encode(token));
   auto of = ++attempt;

@@ -73,7 +73,7 @@ std::string problem_of(const caf::error& e) {
 } // namespace
 
 void registrar_state::check_store(const job_ptr& j, const registry& all) {
-  if (!shards) return j->done(refusal(api::service_unavailable("the map of shards is not known yet")));
+  if (!shards) return j->done(refusal(api::service_unavailable("the shard map is not loaded yet")));
   std::map<std::uint64_t, std::string> names;
   for (auto& n : all.nodes) names[n.value.id] = n.value.name;
   self->request(shards, config.timeout, status_atom::value)

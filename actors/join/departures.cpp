@@ -127,10 +127,10 @@ void registrar_state::keep_node(const job_ptr& j, const node_entry& node, const 
   why.reason = "Conflict";
   why.message = verdict.why;
   if (verdict.what == joining::departure::verdict::wait)
-    why = api::service_unavailable(fmt::format("{0} was not taken out, because others could not take over what it "
-                                               "does: {1}. 'troupe store members' shows who is "
-                                               "missing; say 'troupe node remove {0}' again when that is repaired",
-                                               record.name, verdict.why));
+    why = api::service_unavailable(
+        fmt::format("{0} was not removed, because the other nodes could not take over its role: {1}. 'troupe store "
+                    "members' shows the missing members; when they are back, run 'troupe node remove {0}' again",
+                    record.name, verdict.why));
   auto finish = [=] {
     spdlog::warn("registrar: node_stays id={} name={} why=\"{}\"", record.id, record.name, verdict.why);
     j->done(refusal(why));
@@ -152,10 +152,10 @@ void registrar_state::mark_removed(const job_ptr& j, const node_entry& node) {
     // The others cut their links to this process as soon as they know, maybe before the answer is here.
     j->done = [done = j->done, name = record.name](const answer& a) {
       done(a.code != 503 ? a
-                         : refusal(api::service_unavailable(fmt::format(
-                               "{} was being taken out when the others stopped to answer: 'troupe node list' on "
-                               "another control-plane node shows whether it is out",
-                               name))));
+                         : refusal(api::service_unavailable(
+                               fmt::format("the other nodes stopped responding while {} was being removed: run 'troupe "
+                                           "node list' on another control-plane node to see whether it was removed",
+                                           name))));
     };
   }
   commit(j, std::move(txn), [=, this] {

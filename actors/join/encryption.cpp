@@ -50,8 +50,8 @@ void registrar_state::ask_encryption(const job_ptr& j) {
   if (!config.cipher) return j->done(refusal(api::service_unavailable("this store has no keys to encrypt with")));
   const auto o = policies::documents::read_object(q.body);
   if (q.method == "GET" && q.path == "store/encryption") return change_encryption(j, {});
-  if (q.method != "POST") return j->done(refusal(api::bad_request("this takes POST with a JSON object")));
-  if (!o) return j->done(refusal(api::bad_request("this takes a JSON object: " + o.error())));
+  if (q.method != "POST") return j->done(refusal(api::bad_request("this endpoint requires a POST with a JSON object")));
+  if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
   if (q.path == "store/encryption/step") return renew_values(j, *o);
   if (q.path != "store/encryption") return j->done(refusal(api::unknown_resource()));
   auto wanted = std::string(api::string_at(*o, {"do"}));
@@ -89,10 +89,9 @@ void registrar_state::change_encryption(const job_ptr& j,
               auto next = change ? change(*map) : *map;
               if (next == *map) return same->done({200, json::serialize(describe(next))});
               if (next.encrypted && !others.empty())
-                return same->done(
-                    refusal(api::bad_request("these control-plane nodes run a version that knows no encryption, "
-                                             "upgrade them first: " +
-                                             others)));
+                return same->done(refusal(api::bad_request(
+                    "these control-plane nodes run a version without encryption support; upgrade them first: " +
+                    others)));
               mvcc::txn_request txn;
               replace(txn, std::string(cluster::shard_map_key), there ? found->kvs.front()->mod_revision : 0,
                       encode(next));

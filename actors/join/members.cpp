@@ -54,7 +54,7 @@ api::result<std::string> registrar_state::sign(const node_record& node, const ce
 void registrar_state::join(const job_ptr& j) {
   auto at = self->clock().now();
   if (!failures.may_try(j->what.address, at))
-    return j->done(refusal(api::too_many_requests("too many failed attempts to join; try again in some seconds", 5)));
+    return j->done(refusal(api::too_many_requests("too many failed attempts to join; try again in a few seconds", 5)));
   auto r = joining::decode_join_request(j->what.body);
   if (!r) return j->done(refusal(api::bad_request(r.error())));
   if (r->address.empty()) r->address = j->what.address;
@@ -128,8 +128,8 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
   // A node whose clock went wrong is told by TLS; one that is here already keeps its place.
   if (auto fit = joining::version_fit(r.program, config.program); fit != joining::fit::good)
     return j->done(refusal(api::bad_request(
-        fmt::format("troupe {} on this host does not fit the cluster, which runs {}: install that version", r.program,
-                    config.program))));
+        fmt::format("troupe {} on this host is incompatible with the cluster, which runs {}: install that version",
+                    r.program, config.program))));
   auto node = found->value;
   if (!r.address.empty()) node.address = r.address;
   if (r.link_port != 0) node.link_port = r.link_port;

@@ -54,10 +54,9 @@ void registrar_state::remove_objects(const std::string& node) {
   const answer good{200, json::serialize(json::object{{"name", node}, {"removed", true}})};
   auto incomplete = [=](const std::string& why) {
     spdlog::warn("registrar: objects_left name={} error=\"{}\"", node, why);
-    tell(refusal(api::service_unavailable(
-      fmt::format("the node {} is out of the cluster, but its API objects could not be deleted ({}): say 'troupe node "
-                  "remove {}' once more",
-                  node, why, node))));
+    tell(refusal(api::service_unavailable(fmt::format("the node {} was removed from the cluster, but its API objects "
+                                                      "could not be deleted ({}): run 'troupe node remove {}' again",
+                                                      node, why, node))));
   };
   auto j = std::make_shared<job>();
   j->done = [=](const answer& a) { incomplete(a.body); };

@@ -49,7 +49,8 @@ void registrar_state::ask(const question& q, std::function<void(answer)> done) {
   if (what == "ca" || what == "join" || what == "renew") return j->done(refusal(apiserver::wrong_method()));
   // Here come only those that found no inspector: the node is about to end, or has just begun.
   if (what == "inspect" || what == "chaos")
-    return j->done(refusal(api::service_unavailable("the inspector of this node is not there, ask again or another")));
+    return j->done(
+        refusal(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node")));
   if (what != "tokens" && what != "nodes" && what != "store") return j->done(refusal(api::unknown_resource()));
   if (!q.allowed) return j->done(refusal(q.allowed.error()));
   if (is("GET", "tokens", false)) return start(j, [this](auto& same, auto& all) { list_tokens(same, all); });
@@ -80,7 +81,7 @@ void registrar_state::start(const job_ptr& j, decision decide) {
 void registrar_state::load(const job_ptr& j) {
   if (!store) return j->done(refusal(api::service_unavailable("the store is not ready")));
   if (++j->attempts > attempts_max)
-    return j->done(refusal(api::service_unavailable("too many changes of the cluster at once; try again")));
+    return j->done(refusal(api::service_unavailable("too many concurrent changes to the cluster; try again")));
   auto range = registry_range();
   range.linearizable = !j->stale;
   self->request(store, config.timeout, list_atom::value, share(std::move(range)))

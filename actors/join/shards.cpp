@@ -69,8 +69,8 @@ void registrar_state::ask_shards(const job_ptr& j) {
   auto& q = j->what;
   if (q.method == "GET" && q.path == "store/shards") return show_shards(j);
   const auto o = policies::documents::read_object(q.body);
-  if (q.method != "POST") return j->done(refusal(api::bad_request("this takes POST with a JSON object")));
-  if (!o) return j->done(refusal(api::bad_request("this takes a JSON object: " + o.error())));
+  if (q.method != "POST") return j->done(refusal(api::bad_request("this endpoint requires a POST with a JSON object")));
+  if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
   auto founder = config.node_id;
   if (q.path == "store/shards")
     return change_shards(j, [=, in_memory = api::bool_at(*o, {"volatile"})](cluster::shard_map map) {
@@ -95,7 +95,7 @@ void registrar_state::ask_shards(const job_ptr& j) {
 
 void registrar_state::show_shards(const job_ptr& j) {
   start(j, [this](const job_ptr& same, const registry& all) {
-    if (!shards) return same->done(refusal(api::service_unavailable("the map of shards is not known yet")));
+    if (!shards) return same->done(refusal(api::service_unavailable("the shard map is not loaded yet")));
     self->request(shards, config.timeout, status_atom::value)
         .then([=](const shared<shards::shards_status>& s) { same->done({200, json::serialize(describe(*s, all))}); },
               [=](caf::error& e) { same->done(refusal(e)); });

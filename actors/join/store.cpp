@@ -80,7 +80,7 @@ void registrar_state::transfer_leadership(const job_ptr& j, const registry& all)
   store::leadership_transfer wanted;
   if (!j->what.body.empty()) {
     const auto o = policies::documents::read_object(j->what.body);
-    if (!o) return j->done(refusal(api::bad_request("this takes a JSON object: " + o.error())));
+    if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
     const std::string chosen(api::string_at(*o, {"name"}));
     for (auto& n : all.nodes)
       if (!n.value.removed && n.value.name == chosen) wanted.to = n.value.id;
@@ -95,7 +95,7 @@ void registrar_state::transfer_leadership(const job_ptr& j, const registry& all)
 /// `{"voters": n}`. The autopilot of each shard's leader carries it out.
 void registrar_state::want_voters(const job_ptr& j, const registry& all) {
   const auto o = policies::documents::read_object(j->what.body);
-  if (!o) return j->done(refusal(api::bad_request("this takes a JSON object: " + o.error())));
+  if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
   auto text = std::to_string(api::int_at(*o, {"voters"}, 0));
   auto wanted = cluster::parse_wanted_voters(text);
   if (!wanted) return j->done(refusal(api::bad_request("\"voters\" is 1, 3 or 5")));

@@ -24,7 +24,7 @@ namespace {
 /// A volume is one directory below `home`, never another place.
 std::string place_of(const std::string& home, std::string_view volume) {
   if (volume.empty() || volume.starts_with('.') || volume.find('/') != volume.npos)
-    throw std::runtime_error(fmt::format("\"{}\" is no name of a volume", volume));
+    throw std::runtime_error(fmt::format("\"{}\" is not a valid volume name", volume));
   return fmt::format("{}/{}", home, volume);
 }
 

@@ -105,7 +105,8 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   else if (peer->id == config.self.id) wrong = "it has this node's own id";
   else if (record && record->removed) wrong = "it was removed from the cluster";
   else if (dialed != 0 && peer->id != dialed) wrong = "another node answers at that address";
-  else if (dialed == 0 && !policies::cluster::dials(*peer, config.self)) wrong = "it is not for it to open this link";
+  else if (dialed == 0 && !policies::cluster::dials(*peer, config.self))
+    wrong = "the peer is not the side that opens this link";
   if (!wrong.empty()) {
     spdlog::warn("link: refused peer={} address={} why=\"{}\"", subject.common_name, c->address(), wrong);
     c->close();
@@ -113,7 +114,7 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
     return;
   }
   // A process that started anew is faster than the news of its end.
-  if (auto* old = link_to(peer->id)) drop(old->number, "a new link took its place");
+  if (auto* old = link_to(peer->id)) drop(old->number, "a new link replaced it");
   auto number = ++last;
   auto& l = links[number];
   l.number = number;

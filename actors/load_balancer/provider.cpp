@@ -66,7 +66,7 @@ api::json::object provider_state::answer(std::string_view operation, const std::
   namespace known = policies::cloud::operation;
   api::json::error_code wrong;
   const auto request = api::json::parse(document, wrong);
-  if (wrong || !request.is_object()) return {{"error", "the request is no JSON object"}, {"final", true}};
+  if (wrong || !request.is_object()) return {{"error", "the request is not a JSON object"}, {"final", true}};
   if (operation == known::describe)
     return {{"name", policies::cloud::builtin_provider},
             {"loadBalancers", true},

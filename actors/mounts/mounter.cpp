@@ -103,7 +103,7 @@ void mounter_state::mount_share(const job_ptr& j) {
   auto& volume = *j->use->what.volume;
   auto command = volumes::share_command(volume, j->use->what.read_only, j->at);
   if (!is_mounted(j->at)) {
-    auto more = programs->has("mount.nfs") ? "" : "\nThe host has no program mount.nfs; Debian has it in nfs-common.";
+    auto more = programs->has("mount.nfs") ? "" : "\nThe host has no mount.nfs command. On Debian, install nfs-common.";
     return mount(j, command, more);
   }
   // Whoever touches files of a server that is gone waits for ever: a program of its own tries it first.

@@ -156,7 +156,7 @@ tl::expected<kernel_report, std::string> reconcile(const policy::cluster_view& c
   auto opened = net::nftables::open_firewall(
     cluster.instance, {to_text(cluster.cluster), to_text(cluster.services), cluster.api_port}, filters);
   if (!opened) {
-    out.errors.push_back("have packets of pods accepted: " + opened.error());
+    out.errors.push_back("accept pod traffic in the firewall: " + opened.error());
   } else {
     out.steps += opened->changed;
     for (auto& why : opened->closed) out.host.push_back({"FirewallClosed", std::move(why)});

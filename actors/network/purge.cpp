@@ -11,7 +11,7 @@ std::vector<std::string> purge(const std::string& instance) {
     if (auto done = carry_out(step, instance); !done) left.push_back("route to another node: " + done.error());
   net::nftables::firewall_memory nothing;
   if (auto done = net::nftables::open_firewall(instance, {}, nothing); !done)
-    left.push_back("packet filter rules that accept pods: " + done.error());
+    left.push_back("firewall rules that accept pod traffic: " + done.error());
   return left;
 }
 

@@ -27,7 +27,7 @@ bool has_cluster_dns_server(policies::services::ipv4 address) {
 
 std::vector<std::string> purge(const std::string& instance, const std::string& dns_address) {
   std::vector<std::string> left;
-  if (auto done = net::nftables::purge(instance); !done) left.push_back("packet filter table: " + done.error());
+  if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error());
   if (auto address = policies::services::parse_ipv4(dns_address); address && !has_cluster_dns_server(*address))
     if (auto done = net::dns::remove_loopback_address(*address); !done)
       left.push_back("loopback address: " + done.error());

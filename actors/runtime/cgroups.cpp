@@ -96,8 +96,7 @@ cgroups::outcome cgroups::open_top() const {
   auto done = open();
   // The top of the whole machine may have processes and groups with limits, and does not have this file.
   if (done || !files::exists(mount_ + "/cgroup.events")) return done;
-  if (::mkdir((mount_ + "/init").c_str(), 0755) != 0 && errno != EEXIST)
-    return files::failure("make control group /init");
+  if (::mkdir((mount_ + "/init").c_str(), 0755) != 0 && errno != EEXIST) return files::failure("create cgroup /init");
   // Some may start others meanwhile.
   constexpr int tries = 10;
   for (int i = 0; i < tries && !done; ++i) {
@@ -120,7 +119,7 @@ cgroups::outcome cgroups::make(const std::string& path, const oci::resources& li
           (void)files::put(base + path.substr(0, slash) + "/cgroup.subtree_control", c);
       }
       const auto directory = base + path.substr(0, at);
-      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return files::failure("make control group " + path);
+      if (::mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST) return files::failure("create cgroup " + path);
       // runc walks this path as the root user of a pod's user namespace, and the node's umask would keep it out.
       (void)net::owned::directory(directory).set_mode(0755);
     }

@@ -46,7 +46,7 @@ tl::expected<std::uint32_t, std::string> read_answer(int n) {
   }
   boost::system::error_code ec;
   auto doc = api::json::parse(text.substr(0, text.find('\n')), ec);
-  if (ec) return tl::unexpected(std::string("conmon ended without an answer"));
+  if (ec) return tl::unexpected(std::string("conmon exited without a response"));
   auto pid = api::int_at(doc, {"data"}, api::int_at(doc, {"pid"}, -1));
   if (pid > 0) return static_cast<std::uint32_t>(pid);
   return tl::unexpected("OCI runtime create failed: " +

@@ -42,8 +42,9 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
   limits_.oom_groups = cgroups_.has_oom_groups();
   limits_.huge_pages = cgroups_.limits_huge_pages();
   if (auto done = cgroups_.open_top(); !done)
-    spdlog::error("runtime: control_groups_closed why=\"{}\" hint=\"a container that is to run pods needs "
-                  "/sys/fs/cgroup writable and a control group namespace of its own\"", done.error());
+    spdlog::error("runtime: control_groups_closed why=\"{}\" hint=\"to run pods inside a container, give it a writable "
+                  "/sys/fs/cgroup and its own cgroup namespace\"",
+                  done.error());
   // Configurations of containers lie there, with what their environment has from Secrets.
   for (auto& path :
        {where_.run, where_.sandboxes(), where_.containers(), where_.exits(), where_.layers()})

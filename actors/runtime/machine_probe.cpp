@@ -63,15 +63,17 @@ std::vector<condition> probe_machine(const embedded_config& config) {
     out.push_back({"BadSubnet", subnet.error(), true});
   bool v2 = cgroups().version() == policies::oci::cgroup_version::v2;
   if (!v2 && !files::exists("/sys/fs/cgroup/memory"))
-    out.push_back({"NoCgroups", "no control groups are mounted at /sys/fs/cgroup", true});
+    out.push_back({"NoCgroups", "no cgroups are mounted at /sys/fs/cgroup", true});
   // The nearest directory that exists: the data directory itself may be still to be made.
   auto path = config.data_dir;
   while (path.size() > 1 && !files::exists(path)) path.erase(std::max<std::size_t>(path.rfind('/'), 1));
   struct statfs s {};
   if (::statfs(path.c_str(), &s) == 0 && s.f_type == OVERLAYFS_SUPER_MAGIC)
     out.push_back({"OverlayOnOverlay",
-                   fmt::format("{} lies on an overlay file system, where containers cannot have their writable layers: "
-                               "choose another --data-dir", config.data_dir), true});
+                   fmt::format("{} is on an overlay file system, which cannot hold the writable layers of containers: "
+                               "choose another --data-dir",
+                               config.data_dir),
+                   true});
   return out;
 }
 

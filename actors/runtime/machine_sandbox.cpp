@@ -186,8 +186,7 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
       return tl::unexpected(fmt::format(
           "failed to setup network for sandbox \"{}\": host port {}: SCTP is not supported", s.status.id, p.host_port));
   if (config.first_user != 0 && config.share_processes)
-    return tl::unexpected(
-        std::string("a pod with users of its own cannot share its processes between containers here"));
+    return tl::unexpected(std::string("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime"));
   auto make = [&]() -> outcome {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
     // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a range

@@ -32,7 +32,7 @@ tl::expected<fd, std::string> mapped_copy(const std::string& path, const std::st
   if (alone) wanted.propagation = MS_PRIVATE;
   if (read_only) wanted.attr_clr = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC;
   if (::mount_setattr(tree.number(), "", AT_EMPTY_PATH | AT_RECURSIVE, &wanted, sizeof wanted) != 0)
-    return files::failure(fmt::format("the file system of {} cannot be given to other users", path));
+    return files::failure(fmt::format("the file system of {} does not support ID-mapped mounts", path));
   return tree;
 }
 

@@ -153,13 +153,14 @@ void shards_state::ask_confirmation() {
     return;
   }
   self->request(shard_0, config.timeout, list_atom::value, share(map_range()))
-    .then(
-      [=, this](const shared<store::mvcc::range_response>& found) {
-        if (!take(*found)) return fail_all("the map of shards can't be read");
-        for (auto& p : std::exchange(asking, {})) p.deliver(map, found->header_revision);
-        if (!waiting.empty()) ask_confirmation();
-      },
-      [=](caf::error& e) { fail_all(text_of(e)); });
+      .then(
+          [=, this](const shared<store::mvcc::range_response>& found) {
+            if (!take(*found)) return fail_all("the shard map cannot be read");
+            for (auto& p : std::exchange(asking, {}))
+              p.deliver(map, found->header_revision);
+            if (!waiting.empty()) ask_confirmation();
+          },
+          [=](caf::error& e) { fail_all(text_of(e)); });
 }
 
 } // namespace troupe::actors::shards

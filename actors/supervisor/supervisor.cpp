@@ -58,7 +58,7 @@ void supervisor_state::start(std::size_t index) {
   } catch (const std::exception& e) {
     return failed(index, supervision::exit_kind::failure, e.what());
   }
-  if (!c.handle) return failed(index, supervision::exit_kind::failure, "what it needs is not there yet");
+  if (!c.handle) return failed(index, supervision::exit_kind::failure, "its dependencies are not available yet");
   note_child(self->id(), c.spec.name, c.handle.id(), c.last_error);
   self->monitor(c.handle);
 }

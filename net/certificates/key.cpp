@@ -29,13 +29,13 @@ result<key> key::adopt(evp_pkey_st* raw, bool is_private) {
 
 result<key> key::make_ec() {
   auto* raw = EVP_EC_gen("P-256");
-  if (raw == nullptr) return crypto_failure("make an ECDSA key");
+  if (raw == nullptr) return crypto_failure("generate an ECDSA key");
   return adopt(raw, true);
 }
 
 result<key> key::make_rsa() {
   auto* raw = EVP_RSA_gen(2048);
-  if (raw == nullptr) return crypto_failure("make an RSA key");
+  if (raw == nullptr) return crypto_failure("generate an RSA key");
   return adopt(raw, true);
 }
 

@@ -38,7 +38,7 @@ std::string_view trimmed(std::string_view text) {
 
 tl::unexpected<std::string> unusable(std::string_view what) {
   return tl::make_unexpected(fmt::format(
-    "{}; make one with 'troupe token discovery-secret' and give the same to the cluster and to this host", what));
+      "{}; create one with 'troupe token discovery-secret' and give it to both the cluster and this host", what));
 }
 
 /// Ends the process if OpenSSL has no memory or no SHA-256: no key is better than a wrong one.
@@ -77,13 +77,13 @@ std::string make_secret(const certificates::random_source& random) {
 tl::expected<keys, std::string> parse_secret(std::string_view text) {
   text = trimmed(text);
   if (text.size() > text_max || !text.starts_with(mark))
-    return unusable("this is no discovery secret, which begins with \"troupelan1.\" and has 256 random bits");
+    return unusable("this is not a discovery secret, which starts with \"troupelan1.\" and has 256 random bits");
   auto bytes = certificates::base64url_decode(text.substr(mark.size()));
   if (!bytes || bytes->size() < secret_bytes + sum_bytes)
     return unusable("the discovery secret is too short or damaged: a part of it is missing");
   auto secret = bytes->substr(0, secret_bytes);
   if (bytes->size() != secret_bytes + sum_bytes || bytes->substr(secret_bytes) != sum_of(secret))
-    return unusable("the discovery secret is damaged: its checksum does not fit");
+    return unusable("the discovery secret is damaged: its checksum does not match");
   if (std::set<char>(secret.begin(), secret.end()).size() < distinct_min)
     return unusable("the discovery secret is too weak: it is not random");
   return keys{derived(secret, "query", 32), derived(secret, "answer", 32), hexadecimal(derived(secret, "token id", 8)),

@@ -204,11 +204,13 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
   if (!done && done.error().find("Address already in use") != std::string::npos) {
     for (auto& each : table.frontends)
       if (done.error().find(fmt::format(":{}]", each.first)) != std::string::npos)
-        return failed("PortInUse", fmt::format("node port {} of a Gateway is taken by another program", each.first));
+        return failed("PortInUse", fmt::format("node port {} of a Gateway is in use by another process", each.first));
     bool https = done.error().find(fmt::format(":{}]", how_.https_port)) != std::string::npos;
-    return failed("PortInUse", fmt::format("port {} is taken by another program; end that, or choose another port with "
-                                           "--ingress-{}-port",
-                                           https ? how_.https_port : how_.http_port, https ? "https" : "http"));
+    return failed(
+        "PortInUse",
+        fmt::format(
+            "port {} is in use by another process; stop that process, or choose another port with --ingress-{}-port",
+            https ? how_.https_port : how_.http_port, https ? "https" : "http"));
   }
   if (!done) return failed("ProxyFailed", "HAProxy does not start: " + done.error());
   for (auto& [digest, judged] : verdicts_)

@@ -41,7 +41,7 @@ tl::expected<std::unique_ptr<endpoint>, std::string> endpoint::start(endpoint_co
   std::unique_ptr<endpoint> out(new endpoint(std::move(config), std::move(*context), std::move(accepted)));
   error_code error;
   auto where = asio::ip::make_address(out->config_.address, error);
-  if (error) return tl::make_unexpected(fmt::format("{} is no IP address", out->config_.address));
+  if (error) return tl::make_unexpected(fmt::format("{} is not an IP address", out->config_.address));
   tcp::endpoint at(where, out->config_.port);
   auto& a = out->acceptor_;
   a.open(at.protocol(), error);
@@ -129,7 +129,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
   asio::post(io_, [this, address, port, done = std::move(done)]() mutable {
     error_code error;
     auto where = asio::ip::make_address(address, error);
-    if (error) return done(tl::make_unexpected(fmt::format("{} is no IP address", address)));
+    if (error) return done(tl::make_unexpected(fmt::format("{} is not an IP address", address)));
     auto a = std::make_shared<attempt>(io_, std::move(done));
     a->timer.expires_after(config_.connect_limit);
     a->timer.async_wait([a](error_code e) {

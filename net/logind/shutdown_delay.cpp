@@ -70,7 +70,7 @@ tl::expected<void, std::string> raise_limit(sd_bus* bus, const shutdown_delay::o
   auto code = sd_bus_call_method(bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1",
                                  "org.freedesktop.systemd1.Manager", "KillUnit", error.get(), nullptr, "ssi",
                                  "systemd-logind.service", "all", SIGHUP);
-  if (code < 0) return tl::unexpected("systemd-logind cannot be told to read its settings: " + error.text(code));
+  if (code < 0) return tl::unexpected("cannot reload the configuration of systemd-logind: " + error.text(code));
   for (auto end = std::chrono::steady_clock::now() + reload_patience; limit_of(bus) < o.wanted;) {
     if (std::chrono::steady_clock::now() > end)
       return tl::unexpected(
@@ -87,11 +87,11 @@ tl::expected<int, std::string> inhibit(sd_bus* bus) {
   reply_error error;
   sd_bus_message* raw = nullptr;
   auto code = sd_bus_call_method(bus, service, path, manager, "Inhibit", error.get(), &raw, "ssss", "shutdown",
-                                 "troupe", "Pods need time to end", "delay");
+                                 "troupe", "Pods need time to terminate", "delay");
   message_ptr reply(raw);
   int fd = -1;
   if (code >= 0) code = sd_bus_message_read(reply.get(), "h", &fd);
-  if (code < 0) return tl::unexpected("systemd-logind does not let a shutdown wait: " + error.text(code));
+  if (code < 0) return tl::unexpected("systemd-logind does not allow delaying the shutdown: " + error.text(code));
   fd = fcntl(fd, F_DUPFD_CLOEXEC, 3); // The message's own is closed with it.
   if (fd < 0) return tl::unexpected(std::string(std::strerror(errno)));
   return fd;

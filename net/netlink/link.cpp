@@ -123,7 +123,7 @@ outcome make_vxlan(const std::string& name, const vxlan& kind, const hardware_ad
   if (kind.local != 0) mnl_attr_put_u32(m.header, IFLA_VXLAN_LOCAL, htonl(kind.local));
   mnl_attr_nest_end(m.header, data);
   mnl_attr_nest_end(m.header, nest);
-  if (auto error = exchange(m.header)) return failure("make VXLAN device " + name, error);
+  if (auto error = exchange(m.header)) return failure("create VXLAN device " + name, error);
   return {};
 }
 

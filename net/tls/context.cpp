@@ -37,7 +37,7 @@ step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_vi
   const key_ptr key(PEM_read_bio_PrivateKey(memory(key_pem).get(), nullptr, nullptr, nullptr));
   if (!key) return failure(fmt::format("cannot read the private key: {}", take_error()));
   if (SSL_CTX_use_PrivateKey(ctx, key.get()) != 1 || SSL_CTX_check_private_key(ctx) != 1)
-    return failure(fmt::format("the private key does not fit the certificate: {}", take_error()));
+    return failure(fmt::format("the private key does not match the certificate: {}", take_error()));
   return {};
 }
 

@@ -36,7 +36,7 @@ tl::expected<std::uint32_t, std::string> read_share(std::string_view text) {
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
   const bool right = error == std::errc{} && std::string_view(end, text.data() + text.size()) == "%";
   if (right && n >= 1 && n <= 100) return n;
-  return tl::make_unexpected(fmt::format("\"{}\" is not a share from 1% to 100%", text));
+  return tl::make_unexpected(fmt::format("\"{}\" is not a percentage from 1% to 100%", text));
 }
 
 std::string duration_text(std::uint64_t ms) {

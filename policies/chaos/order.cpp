@@ -30,7 +30,7 @@ std::string wrong_amount(const order& o) {
   if (o.what == fault_kind::skew && (o.amount_ms == 0 || o.amount_ms < -skew_ms_max || o.amount_ms > skew_ms_max))
     return fmt::format("skew needs an error of at most {} ms, forwards or back", skew_ms_max);
   if (o.what == fault_kind::loss && (o.amount_ms < 1 || o.amount_ms > 100))
-    return "loss needs a share from 1% to 100%";
+    return "loss needs a percentage from 1% to 100%";
   return {};
 }
 
@@ -53,8 +53,8 @@ bool of_ways(fault_kind k) noexcept {
 tl::expected<order, std::string> read_order(const json::object& document) {
   auto name = api::string_at(document, {"fault"});
   auto kind = read_fault_kind(name);
-  if (!kind) return failure(fmt::format("\"{}\" is no kind of fault", name));
-  if (!possible(*kind)) return failure(fmt::format("a node can't do {} to itself", name));
+  if (!kind) return failure(fmt::format("\"{}\" is not a known fault", name));
+  if (!possible(*kind)) return failure(fmt::format("a node cannot inject {} into itself", name));
   order out{.what = *kind};
   auto duration = api::int_at(document, {"forMs"});
   if (!at_once(*kind) && (duration < 1 || static_cast<std::uint64_t>(duration) > order_ms_max))

@@ -109,7 +109,7 @@ std::uint64_t node_of(std::string_view name, const shape& nodes) {
 reader::field node_field(reader& r, std::uint64_t& to, const shape& nodes) {
   return [&](const std::string& path, const json::value& v) {
     to = v.is_string() ? node_of(v.get_string(), nodes) : 0;
-    if (to == 0) r.fail(path, "is no node of the cluster: they are master1 and so on, then worker<n>");
+    if (to == 0) r.fail(path, "is not a node of the cluster: nodes are named master<n> and worker<n>");
   };
 }
 
@@ -144,7 +144,7 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
                if (kind)
                  f.what = *kind;
                else
-                 r.fail(at, "is no kind of fault",
+                 r.fail(at, "is not a known fault",
                         documents::advice_for(name.is_string() ? std::string_view(name.get_string()) : "",
                                               kinds_of_faults()));
              }}});
@@ -153,11 +153,10 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
   bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
   bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way;
   if (!everywhere && f.node == 0) r.fail(path, "has a fault without a node");
-  if (of_disk(f.what) && f.node > out.cluster.control_plane)
-    r.fail(path, "has a fault of a disk on a node without a store");
+  if (of_disk(f.what) && f.node > out.cluster.control_plane) r.fail(path, "has a disk fault on a node without a store");
   if (f.what == fault_kind::slow_actor && f.actor.empty()) r.fail(path, "has a slow actor without the actor's name");
-  if (f.what == fault_kind::loss && f.percent == 0) r.fail(path, "has a loss without a share such as 20%");
-  if (f.what != fault_kind::loss && f.percent > 0) r.fail(path, "has a share of something that is no loss");
+  if (f.what == fault_kind::loss && f.percent == 0) r.fail(path, "has a loss without a percentage such as 20%");
+  if (f.what != fault_kind::loss && f.percent > 0) r.fail(path, "has a percentage on a fault that is not a loss");
   if (pair && f.other == 0) r.fail(path, "has a fault between two nodes without the other one");
   if (f.what == fault_kind::split && f.side.empty()) r.fail(path, "has a split without a side");
   out.schedule.push_back(std::move(f));
@@ -180,12 +179,12 @@ void read_random(reader& r, const std::string& path, const json::value& v, fault
                for (auto& m : kinds.get_object()) {
                  auto kind = read_fault_kind(m.key());
                  if (!kind)
-                   return r.fail(at + "." + std::string(m.key()), "is no kind of fault",
+                   return r.fail(at + "." + std::string(m.key()), "is not a known fault",
                                  documents::advice_for(m.key(), kinds_of_faults()));
                  r.number(out.weights[*kind], 1)(at + "." + std::string(m.key()), m.value());
                }
              }}});
-  if (out.for_max_ms < out.for_min_ms) r.fail(path, "has faults whose longest time is shorter than their shortest");
+  if (out.for_max_ms < out.for_min_ms) r.fail(path, "has faults whose maximum duration is less than their minimum");
 }
 
 void read_workload(reader& r, const std::string& path, const json::value& v, workload& out) {

@@ -33,7 +33,7 @@ answer read_answer(std::string_view operation_name, std::string_view text) {
   json::error_code wrong;
   auto parsed = json::parse(text, wrong);
   if (wrong || !parsed.is_object()) {
-    out.error = "the provider's answer is no JSON object";
+    out.error = "the provider's response is not a JSON object";
     return out;
   }
   out.body = std::move(parsed.get_object());
@@ -46,7 +46,7 @@ answer read_answer(std::string_view operation_name, std::string_view text) {
     out.retry_after = seconds_at(out.body, "retryAfterSeconds", 600);
     out.final = api::bool_at(out.body, {"final"});
   } else if (auto lacking = missing_member(operation_name, out.body); !lacking.empty()) {
-    out.error = fmt::format("the provider's answer to {} has no \"{}\"", operation_name, lacking);
+    out.error = fmt::format("the provider's response to {} has no \"{}\"", operation_name, lacking);
   }
   return out;
 }

@@ -16,11 +16,11 @@ std::string advise(const quorum& q, const std::string& own) {
   const bool one = q.away.size() == 1;
   auto there = fmt::format("{} of {} voters can be reached, {} must be", q.present, q.voters, q.needed);
   if (q.lost())
-    return fmt::format("{}: nothing can be written until {} is back. Start troupe there. Only if {} lost for good: "
-                       "'troupe down' on {} and then 'troupe store recover', which makes it the only voter",
+    return fmt::format("{}: nothing can be written until {} is back. Start troupe there. Only if {} permanently lost: "
+                       "run 'troupe down' on {} and then 'troupe store recover', which makes it the only voter",
                        there, listed(q.away, " or "), one ? "it is" : "they are", own);
   auto more = q.present == q.needed ? ", so the store stops when one more is lost" : "";
-  return fmt::format("{}{}. Start troupe on {} again, or take {} out with 'troupe node remove {}'", there, more,
+  return fmt::format("{}{}. Start troupe on {} again, or remove {} with 'troupe node remove {}'", there, more,
                      listed(q.away, " and "), one ? "it" : "them", q.away.front().name);
 }
 

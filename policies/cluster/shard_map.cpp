@@ -28,8 +28,9 @@ bool goes_to_memory(const shard_map& map, std::string_view type) {
 std::string worth_of(std::string_view type) {
   if (type == events) return {};
   if (type == leases)
-    return "elections hang on leases: when a volatile shard loses them, two leaders may be at work for some seconds";
-  return fmt::format("a volatile shard may lose all that it has, and nobody makes {} again", type);
+    return "leader election depends on leases: if a volatile shard loses them, two leaders can be active for a few "
+           "seconds";
+  return fmt::format("a volatile shard can lose all of its data, and {} are not recreated automatically", type);
 }
 
 /// A shard other than 0 that has nothing, or has one of `welcome` only; 0 if there is none.
@@ -78,12 +79,13 @@ shard_map with_volatile_shard(shard_map map) {
 tl::expected<shard_map, std::string> with_move(shard_map map, const std::string& type, std::uint32_t to, loss how) {
   auto bad = [](std::string why) { return tl::make_unexpected(std::move(why)); };
   auto* target = map.find(to);
-  if (!target) return bad(fmt::format("there is no shard {}; 'troupe store shards add' makes one", to));
+  if (!target) return bad(fmt::format("there is no shard {}; create one with 'troupe store shards add'", to));
   if (type == "services")
-    return bad("services stay in shard 0: their addresses are handed out by transactions with another key there");
+    return bad(
+        "services must stay in shard 0: their IP addresses are allocated in transactions with another key there");
   if (auto* move = map.move_of(type)) {
     if (move->to == to) return map;
-    return bad(fmt::format("{} is on its way to shard {}; try again when it is there", type, move->to));
+    return bad(fmt::format("{} is being moved to shard {}; try again when the move has finished", type, move->to));
   }
   auto from = shard_of(map, type);
   if (from == to) return map;

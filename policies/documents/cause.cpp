@@ -32,7 +32,8 @@ std::optional<fault> control_character(std::string_view text) {
     const auto c = static_cast<unsigned char>(text[i]);
     if ((c >= 0x20 && c != 0x7f) || c == '\t' || c == '\n' || c == '\r') continue;
     return fault{fmt::format("the control character U+{:04X} is not allowed", c),
-                 c == 0 ? "the file is damaged, or no text" : "remove it, or write it as an escape in double quotes",
+                 c == 0 ? "the file is damaged, or is not a text file"
+                        : "remove it, or write it as an escape in double quotes",
                  place_in(text, i)};
   }
   return {};
@@ -60,7 +61,7 @@ std::optional<fault> visible_cause(std::string_view line, std::uint32_t number) 
     return fault{"this is the fence of a Markdown code block", "delete this line, and the one at the block's other end",
                  in_line(number, line, begin)};
   if (const auto tab = line.substr(0, begin).find('\t'); tab != line.npos)
-    return fault{"a tab indents this line", "YAML takes spaces only", in_line(number, line, tab)};
+    return fault{"a tab indents this line", "YAML allows only spaces for indentation", in_line(number, line, tab)};
   for (auto& each : schema::invisible_characters)
     if (const auto at = find_at_edge(line, each.utf8); at != line.npos)
       return fault{fmt::format("there is {}", each.name), "type a normal space, or nothing, in its place",
@@ -88,11 +89,11 @@ struct saying {
 constexpr saying sayings[] = {
     {"could not find expected ':'", "this line has no \"key: value\"", "put a colon and a space after the key", true},
     {"mapping values are not allowed in this context", "a colon and a space are not expected here",
-     "put the value in quotes, or indent the line as its neighbours"},
-    {"did not find expected key", "this does not go on with what is before it",
-     "indent the line as its neighbours, and close quotes and brackets"},
-    {"did not find expected '-' indicator", "this is no item of the list before it",
-     "begin it with \"- \", or indent it as its neighbours"},
+     "put the value in quotes, or indent the line like its neighbors"},
+    {"did not find expected key", "this does not continue the previous lines",
+     "indent the line like its neighbors, and close quotes and brackets"},
+    {"did not find expected '-' indicator", "this is not an item of the list above",
+     "begin it with \"- \", or indent it like its neighbors"},
     {"found character that cannot start any token", "no value begins with this character", "put the value in quotes"},
     {"found unexpected end of stream", "the quotation mark is never closed", "close it", true},
     {"did not find expected ',' or '}'", "the { is not closed, or a comma is missing", "check this part", true},
@@ -101,7 +102,8 @@ constexpr saying sayings[] = {
     {"did not find expected alphabetic or numeric character", "& and * begin names of anchors",
      "put a text that begins with them in quotes", true},
     {"found unknown escape character", "there is no such escape", R"(write \\ for a backslash, or use single quotes)"},
-    {"a second document begins here", "a second document begins here", "the file has one: remove the rest"},
+    {"a second document begins here", "a second document begins here",
+     "the file must contain only one document: remove the rest"},
     {"control characters are not allowed", "there is a control character", "remove it"}};
 
 std::string limit_text(const yaml_fault& found, const schema::decode_limits& limits) {

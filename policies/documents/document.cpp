@@ -105,7 +105,7 @@ tl::expected<api::json::object, std::string> read_object(std::string_view body) 
   if (!read) return tl::make_unexpected(read.error().text());
   if (read->value().is_null()) return {};
   if (auto* object = read->value().if_object()) return *object;
-  return tl::make_unexpected(read->wrong("", "this is no object", "write {\"name\": value}").text());
+  return tl::make_unexpected(read->wrong("", "this is not an object", "write {\"name\": value}").text());
 }
 
 } // namespace troupe::policies::documents

@@ -59,7 +59,7 @@ tl::expected<std::string, fault> from_wide(std::string_view bytes, const wide& h
   out.reserve(bytes.size() / how.unit + 16);
   auto damaged = [&] {
     return tl::unexpected(
-        fault{fmt::format("here the text is no UTF-{}", how.unit * 8), save_as, place_in(out, out.size())});
+        fault{fmt::format("the text here is not valid UTF-{}", how.unit * 8), save_as, place_in(out, out.size())});
   };
   auto unit_at = [&](std::size_t at) {
     std::uint32_t c = 0;
@@ -102,8 +102,9 @@ tl::expected<std::string, fault> to_utf8(std::string_view bytes) {
   if (wide how; find_wide(bytes, how)) return from_wide(bytes, how);
   if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);
   if (const auto at = schema::find_invalid_utf8(bytes); at != bytes.npos)
-    return tl::unexpected(fault{fmt::format("the byte {:02x} is no UTF-8", static_cast<unsigned char>(bytes[at])),
-                                save_as, place_in(bytes, at)});
+    return tl::unexpected(
+        fault{fmt::format("the byte {:02x} is not valid UTF-8", static_cast<unsigned char>(bytes[at])), save_as,
+              place_in(bytes, at)});
   return std::string(bytes);
 }
 

@@ -141,7 +141,7 @@ json::object listener_status(const resolution& resolved, const resolved_gateway&
 
 objection why_not_served(const resolved_gateway& gateway, const json::array& addresses, const std::string& service) {
   if (gateway.refused) return {"Invalid", gateway.refused.message};
-  if (gateway.name_taken) return {"AddressNotAssigned", service + " belongs to somebody else"};
+  if (gateway.name_taken) return {"AddressNotAssigned", service + " is not owned by this Gateway"};
   if (addresses.empty()) return {"AddressNotAssigned", service + " has no address yet"};
   for (auto& wanted : list_at(gateway.object->spec(), {"addresses"})) {
     auto text = api::string_at(wanted, {"value"});
@@ -163,7 +163,7 @@ json::object gateway_status(const resolution& resolved, const resolved_gateway& 
   if (!gateway.refused && invalid != gateway.listeners.end())
     conditions.set("Accepted", true, "ListenersNotValid", "the listener " + in_quotes(invalid->name) + " is refused");
   else
-    conditions.set("Accepted", gateway.refused, wants_sets ? "ListenerSets are not supported, and are left out" : "");
+    conditions.set("Accepted", gateway.refused, wants_sets ? "ListenerSets are not supported and are ignored" : "");
   auto addresses = addresses_of(gateway, now);
   const auto service = "the Service " + in_quotes(service_key(object).name);
   const bool inside = !addresses.empty() &&

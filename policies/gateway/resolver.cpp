@@ -62,8 +62,8 @@ objection attach(const cluster_view& view, const resolved_route& route, std::siz
     attached.emplace_back(&listener, std::move(hosts));
   }
   if (!meant) return {"NoMatchingParent", "the Gateway has no listener of this name and port"};
-  if (!allowed) return {"NotAllowedByListeners", "no listener takes routes of this kind from this namespace"};
-  if (attached.empty()) return {"NoMatchingListenerHostname", "no listener is for one of the route's hostnames"};
+  if (!allowed) return {"NotAllowedByListeners", "no listener accepts routes of this kind from this namespace"};
+  if (attached.empty()) return {"NoMatchingListenerHostname", "no listener matches any of the route's hostnames"};
   if (host_count > hosts_left)
     return {"UnsupportedValue", "the route has more than " + std::to_string(route_combinations_max) +
                                     " combinations of listener, hostname, match and backend; split it"};

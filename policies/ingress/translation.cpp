@@ -167,7 +167,7 @@ void translator::add_certificates(const api::object& ingress) {
       if (!valid_host(ingress, host)) continue;
       if (out.table.tls_hosts.try_emplace(std::string(host), name).first->second != name) {
         complain(ingress, "CertificateConflict",
-                 fmt::format("secret \"{}\" is not used for {}, which has got another one before", secret_name,
+                 fmt::format("secret \"{}\" is not used for {}, which already has another certificate", secret_name,
                              host.empty() ? "other hosts" : host));
         continue;
       }

@@ -91,7 +91,7 @@ struct guide {
       add(api::string_at(c, {state, "terminated", "startedAt"}), name, "kubelet",
           fmt::format("container {} started", container));
       add(api::string_at(c, {state, "terminated", "finishedAt"}), name, "kubelet",
-          fmt::format("container {} ended with {}", container, api::int_at(c, {state, "terminated", "exitCode"})));
+          fmt::format("container {} exited with {}", container, api::int_at(c, {state, "terminated", "exitCode"})));
     }
   }
 

@@ -106,7 +106,8 @@ std::string text_of(const noted_step& s) {
     case stage::removed: return fmt::format("written: removed for {}", s.detail);
     case stage::committed: return fmt::format("committed as revision {}", s.revision);
     case stage::bound: return fmt::format("bound to {}, committed as revision {}", s.detail, s.revision);
-    case stage::told: return fmt::format("told of revision {}", s.revision);
+    case stage::told:
+      return fmt::format("notified of revision {}", s.revision);
     case stage::reconciled: return fmt::format("reconciled: {}", s.detail.empty() ? "nothing to do" : s.detail);
     case stage::scheduled: return fmt::format("scheduled to {}", s.detail);
     case stage::seen: return fmt::format("seen by its node {}", s.detail);

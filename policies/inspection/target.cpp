@@ -34,7 +34,8 @@ const schema::descriptor* find_type(std::string_view text) {
 tl::expected<target, std::string> find_target(std::string_view text) {
   auto slash = text.find('/');
   if (slash == std::string_view::npos || slash == 0 || slash + 1 == text.size())
-    return tl::make_unexpected(fmt::format("\"{}\" names no object: write it as in pod/web-1", text));
+    return tl::make_unexpected(
+        fmt::format("\"{}\" is not an object reference: use TYPE/NAME, such as pod/web-1", text));
   auto* type = find_type(text.substr(0, slash));
   if (!type)
     return tl::make_unexpected(fmt::format("the server doesn't have a resource type \"{}\"", text.substr(0, slash)));

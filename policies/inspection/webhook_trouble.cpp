@@ -36,13 +36,13 @@ bool runs_pods_of(const api::json::object& workload, const api::json::object& se
 reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook) {
   if (runs_pods_of(object, webhook.service))
     return {webhook.configuration, "WebhookBlocksItself",
-            fmt::format("the webhook {} must admit the pods that would answer for it; leave the namespace {} out with "
-                        "its namespaceSelector, or set its failurePolicy to Ignore until they run",
+            fmt::format("the webhook {} must admit its own pods; exclude the namespace {} with its namespaceSelector, "
+                        "or set its failurePolicy to Ignore until they run",
                         webhook.name, api::string_at(object, {"metadata", "namespace"}))};
-  const auto behind = webhook.service.empty()
-                          ? std::string()
-                          : fmt::format("; ask why of {} in the namespace {}", name_of(webhook.service),
-                                        api::string_at(webhook.service, {"metadata", "namespace"}));
+  const auto behind = webhook.service.empty() ? std::string()
+                                              : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
+                                                            name_of(webhook.service),
+                                                            api::string_at(webhook.service, {"metadata", "namespace"}));
   return {webhook.configuration, "WebhookFails", fmt::format("the webhook {} does not answer{}", webhook.name, behind)};
 }
 

@@ -87,10 +87,13 @@ void deletion(witness& w) {
     for (auto& f : *finalizers) {
       std::string name = f.is_string() ? std::string(f.get_string()) : json::serialize(f);
       if (name == "foregroundDeletion") {
-        for (auto& child : w.e.children) w.say("Dependent", fmt::format("{} has to go first", name_of(child)));
+        for (auto& child : w.e.children)
+          w.say("Dependent", fmt::format("{} must be deleted first", name_of(child)));
         continue;
       }
-      w.say("Finalizer", fmt::format("whoever put the finalizer {} there since {} has not taken it off", name, since));
+      w.say("Finalizer",
+            fmt::format("the finalizer {} has not been removed by its controller; deletion was requested at {}", name,
+                        since));
     }
   if (is(o, "Namespace")) {
     for (auto* type : {"NamespaceDeletionDiscoveryFailure", "NamespaceDeletionContentFailure",
@@ -101,15 +104,15 @@ void deletion(witness& w) {
   auto node = api::string_at(o, {"spec", "nodeName"});
   if (is(o, "Pod") && !node.empty()) {
     if (w.e.node.empty())
-      w.say("NodeGone", fmt::format("the node {} does not exist, so nobody ends its containers", node));
+      w.say("NodeGone", fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
     else if (!has(w.e.node, "Ready", "True"))
-      w.say("NodeNotReady", fmt::format("the node {} does not confirm that the containers have ended", node));
+      w.say("NodeNotReady", fmt::format("the node {} has not confirmed that the containers have stopped", node));
     else if (w.out.size() == before)
-      w.say("Terminating", fmt::format("the kubelet of {} ends its containers; they have {} s from {} on", node,
-                                       api::int_at(o, {"metadata", "deletionGracePeriodSeconds"}), since));
+      w.say("Terminating", fmt::format("the kubelet of {} is stopping its containers; the grace period is {} s from {}",
+                                       node, api::int_at(o, {"metadata", "deletionGracePeriodSeconds"}), since));
   }
   w.say_warning();
-  if (w.out.size() == before) w.say("Terminating", fmt::format("it is being deleted since {}", since));
+  if (w.out.size() == before) w.say("Terminating", fmt::format("it has been terminating since {}", since));
 }
 
 /// "3 (Error): disk full": exit code, reason, and what the container or its runtime left to say, in one line.
@@ -128,14 +131,14 @@ bool container(witness& w, const json::value& c) {
   if (auto code = api::string_at(c, {"state", "waiting", "reason"}); !code.empty()) {
     auto text = api::string_at(c, {"state", "waiting", "message"});
     auto last = api::object_at(c, {"lastState", "terminated"});
-    auto before = last ? "; it ended with " + ending(*last) : std::string();
+    auto before = last ? "; it exited with " + ending(*last) : std::string();
     w.say(code, fmt::format("container {}: {}{}", name, text.empty() ? "waits" : text, before));
     return true;
   }
   auto* ended = api::object_at(c, {"state", "terminated"});
   if (ended && api::int_at(*ended, {"exitCode"}) != 0) {
     w.say(api::string_at(*ended, {"reason"}, "Error"),
-          fmt::format("container {} ended with {}", name, ending(*ended)));
+          fmt::format("container {} exited with {}", name, ending(*ended)));
     return true;
   }
   return false;
@@ -147,12 +150,13 @@ void pod(witness& w) {
     bool looked_at = w.say_condition("PodScheduled", "False"), waits = false;
     for (auto& entry : dra::claims_of(o)) {
       if (!entry.claim.empty()) continue;
-      w.say("ClaimNotCreated",
-            fmt::format("its claim {} has not been made from the template {}", entry.name, entry.from_template));
+      w.say("ClaimNotCreated", fmt::format("its ResourceClaim {} has not been created from the template {}", entry.name,
+                                           entry.from_template));
       waits = true;
     }
     if (waits) w.say_warning();
-    else if (!looked_at) w.say("NotScheduled", "no scheduler has looked at it yet");
+    else if (!looked_at)
+      w.say("NotScheduled", "no scheduler has processed it yet");
     return;
   }
   auto node = api::string_at(o, {"spec", "nodeName"});
@@ -182,7 +186,7 @@ void service(witness& w) {
       auto* all = api::array_at(slice, {"endpoints"});
       return all && !all->empty();
     });
-    if (!written) w.say("NoEndpoints", "it has no selector, and nobody has written endpoints for it");
+    if (!written) w.say("NoEndpoints", "it has no selector, and no endpoints have been created for it");
   } else if (w.e.children.empty()) {
     std::string labels;
     for (auto& l : *selector)
@@ -195,7 +199,7 @@ void service(witness& w) {
   }
   auto* addresses = api::array_at(o, {"status", "loadBalancer", "ingress"});
   if (type == "LoadBalancer" && (!addresses || addresses->empty()))
-    w.say("NoAddress", "nobody has given it an address of a load balancer");
+    w.say("NoAddress", "no load balancer has assigned it an address");
   w.say_warning();
 }
 
@@ -205,9 +209,12 @@ void job(witness& w) {
   if (w.say_condition("Failed", "True") || w.say_condition("FailureTarget", "True")) return;
   if (w.e.controlled != false) {
     auto wanted = api::int_at(o, {"spec", "completions"}, 1);
-    if (!api::find(o, {"status", "startTime"})) w.say("NotStarted", "its controller has not begun with it yet");
-    else w.say("Running", fmt::format("{} of {} pods have succeeded, {} run", api::int_at(o, {"status", "succeeded"}),
-                                      wanted, api::int_at(o, {"status", "active"})));
+    if (!api::find(o, {"status", "startTime"}))
+      w.say("NotStarted", "its controller has not processed it yet");
+    else
+      w.say("Running",
+            fmt::format("{} of {} pods have succeeded, {} are running", api::int_at(o, {"status", "succeeded"}), wanted,
+                        api::int_at(o, {"status", "active"})));
   }
   w.say_warning();
 }
@@ -221,7 +228,7 @@ void workload(witness& w) {
   if (api::bool_at(o, {"spec", "paused"})) w.say("Paused", "its rollout is paused");
   if (w.e.controlled != false && !is(o, "CronJob") &&
       api::int_at(o, {"metadata", "generation"}) > api::int_at(o, {"status", "observedGeneration"}))
-    w.say("NotObserved", "its controller has not seen its newest specification yet");
+    w.say("NotObserved", "its controller has not observed its latest spec yet");
   w.say_condition("ReplicaFailure", "True");
   w.say_condition("Failed", "True");
   w.say_condition("Progressing", "False");
@@ -243,7 +250,8 @@ void claim(witness& w) {
   auto volume = api::string_at(o, {"spec", "volumeName"});
   auto type = api::string_at(o, {"spec", "storageClassName"});
   if (!volume.empty()) w.say(phase, fmt::format("it waits for the volume {}", volume));
-  else if (type.empty()) w.say(phase, "it has no storage class, so it waits for a volume that somebody makes");
+  else if (type.empty())
+    w.say(phase, "it has no storage class, so it waits for a manually created PersistentVolume");
   else w.say(phase, fmt::format("no volume of the storage class {} is bound to it", type));
   for (auto& event : w.e.events) {
     auto code = api::string_at(event, {"reason"});
@@ -304,7 +312,7 @@ void add(const evidence& e, std::vector<reason>& out) {
   else workload(w);
   for (auto& each : e.tainted) {
     for (auto& taint : taints_against(o, each.object))
-      witness{each, out}.say("Tainted", fmt::format("it takes only pods that tolerate {}", taint));
+      witness{each, out}.say("Tainted", fmt::format("it accepts only pods that tolerate {}", taint));
     add(each, out);
   }
   for (auto& each : e.below) add(each, out);

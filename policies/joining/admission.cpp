@@ -17,7 +17,7 @@ constexpr std::int64_t skew_max = 240;
 /// "system:node:" and the name must fit into a certificate's common name (RFC 5280, ub-common-name: 64).
 constexpr std::size_t name_max = 52;
 constexpr int pod_range_bits = 24;
-constexpr std::string_view new_token = "make a new one with 'troupe token create' on a control-plane node";
+constexpr std::string_view new_token = "create a new one with 'troupe token create' on a control-plane node";
 
 api::failure refused(api::status s) { return api::failure(std::move(s)); }
 
@@ -54,14 +54,13 @@ std::optional<version_number> parse_version(std::string_view text) {
 
 api::result<void> check_roles(const join_request& r, const token_record& token) {
   if (!r.control_plane && !r.worker)
-    return refused(api::bad_request("the node wants no role: say --roles worker, control-plane, or both"));
+    return refused(api::bad_request("the node requests no role: use --roles worker, control-plane, or both"));
   if ((r.control_plane && !token.control_plane) || (r.worker && !token.worker)) {
     auto wanted = to_text(roles{r.control_plane, r.worker});
-    return refused(forbidden(fmt::format(
-        "the token is for {} nodes, and this one wants to be {}: join with --roles {}, or make another token "
-        "with 'troupe token create --roles {}'",
-        to_text(roles{token.control_plane, token.worker}), wanted, to_text(roles{token.control_plane, token.worker}),
-        wanted)));
+    return refused(forbidden(fmt::format("the token is for {} nodes, but this node requests {}: join with --roles {}, "
+                                         "or create another token with 'troupe token create --roles {}'",
+                                         to_text(roles{token.control_plane, token.worker}), wanted,
+                                         to_text(roles{token.control_plane, token.worker}), wanted)));
   }
   return {};
 }
@@ -71,7 +70,7 @@ api::result<void> check_name(const join_request& r, const cluster_view& c) {
   for (auto& n : c.nodes)
     if (!n.removed && n.name == r.name)
       return refused(taken(fmt::format("the name {0} is taken by a node of the cluster (id {1}, {2}): choose another "
-                                       "with --node-name, or take the old one out with 'troupe node remove {0}'",
+                                       "with --node-name, or remove the old node with 'troupe node remove {0}'",
                                        r.name, n.id, n.address)));
   return {};
 }
@@ -118,15 +117,14 @@ fit version_fit(std::string_view node, std::string_view cluster) {
 api::result<void> check_fit(const join_request& r, const cluster_view& c) {
   if (r.protocol != protocol_version)
     return refused(api::bad_request(
-        fmt::format("the node speaks protocol {} of joining and this cluster {}: install troupe {} on that host",
+        fmt::format("the node uses join protocol {} and this cluster uses {}: install troupe {} on that host",
                     r.protocol, protocol_version, c.program)));
   auto by = r.clock - c.now;
   if (by > skew_max || by < -skew_max)
-    return refused(api::bad_request(fmt::format(
-        "the clock of this host is {} s {} that of the cluster ({}): set it right, best with an NTP service, "
-        "and try again",
-        by < 0 ? -by : by, by < 0 ? "behind" : "ahead of",
-        api::format_time(api::time_point(std::chrono::seconds(c.now))))));
+    return refused(api::bad_request(fmt::format("the clock of this host is {} s {} that of the cluster ({}): "
+                                                "synchronize it, for example with NTP, and try again",
+                                                by < 0 ? -by : by, by < 0 ? "behind" : "ahead of",
+                                                api::format_time(api::time_point(std::chrono::seconds(c.now))))));
   switch (version_fit(r.program, c.program)) {
   case fit::good:
     return {};
@@ -142,7 +140,7 @@ api::result<void> check_fit(const join_request& r, const cluster_view& c) {
   case fit::unreadable:
     break;
   }
-  return refused(api::bad_request(fmt::format("\"{}\" is no version of troupe", r.program)));
+  return refused(api::bad_request(fmt::format("\"{}\" is not a troupe version", r.program)));
 }
 
 std::uint64_t next_id(const std::vector<node_record>& nodes, std::uint64_t last) {
@@ -181,13 +179,12 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
     return refused(api::unauthorized(fmt::format("the token {} is used up: {}", token->id, new_token)));
   if (auto ok = check_name(r, c); !ok) return api::failure(ok.error());
   if (r.link_port == 0 || (r.control_plane && r.api_port == 0))
-    return refused(api::bad_request("the node does not say by which port others reach it"));
+    return refused(api::bad_request("the node did not report its link port"));
   auto range = free_pod_range(c.cluster_cidr, c.nodes);
   if (!range)
-    return refused(api::service_unavailable(fmt::format(
-        "all ranges for pods of the cluster's {} are taken: take out nodes that are not needed with 'troupe "
-        "node remove'",
-        c.cluster_cidr)));
+    return refused(api::service_unavailable(
+        fmt::format("all pod CIDRs in the cluster's {} are allocated: remove unused nodes with 'troupe node remove'",
+                    c.cluster_cidr)));
   node_record out;
   out.id = next_id(c.nodes, c.last_id);
   out.name = r.name;

@@ -32,8 +32,8 @@ departure judge_departure(std::uint64_t node, const departure_view& view) {
   }
   const auto own = name_of(node, view);
   if (!heir)
-    return {refused, fmt::format("{} can't be taken out: no other control-plane node can be reached ({}), and the "
-                                 "store would end with it; start troupe there, or let another one join first",
+    return {refused, fmt::format("{} cannot be removed: no other control-plane node is reachable ({}), so the store "
+                                 "would be lost; start troupe there, or join another control-plane node first",
                                  own, fmt::join(silent, ", "))};
   for (auto& s : view.shards) {
     if (s.leader == 0) {

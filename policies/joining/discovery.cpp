@@ -48,9 +48,9 @@ tl::expected<cluster_sighting, std::string> sightings::result() const {
     for (auto& c : clusters_)
       names.push_back(fmt::format("{} at {} (CA {}…)", c.name, to_text(c.own.front()), c.ca.substr(0, ca_shown)));
     return tl::make_unexpected(
-      fmt::format("{} clusters answer to this discovery secret: {}; give each a secret of its own with 'troupe token "
-                  "discovery-secret', or name one with --join and a string of its 'troupe token create'",
-                  clusters_.size(), fmt::join(names, ", ")));
+        fmt::format("{} clusters respond to this discovery secret: {}; give each its own secret with 'troupe token "
+                    "discovery-secret', or select one with --join and a join string from 'troupe token create'",
+                    clusters_.size(), fmt::join(names, ", ")));
   }
   auto& c = clusters_.front();
   cluster_sighting out{c.ca, c.name, c.own};
@@ -60,8 +60,8 @@ tl::expected<cluster_sighting, std::string> sightings::result() const {
 
 std::string nobody_answers(const search_report& seen, std::chrono::seconds searched, std::uint16_t port) {
   if (seen.queries == 0)
-    return "no interface of this host is up, has an IPv4 address and does multicast, so --discover can ask nobody; set "
-           "up the network, or join with --join and a string of 'troupe token create'";
+    return "no interface of this host is up, has an IPv4 address and supports multicast, which --discover needs; set "
+           "up the network, or use --join with a join string from 'troupe token create'";
   std::vector<std::string> hints;
   if (seen.forged > 0)
     hints.push_back(fmt::format("{} came that {} made with another secret", counted(seen.forged, "answer", "answers"),

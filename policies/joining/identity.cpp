@@ -25,9 +25,9 @@ tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_
   boost::system::error_code error;
   auto value = json::parse(text, error);
   auto* o = error ? nullptr : value.if_object();
-  if (!o) return bad("what it says of its cluster is no JSON object");
+  if (!o) return bad("its cluster description is not a JSON object");
   if (auto version = api::int_at(*o, {"format"}); version != format)
-    return bad(fmt::format("it describes its cluster in format {}, which this program does not know", version));
+    return bad(fmt::format("it describes its cluster in format {}, which this version does not support", version));
   auto text_of = [&](std::string_view name) { return std::string(api::string_at(*o, {name})); };
   cluster_identity out;
   if (auto* c = api::object_at(*o, {"cluster"})) out.settings = settings_in(*c);
@@ -38,7 +38,7 @@ tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_
   auto& s = out.settings;
   if (s.id.empty() || s.cluster_cidr.empty() || s.service_cidr.empty() || out.authority.empty() ||
       out.authority_key.empty() != out.service_account_key.empty())
-    return bad("what it says of its cluster is not complete");
+    return bad("its cluster description is incomplete");
   return out;
 }
 

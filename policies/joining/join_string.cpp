@@ -35,7 +35,7 @@ std::optional<std::string> from_base64url(std::string_view given) {
 
 tl::unexpected<std::string> unusable(std::string_view what) {
   return tl::make_unexpected(fmt::format(
-      "{}; copy the whole string, or make a new one with 'troupe token create' on a control-plane node", what));
+      "{}; copy the whole string, or create a new one with 'troupe token create' on a control-plane node", what));
 }
 
 bool is_hash(std::string_view text) {
@@ -84,10 +84,9 @@ tl::expected<join_string, std::string> parse_join_string(std::string_view text) 
     auto digits = text.substr(family.size(), text.find('.') - family.size());
     if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos)
       return unusable("this is not a join string");
-    return tl::make_unexpected(
-        fmt::format("the join string has format {}, which this program does not know; install the cluster's version of "
-                    "troupe on this host",
-                    digits));
+    return tl::make_unexpected(fmt::format("the join string has format {}, which this version does not support; "
+                                           "install the cluster's version of troupe on this host",
+                                           digits));
   }
   auto bytes = from_base64url(text.substr(mark.size()));
   boost::system::error_code error;

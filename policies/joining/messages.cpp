@@ -14,7 +14,7 @@ tl::expected<json::object, std::string> read(std::string_view text, std::string_
   json::parse_options options;
   options.max_depth = 8;
   auto value = json::parse(text, error, {}, options);
-  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is no JSON object", what));
+  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is not a JSON object", what));
   return std::move(value.get_object());
 }
 
@@ -44,8 +44,9 @@ tl::expected<json::object, std::string> read_reply(std::string_view text) {
   if (!o) return o;
   auto version = api::int_at(*o, {"protocol"});
   if (version != protocol_version)
-    return tl::make_unexpected(fmt::format("the cluster answers in protocol {}, which this program does not know; "
-                                           "install the cluster's version of troupe on this host", version));
+    return tl::make_unexpected(fmt::format("the cluster responds in protocol {}, which this version does not support; "
+                                           "install the cluster's version of troupe on this host",
+                                           version));
   return o;
 }
 

@@ -48,7 +48,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   if (!is_free(own.pod_cidr, nodes)) {
     auto range = free_pod_range(cluster_cidr, nodes);
     if (!range)
-      return tl::make_unexpected(fmt::format("all ranges for pods of the cluster's {} are taken", cluster_cidr));
+      return tl::make_unexpected(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));
     own.pod_cidr = std::move(*range);
   }
   own.control_plane = true;

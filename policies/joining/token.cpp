@@ -83,7 +83,7 @@ tl::expected<token_record, std::string> decode_token_record(std::string_view tex
   t.description = api::string_at(*o, {"description"});
   if (!is_token_id(t.id) || t.salt.empty() || t.hash.empty() || t.created < 0 || t.expires < 0 || t.uses_left < -1 ||
       !read_roles(*o, t.control_plane, t.worker))
-    return tl::make_unexpected(std::string("token record: a member is missing or has no sense"));
+    return tl::make_unexpected(std::string("token record: a field is missing or invalid"));
   return t;
 }
 
@@ -108,16 +108,17 @@ std::string encode(const token_wish& w) {
 
 tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
   auto bad = [](std::string_view what) { return tl::make_unexpected(std::string(what)); };
-  if (text.empty()) return bad("the wished token is missing: send at least {}");
+  if (text.empty()) return bad("the token request is missing: send at least {}");
   auto o = documents::read_object(text);
-  if (!o) return tl::make_unexpected("the wished token: " + o.error());
+  if (!o) return tl::make_unexpected("the token request: " + o.error());
   for (auto name : {"ttlSeconds", "uses"})
     if (auto* v = o->if_contains(name); v && !v->is_int64()) return bad(fmt::format("{} must be a whole number", name));
   token_wish w;
   if (o->contains("roles") && !read_roles(*o, w.control_plane, w.worker))
     return bad("roles must be \"control-plane\", \"worker\" or both");
   w.ttl_seconds = api::int_at(*o, {"ttlSeconds"}, w.ttl_seconds);
-  if (w.ttl_seconds < 0 || w.ttl_seconds > ttl_max) return bad("ttlSeconds must be 0 (no end) to ten years");
+  if (w.ttl_seconds < 0 || w.ttl_seconds > ttl_max)
+    return bad("ttlSeconds must be between 0 (no expiry) and ten years");
   w.uses = api::int_at(*o, {"uses"}, w.uses);
   if (w.uses < 0 || w.uses > uses_max) return bad("uses must be 0 (any number) to 1000000");
   w.description = api::string_at(*o, {"description"});
@@ -137,7 +138,7 @@ tl::expected<roles, std::string> parse_roles(std::string_view text) {
     else if (word == "worker") out.worker = true;
     else
       return tl::make_unexpected(
-        fmt::format("\"{}\" are no roles of a node: say worker, control-plane, or control-plane,worker", text));
+          fmt::format("\"{}\" is not a list of node roles: use worker, control-plane, or control-plane,worker", text));
     if (comma == std::string_view::npos) return out;
     rest.remove_prefix(comma + 1);
   }
@@ -150,7 +151,8 @@ std::string to_text(roles r) {
 
 tl::expected<std::int64_t, std::string> parse_ttl(std::string_view text) {
   auto bad = [&] {
-    return tl::make_unexpected(fmt::format("\"{}\" is no time: say 90s, 15m, 24h, 7d, or 0 for no end", text));
+    return tl::make_unexpected(
+        fmt::format("\"{}\" is not a duration: use a value such as 90s, 15m, 24h or 7d, or 0 for no expiry", text));
   };
   if (text == "0") return 0;
   std::int64_t sum = 0;

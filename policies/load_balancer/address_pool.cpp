@@ -22,7 +22,7 @@ tl::expected<address_pool, std::string> parse_pool(std::string_view list) {
     auto span = services::parse_span(text);
     if (!span)
       return tl::unexpected(fmt::format(
-          "\"{}\" is no address, range or prefix, such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28", text));
+          "\"{}\" is not an address, range or CIDR, such as 192.168.1.240-192.168.1.250 or 192.168.1.240/28", text));
     if (is_unusable(*span))
       return tl::unexpected(fmt::format("\"{}\" has addresses that other hosts cannot connect to", text));
     const auto second = services::next_address(span->first);

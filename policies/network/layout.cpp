@@ -55,8 +55,8 @@ layout_plan plan_layout(const cluster_view& c, const machine_view& machine) {
   for (auto& n : c.nodes) {
     for (auto& f : machine.foreign)
       if (n.pods.contains(f))
-        out.problems.push_back(fmt::format(
-          "node {}: somebody else's route to {} may lead packets to its pods elsewhere", n.name, to_text(f)));
+        out.problems.push_back(
+            fmt::format("node {}: another route to {} may divert traffic from its pods", n.name, to_text(f)));
     bool direct = c.direct && under.device && under.range.contains(n.address);
     if (direct) {
       out.wanted.routes.insert({n.pods, n.address, under.device->name, 0});

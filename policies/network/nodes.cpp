@@ -27,7 +27,7 @@ std::optional<subnet> pod_range(const api::object& node) {
 /// Who of the earlier ones stands in the way, and with what; empty if nobody.
 std::string clash(const node& fresh, const node& earlier) {
   if (fresh.pods.overlaps(earlier.pods))
-    return fmt::format("node {}: its pods' range {} overlaps {} of node {}", fresh.name, to_text(fresh.pods),
+    return fmt::format("node {}: its pod CIDR {} overlaps {} of node {}", fresh.name, to_text(fresh.pods),
                        to_text(earlier.pods), earlier.name);
   if (fresh.address == earlier.address)
     return fmt::format("node {}: its address {} is that of node {}", fresh.name, services::to_text(fresh.address),

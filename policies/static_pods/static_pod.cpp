@@ -85,7 +85,7 @@ tl::expected<api::object_ptr, std::string> read(const json::value& document, std
                                                 std::string_view node) {
   auto kind = api::string_at(document, {"kind"}), version = api::string_at(document, {"apiVersion"});
   if (kind != "Pod" || version != "v1")
-    return tl::unexpected(fmt::format("it describes no Pod of v1, but kind \"{}\" of \"{}\"", kind, version));
+    return tl::unexpected(fmt::format("it is not a v1 Pod, but kind \"{}\" of \"{}\"", kind, version));
   auto known = schema::conform(document, *schema::registry::builtin().type(pod_kind));
   if (!known) return tl::unexpected("invalid pod: " + known.error());
   auto body = std::move(known->body);

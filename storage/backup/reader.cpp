@@ -145,11 +145,11 @@ result<void> reader::finish(std::string_view payload) {
   auto sum = take(digest::bytes);
   if (!sum) return tl::unexpected(sum.error());
   if (sum->size() < digest::bytes) return fail(errc::cut);
-  if (*sum != digest_.finish()) return fail(errc::damaged, "the SHA-256 at its end does not fit");
+  if (*sum != digest_.finish()) return fail(errc::damaged, "the SHA-256 checksum at its end does not match");
   found_.sha256 = hex(*sum);
   auto behind = take(1);
   if (!behind) return tl::unexpected(behind.error());
-  if (!behind->empty()) return fail(errc::damaged, "something follows its end");
+  if (!behind->empty()) return fail(errc::damaged, "there is data after its end");
   finished_ = true;
   return {};
 }

@@ -80,7 +80,7 @@ result<directory> directory::open(const std::string& path) {
   if (ec) return failure(error{errc::io, fmt::format("create {}: {}", path, ec.message())});
   if (auto ok = refuse_foreign(path); !ok) return tl::unexpected(ok.error());
   fs::permissions(path, fs::perms::owner_all, ec); // It holds secrets.
-  if (ec) return failure(error{errc::io, fmt::format("keep others out of {}: {}", path, ec.message())});
+  if (ec) return failure(error{errc::io, fmt::format("restrict the permissions of {}: {}", path, ec.message())});
   auto lock_path = path + "/" + lock_name;
   int fd = ::open(lock_path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
   if (fd < 0) return io_error("open", lock_path);

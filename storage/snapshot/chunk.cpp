@@ -43,7 +43,7 @@ engine::result<std::size_t> chunk_size(std::string_view header) {
   auto kind = header[5];
   auto size = load<std::uint32_t>(header, 10);
   if (header[4] != format_version || kind < 1 || kind > 3 || size > chunk_bytes_max)
-    return fail(engine::errc::damaged, "a chunk header makes no sense");
+    return fail(engine::errc::damaged, "a chunk header is invalid");
   return chunk_header_bytes + size;
 }
 

@@ -99,7 +99,7 @@ def said(k: Kubectl, name: str) -> str:
 def test_a_device_goes_from_pod_to_pod(k: Kubectl) -> None:
     offer(k)
     k.apply(user("first", resourceClaimTemplateName="large"))
-    waits_for(k, "first", "has not been made from the template large")
+    waits_for(k, "first", "has not been created from the template large")
     large = wanting(f'device.capacity["{DRIVER}"].memory.isGreaterThan(quantity("4Gi"))')
     k.apply({"apiVersion": API, "kind": "ResourceClaimTemplate", "metadata": {"name": "large"}, "spec": {"spec": large}})
     waits_for(k, "first", f"DRA driver {DRIVER} is not registered")

@@ -65,4 +65,4 @@ def test_nothing_is_created_before_all_is_checked(k: Kubectl) -> None:
     expect_not_in("good", k.names("configmaps"))
     imported(k, *line, "--force", stdin=objects)
     expect_in("good", k.names("configmaps"))
-    expect_in("name either files", imported(k, status=1).stderr)
+    expect_in("specify either files", imported(k, status=1).stderr)

@@ -114,7 +114,7 @@ def disks_and_actors_are_slow(fleet, one, two):
 
 
 def only_who_may(fleet, k, one, worker):
-    expect_in("is no kind of fault", refused(fleet, one, "fire", "--node", worker.name))
+    expect_in("is not a known fault", refused(fleet, one, "fire", "--node", worker.name))
     expect_in("there is no node", refused(fleet, one, "pause", "--node", "nobody"))
     expect_in("no container runs there", refused(fleet, one, "containerKill", "--node", worker.name))
     path = "/troupe/v1/chaos/faults"

@@ -56,7 +56,7 @@ def test_actors_of_all_nodes_are_seen_from_any_control_plane_node(c):
         def silent():  # One that is at work may be slow to answer, or gone.
             each = [(r["name"], inspect(fleet, hosts[0], "actor", str(r["id"]), "--node", r["node"]))
                     for r in {(r["node"], r["name"]): r for r in found}.values()]
-            return {name for name, told in each if "do not tell their state" in told.get("stateError", "")}
+            return {name for name, told in each if "do not report their state" in told.get("stateError", "")}
         expect_equal(silent() - {"presence", "inspector"}, set())
 
         store = inspect(fleet, hosts[1], "store")
@@ -138,15 +138,15 @@ def test_an_actor_is_made_anew_and_the_cluster_says_who_asked_for_it(c):
             return next((r for r in found if r.get("label") == f"kubelet/{hosts[1].name}"), None)
         before = wait_for("the kubelet", kubelet)["id"]
         done = inspect(fleet, hosts[0], "restart", str(before), "--node", hosts[1].name)
-        expect_in("is made again", done[0]["done"])
+        expect_in("is restarting", done[0]["done"])
         wait_for("another kubelet", lambda: (kubelet() or {"id": before})["id"] != before)
         k.run("create", "deployment", "web", "--image=i:1", "--replicas=4")
         k.run("rollout", "status", "deployment/web", "--timeout=90s")
-        wait_for("an event", lambda: "is made again" in k.run("get", "events", "-A", "-o", "jsonpath={..message}"))
+        wait_for("an event", lambda: "is restarting" in k.run("get", "events", "-A", "-o", "jsonpath={..message}"))
         fleet.of(hosts[0], "inspect", "log-level", "debug")
         fleet.of(hosts[0], "inspect", "log-level", "info", "--node", hosts[1].name)
         done = hosts[0].call(c.troupe, "inspect", "log-level", "loud", "--data-dir", hosts[0].data)
-        expect(done.returncode == 1 and "is no log level" in done.stderr, done.stderr)
+        expect(done.returncode == 1 and "is not a log level" in done.stderr, done.stderr)
         k.fails("create", "--raw", "/troupe/v1/inspect/log-level?level=off", "-f", "/dev/null", "--as=mallory")
 
 
@@ -205,7 +205,7 @@ def test_a_scheduler_that_is_paused_binds_nothing_until_it_goes_on(c):
         wait_for("an event", told)
         for kind in ("inspector", "supervisor", "directory", "store"):
             done = host.call(c.troupe, "inspect", "pause", of(kind), "--data-dir", host.data)
-            expect(done.returncode == 1 and "is never paused" in done.stderr, done.stderr)
+            expect(done.returncode == 1 and "cannot be paused" in done.stderr, done.stderr)
         path = f"/troupe/v1/inspect/actors/{of('scheduler')}/pause?node={host.name}"
         k.fails("create", "--raw", path, "-f", "/dev/null", "--as=mallory")
 
@@ -227,7 +227,7 @@ def test_a_worker_without_any_api_server_tells_about_itself(c):
         expect_in("kubelet", {r["name"] for r in own})
         kubelet = str(next(r["id"] for r in own if r["name"] == "kubelet"))
         expect_equal(inspect(fleet, worker, "actor", kubelet)["state"]["node"], worker.name)
-        expect_in("is no log level", worker.call(c.troupe, "inspect", "log-level", "loud", "--data-dir", worker.data).stderr)
+        expect_in("is not a log level", worker.call(c.troupe, "inspect", "log-level", "loud", "--data-dir", worker.data).stderr)
 
         # An administrator asks every node, from anywhere; a worker itself alone.
         admin = asked(other, "tree", "--direct", link, "--kubeconfig", fleet.kubeconfig, "--interval", "0.1")
@@ -327,7 +327,7 @@ def test_a_mailbox_is_emptied_into_a_file(c):
         inspect(fleet, host, "restart", one)
         k.run("rollout", "status", "deployment/web", "--timeout=90s")
         def told():
-            return "were taken out of the mailbox" in k.run("get", "events", "-A", "-o", "jsonpath={..message}")
+            return "were removed from the mailbox" in k.run("get", "events", "-A", "-o", "jsonpath={..message}")
         wait_for("an event", told)
         again = host.call(c.troupe, "inspect", "drain", one, "--out", out, "--data-dir", host.data)
         expect(again.returncode == 1, "the file is there already, and the actor gone")

@@ -61,7 +61,7 @@ def test_the_join_string_is_in_no_arguments(k):
                 path.write_text(secret + "\n")
                 path.chmod(0o644)
                 refused = nodes.start(name, "node", "--join-file", str(path))
-                expect(refused.returncode == 1 and "everybody on this host may read" in refused.stderr, refused.stderr)
+                expect(refused.returncode == 1 and "all users on this host can read" in refused.stderr, refused.stderr)
                 nodes.names.remove(name)  # It has no port yet.
                 path.chmod(0o600)
                 nodes.ready(name, "node", "--join-file", str(path))

@@ -85,7 +85,7 @@ def test_without_a_pool_services_get_the_addresses_of_the_nodes(c: Any) -> None:
     with Hosts(1) as hosts:
         node, client = hosts[0], hosts.outside
         fleet = Fleet(c, hosts, "embedded")
-        expect_in("is no address, range or prefix", fleet.refused(node, "--load-balancer-pool", "10.77.0.200-210"))
+        expect_in("is not an address, range or CIDR", fleet.refused(node, "--load-balancer-pool", "10.77.0.200-210"))
         expect_in("needs https://", fleet.refused(node, "--cloud-provider", f"http://{client.address}"))
         fleet.up(node)
         k = fleet.kubectl(node)

@@ -148,7 +148,7 @@ def test_a_majority_is_lost_for_good(k):
         nodes.run("down", "--data-dir", nodes.dir("a"), timeout=300)
         told = nodes.call(*recover)
         expect(told.returncode != 0, "it asks first")
-        expect_in("b, c can never come back", told.stdout)
+        expect_in("b, c must never run again", told.stdout)
         expect_in("No longer members: b, c", nodes.run(*recover, "--yes"))
         nodes.again("a", "up")
         expect_equal(nodes.voters("a"), ["a"])

@@ -72,6 +72,6 @@ def test_why_names_a_webhook_that_blocks_its_own_pods(outer: Kubectl) -> None:
         for what in ("deployment/hook", "validatingwebhookconfiguration/test"):
             wait_for(
                 f"the cause for {what}",
-                lambda what=what: "pods.example.com must admit the pods that would answer for it" in why(what),
+                lambda what=what: "pods.example.com must admit its own pods" in why(what),
             )
-        wait_for("the cause for others", lambda: "ask why of service/hook" in why("deployment/web"))
+        wait_for("the cause for others", lambda: "run 'troupe inspect why' for service/hook" in why("deployment/web"))

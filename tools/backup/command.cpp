@@ -14,23 +14,25 @@ using settings_ptr = std::shared_ptr<snapshot_settings>;
 
 CLI::App* with_file(CLI::App& parent, const settings_ptr& s, const char* name, const char* text) {
   auto* command = parent.add_subcommand(name, text);
-  command->add_option("file", s->file, "the backup")->required();
+  command->add_option("file", s->file, "Path of the backup file")->required();
   return command;
 }
 
 CLI::App* declare_save(CLI::App& parent, const settings_ptr& s) {
-  auto* save = with_file(parent, s, "save", "Write a backup of a cluster, while it runs or not, or of a store alone");
+  auto* save = with_file(parent, s, "save", "Back up a running or stopped cluster, or a standalone store");
   save->add_option("--kubeconfig", s->kubeconfig,
-                   "of an administrator of the cluster (default: $KUBECONFIG, or that of the node on this machine)");
+                   "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
   save->add_option("--data-dir", s->data_dir,
-                   "of a control-plane node, or of a store alone: what does not run is read from there");
-  save->add_flag("!--without-keys", s->keys, "leave out the keys of the cluster's CA and of its tokens");
-  save->add_option("--endpoint", s->endpoint, "HOST:PORT of a store that serves the etcd API")
-    ->excludes("--kubeconfig", "--data-dir");
-  save->add_option("--cacert", s->ca, "CA of the endpoint, PEM; without it plain text is spoken");
-  save->add_option("--cert", s->certificate, "our certificate for the endpoint, PEM");
-  save->add_option("--key", s->key, "key of our certificate, PEM");
-  save->footer("The file holds all secrets of the cluster; only its owner can read it.\n\nExamples:\n"
+                   "Data directory of a control-plane node or standalone store. A stopped store is read directly");
+  save->add_flag("!--without-keys", s->keys, "Omit the cluster's CA key and service account signing key");
+  save->add_option("--endpoint", s->endpoint, "HOST:PORT of a standalone store that serves the etcd API")
+      ->excludes("--kubeconfig", "--data-dir");
+  save->add_option("--cacert", s->ca,
+                   "CA certificate of the endpoint, in PEM format. Without it, the connection is not encrypted");
+  save->add_option("--cert", s->certificate, "Client certificate for the endpoint, in PEM format");
+  save->add_option("--key", s->key, "Private key of the client certificate, in PEM format");
+  save->footer("The backup contains all of the cluster's secrets, so only its owner can read the file.\n\n"
+               "Examples:\n"
                "  troupe store snapshot save cluster.backup\n"
                "  troupe store snapshot save cluster.backup --kubeconfig admin.conf\n"
                "  troupe store snapshot save kv.backup --endpoint 127.0.0.1:2379");
@@ -38,18 +40,24 @@ CLI::App* declare_save(CLI::App& parent, const settings_ptr& s) {
 }
 
 CLI::App* declare_restore(CLI::App& parent, const settings_ptr& s) {
-  auto* restore = with_file(parent, s, "restore", "Make the data directory of a new cluster or store from a backup");
-  restore->add_option("--data-dir", s->data_dir, "new, or that of a control-plane node of the cluster")->required();
-  restore->add_flag("--replace", s->replace, "put the store aside that the node has");
-  restore->add_flag("--one-shard", s->one_shard, "put everything into shard 0");
-  restore->add_option("--node-name", s->node_name, "of the node in a new directory (default: name of this host)");
-  restore->add_option("--pki", s->pki, "folder with ca.crt, ca.key and sa.key, for a backup without keys");
-  restore->add_option("--revisions-ahead", s->revisions_ahead,
-                      "so far behind the revision of the backup it goes on; more than was written since the backup "
-                      "(default: 1,000,000,000 for a cluster, 1 for a store alone)")
-    ->check(CLI::Range(std::int64_t(1), std::int64_t(1) << 40));
-  restore->footer("Run it on the host that will run the cluster: it begins with that one control-plane node, and "
-                  "others join it.\n\nExamples:\n"
+  auto* restore = with_file(parent, s, "restore", "Restore a backup into a data directory");
+  restore
+      ->add_option("--data-dir", s->data_dir,
+                   "A new directory, or the data directory of one of the cluster's control-plane nodes")
+      ->required();
+  restore->add_flag("--replace", s->replace, "Move the node's existing store aside and replace it");
+  restore->add_flag("--one-shard", s->one_shard, "Restore all resource types into shard 0");
+  restore->add_option("--node-name", s->node_name, "Node name to use in a new directory (default: the hostname)");
+  restore->add_option("--pki", s->pki,
+                      "Directory with ca.crt, ca.key and sa.key, for a backup that was saved without keys");
+  restore
+      ->add_option("--revisions-ahead", s->revisions_ahead,
+                   "Number to add to the backup's revision. It must exceed the number of writes since the backup "
+                   "(default: 1,000,000,000 for a cluster, 1 for a standalone store)")
+      ->check(CLI::Range(std::int64_t(1), std::int64_t(1) << 40));
+  restore->footer("Run this command on the host that will run the cluster. The restored cluster starts with this\n"
+                  "control-plane node only, and the other control-plane nodes must join again.\n\n"
+                  "Examples:\n"
                   "  troupe store snapshot restore cluster.backup --data-dir /var/lib/troupe\n"
                   "  troupe store snapshot restore cluster.backup --data-dir /var/lib/troupe --replace\n"
                   "  troupe store snapshot restore kv.backup --data-dir /tmp/kv2");
@@ -60,14 +68,14 @@ CLI::App* declare_restore(CLI::App& parent, const settings_ptr& s) {
 
 std::function<std::optional<int>()> declare(CLI::App& store) {
   auto s = std::make_shared<snapshot_settings>();
-  auto* snapshot = store.add_subcommand("snapshot", "Back a cluster up, and start a new one from a backup");
+  auto* snapshot = store.add_subcommand("snapshot", "Save, verify and restore backups");
   snapshot->require_subcommand(1);
   snapshot->footer("Examples:\n  troupe store snapshot save cluster.backup\n"
                    "  troupe store snapshot status cluster.backup\n"
                    "  troupe store snapshot restore cluster.backup --data-dir /var/lib/troupe");
   auto* save = declare_save(*snapshot, s);
   auto* restore = declare_restore(*snapshot, s);
-  auto* status = with_file(*snapshot, s, "status", "Check a backup and tell what is in it");
+  auto* status = with_file(*snapshot, s, "status", "Verify a backup and show its contents");
   declare_output(*status, s->format);
   status->footer("Examples:\n  troupe store snapshot status cluster.backup\n"
                  "  troupe store snapshot status cluster.backup -o json");

@@ -91,7 +91,7 @@ tl::expected<content, std::string> read(const std::string& store, std::uint64_t 
     ++out.found.shards;
     if (!std::filesystem::exists(path_of(store, s.id) + "/FORMAT"))
       return failure(
-          fmt::format("this node has no part of shard {} yet: recover from another one, or restore a backup", s.id));
+          fmt::format("this node has no replica of shard {} yet: recover on another node, or restore a backup", s.id));
   }
   return out;
 }
@@ -173,17 +173,17 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
   auto found = s.yes ? recover_store(store, node->node_id) : look_at_survivor(store, node->node_id);
   if (!found) return fail(err, found.error());
   if (found->others.empty() && !s.yes) {
-    fmt::print(out, "{} is the only control-plane node, and needs no others: start it\n", node->node_name);
+    fmt::print(out, "{} is the only control-plane node, so there is nothing to recover: start it\n", node->node_name);
     return 0;
   }
   const auto others = fmt::format("{}", fmt::join(found->others, ", "));
   if (!s.yes) {
     fmt::print(out,
-               "{} knows the cluster as of revision {}. With --yes it becomes the only voter of the store.\n"
-               "- What others had confirmed without it is lost: at most what was written while it was behind or away.\n"
-               "- {} can never come back with what they have now. Make sure that none of them runs, or will.\n",
+               "{} has the cluster's data up to revision {}. With --yes, it becomes the only voter of the store.\n"
+               "- Writes that were committed while this node was behind or offline are lost.\n"
+               "- {} must never run again with their current data. Make sure that they stay stopped.\n",
                node->node_name, found->revision, others);
-    return fail(err, "nothing was changed: say --yes if the others are lost for good");
+    return fail(err, "nothing was changed: add --yes if the other control-plane nodes are permanently lost");
   }
   fmt::print(out, "{} is the only voter of the store now, as of revision {}\n\n  troupe {} --data-dir {}\n",
              node->node_name, found->revision, node->founder ? "up" : "node", s.data_dir);
@@ -198,13 +198,21 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
 std::function<std::optional<int>()> declare_recover(CLI::App& store) {
   auto s = std::make_shared<recover_settings>();
   s->data_dir = local_data_dir();
-  auto* command = store.add_subcommand("recover", "Go on with this control-plane node alone when most others are lost");
-  command->add_option("--data-dir", s->data_dir, "of the control-plane node that is left, which must not run")
+  auto* command =
+      store.add_subcommand("recover", "Recover from the permanent loss of quorum, using this control-plane node only");
+  command
+      ->add_option("--data-dir", s->data_dir,
+                   "Data directory of the surviving control-plane node, which must be stopped")
       ->envname("TROUPE_DATA_DIR")
       ->capture_default_str();
-  command->add_flag("--yes", s->yes, "do it; without this it only tells what would be lost");
-  command->footer("Take the node that knows most: the one with the highest revision. Workers stay, other control-plane "
-                  "nodes join anew.\n\nExamples:\n  troupe down\n  troupe store recover\n  troupe store recover --yes\n"
+  command->add_flag("--yes", s->yes,
+                    "Perform the recovery. Without this flag, the command only shows what would be lost");
+  command->footer("Choose the surviving node with the highest revision. Workers remain members of the cluster.\n"
+                  "The other control-plane nodes must join again.\n\n"
+                  "Examples:\n"
+                  "  troupe down\n"
+                  "  troupe store recover\n"
+                  "  troupe store recover --yes\n"
                   "  troupe up");
   return [=]() -> std::optional<int> {
     if (*command) return recover(*s, std::cout, std::cerr);

@@ -15,7 +15,8 @@ namespace {
 int restore_store(const snapshot_settings& s, const storage::backup::summary& found, std::ostream& out,
                   std::ostream& err) {
   if (!s.pki.empty() || !s.node_name.empty() || s.replace)
-    return fail(err, "this is the backup of a store alone: --pki, --node-name and --replace are for those of clusters");
+    return fail(
+        err, "this is a backup of a standalone store: --pki, --node-name and --replace apply only to cluster backups");
   auto source = read_from(s.file);
   if (!source) return fail(err, source.error());
   storage::backup::reader from(std::move(*source));
@@ -30,7 +31,7 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
   fmt::print(out, "Cluster restored into {} as of {}: {} keys in {} shard{}\n\n  troupe {} --data-dir {}\n",
              r.node.data_dir, when(found.head.taken_seconds), found.keys, r.shards, r.shards == 1 ? "" : "s",
              r.node.founder ? "up" : "node", r.node.data_dir);
-  if (!r.put_aside.empty()) fmt::print(out, "\nThe store that was there is in {}\n", r.put_aside);
+  if (!r.put_aside.empty()) fmt::print(out, "\nThe previous store was moved to {}\n", r.put_aside);
   if (auto& former = r.members.former; !former.empty())
     fmt::print(out, "\nNo longer members, because their stores hold another history: {}\nOn each of them, run "
                     "'troupe node reset', which keeps its volumes, and then 'troupe node --join TOKEN'.\n",

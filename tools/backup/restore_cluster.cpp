@@ -79,14 +79,14 @@ tl::expected<pki_files, std::string> keys_for(const snapshot_settings& s, const 
   auto from = fs::exists(own / "ca.key") ? own : fs::path(s.pki);
   if (from.empty()) {
     if (c.has_keys()) return pki_files{c.authority, c.authority_key, c.service_account_key};
-    return failure("the backup was saved without the cluster's keys: name a copy of the folder pki of a control-plane "
-                   "node with --pki");
+    return failure("the backup was saved without the cluster's keys: pass a copy of a control-plane node's pki "
+                   "directory with --pki");
   }
   auto found = read_pki(from);
   if (!found) return found;
   auto theirs = certificates::public_key_hash(found->authority), wanted = certificates::public_key_hash(c.authority);
   if (!theirs || !wanted || *theirs != *wanted)
-    return failure(fmt::format("the CA in {} is not that of the cluster in the backup", from.string()));
+    return failure(fmt::format("the CA in {} does not match the cluster in the backup", from.string()));
   return found;
 }
 
@@ -225,8 +225,9 @@ struct passing_folder {
 tl::expected<restored_cluster, std::string>
 restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds) {
   if (!stores_in(s.data_dir).empty() && !s.replace)
-    return failure(fmt::format("{} holds a store: restore into a new directory, or put that store aside with --replace",
-                               s.data_dir));
+    return failure(
+        fmt::format("{} already contains a store: restore into a new directory, or move the store aside with --replace",
+                    s.data_dir));
   auto keys = keys_for(s, known.identity);
   if (!keys) return tl::unexpected(keys.error());
   restored_cluster out;

@@ -26,8 +26,8 @@ struct progress_of {
 
 std::string in_words(const bench::api_error& why) {
   constexpr int wrong_method = 405; // Of a path that it does not know.
-  if (why.code == 0) return "the backup broke off: " + why.message;
-  if (why.code == wrong_method) return "this cluster runs a version of troupe that gives no backups away";
+  if (why.code == 0) return "the backup was interrupted: " + why.message;
+  if (why.code == wrong_method) return "this cluster runs a version of troupe that does not support online backups";
   return why.message;
 }
 
@@ -42,7 +42,7 @@ tl::expected<void, std::string> wait(progress_of& p, const download_config& conf
     auto now = std::chrono::steady_clock::now();
     if (std::exchange(seen, p.pieces) != p.pieces) since = now;
     if (!p.end && now - since > config.silence_max)
-      return failure(fmt::format("the backup broke off: nothing came for {} s", config.silence_max.count()));
+      return failure(fmt::format("the backup was interrupted: no data arrived for {} s", config.silence_max.count()));
   }
   if (p.end->empty()) return {};
   return failure(*p.end);

@@ -29,7 +29,7 @@ tl::expected<void, std::string> from_endpoint(const snapshot_settings& s, const 
     if (!tls) return tl::unexpected(tls.error());
     c.tls = std::move(*tls);
   } else if (!s.certificate.empty() || !s.key.empty()) {
-    return failure("TLS takes --cacert, and --cert with --key if the server asks for them");
+    return failure("TLS requires --cacert, and also --cert with --key if the server asks for a client certificate");
   }
   return net::etcd::fetch_snapshot(c, sink);
 }
@@ -70,7 +70,7 @@ tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::in
   auto found = open_stopped(path, own);
   if (!found) return tl::unexpected(found.error());
   if (head.about.empty() && found->shards.size() > 1)
-    return failure(path + " is a part of a cluster: name its data directory");
+    return failure(path + " is part of a cluster: pass the cluster's data directory");
   storage::backup::exporter out(head, std::move(found->shards));
   for (;;) {
     auto piece = out.next();
@@ -91,7 +91,7 @@ tl::expected<void, std::string> fetch(const snapshot_settings& s, std::int64_t n
 
 tl::expected<storage::backup::summary, std::string> save(const snapshot_settings& s, std::int64_t now_seconds) {
   if (!s.endpoint.empty() && !(s.data_dir.empty() && s.kubeconfig.empty()))
-    return failure("an endpoint needs neither --data-dir nor --kubeconfig");
+    return failure("--endpoint cannot be combined with --data-dir or --kubeconfig");
   auto file = whole_file::create(s.file);
   if (!file) return tl::unexpected(file.error());
   bench::progress line;

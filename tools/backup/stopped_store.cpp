@@ -83,7 +83,7 @@ tl::expected<void, std::string> check_complete(const cluster::shard_map& map, co
   for (auto& [type, at] : map.types)
     for (auto& s : all.shards)
       if (s.which.id == at.shard && s.which.revision < at.since)
-        return failure(fmt::format("this node's member of shard {} had not got {} yet when it stopped: save from "
+        return failure(fmt::format("this node's replica of shard {} had not received {} when it stopped: save from "
                                    "another node, or from the running cluster",
                                    at.shard, type));
   return {};
@@ -119,8 +119,8 @@ tl::expected<stopped_store, std::string> open_stopped(const std::string& path, s
   auto map = map_in(*(*first)->state);
   if (!map) return failure(fmt::format("read {}: {}", path, map.error()));
   for (auto& m : map->moves)
-    return failure(fmt::format("{} is on its way from shard {} to {}: start the cluster and let it arrive", m.type,
-                               m.from, m.to));
+    return failure(fmt::format("{} is being moved from shard {} to {}: start the cluster and let the move finish",
+                               m.type, m.from, m.to));
   stopped_store out;
   for (auto& s : map->shards) {
     if (s.in_memory) continue; // It ended with its process.

@@ -36,7 +36,7 @@ public:
   }
 
   tl::expected<void, std::string> clean_up() {
-    progress_.say("removing what the measurement made");
+    progress_.say("deleting the benchmark's objects");
     auto done = where_.clean_up(api_, run_, {"configmaps"});
     progress_.clear();
     return done;
@@ -82,12 +82,12 @@ private:
     const auto to = dialer::make(api_.to(), protocols_of(how()));
     if (!to) return failure(to.error());
     const auto got = run_closed_loop(*to, create_pattern(), plan, [&](std::uint64_t n) {
-      progress_.say(fmt::format("making {} objects to read: {}", options_.objects, n));
+      progress_.say(fmt::format("creating {} objects to read: {}", options_.objects, n));
     });
     if (interrupted()) return failure("interrupted");
     if (!got.fatal.empty()) return failure(got.fatal);
     if (got.latencies.count() != plan.limit.count)
-      return failure("could not make the objects to read: " + got.first_error);
+      return failure("could not create the objects to read: " + got.first_error);
     made_ = options_.objects;
     return {};
   }

@@ -45,7 +45,7 @@ tl::expected<endpoint, std::string> resolve(const server_options& from) {
   if (from.server.empty()) {
     const auto file = from.kubeconfig.empty() ? default_kubeconfig() : from.kubeconfig;
     const auto text = read_bytes(file);
-    if (!text) return failure("cannot read " + text.error() + "; name a cluster with --kubeconfig or --server");
+    if (!text) return failure("cannot read " + text.error() + "; select a cluster with --kubeconfig or --server");
     const auto slash = file.rfind('/');
     auto out =
         parse_kubeconfig(*text, from.context, slash == std::string::npos ? "." : file.substr(0, slash), read_pem);
@@ -61,7 +61,7 @@ tl::expected<endpoint, std::string> resolve(const server_options& from) {
        {std::pair{&out->ca_pem, &from.ca}, {&out->certificate_pem, &from.certificate}, {&out->key_pem, &from.key}})
     if (auto ok = read_into(*to, *path); !ok) return failure(ok.error());
   if (out->certificate_pem.empty() != out->key_pem.empty())
-    return failure("--client-cert and --client-key go together");
+    return failure("--client-cert and --client-key must be used together");
   return out;
 }
 
@@ -152,7 +152,7 @@ api_result<json::object> api_client::call(const std::string& method, const std::
   auto document = json::parse(got->body, error);
   const bool object = !error && document.is_object();
   if (got->status < 200 || got->status >= 300) return tl::unexpected(refusal(got->status, got->body));
-  if (!object) return tl::unexpected(api_error{got->status, "the answer is not a JSON object"});
+  if (!object) return tl::unexpected(api_error{got->status, "the response is not a JSON object"});
   return std::move(document.get_object());
 }
 

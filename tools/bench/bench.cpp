@@ -24,48 +24,52 @@ struct chosen {
 };
 
 void declare_server(CLI::App& app, server_options& s) {
-  app.add_option("--kubeconfig", s.kubeconfig, "cluster and user to take (default: $KUBECONFIG, then ~/.kube/config)");
-  app.add_option("--context", s.context, "of the kubeconfig (default: its current one)");
-  auto* server =
-      app.add_option("--server", s.server, "URL of the API server, instead of a kubeconfig; http:// for a plain one");
-  app.add_option("--token", s.token, "bearer token");
-  app.add_option("--client-cert", s.certificate, "file of the client certificate")->needs(server);
-  app.add_option("--client-key", s.key, "file of its key")->needs(server);
-  app.add_option("--ca", s.ca, "file of the CA that signed the server's certificate")->needs(server);
-  app.add_flag("--insecure-skip-tls-verify", s.insecure, "do not check the server's certificate")->needs(server);
+  app.add_option("--kubeconfig", s.kubeconfig, "Path of the kubeconfig (default: $KUBECONFIG, then ~/.kube/config)");
+  app.add_option("--context", s.context, "Kubeconfig context (default: the current context)");
+  auto* server = app.add_option("--server", s.server,
+                                "URL of the API server, instead of a kubeconfig. Use http:// to connect without TLS");
+  app.add_option("--token", s.token, "Bearer token");
+  app.add_option("--client-cert", s.certificate, "Client certificate file")->needs(server);
+  app.add_option("--client-key", s.key, "Private key file of the client certificate")->needs(server);
+  app.add_option("--ca", s.ca, "CA certificate file that verifies the server")->needs(server);
+  app.add_flag("--insecure-skip-tls-verify", s.insecure, "Do not verify the server's certificate")->needs(server);
 }
 
 CLI::App* declare_api(CLI::App& bench, api_options& s) {
-  auto* app = bench.add_subcommand("api", "Load on the API: durable creates, gets, lists, watches");
+  auto* app = bench.add_subcommand("api", "Benchmark the API server: durable creates, gets, lists and watches");
   declare_server(*app, s.server);
   declare_output(*app, s.output);
-  app->add_option("--mode", s.mode, "create, get, list, watch or all")
+  app->add_option("--mode", s.mode, "Operation to measure")
       ->check(CLI::IsMember({"create", "get", "list", "watch", "all"}))
       ->capture_default_str();
-  app->add_option("--clients", s.clients, "requests in flight")->check(CLI::Range(1, 10'000))->capture_default_str();
-  app->add_option("--count", s.count, "end after so many operations")->check(CLI::Range(1, 90'000'000));
-  app->add_option("--duration", s.duration_s, "end after so many seconds (default: 10, without --count)")
+  app->add_option("--clients", s.clients, "Number of concurrent requests")
+      ->check(CLI::Range(1, 10'000))
+      ->capture_default_str();
+  app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
+  app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
       ->check(CLI::PositiveNumber);
-  app->add_option("--threads", s.threads, "threads of the client")->check(CLI::Range(1, 64))->capture_default_str();
-  app->add_flag("--http1", s.http1, "HTTP/1.1, a connection for each client and watch (default: HTTP/2, as kubectl)");
-  app->add_option("--connections", s.connections, "HTTP/2 connections (default: as few as carry the clients)");
-  app->add_option("--object-bytes", s.object_bytes, "settings in each ConfigMap")
+  app->add_option("--threads", s.threads, "Number of client threads")->check(CLI::Range(1, 64))->capture_default_str();
+  app->add_flag("--http1", s.http1,
+                "Use HTTP/1.1, with one connection per client and watch (default: HTTP/2, like kubectl)");
+  app->add_option("--connections", s.connections, "Number of HTTP/2 connections (default: the minimum for --clients)");
+  app->add_option("--object-bytes", s.object_bytes, "Size of the data in each ConfigMap, in bytes")
       ->check(CLI::Range(0, 900'000))
       ->capture_default_str();
-  app->add_option("--objects", s.objects, "ConfigMaps that gets and lists are spread over")
+  app->add_option("--objects", s.objects, "Number of ConfigMaps to get and list")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app->add_option("--list-limit", s.list_limit, "objects in an answer to a list")->capture_default_str();
-  app->add_option("--watchers", s.watchers, "watches open at a time")
+  app->add_option("--list-limit", s.list_limit, "Page size of list requests")->capture_default_str();
+  app->add_option("--watchers", s.watchers, "Number of concurrent watches")
       ->check(CLI::Range(1, 50'000))
       ->capture_default_str();
-  app->add_option("--writes", s.writes, "writes that the watchers see, one at a time")
+  app->add_option("--writes", s.writes, "Number of sequential writes that the watchers receive")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app->add_option("--namespace", s.name_space, "made if it is missing, and then removed at the end")
+  app->add_option("--namespace", s.name_space,
+                  "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
-  app->add_option("--pid", s.pids, "processes of the server, to report their CPU time and memory");
-  app->add_flag("--keep", s.keep, "leave the objects there");
+  app->add_option("--pid", s.pids, "Process IDs of the server, to report its CPU time and memory");
+  app->add_flag("--keep", s.keep, "Do not delete the objects afterwards");
   app->footer("Works with every Kubernetes API server.\n\nExamples:\n"
               "  troupe bench api --kubeconfig /var/lib/troupe/kubeconfig\n"
               "  troupe bench api --mode create --count 50000 --clients 64 -o json\n"
@@ -76,31 +80,35 @@ CLI::App* declare_api(CLI::App& bench, api_options& s) {
 }
 
 CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
-  auto* app = bench.add_subcommand("etcd", "Load on a store with etcd's v3 API, ours or etcd itself");
+  auto* app = bench.add_subcommand("etcd", "Benchmark a server of the etcd v3 API, such as Troupe or etcd");
   declare_output(*app, s.output);
   app->add_option("--endpoint", s.endpoint, "HOST:PORT of one member")->capture_default_str();
-  auto* ca = app->add_option("--ca", s.ca, "file of the CA that signed the server's certificate: TLS");
-  app->add_option("--cert", s.certificate, "file of the client certificate")->needs(ca);
-  app->add_option("--key", s.key, "file of its key")->needs(ca);
-  app->add_option("--mode", s.mode, "put, get, watch or all")
+  auto* ca = app->add_option("--ca", s.ca, "CA certificate file that verifies the server. Enables TLS");
+  app->add_option("--cert", s.certificate, "Client certificate file")->needs(ca);
+  app->add_option("--key", s.key, "Private key file of the client certificate")->needs(ca);
+  app->add_option("--mode", s.mode, "Operation to measure")
       ->check(CLI::IsMember({"put", "get", "watch", "all"}))
       ->capture_default_str();
-  app->add_option("--clients", s.clients, "requests in flight")->check(CLI::Range(1, 10'000))->capture_default_str();
-  app->add_option("--connections", s.connections, "to share among them (default: as few as carry them)");
-  app->add_option("--threads", s.threads, "threads of the client")->check(CLI::Range(1, 64))->capture_default_str();
-  app->add_option("--count", s.count, "end after so many operations")->check(CLI::Range(1, 90'000'000));
-  app->add_option("--duration", s.duration_s, "end after so many seconds (default: 10, without --count)")
+  app->add_option("--clients", s.clients, "Number of concurrent requests")
+      ->check(CLI::Range(1, 10'000))
+      ->capture_default_str();
+  app->add_option("--connections", s.connections, "Number of connections (default: the minimum for --clients)");
+  app->add_option("--threads", s.threads, "Number of client threads")->check(CLI::Range(1, 64))->capture_default_str();
+  app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
+  app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
       ->check(CLI::PositiveNumber);
-  app->add_option("--value-bytes", s.value_bytes, "of each value")
+  app->add_option("--value-bytes", s.value_bytes, "Size of each value, in bytes")
       ->check(CLI::Range(0, 1'000'000))
       ->capture_default_str();
-  app->add_option("--keys", s.keys, "that puts and gets go round")
+  app->add_option("--keys", s.keys, "Number of keys to put and get")
       ->check(CLI::Range(1, 90'000'000))
       ->capture_default_str();
-  app->add_option("--watchers", s.watchers, "watches to open")->check(CLI::Range(1, 10'000'000))->capture_default_str();
-  app->add_flag("--serializable", s.serializable, "gets that may be stale");
-  app->add_option("--pid", s.pids, "processes of the server, to report their CPU time and memory");
-  app->add_flag("--keep", s.keep, "leave the keys there");
+  app->add_option("--watchers", s.watchers, "Number of watches to open")
+      ->check(CLI::Range(1, 10'000'000))
+      ->capture_default_str();
+  app->add_flag("--serializable", s.serializable, "Use serializable reads, which may be stale");
+  app->add_option("--pid", s.pids, "Process IDs of the server, to report its CPU time and memory");
+  app->add_flag("--keep", s.keep, "Do not delete the keys afterwards");
   app->footer("Works with every server of the etcd v3 API.\n\nExamples:\n"
               "  troupe store serve-etcd --data-dir /tmp/kv --listen 127.0.0.1:2379\n"
               "  troupe bench etcd --mode put --clients 64 --value-bytes 1024\n"
@@ -110,72 +118,84 @@ CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
 }
 
 CLI::App* declare_hollow(CLI::App& bench, hollow_options& s) {
-  auto* app = bench.add_subcommand("hollow", "A cluster of its own with many simulated nodes, filled with pods");
+  auto* app = bench.add_subcommand("hollow", "Benchmark a temporary cluster with many simulated nodes and pods");
   declare_output(*app, s.output);
-  app->add_option("--nodes", s.nodes, "simulated nodes")->check(CLI::Range(1, 5000))->capture_default_str();
-  app->add_option("--pods", s.pods, "pods in all")->check(CLI::Range(1, 500'000))->capture_default_str();
-  app->add_option("--deployments", s.deployments, "that the pods belong to, in equal parts")
+  app->add_option("--nodes", s.nodes, "Number of simulated nodes")->check(CLI::Range(1, 5000))->capture_default_str();
+  app->add_option("--pods", s.pods, "Total number of pods")->check(CLI::Range(1, 500'000))->capture_default_str();
+  app->add_option("--deployments", s.deployments, "Number of Deployments that the pods are divided among")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
-  app->add_flag("--bare", s.bare, "create the pods themselves instead of deployments");
-  app->add_option("--clients", s.clients, "requests in flight")->check(CLI::Range(1, 1000))->capture_default_str();
-  app->add_option("--timeout", s.timeout_s, "give up after so many seconds")
-      ->check(CLI::PositiveNumber)
+  app->add_flag("--bare", s.bare, "Create pods directly instead of through Deployments");
+  app->add_option("--clients", s.clients, "Number of concurrent requests")
+      ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  app->add_option("--data-root", s.data_root, "where its temporary directory lies (default: $TMPDIR or /tmp)");
-  app->footer("Needs no root. Nothing is left behind.\n\nExamples:\n  troupe bench hollow\n"
-              "  troupe bench hollow --nodes 100 --pods 1000 --deployments 10\n  troupe bench hollow --bare -o json");
+  app->add_option("--timeout", s.timeout_s, "Timeout in seconds")->check(CLI::PositiveNumber)->capture_default_str();
+  app->add_option("--data-root", s.data_root, "Parent of the temporary data directory (default: $TMPDIR or /tmp)");
+  app->footer("This command does not need root, and it deletes the cluster afterwards.\n\n"
+              "Examples:\n"
+              "  troupe bench hollow\n"
+              "  troupe bench hollow --nodes 100 --pods 1000 --deployments 10\n"
+              "  troupe bench hollow --bare -o json");
   return app;
 }
 
 CLI::App* declare_pods(CLI::App& bench, pods_options& s) {
-  auto* app = bench.add_subcommand("pods", "Pods created, ready and deleted, one after another");
+  auto* app = bench.add_subcommand("pods", "Measure how long pods take to become Ready and to be deleted");
   declare_server(*app, s.server);
   declare_output(*app, s.output);
-  app->add_option("--count", s.count, "pods in all")->check(CLI::Range(1, 100'000))->capture_default_str();
-  app->add_option("--parallel", s.parallel, "pods at a time")->check(CLI::Range(1, 1000))->capture_default_str();
-  app->add_option("--image", s.image, "image that the nodes already have")->capture_default_str();
-  app->add_option("--grace", s.grace_s, "seconds that a pod gets to end")
+  app->add_option("--count", s.count, "Total number of pods")->check(CLI::Range(1, 100'000))->capture_default_str();
+  app->add_option("--parallel", s.parallel, "Number of concurrent pods")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
+  app->add_option("--image", s.image, "Image to run. The nodes must already have it")->capture_default_str();
+  app->add_option("--grace", s.grace_s, "Termination grace period of the pods, in seconds")
       ->check(CLI::Range(0, 60))
       ->capture_default_str();
-  app->add_option("--timeout", s.timeout_s, "give up when one pod takes longer, in seconds")
+  app->add_option("--timeout", s.timeout_s, "Timeout for each pod, in seconds")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  app->add_option("--namespace", s.name_space, "made if it is missing, and then removed at the end")
+  app->add_option("--namespace", s.name_space,
+                  "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
-  app->add_flag("--keep", s.keep, "leave the namespace there");
-  app->footer("Times are taken at the client, from sending the create to reading the event that says so.\n\nExamples:\n"
+  app->add_flag("--keep", s.keep, "Do not delete the namespace afterwards");
+  app->footer("The client measures the time from sending a request to receiving the matching watch event.\n\n"
+              "Examples:\n"
               "  tools/sample/make-image /tmp/web.tar && troupe image load /tmp/web.tar && troupe bench pods\n"
               "  troupe bench pods --count 20 --image registry.k8s.io/pause:3.9 --kubeconfig ~/.kube/config");
   return app;
 }
 
 CLI::App* declare_idle(CLI::App& bench, idle_options& s) {
-  auto* app = bench.add_subcommand("idle", "Memory and CPU time of a running program that nobody asks anything of");
+  auto* app = bench.add_subcommand("idle", "Measure the memory and CPU usage of an idle process");
   declare_output(*app, s.output);
   auto* which = app->add_option_group("process");
-  which->add_option("--pid", s.pid, "any process")->check(CLI::PositiveNumber);
-  which->add_option("--data-dir", s.data_dir, "the cluster that runs in this directory");
+  which->add_option("--pid", s.pid, "ID of the process to measure")->check(CLI::PositiveNumber);
+  which->add_option("--data-dir", s.data_dir, "Data directory of the node to measure");
   which->require_option(1);
-  app->add_option("--seconds", s.seconds, "how long to watch")->check(CLI::PositiveNumber)->capture_default_str();
-  app->footer(
-      "Its helpers, like conmon, are listed apart.\n\nExamples:\n  troupe bench idle --data-dir /var/lib/troupe\n"
-      "  troupe bench idle --pid $(pgrep -x etcd) --seconds 10 -o yaml");
+  app->add_option("--seconds", s.seconds, "Duration of the measurement, in seconds")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  app->footer("Helper processes such as conmon are listed separately.\n\n"
+              "Examples:\n"
+              "  troupe bench idle --data-dir /var/lib/troupe\n"
+              "  troupe bench idle --pid $(pgrep -x etcd) --seconds 10 -o yaml");
   return app;
 }
 
 CLI::App* declare_startup(CLI::App& bench, startup_options& s) {
-  auto* app = bench.add_subcommand("startup", "How long a cluster takes to start, empty and again");
+  auto* app = bench.add_subcommand("startup", "Measure how long a cluster takes to start and to restart");
   declare_output(*app, s.output);
-  app->add_option("--runs", s.runs, "clusters to start")->check(CLI::Range(1, 1000))->capture_default_str();
-  app->add_option("--runtime", s.runtime, "embedded or hollow (default: embedded for root)")
+  app->add_option("--runs", s.runs, "Number of clusters to start")->check(CLI::Range(1, 1000))->capture_default_str();
+  app->add_option("--runtime", s.runtime, "Container runtime (default: embedded for root, otherwise hollow)")
       ->check(CLI::IsMember({"embedded", "hollow"}));
   app->add_flag("--sample", s.sample,
-                "also until the sample's Deployment is ready and its Service answers by DNS name");
-  app->add_option("--image-archive", s.image_archive, "the sample's image")->check(CLI::ExistingFile);
-  app->add_option("--data-root", s.data_root, "where its temporary directories lie (default: $TMPDIR or /tmp)");
+                "Also measure the time until the sample Deployment is Ready and its Service responds by DNS name");
+  app->add_option("--image-archive", s.image_archive, "Archive of the sample image")->check(CLI::ExistingFile);
+  app->add_option("--data-root", s.data_root, "Parent of the temporary data directories (default: $TMPDIR or /tmp)");
   app->footer(
-      "Nothing is left behind.\n\nExamples:\n  troupe bench startup\n"
+      "This command deletes its clusters afterwards.\n\n"
+      "Examples:\n"
+      "  troupe bench startup\n"
       "  tools/sample/make-image /tmp/web.tar && troupe bench startup --sample --image-archive /tmp/web.tar --runs 5");
   return app;
 }
@@ -184,7 +204,7 @@ CLI::App* declare_startup(CLI::App& bench, startup_options& s) {
 
 std::function<std::optional<int>()> declare(CLI::App& app) {
   auto all = std::make_shared<chosen>();
-  auto* bench = app.add_subcommand("bench", "Measure a cluster");
+  auto* bench = app.add_subcommand("bench", "Run benchmarks");
   bench->require_subcommand(1);
   bench->footer("Figures are printed as a table, or with -o json or yaml for scripts. docs/reference/benchmarks.md "
                 "tells how "

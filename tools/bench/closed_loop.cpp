@@ -165,7 +165,7 @@ private:
     for (auto& each : seats_) {
       if (each.lane->accepts() || each.in_flight > 0) continue;
       if (++reopened_ > reopen_max) {
-        result.fatal = "the server closes connection after connection";
+        result.fatal = "the server keeps closing connections";
         return false;
       }
       if (!open(each)) return false;

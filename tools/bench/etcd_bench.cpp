@@ -46,11 +46,11 @@ public:
   }
 
   tl::expected<void, std::string> clean_up() {
-    progress_.say("removing what the measurement made");
+    progress_.say("deleting the benchmark's keys");
     const auto got = run(request(etcd::delete_path, etcd::remove_prefix(prefix_)), once());
     progress_.clear();
     if (got.latencies.count() == 1) return {};
-    return failure("remove what the measurement made: " + (got.fatal.empty() ? got.first_error : got.fatal));
+    return failure("delete the benchmark's keys: " + (got.fatal.empty() ? got.first_error : got.fatal));
   }
 
   /// Shows a wrong address or protocol at once.
@@ -58,7 +58,8 @@ public:
     const auto got = run(request(etcd::status_path, etcd::status()), once());
     if (got.latencies.count() == 1) return {};
     if (!got.fatal.empty()) return failure(got.fatal);
-    return failure("no etcd v3 API there: " + (got.first_error.empty() ? "the connection broke" : got.first_error));
+    return failure("the endpoint does not serve the etcd v3 API: " +
+                   (got.first_error.empty() ? "the connection broke" : got.first_error));
   }
 
 private:
@@ -120,7 +121,7 @@ private:
     const auto got = run(put_request(), fill, "keys to read");
     if (interrupted()) return failure("interrupted");
     if (!got.fatal.empty()) return failure(got.fatal);
-    if (got.latencies.count() != options_.keys) return failure("could not make the keys to read: " + got.first_error);
+    if (got.latencies.count() != options_.keys) return failure("could not create the keys to read: " + got.first_error);
     return loop("get", request(etcd::range_path, etcd::get(key_, options_.serializable)));
   }
 

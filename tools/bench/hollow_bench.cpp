@@ -154,7 +154,7 @@ private:
   done go_on(const std::string& what) {
     progress_.say(what);
     if (interrupted()) return failure("interrupted");
-    if (clock::now() > limit_) return failure("out of time: " + what);
+    if (clock::now() > limit_) return failure("timed out: " + what);
     return {};
   }
 

@@ -50,7 +50,7 @@ struct source {
 
 tl::expected<void, std::string> fill_user(endpoint& to, const json::object& user, const source& from) {
   if (user.contains("exec") || user.contains("auth-provider"))
-    return failure("its user needs another program to log in; use --token or a client certificate");
+    return failure("its user needs a credential plugin; use --token or a client certificate");
   auto certificate = from.credential(user, "client-certificate"), key = from.credential(user, "client-key");
   if (!certificate) return failure(certificate.error());
   if (!key) return failure(key.error());

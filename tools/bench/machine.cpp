@@ -42,7 +42,7 @@ report open_report() {
   out.facts.emplace_back("program", fmt::format("troupe {}, {} build", TROUPE_VERSION, build_type));
   if (!optimized)
     out.warnings.emplace_back(
-        "this program was built without optimization; build the release preset for figures that count");
+        "this binary was built without optimization; use the release preset for meaningful results");
   double load[1] = {};
   if (::getloadavg(load, 1) == 1 && load[0] > 0.5 * cores)
     out.warnings.push_back(fmt::format("the machine was busy before the measurement began (load {:.1f})", load[0]));

@@ -88,7 +88,7 @@ tl::expected<std::unique_ptr<own_cluster>, std::string> own_cluster::prepare(own
   }
   auto folder = options.root + "/troupe-bench.XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr)
-    return failure(fmt::format("make a directory in {}: {}", options.root, std::strerror(errno)));
+    return failure(fmt::format("create a directory in {}: {}", options.root, std::strerror(errno)));
   std::unique_ptr<own_cluster> out(new own_cluster(std::move(options), std::move(folder)));
   out->port_ = free_port();
   if (out->port_ == 0) return failure("there is no free port");
@@ -161,7 +161,7 @@ tl::expected<void, std::string> own_cluster::await_ready() {
       if (code == 200) return {};
       if (code == 0) open.reset();
     }
-    if (has_ended()) return failure("troupe up ended: " + last_words());
+    if (has_ended()) return failure("troupe up exited: " + last_words());
     if (interrupted()) return failure("interrupted");
     std::this_thread::sleep_for(look_again);
   }
@@ -194,7 +194,7 @@ tl::expected<void, std::string> own_cluster::stop() {
   if (!ended) net::owned::signal_child(child_, SIGKILL);
   static_cast<void>(process::reap(child_));
   child_ = {};
-  if (!ended) return failure("troupe up did not end within 20 seconds and was killed");
+  if (!ended) return failure("troupe up did not exit within 20 seconds and was killed");
   return {};
 }
 

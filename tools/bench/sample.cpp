@@ -43,7 +43,7 @@ done await(api_client& api, const std::string& resource, const std::string& name
     const auto* status = api::object_at(event->object, {"status"});
     last = status == nullptr ? "without status" : api::json::serialize(*status);
   }
-  return failure(fmt::format("{} {} is not there after a minute: {}", resource, name, last));
+  return failure(fmt::format("{} {} does not exist after a minute: {}", resource, name, last));
 }
 
 } // namespace

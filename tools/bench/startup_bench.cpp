@@ -29,7 +29,7 @@ public:
     add(to, "restart", "process start to /readyz ok, existing directory", again_);
     add(to, "sample", "process start to 3 replicas ready and the Service answering by DNS name, image present",
         sample_);
-    add(to, "sample-restart", "the same after a restart, with the pods running on", sample_again_);
+    add(to, "sample-restart", "the same after a restart, with the pods still running", sample_again_);
   }
 
 private:
@@ -88,9 +88,9 @@ int run_startup(const startup_options& given) {
   if (!form) return complain("unknown output");
   if (options.runtime.empty()) options.runtime = ::geteuid() == 0 ? "embedded" : "hollow";
   if (options.sample && options.runtime != "embedded")
-    return complain("--sample needs containers: root, and not --runtime hollow");
+    return complain("--sample runs containers, so it requires root and --runtime embedded");
   if (options.sample && options.image_archive.empty())
-    return complain("--sample needs --image-archive FILE, as tools/sample/make-image FILE makes it");
+    return complain("--sample requires --image-archive FILE; create the file with tools/sample/make-image FILE");
   catch_signals();
   auto out = open_report();
   out.facts.emplace_back("runtime", options.runtime);

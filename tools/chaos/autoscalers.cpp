@@ -85,7 +85,7 @@ void simulated_run::autoscalers_waiting(std::vector<std::string>& out) const {
       auto wanted = autoscaled::size_at_rest(*autoscaled::load_of(name),
                                              set.empty() ? autoscaled::least : std::stoll(std::string(set)));
       if (auto is = d ? api::int_at(*d, {"spec", "replicas"}) : -1; is != wanted)
-        out.push_back(fmt::format("{} has a size of {}, and its load wants {}", name, is, wanted));
+        out.push_back(fmt::format("{} has {} replicas, but its load requires {}", name, is, wanted));
     }
 }
 

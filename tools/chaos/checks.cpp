@@ -64,7 +64,7 @@ void simulated_run::told(std::uint64_t node, const actors::store::event_batch& b
 
 void simulated_run::object_changed(const std::string& key, const std::string* was, const std::string* now) {
   if (auto guard = guarded_.find(key); guard != guarded_.end() && was && !now && !guard->second)
-    hold("finalizers", fmt::format("{} is gone, and its finalizer was not", key));
+    hold("finalizers", fmt::format("{} was deleted while it still had a finalizer", key));
   if (handwritten_.knows(key)) hold("owners", handwritten_.changed(key, document(key, now)));
   if (key.starts_with(pod_keys)) {
     hold("bindings", bindings_.changed(key, now));
@@ -147,13 +147,13 @@ void simulated_run::verify_owners() {
   for (auto& [key, o] : all) {
     auto space = api::string_at(o, {"metadata", "namespace"});
     if (!space.empty() && !spaces.contains(space))
-      return hold("leaks", fmt::format("{} is in a namespace that is not there", key));
+      return hold("leaks", fmt::format("{} is in a namespace that does not exist", key));
     auto* owners = api::array_at(o, {"metadata", "ownerReferences"});
     if (!owners || owners->empty() || handwritten_.knows(key)) continue;
     bool owned = std::any_of(owners->begin(), owners->end(), [&](auto& owner) {
       return owner.is_object() && uids.contains(api::string_at(owner.get_object(), {"uid"}));
     });
-    if (!owned) return hold("leaks", fmt::format("{} is there, and its owners are not", key));
+    if (!owned) return hold("leaks", fmt::format("{} still exists, but its owners do not", key));
   }
 }
 

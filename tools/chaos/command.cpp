@@ -73,7 +73,7 @@ std::string smaller(const run_settings& s, const policies::chaos::scenario& scen
   if (!s.report_dir.empty()) std::filesystem::create_directories(s.report_dir, error);
   std::ofstream out(file, std::ios::trunc);
   out << json::serialize(policies::chaos::document_of(least)) << "\n";
-  fmt::print(stderr, "The smaller scenario is in {}\n", file);
+  fmt::print(stderr, "The minimized scenario is in {}\n", file);
   return fmt::format("troupe chaos run {} --engine sim --seed {}", file, seed);
 }
 
@@ -125,7 +125,7 @@ int run(const run_settings& s) {
     if (!r.violation.empty()) {
       ++violated;
       if (s.minimize && !r.live) again = smaller(s, *scenario, r);
-      if (text) fmt::print("  again: {}\n", again);
+      if (text) fmt::print("  reproduce with: {}\n", again);
       failed.emplace_back(again);
     }
     runs.emplace_back(document_of(r));
@@ -135,7 +135,7 @@ int run(const run_settings& s) {
   json::object document{{"scenario", scenario->name}, {"engine", s.engine}, {"held", held == seeds},
                         {"runs", std::move(runs)},
                         {"again", std::move(failed)}};
-  if (text && s.seeds > 1) fmt::print("{} of {} seeds held\n", held, seeds);
+  if (text && s.seeds > 1) fmt::print("{} of {} seeds passed\n", held, seeds);
   if (!text) fmt::print("{}", document_text(document, s.format));
   if (!s.report_dir.empty() && !(write_file(s, "report.json", json::serialize(document) + "\n") &&
                                  write_file(s, "report.html", page_of(*scenario, all))))
@@ -150,9 +150,10 @@ using part = std::pair<CLI::App*, std::function<int()>>;
 std::shared_ptr<cluster_choice> choose_cluster(CLI::App& command, const std::shared_ptr<std::string>& node) {
   auto where = std::make_shared<cluster_choice>();
   command.add_option("--kubeconfig", where->kubeconfig,
-                     "of an administrator: a running cluster instead of this machine");
-  command.add_option("--data-dir", where->data_dir, "the same by the data directory of a control-plane node");
-  command.add_option("--node", *node, "only this node of the running cluster");
+                     "Administrator's kubeconfig. Selects a running cluster instead of this machine's live runs");
+  command.add_option("--data-dir", where->data_dir,
+                     "Data directory of a control-plane node. Selects its cluster, like --kubeconfig");
+  command.add_option("--node", *node, "Limit the command to this node");
   where->format = "text";
   declare_output(command, where->format);
   return where;
@@ -163,21 +164,24 @@ bool names_cluster(const cluster_choice& c) { return !c.kubeconfig.empty() || !c
 part declare_inject(CLI::App& chaos) {
   auto where = std::make_shared<cluster_choice>();
   auto what = std::make_shared<injection>();
-  auto* c = chaos.add_subcommand("inject", "Break a node of a running cluster for a while");
+  auto* c = chaos.add_subcommand("inject", "Inject a temporary fault into a node of a running cluster");
   c->add_option("fault", what->fault,
-                "crash, pause, cut, oneWay, isolate, loss, skew, slowDisk, failingSync, slowActor or containerKill")
+                "Fault to inject: crash, pause, cut, oneWay, isolate, loss, skew, slowDisk, failingSync, slowActor or "
+                "containerKill")
       ->required();
-  c->add_option("--node", what->node, "whom it is done to, as 'troupe node list' shows it")->required();
-  c->add_option("--for", what->time, "when it is over, at most 10m")->capture_default_str();
+  c->add_option("--node", what->node, "Name of the target node, as shown by 'troupe node list'")->required();
+  c->add_option("--for", what->time, "Duration of the fault, at most 10m")->capture_default_str();
   c->add_option("--other", what->other,
-                "of cut, oneWay and loss: the nodes on the other side, with commas between; all unless told");
+                "For cut, oneWay and loss: comma-separated nodes on the other side (default: all)");
   c->add_option("--by", what->by,
-                "of slowDisk and slowActor the delay, of skew the error, which may be negative, of loss the share of "
-                "packets, as 20%");
-  c->add_option("--actor", what->actor, "of slowActor: the kind, as 'troupe inspect tree' shows it");
+                "Size of the fault: the delay for slowDisk and slowActor, the clock offset for skew (may be negative), "
+                "or the packet loss for loss, such as 20%");
+  c->add_option("--actor", what->actor, "For slowActor: the actor kind, as shown by 'troupe inspect tree'");
   declare_choice(*c, where);
-  c->footer("The node must have been started with --allow-chaos. It ends the fault itself when its time is up,\n"
-            "whoever dies meanwhile.\n\nExamples:\n  troupe chaos inject pause --node host2 --for 5s\n"
+  c->footer("The node must have been started with --allow-chaos. The node ends the fault by itself,\n"
+            "even if this command is interrupted.\n\n"
+            "Examples:\n"
+            "  troupe chaos inject pause --node host2 --for 5s\n"
             "  troupe chaos inject cut --node host2 --other host1,host3 --for 30s\n"
             "  troupe chaos inject slowDisk --node host1 --by 200ms --for 1m");
   return {c, [=] { return inject(*where, *what); }};
@@ -185,10 +189,11 @@ part declare_inject(CLI::App& chaos) {
 
 part declare_heal(CLI::App& chaos) {
   auto node = std::make_shared<std::string>();
-  auto* c =
-    chaos.add_subcommand("heal", "Remove what dead live runs have left, or end the faults of a running cluster");
+  auto* c = chaos.add_subcommand("heal", "Clean up after crashed live runs, or end the faults in a running cluster");
   auto where = choose_cluster(*c, node);
-  c->footer("Runs that go on are left alone.\n\nExamples:\n  troupe chaos heal\n"
+  c->footer("Live runs that are still in progress are not affected.\n\n"
+            "Examples:\n"
+            "  troupe chaos heal\n"
             "  troupe chaos heal --kubeconfig ~/.kube/config --node host2");
   return {c, [=] { return names_cluster(*where) ? heal_nodes(*where, *node) : live::heal(where->format); }};
 }
@@ -196,21 +201,25 @@ part declare_heal(CLI::App& chaos) {
 part declare_status(CLI::App& chaos) {
   auto node = std::make_shared<std::string>();
   auto* c =
-    chaos.add_subcommand("status", "Show the live runs on this machine, or a running cluster, and their faults");
+      chaos.add_subcommand("status", "Show the active faults of this machine's live runs or of a running cluster");
   auto where = choose_cluster(*c, node);
-  c->footer("A run that is dead is what its keeper, or troupe chaos heal, has still to remove.\n\nExamples:\n"
-            "  troupe chaos status\n  troupe chaos status -o json\n  troupe chaos status --kubeconfig ~/.kube/config");
+  c->footer(
+      "A dead run has exited and left resources behind. Its cleanup process or 'troupe chaos heal' removes them.\n\n"
+      "Examples:\n"
+      "  troupe chaos status\n"
+      "  troupe chaos status -o json\n"
+      "  troupe chaos status --kubeconfig ~/.kube/config");
   return {c, [=] { return names_cluster(*where) ? show_faults(*where, *node) : live::show_status(where->format); }};
 }
 
 /// What this program says to itself.
 std::vector<part> declare_inner(CLI::App& chaos) {
   auto file = std::make_shared<std::string>();
-  auto* keeping = chaos.add_subcommand("keep", "Wait for the end of a live run and clear up after it")->group("");
-  keeping->add_option("state", *file, "the run's state")->required();
+  auto* keeping = chaos.add_subcommand("keep", "Wait for a live run to end, then clean up after it")->group("");
+  keeping->add_option("state", *file, "State file of the run")->required();
   auto pid = std::make_shared<std::int64_t>();
   auto ms = std::make_shared<std::uint64_t>();
-  auto* holding = chaos.add_subcommand("hold", "Make the process that has started this one stand still")->group("");
+  auto* holding = chaos.add_subcommand("hold", "Pause the parent process")->group("");
   holding->add_option("process", *pid)->required();
   holding->add_option("milliseconds", *ms)->required();
   return {{keeping, [=] { return live::keep(*file); }}, {holding, [=] { return live::hold(*pid, *ms); }}};
@@ -226,43 +235,49 @@ std::vector<part> declare_others(CLI::App& chaos) {
 
 std::function<std::optional<int>()> declare(CLI::App& app) {
   auto s = std::make_shared<run_settings>();
-  auto* command = app.add_subcommand("chaos", "Break a cluster on purpose and see what holds");
+  auto* command = app.add_subcommand("chaos", "Test a cluster by injecting faults");
   command->require_subcommand(1);
   command->footer("Examples:\n  troupe chaos run scenarios/mixed.yaml --seeds 100\n"
                   "  troupe chaos inject pause --node host2 --for 5s");
   auto* running = command->add_subcommand("run", "Run a scenario");
-  running->add_option("file", s->file, "the scenario, as YAML or JSON")->required();
+  running->add_option("file", s->file, "Scenario file, in YAML or JSON")->required();
   running
       ->add_option("--engine", s->engine,
-                   "sim: a whole cluster in one thread under virtual time; a seed decides everything. live: processes "
-                   "on hosts made of namespaces, in real time; needs root")
+                   "Engine to use. sim runs a deterministic cluster in one thread with virtual time. live runs real "
+                   "processes in namespaces and requires root")
       ->check(CLI::IsMember({"sim", "live"}))
       ->capture_default_str();
-  running->add_option("--seed", s->seed, "the first seed")->capture_default_str();
-  running->add_option("--seeds", s->seeds, "how many seeds, one after another")
+  running->add_option("--seed", s->seed, "First seed to run")->capture_default_str();
+  running->add_option("--seeds", s->seeds, "Number of consecutive seeds to run")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  running->add_option("--time", s->time, "how long workload and faults go on, instead of what the scenario says");
-  running->add_option("--runtime", s->runtime, "of a live run, instead of what the scenario says: hollow or embedded")
+  running->add_option("--time", s->time, "Duration of the workload and faults. Overrides the scenario");
+  running->add_option("--runtime", s->runtime, "Container runtime of a live run. Overrides the scenario")
       ->check(CLI::IsMember({"hollow", "embedded"}));
   running->add_option("--image", s->image,
-                      "what pods run where the runtime is embedded: an archive, or with --kubeconfig a name; it "
-                      "answers HTTP on port 8080, as the image of tools/sample/make-image does");
-  running->add_option("--kubeconfig", s->kubeconfig,
-                      "of a live run: use this cluster, whose nodes were started with --allow-chaos, and make none");
-  running->add_option("--report", s->report_dir,
-                      "a directory for report.json, report.html and, for each seed, what clients of registers asked "
-                      "and were answered (history-SEED.jsonl)");
+                      "Image that pods run with the embedded runtime: an archive, or an image name with --kubeconfig. "
+                      "It must serve HTTP on port 8080, like the image from tools/sample/make-image");
+  running->add_option(
+      "--kubeconfig", s->kubeconfig,
+      "Run the live engine against this existing cluster. Its nodes must have been started with --allow-chaos");
+  running->add_option(
+      "--report", s->report_dir,
+      "Directory for report.json, report.html and the client history of each seed (history-SEED.jsonl)");
   running->add_flag("--minimize", s->minimize,
-                    "look for a smaller scenario that fails with the same seed; it is written to the directory of "
-                    "--report, else to the current one");
-  running->add_flag("--log", s->log, "show what the components log, and all changes in the store");
+                    "Search for a smaller scenario that fails with the same seed, and write it to the --report "
+                    "directory or the current directory");
+  running->add_flag("--log", s->log, "Print component logs and all changes in the store");
   declare_output(*running, s->format);
-  running->footer("Exit status 0 if everything held, 1 if not, 2 for a scenario that can't be run, 3 if nothing was "
-                  "found wrong but\nsome check could not see enough. A run that failed prints the command that repeats "
-                  "it, message by message.\nOn SIGINT it ends early, with verdict and report of what was seen.\n\n"
+  running->footer("A failed run prints the command that reproduces it. On SIGINT, the run stops early and reports\n"
+                  "its results so far.\n\n"
+                  "Exit status:\n"
+                  "  0  All checks passed\n"
+                  "  1  A check failed\n"
+                  "  2  The scenario cannot be run\n"
+                  "  3  No check failed, but at least one was inconclusive\n\n"
                   "Examples:\n"
-                  "  troupe chaos run mixed.yaml --seeds 100\n  troupe chaos run mixed.yaml --seed 42 --log\n"
+                  "  troupe chaos run mixed.yaml --seeds 100\n"
+                  "  troupe chaos run mixed.yaml --seed 42 --log\n"
                   "  troupe chaos run mixed.yaml --seeds 10 -o json\n"
                   "  troupe chaos run mixed.yaml --engine live --time 2m --report out");
   auto parts = declare_others(*command);

@@ -106,7 +106,7 @@ void simulated_run::volumes_waiting(std::vector<std::string>& out) const {
   for (std::uint64_t id = 1; id <= world_.size(); ++id)
     for (auto& name : world_.volumes(id)) there.insert(fmt::format("{} on {}", name, world_.name(id)));
   for (auto& each : wanted)
-    if (!there.contains(each)) out.push_back(fmt::format("volume {} has not been made", each));
+    if (!there.contains(each)) out.push_back(fmt::format("volume {} has not been provisioned", each));
   for (auto& each : there)
     if (!wanted.contains(each)) out.push_back(fmt::format("volume {} was left behind", each));
 }
@@ -135,7 +135,7 @@ void simulated_run::deployments_waiting(std::vector<std::string>& out) const {
                                 wanted, number("replicas"), number("updatedReplicas"), number("availableReplicas")));
   }
   for (auto* n : objects("namespaces"))
-    if (name_of(*n).starts_with("churn-")) out.push_back(fmt::format("namespace {} has not gone", name_of(*n)));
+    if (name_of(*n).starts_with("churn-")) out.push_back(fmt::format("namespace {} has not been deleted", name_of(*n)));
 }
 
 void simulated_run::pods_waiting(std::vector<std::string>& out) const {
@@ -189,9 +189,9 @@ void simulated_run::networks_waiting(std::vector<std::string>& out) const {
                                [&](auto& r) { return r.first.port == service_port(n); });
       auto has = rule == known.rules.end() ? 0 : static_cast<std::int64_t>(rule->second.endpoints.size());
       if (has != wanted)
-        out.push_back(fmt::format("the proxy of {} leads web-{} to {} of {} pods", h->name(), n, has, wanted));
+        out.push_back(fmt::format("the proxy of {} routes web-{} to {} of {} pods", h->name(), n, has, wanted));
       else if (has > 0 && !leads_to(rule->second, addresses_of(n)))
-        out.push_back(fmt::format("the proxy of {} leads web-{} to others than its pods", h->name(), n));
+        out.push_back(fmt::format("the proxy of {} routes web-{} to addresses that are not its pods", h->name(), n));
     }
   }
 }
@@ -221,9 +221,9 @@ std::string simulated_run::waiting() const {
   members_waiting(all);
   if (auto voters = voters_waiting(); !voters.empty()) all.push_back(std::move(voters));
   if (auto objects = objects_waiting(); !objects.empty()) all.push_back(std::move(objects));
-  if (insisting_ > 0) all.push_back(fmt::format("{} requests of clients have no answer", insisting_));
+  if (insisting_ > 0) all.push_back(fmt::format("{} client requests have no response", insisting_));
   for (auto& c : clients_)
-    if (c.busy) all.push_back("a client waits for an answer");
+    if (c.busy) all.push_back("a client is waiting for a response");
   if (all.empty()) networks_waiting(all);
   return summary(std::move(all));
 }

@@ -74,7 +74,7 @@ void simulated_run::let_in() {
     boost::system::error_code error;
     auto document = api::json::parse(a.body, error);
     auto token = joining::parse_join_string(error ? std::string_view() : api::string_at(document, {"joinString"}));
-    if (!token) return hold("members", fmt::format("no token can be made: {}", a.body));
+    if (!token) return hold("members", fmt::format("cannot create a token: {}", a.body));
     join_as(number, token->id, token->secret);
   });
 }
@@ -124,7 +124,7 @@ void simulated_run::take_out(std::uint64_t node, int tries) {
     auto left = world_.masters();
     std::erase(left, node);
     const bool faults = scenario_.random.every_ms > 0 || !scenario_.schedule.empty();
-    if (!left.empty() && !faults) hold("members", fmt::format("{} can't be taken out: {}", name, a.body));
+    if (!left.empty() && !faults) hold("members", fmt::format("cannot remove {}: {}", name, a.body));
   });
 }
 
@@ -153,7 +153,7 @@ void simulated_run::note_voters(std::uint64_t leader) {
 
 /// At rest the right number votes, and all of them are there.
 std::string simulated_run::voters_waiting() const {
-  if (owner_.under_way > 0 || !owner_.lost.empty()) return "a command of the owner is under way";
+  if (owner_.under_way > 0 || !owner_.lost.empty()) return "an administrator's command is in progress";
   const auto masters = world_.masters();
   const auto right = policies::cluster::voters_at_rest(masters.size(), owner_.wanted);
   const auto there = std::count_if(owner_.voters.begin(), owner_.voters.end(),

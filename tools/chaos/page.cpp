@@ -156,7 +156,7 @@ private:
 };
 
 std::string row(const report& r) {
-  bool held = verdict_of(r) == "held";
+  bool held = verdict_of(r) == "passed";
   return fmt::format(
       "<tr><td class=\"{}\">{} {}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td>"
       "<td>{:.1f}</td><td><code>{:016x}</code></td></tr>\n",
@@ -185,9 +185,9 @@ std::string details(const report& r) {
 } // namespace
 
 std::string page_of(const policies::chaos::scenario& what, const std::vector<report>& runs) {
-  auto failed = std::count_if(runs.begin(), runs.end(), [](auto& r) { return verdict_of(r) != "held"; });
+  auto failed = std::count_if(runs.begin(), runs.end(), [](auto& r) { return verdict_of(r) != "passed"; });
   std::string out = head;
-  out += fmt::format("<h1>{}</h1>\n<p>{}</p>\n<p class=\"{}\">{} of {} seeds held</p>\n", escaped(what.name),
+  out += fmt::format("<h1>{}</h1>\n<p>{}</p>\n<p class=\"{}\">{} of {} seeds passed</p>\n", escaped(what.name),
                      escaped(what.description), failed ? "violated" : "held",
                      runs.size() - static_cast<std::size_t>(failed), runs.size());
   out += "<table><tr><th>seed</th><th>faults</th><th>writes</th><th>reads</th><th>unknown</th><th>leaders</"
@@ -197,7 +197,7 @@ std::string page_of(const policies::chaos::scenario& what, const std::vector<rep
   out += "</table>\n";
   std::size_t shown = 0;
   for (auto& r : runs)
-    if (verdict_of(r) != "held" || shown++ < shown_max) out += details(r);
+    if (verdict_of(r) != "passed" || shown++ < shown_max) out += details(r);
   return out + "</body></html>\n";
 }
 

@@ -23,7 +23,7 @@ std::string text_of_live(const report& r, const std::string& scenario) {
     out += "  " + line + "\n";
   out += left_open(r);
   if (!r.waited.empty())
-    out += fmt::format("  at rest after {:.1f} s; until then {}\n", static_cast<double>(r.rest_ms) / 1'000, r.waited);
+    out += fmt::format("  converged after {:.1f} s; until then {}\n", static_cast<double>(r.rest_ms) / 1'000, r.waited);
   return r.violation.empty() ? out : out + "  " + r.violation + "\n";
 }
 
@@ -31,7 +31,7 @@ std::string text_of_live(const report& r, const std::string& scenario) {
 
 std::string_view verdict_of(const report& r) noexcept {
   if (!r.violation.empty()) return "VIOLATED";
-  return r.unproven.empty() ? "held" : "NOT PROVEN";
+  return r.unproven.empty() ? "passed" : "NOT PROVEN";
 }
 
 std::string text_of(const report& r, const std::string& scenario) {
@@ -68,7 +68,7 @@ api::json::object document_of(const report& r) {
   for (auto& [at, who] : r.leaders) leaders.push_back({{"atMilliseconds", at}, {"node", who}});
   for (auto& g : r.gaps) gaps.push_back({{"fromMilliseconds", g.from_ms}, {"toMilliseconds", g.to_ms}});
   return {{"seed", r.seed},
-          {"held", verdict_of(r) == "held"},
+          {"held", verdict_of(r) == "passed"},
           {"violation", r.violation},
           {"check", r.check},
           {"unproven", std::move(unproven)},

@@ -52,7 +52,7 @@ struct report {
 /// Shorter times without an acknowledged write are the usual distance between two.
 inline constexpr std::uint64_t gap_min_ms = 1'000;
 
-/// "held", "VIOLATED" or "NOT PROVEN".
+/// "passed", "VIOLATED" or "NOT PROVEN".
 [[nodiscard]] std::string_view verdict_of(const report& r) noexcept;
 [[nodiscard]] std::string text_of(const report& r, const std::string& scenario);
 [[nodiscard]] api::json::object document_of(const report& r);

@@ -102,7 +102,7 @@ report simulated_run::run() {
     return world_.pass_until(over, milliseconds(limit_ms));
   };
   if (!go_on([this] { return waiting().empty(); }, scenario_.ready_ms) && !interrupted())
-    violated("the cluster does not get ready: " + waiting());
+    violated("the cluster did not become ready: " + waiting());
   begin_ms_ = report_.begin_ms = last_write_ms_ = now_ms();
   prepare_workload();
   prepare_side_load();
@@ -122,7 +122,7 @@ report simulated_run::run() {
   working_ = false;
   sweep();
   if (!go_on([this] { return waiting().empty(); }, scenario_.converge_ms) && !interrupted())
-    hold("convergence", "after the last fault the cluster does not come to rest: " + waiting());
+    hold("convergence", "the cluster did not converge after the last fault: " + waiting());
   for (std::size_t n = 0; n < watchers_.size(); ++n) follow(n); // Their servers may have ended.
   go_on([] { return false; }, settle_ms);
   if (interrupted()) report_.unproven.push_back(fmt::format("the run was interrupted at {} ms", now_ms()));

@@ -70,7 +70,7 @@ void simulated_run::insist(apiserver::call_ptr what, std::function<void(const re
     --insisting_;
     // What is there, or gone, is what was wanted; a type that is going takes no more objects.
     if (!r->ok() && r->code != 409 && r->code != 404 && !r->message().ends_with("definition is terminating"))
-      violated(fmt::format("a right request was refused with {}: {}", r->code, r->message()));
+      violated(fmt::format("a valid request was rejected with {}: {}", r->code, r->message()));
     if (then) then(*r);
   });
 }

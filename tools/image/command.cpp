@@ -25,7 +25,7 @@ std::string line_of_input() {
 }
 
 CLI::App* with_dir(CLI::App* command, options& o) {
-  command->add_option("--data-dir", o.data_dir, "the cluster's data directory")
+  command->add_option("--data-dir", o.data_dir, "Data directory of the node")
       ->envname("TROUPE_DATA_DIR")
       ->capture_default_str();
   return command;
@@ -40,7 +40,8 @@ std::function<std::optional<int>()> declare(CLI::App& app, const std::string& de
   image->require_subcommand(1);
   image->footer("Examples:\n  troupe image load web.tar\n  troupe image ls\n  troupe image pull 127.0.0.1:5000/web:1");
 
-  auto* load_it = with_dir(image->add_subcommand("load", "Load OCI layouts, OCI archives or docker archives"), *o);
+  auto* load_it =
+      with_dir(image->add_subcommand("load", "Load images from OCI layouts, OCI archives or Docker archives"), *o);
   load_it->add_option("path", o->names, "Files and directories; - reads an archive from standard input")->required();
   load_it->footer("Examples:\n  troupe image load web.tar\n  troupe image load ./oci-layout\n"
                   "  docker save web:1 | troupe image load -");
@@ -49,17 +50,18 @@ std::function<std::optional<int>()> declare(CLI::App& app, const std::string& de
   declare_output(*list_them, o->format);
   list_them->footer("Examples:\n  troupe image ls\n  troupe image ls -o json");
 
-  auto* pull_it = with_dir(image->add_subcommand("pull", "Get an image from its registry"), *o);
-  pull_it->add_option("name", o->names, "the image's name")->required()->expected(1);
-  pull_it->add_option("--user", o->user, "of the registry");
+  auto* pull_it = with_dir(image->add_subcommand("pull", "Pull an image from a registry"), *o);
+  pull_it->add_option("name", o->names, "Image name")->required()->expected(1);
+  pull_it->add_option("--user", o->user, "Registry user name");
   auto* password =
-    pull_it->add_option("--password", o->password, "of the registry")->envname("TROUPE_REGISTRY_PASSWORD");
-  pull_it->add_flag("--password-stdin", o->password_on_input, "read it from standard input")->excludes(password);
+    pull_it->add_option("--password", o->password, "Registry password")->envname("TROUPE_REGISTRY_PASSWORD");
+  pull_it->add_flag("--password-stdin", o->password_on_input, "Read the password from standard input")
+      ->excludes(password);
   pull_it->footer("Examples:\n  troupe image pull 127.0.0.1:5000/web:1\n"
                   "  troupe image pull registry.example.com/web:1 --user jane --password-stdin < password");
 
-  auto* remove_it = with_dir(image->add_subcommand("rm", "Remove images by name or id"), *o);
-  remove_it->add_option("name", o->names, "names or ids")->required();
+  auto* remove_it = with_dir(image->add_subcommand("rm", "Remove images by name or ID"), *o);
+  remove_it->add_option("name", o->names, "Image names or IDs")->required();
   remove_it->footer("Examples:\n  troupe image rm docker.io/library/web:1");
 
   return [=]() -> std::optional<int> {

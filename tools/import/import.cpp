@@ -24,7 +24,7 @@ candidate candidate_of(json::value object) {
   if (what.type.kind == "PersistentVolumeClaim" && seen["status.phase"] == "Bound")
     remarks.emplace_back("the data of its volume is not copied");
   if (what.type.kind == "ServiceAccount" && what.name == "default")
-    remarks.emplace_back("each namespace gets its own: give that one the imagePullSecrets afterwards");
+    remarks.emplace_back("each namespace gets a new default ServiceAccount: add the imagePullSecrets to it afterwards");
   // A manifest that somebody wrote means its addresses and nodes; one that a cluster has printed does not.
   what.object = seen["metadata.uid"] || seen["metadata.resourceVersion"] ? portable(object) : object;
   return {.what = std::move(what), .remarks = std::move(remarks)};
@@ -155,7 +155,7 @@ void report(const candidates& all, std::size_t left_out) {
     refused += each.refusal.empty() ? 0 : 1;
     existing += each.exists ? 1 : 0;
     if (!each.refusal.empty()) add("refused", each.refusal);
-    if (each.exists) add("exists", "is left as it is here");
+    if (each.exists) add("exists", "already exists and is not changed");
     for (const auto& text : each.exists ? words() : each.remarks)
       add("differs", text);
   }
@@ -173,7 +173,7 @@ void create(session& s, const item& what) {
       return say("{} created{}\n", title_of(made), what.ns.empty() ? "" : " in " + what.ns);
     } catch (const failure& why) {
       if (view(why.status)["reason"] == "AlreadyExists")
-        return say("{} has appeared meanwhile and is left as it is\n", what.title());
+        return say("{} was created in the meantime and is not changed\n", what.title());
       const bool early = (why.not_found() && what.type.singular.empty()) ||
                          (why.code == 403 && has(why.message, "serviceaccount \"default\" not found"));
       if (!early || std::chrono::steady_clock::now() >= until) throw why.during("creating", what.title());
@@ -184,8 +184,8 @@ void create(session& s, const item& what) {
 void run_import(session& s) {
   const bool from_cluster = s.flags.given("from-kubeconfig") || s.flags.given("from-context");
   if (from_cluster == s.flags.given("filename") || (!from_cluster && s.flags.given("from-namespace")))
-    fail("name either files with -f, or a cluster with --from-kubeconfig or --from-context\nSee 'troupe import --help' "
-         "for usage.");
+    fail("specify either files with -f, or a cluster with --from-kubeconfig or --from-context\n"
+         "See 'troupe import --help' for usage.");
   std::size_t left_out = 0;
   auto all = gather(s, left_out);
   std::ignore = s.types(true); // The verdicts must not rest on what an earlier command has seen.
@@ -202,7 +202,7 @@ void run_import(session& s) {
   const bool clean =
       s.failures.empty() && std::all_of(all.begin(), all.end(), [](auto& each) { return each.refusal.empty(); });
   if (!clean && (s.flags.on("check") || !s.flags.on("force")))
-    throw failure::verbatim("Nothing was created. With --force all is imported that can be.");
+    throw failure::verbatim("Nothing was created. Use --force to import the valid objects anyway.");
   if (s.flags.on("check")) return;
   for (const auto& each : all)
     if (!each.exists && each.refusal.empty()) s.attempt([&] { create(s, each.what); });
@@ -213,8 +213,8 @@ void run_import(session& s) {
 command import_command() {
   return {"import",
           "",
-          "Bring manifests, or the objects of another cluster, into this one. All is checked first, and nothing is\n"
-          "created if something is refused; with --force the rest is",
+          "Import manifests, or the objects of another cluster. All objects are validated first. If one is rejected,\n"
+          "nothing is created unless you use --force",
           "-f manifests/ -R --check\n--from-kubeconfig /etc/rancher/k3s/k3s.yaml\n--from-context kind-kind "
           "--from-namespace shop",
           "@files check force from-context from-kubeconfig from-namespace",

@@ -52,14 +52,15 @@ int drain_actor(const inspect_settings& s) {
     if (std::fflush(out.get()) != 0) {
       auto why = std::strerror(errno);
       (void)(*cluster)->post(*path + "&end=true", "{}");
-      return complain(fmt::format("write {}: {}; the actor goes on with what is left", s.out, why));
+      return complain(fmt::format("write {}: {}; the actor processes the remaining messages", s.out, why));
     }
     if (over || full) {
       if (!over) (void)(*cluster)->post(*path + "&end=true", "{}");
       json::object row{{"node", api::string_at(*told, {"name"})}, {"messages", lines}, {"file", s.out}, {"over", over}};
       if (s.where.format == "table")
-        fmt::print("{} messages are in {}; {}. What the actor has missed it does not know: restart it if it has a "
-                   "supervisor.\n", lines, s.out, over ? "nothing else had waited" : "the actor goes on with the rest");
+        fmt::print("{} messages are in {}; {}. The actor is unaware of the removed messages: restart it if it has a "
+                   "supervisor.\n",
+                   lines, s.out, over ? "the mailbox is now empty" : "the actor processes the rest");
       else print_document(row, s.where.format);
       return 0;
     }

@@ -47,7 +47,7 @@ int show_follow(const inspect_settings& s) {
   else cast.objects.push_back(inspection::trace_of(*wanted, s.ns)); // What is gone has had its way all the same.
   auto ways = noted(**cluster, cast.objects);
   if (!found && (!ways || ways->empty())) return complain(in_words(found.error(), s));
-  if (!ways) fmt::print(stderr, "only what the API tells, in whole seconds: {}\n", ways.error().message);
+  if (!ways) fmt::print(stderr, "showing only what the API reports, in whole seconds: {}\n", ways.error().message);
   auto way = inspection::follow(cast.objects, cast.events, ways ? *ways : inspection::noted_ways());
   if (s.where.format == "table") {
     fmt::print("{}", inspection::rendered(inspection::follow_table(way)));

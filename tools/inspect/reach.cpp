@@ -42,7 +42,7 @@ tl::expected<bench::endpoint, std::string> node_in(const std::string& data_dir) 
 
 tl::expected<bench::endpoint, std::string> named(const std::string& where) {
   auto url = net::http::parse_url("https://" + where);
-  if (!url || url->host.empty()) return failure(fmt::format("--direct: \"{}\" is no HOST:PORT", where));
+  if (!url || url->host.empty()) return failure(fmt::format("--direct: \"{}\" is not in the form HOST:PORT", where));
   bench::endpoint out;
   out.host = url->host;
   bool has_port = where.find_last_of(':') != std::string::npos && where.back() != ']';
@@ -58,7 +58,7 @@ bench::api_result<std::string> node_of(bench::api_client& cluster, const inspect
   if (!all) return tl::make_unexpected(all.error());
   auto nodes = policies::inspection::read_nodes(*all);
   if (nodes.size() == 1) return nodes[0].name;
-  return tl::make_unexpected(bench::api_error{400, "ids of actors are those of a node: say which by --node"});
+  return tl::make_unexpected(bench::api_error{400, "actor IDs are unique only within a node: select one with --node"});
 }
 
 } // namespace
@@ -88,8 +88,8 @@ tl::expected<std::optional<bench::endpoint>, std::string> direct_endpoint(const 
   auto user = bench::resolve(from);
   if (!user) return failure(user.error());
   if (user->certificate_pem.empty())
-    return failure("--direct needs a certificate: this kubeconfig has another kind of credential, which only an API "
-                   "server can judge");
+    return failure("--direct requires a client certificate, but this kubeconfig has a credential that only an API "
+                   "server can verify");
   to->certificate_pem = std::move(user->certificate_pem);
   to->key_pem = std::move(user->key_pem);
   to->ca_pem = std::move(user->ca_pem);
@@ -114,7 +114,8 @@ tl::expected<std::unique_ptr<bench::api_client>, std::string> open_api(const ins
 
 std::string in_words(const bench::api_error& why, const inspect_settings& s) {
   if (why.code != 0 || !s.direct.empty()) return why.message;
-  return why.message + "\nEvery node answers without an API server, too: troupe inspect tree --direct HOST";
+  return why.message + "\n"
+                       "To inspect a node without an API server, run: troupe inspect tree --direct HOST";
 }
 
 } // namespace troupe::tools::inspect

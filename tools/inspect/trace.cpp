@@ -46,7 +46,7 @@ std::string nobody(const inspect_settings& s, const json::object& told) {
     if (api::string_at(node, {"error"}).empty() && (!receivers || api::int_at(node, {"receivers"}) > 0)) return {};
   }
   auto where = s.node.empty() ? std::string("any node") : s.node;
-  if (s.role.empty()) return fmt::format("no actor {} lives on {}", s.actor, where);
+  if (s.role.empty()) return fmt::format("no actor {} runs on {}", s.actor, where);
   return fmt::format("no actor on {} has the role, name or kind \"{}\": `troupe inspect tree` shows them", where,
                      s.role);
 }
@@ -74,7 +74,7 @@ void print_row(const json::object& m) {
 int show_trace(const inspect_settings& s) {
   using clock = std::chrono::steady_clock;
   if ((s.where.format == "json" || s.where.format == "yaml") && s.for_seconds == 0)
-    return complain("one document needs an end: say --for, or -o jsonl");
+    return complain("this output format requires a duration: add --for, or use -o jsonl");
   auto cluster = open_inspector(s);
   if (!cluster) return complain(cluster.error());
   std::random_device chance;

@@ -18,8 +18,8 @@ CLI::Option* declare_output(CLI::App& command, std::string& format, output_forms
   forms.insert(forms.end(), {"json", "yaml"});
   if (more.lines) forms.emplace_back("jsonl");
   auto last = forms.back();
-  auto text = fmt::format("{} or {}{}", fmt::join(forms.begin(), forms.end() - 1, ", "), last,
-                          more.lines ? " (a line for each row)" : "");
+  auto text = fmt::format("Output format: {} or {}{}", fmt::join(forms.begin(), forms.end() - 1, ", "), last,
+                          more.lines ? " (one line per row)" : "");
   auto own_word = [own = format, wide = more.wide](std::string said) {
     return is_for_people(said) && !(wide && said == "wide") ? own : said;
   };

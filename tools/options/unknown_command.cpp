@@ -44,8 +44,8 @@ std::string unknown_command(const CLI::App& program) {
       auto& word = unexpected.front();
       auto near = names_like(*at, word);
       auto advice = near.empty() ? "" : fmt::format("Did you mean {}?\n", fmt::join(near, " or "));
-      return fmt::format("unknown command \"{0}\" for \"{1}\"\n{2}Run '{1} --help' for the commands that there are.",
-                         word, path, advice);
+      return fmt::format("unknown command \"{0}\" for \"{1}\"\n{2}Run '{1} --help' to list the commands.", word, path,
+                         advice);
     }
     auto chosen = at->get_subcommands();
     at = chosen.empty() ? nullptr : chosen.back();

@@ -118,7 +118,7 @@ tl::expected<std::unique_ptr<etcd_process>, std::string> etcd_process::start(con
   if (!tls) return tl::make_unexpected(tls.error());
   std::error_code error;
   fs::create_directories(s.data_dir, error);
-  if (error) return tl::make_unexpected(fmt::format("make the data directory {}: {}", s.data_dir, error.message()));
+  if (error) return tl::make_unexpected(fmt::format("create the data directory {}: {}", s.data_dir, error.message()));
   auto config = config_of(s);
   auto files = actors::store::open_shard(config);
   if (!files) return tl::make_unexpected(fmt::format("open {}: {}", s.data_dir, files.error().text()));
@@ -128,7 +128,7 @@ tl::expected<std::unique_ptr<etcd_process>, std::string> etcd_process::start(con
   i->shard->attach_functor([failed = i->failed](const caf::error& why) {
     if (why != caf::exit_reason::user_shutdown) *failed = true;
   });
-  if (!i->wait_until_leading()) return tl::make_unexpected("the store did not come up; its log says why");
+  if (!i->wait_until_leading()) return tl::make_unexpected("the store failed to start; see its log");
   net::etcd::server_config c;
   c.host = where->host;
   c.port = where->port;

@@ -16,11 +16,12 @@ tl::expected<endpoint, std::string> parse_endpoint(const std::string& text) {
   endpoint out;
   out.host = text.substr(0, colon);
   if (out.host.starts_with('[') && out.host.ends_with(']')) out.host = out.host.substr(1, out.host.size() - 2);
-  else if (out.host.find(':') != std::string::npos) return wrong("an IPv6 address goes in brackets");
+  else if (out.host.find(':') != std::string::npos)
+    return wrong("an IPv6 address must be in brackets");
   if (out.host.empty()) return wrong("the host is missing");
   auto* end = text.data() + text.size();
   auto [at, error] = std::from_chars(text.data() + colon + 1, end, out.port);
-  if (error != std::errc() || at != end) return wrong("the port is a number from 0 to 65535");
+  if (error != std::errc() || at != end) return wrong("the port must be a number from 0 to 65535");
   return out;
 }
 
@@ -44,7 +45,7 @@ int serve_etcd(const serve_settings& s) {
   constexpr timespec look_interval{1, 0};
   while (sigtimedwait(&signals, nullptr, &look_interval) < 0) {
     if (!(*started)->failed()) continue;
-    fmt::print(stderr, "troupe: the store in {} failed; its log says why\n", s.data_dir);
+    fmt::print(stderr, "troupe: the store in {} failed; see its log\n", s.data_dir);
     return 1;
   }
   return 0;

@@ -65,9 +65,10 @@ std::string metrics_text(const net::http::server& server) {
     out += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n{0} {3}\n", name, help, type, value);
   };
   counter("troupe_http_connections", "Open connections.", "gauge", m.connections);
-  counter("troupe_http_requests_in_flight", "Requests without a complete answer.", "gauge", m.requests_in_flight);
+  counter("troupe_http_requests_in_flight", "Requests that are in progress.", "gauge", m.requests_in_flight);
   counter("troupe_http_requests_total", "Requests received.", "counter", m.requests);
-  counter("troupe_http_bad_requests_total", "Requests refused before they reached the API.", "counter", m.bad_requests);
+  counter("troupe_http_bad_requests_total", "Requests that were rejected before they reached the API.", "counter",
+          m.bad_requests);
   counter("troupe_http_slow_streams_closed_total", "Watches closed because their client did not read.", "counter",
           m.slow_streams_closed);
   counter("troupe_http_received_bytes_total", "Bytes read from clients.", "counter", m.bytes_in);
@@ -81,11 +82,11 @@ std::string metrics_text(const net::http::server& server) {
     sums[2] += r.handled;
     sums[3] += r.busy_ns;
   }
-  constexpr std::array<std::array<std::string_view, 3>, 4> families{{
-    {"troupe_actors", "gauge", "Living actors."},
-    {"troupe_actor_mailbox_messages", "gauge", "Messages that wait."},
-    {"troupe_actor_messages_total", "counter", "Messages handled by living actors."},
-    {"troupe_actor_busy_nanoseconds_total", "counter", "Time in handlers of living actors."}}};
+  constexpr std::array<std::array<std::string_view, 3>, 4> families{
+      {{"troupe_actors", "gauge", "Living actors."},
+       {"troupe_actor_mailbox_messages", "gauge", "Messages that wait."},
+       {"troupe_actor_messages_total", "counter", "Messages handled by running actors."},
+       {"troupe_actor_busy_nanoseconds_total", "counter", "Time that running actors spent in message handlers."}}};
   for (std::size_t i = 0; i < families.size(); ++i) {
     out += fmt::format("# HELP {0} {2}\n# TYPE {0} {1}\n", families[i][0], families[i][1], families[i][2]);
     for (auto& [name, sums] : by_name) out += fmt::format("{}{{actor=\"{}\"}} {}\n", families[i][0], name, sums[i]);

@@ -85,11 +85,11 @@ tl::expected<cluster_face, face_error> look_at(const policies::joining::address&
   out.clock = api::int_at(document, {"clock"});
   out.program = api::string_at(document, {"program"});
   if (!answer->ok() || out.authority_pem.empty())
-    return tl::make_unexpected(face_error{true, "what listens there is not a troupe cluster"});
+    return tl::make_unexpected(face_error{true, "the server at this address is not a troupe cluster"});
   auto hash = net::certificates::public_key_hash(out.authority_pem);
   if (!hash || *hash != ca_hash)
     return tl::make_unexpected(
-      face_error{true, "it belongs to another cluster than the join string: its CA has another key"});
+        face_error{true, "it belongs to another cluster than the join string: its CA has a different key"});
   return out;
 }
 

@@ -71,8 +71,10 @@ tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
       config, [&inside](net::http::request r, const net::http::responder& back) { inside.handle(std::move(r), back); });
   if (!server) return failure(server.error());
   auto address = fmt::format("http://127.0.0.1:{}/?key={}", (*server)->port(), key);
-  fmt::print("The dashboard of {} is at\n\n  {}\n\nas long as this command runs (Ctrl+C ends it).\n", to->url(),
-             address);
+  fmt::print("The dashboard of {} is at\n\n"
+             "  {}\n\n"
+             "while this command runs. Press Ctrl+C to stop it.\n",
+             to->url(), address);
   std::fflush(stdout);
   bench::catch_signals();
   if (!s.no_browser) open_browser(address);
@@ -88,17 +90,19 @@ tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
 
 std::function<std::optional<int>()> declare_dashboard(CLI::App& app) {
   auto s = std::make_shared<dashboard_settings>();
-  auto* command = app.add_subcommand("dashboard", "Open the cluster in a browser");
+  auto* command = app.add_subcommand("dashboard", "Open the dashboard in a browser");
   command->add_option("--kubeconfig", s->where.kubeconfig,
-                      "as whom (default: $KUBECONFIG, or that of the node on this machine)");
+                      "Kubeconfig of the user to act as (default: $KUBECONFIG, or the local node's kubeconfig)");
   command->add_option("--data-dir", s->where.data_dir,
-                      "data directory of a control-plane node, whose kubeconfig is taken");
-  command->add_option("--port", s->port, "where it answers on this machine; 0: any free port")->capture_default_str();
-  command->add_flag("--no-browser", s->no_browser, "only print the address");
+                      "Use the kubeconfig in this control-plane node's data directory");
+  command->add_option("--port", s->port, "Local port to listen on, or 0 for a free port")->capture_default_str();
+  command->add_flag("--no-browser", s->no_browser, "Print the URL without opening a browser");
   command->footer(
-      "The browser acts as the user of the kubeconfig, and may do what this user may. Others sign in with a\n"
-      "token at https://NODE:6443/dashboard/ of any control-plane node.\n\n"
-      "Examples:\n  troupe dashboard\n  troupe dashboard --kubeconfig ~/.kube/config --port 8001 --no-browser");
+      "The dashboard has the permissions of the kubeconfig's user. Other users can sign in with a token at\n"
+      "https://NODE:6443/dashboard/ on any control-plane node.\n\n"
+      "Examples:\n"
+      "  troupe dashboard\n"
+      "  troupe dashboard --kubeconfig ~/.kube/config --port 8001 --no-browser");
   return [s, command]() -> std::optional<int> {
     if (!*command) return std::nullopt;
     auto done = serve_browser(*s);

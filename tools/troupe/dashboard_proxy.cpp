@@ -72,7 +72,7 @@ bool dashboard_proxy::is_ours(const net::http::request& r) const {
 
 void dashboard_proxy::handle(net::http::request r, const net::http::responder& to) const {
   if (!is_local(r.fields.find("host")))
-    return refuse_browser(to, 403, "This address is for a browser on this machine.\n");
+    return refuse_browser(to, 403, "This address only accepts browsers on this machine.\n");
   if (r.path == "/" && net::http::first(net::http::parse_query(r.query), "key") == key_) {
     to.respond(
         302, {{"Location", "/dashboard/"}, {"Set-Cookie", cookie_of(r, key_) + "; Path=/; HttpOnly; SameSite=Strict"}},

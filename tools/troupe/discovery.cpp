@@ -66,7 +66,7 @@ std::string summary(const joining::cluster_sighting& found, const joining::searc
   for (auto& a : found.addresses) at.push_back(joining::to_text(a));
   auto ignored = seen.forged + seen.stale + seen.malformed + seen.other_version;
   return fmt::format("found cluster {} at {}{}", found.cluster, fmt::join(at, ", "),
-                     ignored == 0 ? "" : fmt::format("; {} answers that it did not make were ignored", ignored));
+                     ignored == 0 ? "" : fmt::format("; {} unauthenticated responses were ignored", ignored));
 }
 
 } // namespace
@@ -74,8 +74,7 @@ std::string summary(const joining::cluster_sighting& found, const joining::searc
 tl::expected<std::optional<discovery::keys>, std::string> discovery_keys(const start_settings& s) {
   std::string text, where = variable;
   if (!s.discovery_secret_file.empty()) {
-    auto there = read_secret_file("--discovery-secret-file", s.discovery_secret_file,
-                                  "with it join the cluster");
+    auto there = read_secret_file("--discovery-secret-file", s.discovery_secret_file, "use it to join the cluster");
     if (!there) return tl::make_unexpected(there.error());
     text = std::move(*there);
     where = s.discovery_secret_file;

@@ -12,9 +12,8 @@ namespace json = api::json;
 
 void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to) {
   command.add_option("--kubeconfig", to->kubeconfig,
-                     "of an administrator of the cluster (default: $KUBECONFIG, or that "
-                     "of the node on this machine)");
-  command.add_option("--data-dir", to->data_dir, "data directory of a control-plane node, whose kubeconfig is taken");
+                     "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  command.add_option("--data-dir", to->data_dir, "Use the kubeconfig in this control-plane node's data directory");
   declare_output(command, to->format);
 }
 

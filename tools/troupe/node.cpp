@@ -36,7 +36,7 @@ tl::expected<policies::joining::roles, std::string> roles_in(const std::string& 
 tl::expected<std::string, std::string> join_string_of(const start_settings& s) {
   if (s.join == "-") return read_secret_input("--join -");
   if (!s.join.empty()) return s.join;
-  if (!s.join_file.empty()) return read_secret_file("--join-file", s.join_file, "with it join the cluster");
+  if (!s.join_file.empty()) return read_secret_file("--join-file", s.join_file, "use it to join the cluster");
   if (!s.discover)
     return tl::make_unexpected(fmt::format("the node in {} has not joined a cluster; run 'troupe token create' on a "
                                            "control-plane node and pass the token with --join", s.cluster.data_dir));

@@ -23,7 +23,7 @@ tl::expected<void, std::string> close_to_others(const fs::path& path) {
   const auto mode = file->status().st_mode & 07777;
   if ((mode & (others | group_writes)) == 0) return {};
   if (auto done = file->set_mode(mode & ~(others | group_writes)); !done)
-    return tl::make_unexpected(fmt::format("close {} to other users: {}", path.string(), done.error()));
+    return tl::make_unexpected(fmt::format("restrict the permissions of {}: {}", path.string(), done.error()));
   return {};
 }
 

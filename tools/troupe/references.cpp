@@ -24,13 +24,13 @@ std::string manual_text(const CLI::App& app, bool markdown) {
 
 std::function<std::optional<int>()> declare_references(CLI::App& app) {
   auto shell = std::make_shared<std::string>();
-  auto* completing = app.add_subcommand("completion", "Print a script with which a shell completes commands and flags");
-  completing->add_option("SHELL", *shell, "bash, zsh or fish")
+  auto* completing = app.add_subcommand("completion", "Print a shell completion script");
+  completing->add_option("SHELL", *shell, "Shell to print the script for")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
   completing->footer("Examples:\n  source <(troupe completion bash)\n"
                      "  troupe completion fish > ~/.config/fish/completions/troupe.fish");
-  auto* printing = app.add_subcommand("manual", "Print the manual page, which has all commands");
+  auto* printing = app.add_subcommand("manual", "Print the manual page for all commands");
   auto* markdown = printing->add_flag("--markdown")->description("Print Markdown instead of a man page");
   printing->footer("Examples:\n  troupe manual | man -l -\n  troupe manual --markdown >commands.md");
   return [&app, shell, completing, printing, markdown]() -> std::optional<int> {

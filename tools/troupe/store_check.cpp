@@ -111,10 +111,14 @@ int check(const cluster_choice& where) {
 
 std::function<std::optional<int>()> declare_store_check(CLI::App& store) {
   auto where = std::make_shared<cluster_choice>();
-  auto* checking = store.add_subcommand("check", "Compare the content of all members of a running cluster's store");
+  auto* checking = store.add_subcommand("check", "Verify that all store members have the same data");
   declare_choice(*checking, where);
-  checking->footer("Each member of each shard sums up all that it has at one revision. Ends with 1 if two differ, or\n"
-                   "if one can't be asked.\n\nExamples:\n  troupe store check\n  troupe store check -o json");
+  checking->footer(
+      "Each member of each shard computes a checksum of its data at the same revision. The exit status is 1\n"
+      "if two checksums differ or a member is unreachable.\n\n"
+      "Examples:\n"
+      "  troupe store check\n"
+      "  troupe store check -o json");
   return [=]() -> std::optional<int> {
     if (!*checking) return std::nullopt;
     return check(*where);

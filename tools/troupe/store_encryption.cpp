@@ -67,7 +67,7 @@ int show(bench::api_client& cluster, const encryption_settings& s, json::object 
     json::object out{{"enabled", !key.empty()}, {"key", key}, {"types", std::move(types)}};
     fmt::print("{}", document_text(out, s.format));
   } else if (rows.size() == 1) {
-    fmt::print("No type is encrypted. 'troupe store encryption enable' changes that.\n");
+    fmt::print("No resource type is encrypted. To encrypt Secrets, run 'troupe store encryption enable'.\n");
   } else {
     fmt::print("{}", table_of(rows));
   }
@@ -87,7 +87,7 @@ tl::expected<void, std::string> rewrite(bench::api_client& cluster, const std::s
     if (done->stale == 0 && known) return {};
     if (!known) std::this_thread::sleep_until(begun + settled + std::chrono::milliseconds(1));
   }
-  return tl::make_unexpected(fmt::format("some {} could not be written anew: repeat the command", type));
+  return tl::make_unexpected(fmt::format("some {} could not be rewritten: run the command again", type));
 }
 
 int change(const encryption_settings& s, const std::string& what) {
@@ -108,10 +108,9 @@ int change(const encryption_settings& s, const std::string& what) {
 
 void declare(CLI::App& command, const std::shared_ptr<encryption_settings>& s) {
   command.add_option("--kubeconfig", s->kubeconfig,
-                     "of an administrator of the cluster (default: $KUBECONFIG, or that "
-                     "of the node on this machine)");
-  command.add_option("--data-dir", s->data_dir, "data directory of a control-plane node, whose kubeconfig is taken");
-  command.add_option("-o,--output", s->format, "table, json or yaml")
+                     "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  command.add_option("--data-dir", s->data_dir, "Use the kubeconfig in this control-plane node's data directory");
+  command.add_option("-o,--output", s->format, "Output format: table, json or yaml")
       ->check(CLI::IsMember({"table", "json", "yaml"}))
       ->capture_default_str();
 }
@@ -120,25 +119,29 @@ void declare(CLI::App& command, const std::shared_ptr<encryption_settings>& s) {
 
 std::function<std::optional<int>()> declare_store_encryption(CLI::App& store) {
   auto s = std::make_shared<encryption_settings>();
-  auto* all = store.add_subcommand("encryption", "Show and change which types lie encrypted in a cluster's store");
+  auto* all = store.add_subcommand("encryption", "Manage encryption at rest");
   declare(*all, s);
   all->require_subcommand(0, 1);
-  all->footer(
-      "Secrets of a new cluster are encrypted from the start. Each command may be repeated if it was interrupted.\n\n"
-      "Examples:\n  troupe store encryption\n  troupe store encryption enable --type secrets --type configmaps\n"
-      "  troupe store encryption rotate");
-  auto* showing = all->add_subcommand("status", "Show which types are encrypted, and what is still to be written anew");
+  all->footer("New clusters encrypt Secrets by default. If one of these commands is interrupted, run it again.\n\n"
+              "Examples:\n"
+              "  troupe store encryption\n"
+              "  troupe store encryption enable --type secrets --type configmaps\n"
+              "  troupe store encryption rotate");
+  auto* showing = all->add_subcommand(
+      "status", "Show which resource types are encrypted and which objects still need to be rewritten");
   declare(*showing, s);
   showing->footer("Examples:\n  troupe store encryption status\n  troupe store encryption status -o json");
-  auto* enabling = all->add_subcommand("enable", "Encrypt types, and all their objects that are there");
+  auto* enabling = all->add_subcommand("enable", "Encrypt resource types, including their existing objects");
   declare(*enabling, s);
-  enabling->add_option("--type", s->types, "such as secrets or configmaps; may be repeated (default: secrets)");
+  enabling->add_option("--type", s->types, "Resource type to encrypt, such as configmaps (default: secrets)");
   enabling->footer("Examples:\n  troupe store encryption enable\n  troupe store encryption enable --type configmaps");
-  auto* rotating = all->add_subcommand("rotate", "Take a new key, and write all encrypted objects with it");
+  auto* rotating = all->add_subcommand("rotate", "Switch to a new encryption key and rewrite all encrypted objects");
   declare(*rotating, s);
-  rotating->footer("Clients go on reading and writing meanwhile.\n\nExamples:\n  troupe store encryption rotate");
-  auto* disabling =
-      all->add_subcommand("disable", "Write all objects as they are, so that older versions can read them");
+  rotating->footer("Clients can read and write during the rotation.\n\n"
+                   "Examples:\n"
+                   "  troupe store encryption rotate");
+  auto* disabling = all->add_subcommand(
+      "disable", "Disable encryption and rewrite all objects unencrypted, so that older versions can read them");
   declare(*disabling, s);
   disabling->footer("Examples:\n  troupe store encryption disable");
   return [=]() -> std::optional<int> {

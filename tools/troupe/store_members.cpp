@@ -70,22 +70,28 @@ int voters(const store_settings& s) {
 
 std::function<std::optional<int>()> declare_store_members(CLI::App& store) {
   auto s = std::make_shared<store_settings>();
-  auto* listing = store.add_subcommand("members", "Show who belongs to the store of a running cluster, and who leads");
+  auto* listing = store.add_subcommand("members", "List the store's members and its leader");
   declare_choice(*listing, s->where);
-  listing->footer("MATCH is the log entry up to which a member agrees; only the leader knows it. Below stands what\n"
-                  "to do if members are missing. It answers also when too few are there for anything else.\n\n"
+  listing->footer("MATCH is the last Raft log entry that a member has replicated. Only the leader knows this value.\n"
+                  "If members are missing, the output says what to do. This command also works without quorum.\n\n"
                   "Examples:\n"
-                  "  troupe store members\n  troupe store members -o json");
-  auto* handing = store.add_subcommand("transfer-leader", "Hand the leadership of the store to another voter");
-  handing->add_option("name", s->name, "node that shall lead; without it the one that is furthest");
+                  "  troupe store members\n"
+                  "  troupe store members -o json");
+  auto* handing = store.add_subcommand("transfer-leader", "Transfer the store's leadership to another voter");
+  handing->add_option("name", s->name, "Node that becomes the leader (default: the most up-to-date voter)");
   declare_choice(*handing, s->where);
   handing->footer("Examples:\n  troupe store transfer-leader\n  troupe store transfer-leader host2");
-  auto* wanting = store.add_subcommand("voters", "Show or set how many control-plane nodes vote in the store");
-  wanting->add_option("count", s->voters, "1, 3 or 5; so many that there are nodes for will vote in a moment")
+  auto* wanting =
+      store.add_subcommand("voters", "Show or set the number of control-plane nodes that vote in the store");
+  wanting
+      ->add_option("count", s->voters,
+                   "Desired number of voters. If there are too few control-plane nodes, voters are added as nodes join")
       ->check(CLI::IsMember({1, 3, 5}));
   declare_choice(*wanting, s->where);
-  wanting->footer("Of n voters a majority must be there: 3 survive the loss of one, 5 of two.\n\nExamples:\n"
-                  "  troupe store voters\n  troupe store voters 5");
+  wanting->footer("The store needs a majority of its voters: 3 voters tolerate one failure, and 5 tolerate two.\n\n"
+                  "Examples:\n"
+                  "  troupe store voters\n"
+                  "  troupe store voters 5");
   return [=]() -> std::optional<int> {
     if (*wanting) return voters(*s);
     if (*listing) return members(*s);

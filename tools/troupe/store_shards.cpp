@@ -20,9 +20,9 @@ struct shard_settings {
 };
 
 void declare(CLI::App& command, const std::shared_ptr<shard_settings>& s) {
-  command.add_option("--kubeconfig", s->kubeconfig, "of an administrator of the cluster (default: $KUBECONFIG, or that "
-                                                    "of the node on this machine)");
-  command.add_option("--data-dir", s->data_dir, "data directory of a control-plane node, whose kubeconfig is taken");
+  command.add_option("--kubeconfig", s->kubeconfig,
+                     "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  command.add_option("--data-dir", s->data_dir, "Use the kubeconfig in this control-plane node's data directory");
   declare_output(command, s->format);
 }
 
@@ -87,33 +87,42 @@ int run(const shard_settings& s, const std::string& where, std::optional<json::o
 
 std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
   auto s = std::make_shared<shard_settings>();
-  auto* shards = store.add_subcommand("shards", "Show, add and lay out the shards of a running cluster's store");
+  auto* shards = store.add_subcommand("shards", "List, add and arrange the store's shards");
   declare(*shards, s);
-  shards->footer("A shard is a Raft group of its own. A resource type lives wholly in one of them.\n\nExamples:\n"
-                 "  troupe store shards\n  troupe store shards -o yaml\n  troupe store shards add\n"
+  shards->footer("Each shard is a separate Raft group. All objects of a resource type are stored in one shard.\n\n"
+                 "Examples:\n"
+                 "  troupe store shards\n"
+                 "  troupe store shards -o yaml\n"
+                 "  troupe store shards add\n"
                  "  troupe store shards add --volatile\n"
                  "  troupe store shards layout large");
   shards->require_subcommand(0, 1);
   auto* adding = shards->add_subcommand("add", "Add an empty shard");
-  adding->add_flag("--volatile", s->in_memory, "keep it in memory only: fast, and lost when most of its voters end at "
-                                               "once; for events");
+  adding->add_flag("--volatile", s->in_memory,
+                   "Keep the shard in memory only, for data such as events. Its data is lost if a majority of its "
+                   "voters stop at once");
   declare(*adding, s);
   adding->footer("Examples:\n  troupe store shards add\n  troupe store shards add --volatile");
-  auto* laying = shards->add_subcommand("layout", "Bring the types into the shards of a known layout");
-  laying->add_option("name", s->layout, "large: pods in one shard, leases and events in another, the rest in shard 0")
+  auto* laying = shards->add_subcommand("layout", "Move resource types into a predefined shard layout");
+  laying
+      ->add_option("name", s->layout,
+                   "Layout name. large puts pods in one shard, leases and events in another, and the rest in shard 0")
       ->required()
       ->check(CLI::IsMember({"large"}));
-  laying->add_flag("--wait,!--no-wait", s->wait, "until the types are there");
+  laying->add_flag("--wait,!--no-wait", s->wait, "Wait until all types have moved");
   declare(*laying, s);
   laying->footer("Examples:\n  troupe store shards layout large");
-  auto* moving = store.add_subcommand("move", "Move a resource type to another shard, while everybody works");
-  moving->add_option("type", s->type, "such as pods, events or leases.coordination.k8s.io")->required();
-  moving->add_option("--to", s->to, "number of the shard")->required();
-  moving->add_flag("--wait,!--no-wait", s->wait, "until the type is there");
-  moving->add_flag("--allow-loss", s->allow_loss, "into a volatile shard also what nobody makes again");
+  auto* moving = store.add_subcommand("move", "Move a resource type to another shard without downtime");
+  moving->add_option("type", s->type, "Resource type, such as pods, events or leases.coordination.k8s.io")->required();
+  moving->add_option("--to", s->to, "Number of the target shard")->required();
+  moving->add_flag("--wait,!--no-wait", s->wait, "Wait until the type has moved");
+  moving->add_flag("--allow-loss", s->allow_loss,
+                   "Allow moving a type whose objects are not recreated automatically into a volatile shard");
   declare(*moving, s);
-  moving->footer("Writes of the type wait while it is copied; watches go on.\n\nExamples:\n"
-                 "  troupe store move pods --to 1\n  troupe store move pods --to 0");
+  moving->footer("Writes to the resource type wait while it is copied. Watches are not interrupted.\n\n"
+                 "Examples:\n"
+                 "  troupe store move pods --to 1\n"
+                 "  troupe store move pods --to 0");
   return [=]() -> std::optional<int> {
     if (*moving) return run(*s, "/moves", json::object{{"type", s->type}, {"to", s->to}, {"allowLoss", s->allow_loss}});
     if (!*shards) return std::nullopt;

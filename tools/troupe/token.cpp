@@ -70,7 +70,7 @@ int remove(const token_settings& s) {
   json::array gone;
   for (auto& id : s.ids) {
     if (!joining::is_token_id(id))
-      return complain(fmt::format("\"{}\" is no id of a token; 'troupe token list' has them", id));
+      return complain(fmt::format("\"{}\" is not a token ID; 'troupe token list' shows the IDs", id));
     auto done = (*cluster)->remove("/troupe/v1/tokens/" + id);
     if (!done) return complain(done.error().message);
     if (!s.where->json()) fmt::print("token {} deleted\n", id);
@@ -89,21 +89,23 @@ int make_discovery_secret(const token_settings& s) {
   }
   std::error_code error;
   if (std::filesystem::exists(std::filesystem::symlink_status(s.out, error)))
-    return complain(fmt::format("{} exists; who has the secret in it would be cut off: name another file, or remove it",
-                                s.out));
+    return complain(
+        fmt::format("{} already exists, and nodes may depend on its secret: choose another file, or delete it", s.out));
   if (auto ok = net::certificates::save_private(s.out, text + "\n"); !ok) return complain(ok.error().message);
   return 0;
 }
 
 CLI::App* declare_discovery_secret(CLI::App& token, token_settings& s) {
-  auto* command = token.add_subcommand("discovery-secret", "Make a secret by which nodes find a cluster on their LAN");
-  command->add_option("--out", s.out, "file to make, for its owner only (default: print it)");
-  command->footer("Give the same secret to a control-plane node and to each node that shall find it with --discover.\n"
-                  "Who has it can become a worker, and can pose as the cluster to nodes that search for it.\n\n"
-                  "Examples:\n  troupe token discovery-secret --out /etc/troupe/discovery.secret\n"
-                  "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret\n"
-                  "  troupe node --detach --discover --discovery-secret-file /etc/troupe/discovery.secret   on another "
-                  "host");
+  auto* command =
+      token.add_subcommand("discovery-secret", "Create a secret that lets nodes discover the cluster on their LAN");
+  command->add_option("--out", s.out, "File to create, readable only by its owner (default: standard output)");
+  command->footer(
+      "Give the same secret to a control-plane node and to each node that uses --discover. A host with\n"
+      "the secret can join as a worker, and can impersonate the cluster to nodes that search for it.\n\n"
+      "Examples:\n"
+      "  troupe token discovery-secret --out /etc/troupe/discovery.secret\n"
+      "  troupe up --detach --discovery-secret-file /etc/troupe/discovery.secret\n"
+      "  troupe node --detach --discover --discovery-secret-file /etc/troupe/discovery.secret   on another host");
   return command;
 }
 
@@ -111,35 +113,40 @@ CLI::App* declare_discovery_secret(CLI::App& token, token_settings& s) {
 
 std::function<std::optional<int>()> declare_token(CLI::App& app) {
   auto s = std::make_shared<token_settings>();
-  auto* command = app.add_subcommand("token", "Let other machines join the cluster");
+  auto* command = app.add_subcommand("token", "Manage the tokens that let nodes join the cluster");
   command->require_subcommand(1);
   command->footer(
       "Examples:\n  troupe token create --roles worker\n  troupe token list\n  troupe token delete bcd246xz\n"
       "  troupe token discovery-secret --out /etc/troupe/discovery.secret");
 
-  auto* making = command->add_subcommand("create", "Make a token and print its join string");
+  auto* making = command->add_subcommand("create", "Create a join token and print its join string");
   declare_choice(*making, s->where);
   making
       ->add_option("--roles", s->roles,
-                   "what its bearer may become: worker, control-plane, or both with a comma "
-                   "between")
+                   "Roles that the token allows: worker, control-plane, or both separated by a comma")
       ->capture_default_str();
-  making->add_option("--ttl", s->ttl, "how long it counts: 90s, 15m, 24h, 7d, or 0 for ever")->capture_default_str();
-  making->add_option("--uses", s->uses, "how many nodes it lets in; 0: any number")
+  making
+      ->add_option("--ttl", s->ttl,
+                   "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires")
+      ->capture_default_str();
+  making->add_option("--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit")
       ->check(CLI::Range(0, 1'000'000))
       ->capture_default_str();
-  making->add_option("--description", s->description, "for people who look at the list");
-  making->footer("The string is a secret: it is shown once and stored hashed. Who has it can become a node, and with "
-                 "the role\ncontrol-plane gets the keys of the cluster.\n\nExamples:\n  troupe token create\n"
+  making->add_option("--description", s->description, "Description to show in the token list");
+  making->footer("The join string is a secret. It is shown once and stored as a hash. A host with the string can join\n"
+                 "the cluster, and with the control-plane role it receives the cluster's keys.\n\n"
+                 "Examples:\n"
+                 "  troupe token create\n"
                  "  troupe token create --roles control-plane,worker --ttl 1h --uses 1\n"
                  "  troupe token create | ssh host2 troupe node --detach --join -");
 
-  auto* listing = command->add_subcommand("list", "Show the tokens that count");
+  auto* listing = command->add_subcommand("list", "List valid join tokens");
   declare_choice(*listing, s->where);
   listing->footer("Examples:\n  troupe token list\n  troupe token list -o json");
 
-  auto* deleting = command->add_subcommand("delete", "Make tokens worthless; nodes that have joined stay");
-  deleting->add_option("id", s->ids, "as 'troupe token list' shows it")->required();
+  auto* deleting =
+      command->add_subcommand("delete", "Delete join tokens. Nodes that have already joined are not affected");
+  deleting->add_option("id", s->ids, "Token IDs, as shown by 'troupe token list'")->required();
   declare_choice(*deleting, s->where);
   deleting->footer("Examples:\n  troupe token delete bcd246xz");
   auto* secret = declare_discovery_secret(*command, *s);

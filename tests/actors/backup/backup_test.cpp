@@ -50,7 +50,7 @@ TEST_F(backup_test, is_for_masters_whatever_roles_say) {
   EXPECT_EQ(get(somebody)->refused.code, 403);
   EXPECT_THAT(clients.back()->refused.message, HasSubstr("no role for it"));
   EXPECT_EQ(get(keeper_of_stores)->refused.code, 403);
-  EXPECT_THAT(clients.back()->refused.message, HasSubstr("for members of system:masters"));
+  EXPECT_THAT(clients.back()->refused.message, HasSubstr("membership in system:masters"));
   EXPECT_EQ(get(admin, "", "POST")->refused.code, 405);
   EXPECT_TRUE(get(admin)->begun);
 }

@@ -95,9 +95,9 @@ TEST_F(chaos_test, ways_are_cut_and_mended) {
   EXPECT_EQ(done.back(), "mend 3");
   EXPECT_EQ(api::string_at(order({{"order", "heal"}}), {"done"}), "1 fault is over");
   EXPECT_EQ(done.back(), "mend 2");
-  EXPECT_EQ(api::string_at(order({{"order", "heal"}}), {"done"}), "no fault was under way");
+  EXPECT_EQ(api::string_at(order({{"order", "heal"}}), {"done"}), "no fault was active");
   auto refused = begin({{"fault", "cut"}, {"forMs", 500}, {"addresses", json::array{"10.0.0.1"}}});
-  EXPECT_EQ(api::string_at(refused, {"error"}), "it shares its address with a node that it is to lose");
+  EXPECT_EQ(api::string_at(refused, {"error"}), "it shares its address with a node that it should be cut off from");
 }
 
 TEST_F(chaos_test, an_answer_gets_out_before_the_process_can_say_nothing_more) {
@@ -129,11 +129,12 @@ TEST_F(chaos_test, a_slow_actor_does_one_message_at_a_time) {
 }
 
 TEST_F(chaos_test, what_is_wrong_is_said) {
-  EXPECT_EQ(api::string_at(begin({{"fault", "fire"}}), {"error"}), "\"fire\" is no kind of fault");
+  EXPECT_EQ(api::string_at(begin({{"fault", "fire"}}), {"error"}), "\"fire\" is not a known fault");
   EXPECT_EQ(api::string_at(begin({{"fault", "containerKill"}}), {"error"}), "no container runs there");
-  EXPECT_EQ(api::string_at(order({{"order", "dance"}}), {"error"}), "this version does not know the order \"dance\"");
+  EXPECT_EQ(api::string_at(order({{"order", "dance"}}), {"error"}),
+            "this version does not support the command \"dance\"");
   for (int n = 0; n < 32; ++n) begin({{"fault", "failingSync"}, {"forMs", 1'000}});
-  EXPECT_EQ(api::string_at(begin({{"fault", "failingSync"}, {"forMs", 1'000}}), {"error"}), "32 faults are under way");
+  EXPECT_EQ(api::string_at(begin({{"fault", "failingSync"}, {"forMs", 1'000}}), {"error"}), "32 faults are active");
 }
 
 TEST_F(chaos_test, nothing_outlives_its_actor) {

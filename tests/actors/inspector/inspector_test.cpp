@@ -128,7 +128,7 @@ TEST_F(inspector_test, only_the_inspectors_of_control_plane_nodes_are_answered) 
 TEST_F(inspector_test, the_log_level_is_one_that_exists) {
   auto before = spdlog::get_level();
   auto told = ask({{"what", "logLevel"}, {"level", "loud"}});
-  EXPECT_THAT(api::string_at(told, {"error"}), testing::HasSubstr("\"loud\" is no log level"));
+  EXPECT_THAT(api::string_at(told, {"error"}), testing::HasSubstr("\"loud\" is not a log level"));
   EXPECT_EQ(spdlog::get_level(), before);
   EXPECT_EQ(api::string_at(ask({{"what", "logLevel"}, {"level", "error"}}), {"error"}), "");
   EXPECT_EQ(spdlog::get_level(), spdlog::level::err);
@@ -139,9 +139,9 @@ TEST_F(inspector_test, an_actor_that_does_not_tell_its_state_is_shown_with_what_
   auto other = own(sys.spawn(silent));
   auto told = ask({{"what", "actor"}, {"id", other.id()}});
   EXPECT_EQ(api::string_at(told, {"actor", "name"}), "silent");
-  EXPECT_EQ(api::string_at(told, {"stateError"}), "actors of this kind do not tell their state");
+  EXPECT_EQ(api::string_at(told, {"stateError"}), "actors of this kind do not report their state");
   told = ask({{"what", "actor"}, {"id", 999'999}});
-  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 lives there");
+  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 runs on that node");
 }
 
 TEST_F(inspector_test, the_store_is_told_with_its_term_and_indexes) {

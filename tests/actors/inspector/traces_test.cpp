@@ -188,9 +188,9 @@ TEST_F(trace_test, whom_others_need_to_go_on_is_not_paused) {
     auto s = actors();
     auto* a = find(s, kind);
     ASSERT_TRUE(a) << kind;
-    EXPECT_THAT(api::string_at(order("pause", a->id), {"error"}), testing::HasSubstr("is never paused")) << kind;
+    EXPECT_THAT(api::string_at(order("pause", a->id), {"error"}), testing::HasSubstr("cannot be paused")) << kind;
   }
-  EXPECT_THAT(api::string_at(order("pause", one.id()), {"error"}), testing::HasSubstr("is never paused"));
+  EXPECT_THAT(api::string_at(order("pause", one.id()), {"error"}), testing::HasSubstr("cannot be paused"));
   EXPECT_THAT(api::string_at(order("pause", book.id(), 0), {"error"}), testing::HasSubstr("1 to 600 seconds"));
   EXPECT_THAT(api::string_at(order("pause", 999'999), {"error"}), testing::HasSubstr("no actor"));
 }
@@ -240,8 +240,9 @@ TEST_F(drain_test, what_waits_is_told_and_never_handled_and_the_actor_goes_on) {
   run();
   auto all = drained(book.id());
   ASSERT_EQ(all.size(), flood + 1U);
-  EXPECT_EQ(done, fmt::format("5001 messages were taken out of the mailbox of actor {}; the senders of 0 requests were "
-                              "told so", book.id()));
+  EXPECT_EQ(done, fmt::format(
+                      "5001 messages were removed from the mailbox of actor {}; the senders of 0 requests were told so",
+                      book.id()));
   auto& first = all[1];
   EXPECT_EQ(api::string_at(first, {"type"}), "data(string)");
   EXPECT_EQ(api::int_at(first, {"sender", "id"}), static_cast<std::int64_t>(self->id()));
@@ -264,7 +265,7 @@ TEST_F(drain_test, an_actor_keeps_its_answers_and_timers_and_who_asks_it_is_told
   pass(2s);                                 // The timer of the paused one.
   EXPECT_EQ(drained(asks.id()).size(), 1U);
   run();
-  EXPECT_THAT(*ask_state(other), testing::HasSubstr("taken out of the mailbox of reader"));
+  EXPECT_THAT(*ask_state(other), testing::HasSubstr("from the mailbox of reader"));
   EXPECT_EQ(*ask_state(asks), "ticked");
   pass(61s);
 }
@@ -280,7 +281,7 @@ TEST_F(drain_test, an_actor_goes_on_if_nobody_fetches_any_more) {
   write("3");
   run();
   EXPECT_EQ(written->back(), "3");
-  EXPECT_THAT(api::string_at(fetch(one.id()), {"error"}), testing::HasSubstr("is never paused"));
+  EXPECT_THAT(api::string_at(fetch(one.id()), {"error"}), testing::HasSubstr("cannot be paused"));
   pass(61s);
 }
 

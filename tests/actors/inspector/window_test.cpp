@@ -99,7 +99,7 @@ TEST_F(lonely_worker, tells_an_administrator_and_itself_what_its_actors_do) {
     EXPECT_THAT(nodes[0].actors, testing::Contains(testing::Field(&actor_sample::name, "inspector")));
   }
   auto done = ask(credential_of(self), "log-level?level=nonsense", "POST");
-  EXPECT_THAT(json::serialize(done.body), testing::HasSubstr("is no log level"));
+  EXPECT_THAT(json::serialize(done.body), testing::HasSubstr("is not a log level"));
 }
 
 TEST_F(lonely_worker, tells_nobody_else_anything) {
@@ -115,7 +115,7 @@ TEST_F(lonely_worker, tells_nobody_else_anything) {
   EXPECT_EQ(ask(credential_of(self, foreign), "actors").code, 0) << "not of this cluster";
   auto about_others = ask(credential_of(self), "actors?node=host8");
   EXPECT_EQ(about_others.code, 403);
-  EXPECT_THAT(api::string_at(about_others.body, {"message"}), testing::HasSubstr("speaks for that node alone"));
+  EXPECT_THAT(api::string_at(about_others.body, {"message"}), testing::HasSubstr("valid for that node only"));
   EXPECT_EQ(ask(person("admin", "system:masters"), "actors?node=host8").code, 400) << "it may ask, but there is none";
 }
 

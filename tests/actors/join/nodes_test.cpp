@@ -56,7 +56,7 @@ TEST_F(nodes_test, a_control_plane_node_stays_while_nobody_does_its_work) {
   auto two = joined(wish).node;
   auto alone = as_master("DELETE", "nodes/host1");
   EXPECT_EQ(alone.code, 409) << alone.body;
-  EXPECT_NE(message(alone).find("no other control-plane node can be reached (host2)"), std::string::npos) << alone.body;
+  EXPECT_NE(message(alone).find("no other control-plane node is reachable (host2)"), std::string::npos) << alone.body;
   // Now it can be reached, but its member of the store never takes the vote over.
   auto member = own(sys.spawn([](caf::event_based_actor*) -> caf::behavior { return {[](tick_atom) {}}; }));
   caf::anon_send(dir, offer_atom::value, store::member_role(0, two.id), caf::actor_cast<caf::strong_actor_ptr>(member));

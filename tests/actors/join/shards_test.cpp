@@ -54,12 +54,13 @@ TEST_F(join_shards, refuse_what_cannot_be) {
     std::string says;
   };
   for (auto& r : std::vector<row>{
-         {"store/shards/moves", R"({"type":"nonsense","to":0})", 400, "there is no stored resource type \"nonsense\""},
-         {"store/shards/moves", R"({"type":"pods"})", 400, "\"to\" names no shard"},
-         {"store/shards/moves", R"({"type":"pods","to":3})", 400, "there is no shard 3"},
-         {"store/shards/moves", R"({"type":"services","to":0})", 400, "services stay in shard 0"},
-         {"store/shards/layout", R"({"name":"small"})", 404, ""},
-         {"store/shards", "[", 400, "JSON object"},
+           {"store/shards/moves", R"({"type":"nonsense","to":0})", 400,
+            "there is no stored resource type \"nonsense\""},
+           {"store/shards/moves", R"({"type":"pods"})", 400, "\"to\" names no shard"},
+           {"store/shards/moves", R"({"type":"pods","to":3})", 400, "there is no shard 3"},
+           {"store/shards/moves", R"({"type":"services","to":0})", 400, "services must stay in shard 0"},
+           {"store/shards/layout", R"({"name":"small"})", 404, ""},
+           {"store/shards", "[", 400, "JSON object"},
        }) {
     auto a = as_master("POST", r.path, r.body);
     EXPECT_EQ(a.code, r.code) << a.body;

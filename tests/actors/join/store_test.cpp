@@ -41,7 +41,7 @@ TEST_F(join_store, what_the_inspector_does_is_not_unknown_while_the_node_comes_o
   for (auto* path : {"inspect/store", "chaos/heal"}) {
     auto a = as_master("POST", path);
     EXPECT_EQ(a.code, 503) << path;
-    EXPECT_NE(a.body.find("the inspector of this node is not there"), std::string::npos) << a.body;
+    EXPECT_NE(a.body.find("the inspector of this node is unavailable"), std::string::npos) << a.body;
   }
 }
 

@@ -36,7 +36,7 @@ export async function an_application_is_created_scaled_restarted_and_deleted(wor
     .getByRole("row", { name: /Pods \d blog-/ })
     .waitFor();
   await press(dialog(page), "Delete");
-  await sees(page, "There are none");
+  await sees(page, "No objects found");
   await running(world, ns, "blog", 0);
 }
 
@@ -87,7 +87,7 @@ export async function yaml_is_checked_at_the_line_and_keeps_what_others_change(w
     assert.equal(await page.locator(".marked").textContent(), String(line));
   }
   await write("replicas: 2");
-  await sees(page, "The server accepts it");
+  await sees(page, "The server accepts this input");
   const meanwhile = await world.api("PATCH", deployments(ns, "web"), { metadata: { labels: { by: "another" } } });
   assert.equal(meanwhile.spec.replicas, 1);
   await press(page, "Save");
@@ -153,7 +153,7 @@ export async function a_drain_waits_for_a_disruption_budget(world) {
   });
   const page = await world.open(`/object/nodes/-/${nodeName}`);
   await press(page, "Drain");
-  await sees(dialog(page), "No controller makes it again");
+  await sees(dialog(page), "No controller will recreate it");
   assert.ok(await dialog(page).getByRole("button", { name: "Drain" }).isDisabled());
   await page.getByLabel("I accept").check();
   await press(dialog(page), "Drain");
@@ -177,7 +177,7 @@ export async function a_fault_is_injected_and_healed(world) {
   await sees(page, "slowDisk by 7ms");
   assert.deepEqual(await faults(), ["slowDisk by 7ms for 5m"]);
   await press(page, "Heal the node");
-  await sees(page, "No fault is under way");
+  await sees(page, "No active faults");
   assert.deepEqual(await faults(), []);
 }
 
@@ -259,7 +259,7 @@ export async function the_menu_follows_discovery(world) {
   assert.equal(await page.getByRole("link", { name: "Cron Jobs" }).count(), 0);
   await page.unroute("**/apis");
   await page.getByRole("link", { name: "Cron Jobs" }).click();
-  await sees(page, "There are none");
+  await sees(page, "No objects found");
 }
 
 export async function a_type_that_is_added_gets_its_pages(world) {
@@ -280,7 +280,7 @@ export async function a_type_that_is_added_gets_its_pages(world) {
     spec: { group: "example.com", scope: "Namespaced", names: { plural: "kites", kind: "Kite" }, versions: [version] },
   });
   await page.getByRole("link", { name: "Kites" }).click();
-  await sees(page, "There are none");
+  await sees(page, "No objects found");
   const kite = { apiVersion: "example.com/v1", kind: "Kite", metadata: { name: "high" }, spec: { colour: "crimson" } };
   await world.api("POST", `/apis/example.com/v1/namespaces/${ns}/kites`, kite);
   await page.getByRole("cell", { name: "crimson" }).click();

@@ -69,7 +69,7 @@ export async function shop(at) {
     load: ["/load", /\d MiB/],
     pods: ["/list/pods", pod],
     events: ["/list/events", "FailedScheduling"],
-    empty: ["/list/cronjobs.batch", "There are none"],
+    empty: ["/list/cronjobs.batch", "No objects found"],
     deployment: [web, "port-forward deployment/web 8080:8080"],
     blocked: ["/object/deployments.apps/shop/report", "Insufficient cpu"],
     pod: [`/object/pods/shop/${pod}`, image],
@@ -84,7 +84,7 @@ export async function shop(at) {
     create: ["/create", "Environment variables"],
     actors: ["/actors", "scheduler"],
     store: ["/store", "Shard 0"],
-    faults: ["/faults", "No fault is under way"],
-    missing: ["/list/%zz", "There is no such page"],
+    faults: ["/faults", "No active faults"],
+    missing: ["/list/%zz", "Page not found"],
   };
 }

@@ -16,7 +16,7 @@ export async function each_page_shows_its_content(world) {
 export async function pages_follow_a_cluster_that_changes(world) {
   const ns = await namespace(world, "changing");
   const page = await world.open(`/list/pods?ns=${ns}`);
-  await sees(page, "There are none");
+  await sees(page, "No objects found");
   await deploy(world, ns, "web", 2);
   await until("two running pods in the list", async () => (await page.getByText("Running").count()) === 2);
   await go(page, `/object/deployments.apps/${ns}/web`);
@@ -37,7 +37,7 @@ export async function a_viewer_signs_in_at_the_node_and_has_a_viewers_rights(wor
   await press(page, "Sign in");
   await page.getByRole("link", { name: "web", exact: true }).click();
   await sees(page, "Pods (3)");
-  await sees(page, "you need the right");
+  await sees(page, "you need permission");
   assert.deepEqual(await page.locator(".head button").allTextContents(), []);
   await page.getByRole("tab", { name: "YAML" }).click();
   assert.equal(await page.getByRole("textbox", { name: "YAML" }).isEditable(), false);
@@ -49,7 +49,7 @@ export async function a_viewer_signs_in_at_the_node_and_has_a_viewers_rights(wor
     ["/faults", "chaos/faults"],
   ]) {
     await go(page, place);
-    await sees(page.locator(".callout", { hasText: "You may not see this" }), what);
+    await sees(page.locator(".callout", { hasText: "You do not have permission" }), what);
   }
   await press(page, "Sign out");
   await page.getByLabel("Token").waitFor();
@@ -127,7 +127,7 @@ export async function a_server_goes_away_and_comes_back(world) {
   for (const page of pages) await sees(page, "before");
   await world.killServer();
   try {
-    for (const page of pages) await sees(page, "The server does not answer");
+    for (const page of pages) await sees(page, "The server is not responding");
     for (const page of pages) assert.equal(await page.getByText("before").count(), 1);
   } finally {
     await world.startServer();
@@ -137,6 +137,6 @@ export async function a_server_goes_away_and_comes_back(world) {
   for (const page of pages) {
     await sees(page, "afterwards");
     await page.getByText("before").waitFor({ state: "detached" });
-    await page.getByText("The server does not answer").waitFor({ state: "detached" });
+    await page.getByText("The server is not responding").waitFor({ state: "detached" });
   }
 }

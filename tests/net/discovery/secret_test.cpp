@@ -47,9 +47,9 @@ TEST(secret, refusals_say_what_to_do_and_do_not_repeat_it) {
     const char* name;
     std::string given, says;
   };
-  const refusal cases[] = {{"nothing", "", "no discovery secret"},
-                           {"a password", "correct horse battery staple", "no discovery secret"},
-                           {"a join string", "troupe1.eyJhZGRyZXNzZXMiOltdfQ", "no discovery secret"},
+  const refusal cases[] = {{"nothing", "", "not a discovery secret"},
+                           {"a password", "correct horse battery staple", "not a discovery secret"},
+                           {"a join string", "troupe1.eyJhZGRyZXNzZXMiOltdfQ", "not a discovery secret"},
                            {"a password with the mark", "troupelan1.geheim", "too short"},
                            {"128 bits", with_sum("0123456789abcdef"), "too short"},
                            {"half of it", good.substr(0, good.size() / 2), "too short"},
@@ -59,7 +59,7 @@ TEST(secret, refusals_say_what_to_do_and_do_not_repeat_it) {
                            {"no base64url", good.substr(0, 20) + "+" + good.substr(21), "damaged"},
                            {"all the same", with_sum(std::string(32, 'x')), "too weak"},
                            {"few different", with_sum("abcabcabcabcabcabcabcabcabcabcab"), "too weak"},
-                           {"far too long", good + std::string(10'000, 'A'), "no discovery secret"}};
+                           {"far too long", good + std::string(10'000, 'A'), "not a discovery secret"}};
   for (auto& c : cases) {
     auto got = parse_secret(c.given);
     ASSERT_FALSE(got.has_value()) << c.name;

@@ -179,7 +179,7 @@ TEST(endpoint, a_dial_that_leads_nowhere_says_why_in_time) {
   std::uint16_t closed = silent(1).port;
   auto at = [](std::uint16_t port) { return "127.0.0.1:" + std::to_string(port) + ": "; };
   EXPECT_EQ(why("127.0.0.1", closed), "connect to " + at(closed) + "Connection refused");
-  EXPECT_EQ(why("here.example", 1), "here.example is no IP address");
+  EXPECT_EQ(why("here.example", 1), "here.example is not an IP address");
 
   silent mute(10);
   EXPECT_EQ(why("127.0.0.1", mute.port).rfind("handshake with " + at(mute.port), 0), 0U);
@@ -236,14 +236,14 @@ TEST(endpoint, what_cannot_be_started_says_why) {
   auto port = first.door->port();
   EXPECT_EQ(why([&](auto& c) { c.port = port; }), "listen for other nodes on 127.0.0.1:" + std::to_string(port) +
                                                     ": Address already in use; choose another port with --link-port");
-  EXPECT_EQ(why([](auto& c) { c.address = "example"; }), "example is no IP address");
+  EXPECT_EQ(why([](auto& c) { c.address = "example"; }), "example is not an IP address");
   auto reason = [&](auto change) {
     const std::string said = why(change), begin = "credentials of the link: ";
     return said.rfind(begin, 0) == 0 ? said.substr(begin.size(), said.find(':', begin.size()) - begin.size()) : said;
   };
   EXPECT_EQ(reason([](auto& c) { c.own.certificate_pem = "x"; }), "cannot read the certificate");
   EXPECT_EQ(reason([](auto& c) { c.own.key_pem = abroad().node("x").key_pem; }),
-            "the private key does not fit the certificate");
+            "the private key does not match the certificate");
   EXPECT_EQ(reason([](auto& c) { c.own.ca_pem = "x"; }), "no CA certificate found in the PEM text");
 }
 

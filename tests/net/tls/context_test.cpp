@@ -22,7 +22,7 @@ TEST(context, names_the_item_that_cannot_be_read) {
   EXPECT_EQ(why(one.certificate_pem, one.key.private_pem(), ca.certificate_pem), "");
   EXPECT_EQ(why("", one.key.private_pem(), ""), "cannot read the certificate");
   EXPECT_EQ(why(one.certificate_pem, "x", ""), "cannot read the private key");
-  EXPECT_EQ(why(one.certificate_pem, two.key.private_pem(), ""), "the private key does not fit the certificate");
+  EXPECT_EQ(why(one.certificate_pem, two.key.private_pem(), ""), "the private key does not match the certificate");
   EXPECT_EQ(why(one.certificate_pem, one.key.private_pem(), "x"), "no CA certificate found in the PEM text");
   client_options client;
   client.ca_pem = "x";

@@ -68,23 +68,23 @@ TEST(read_scenario, names_what_is_wrong) {
            bad{R"({"name":"n","cluster":{"controlPlane":0}})", "cluster.controlPlane is not a number from 1 to 10000"},
            bad{R"({"name":"n","checks":["luck"]})", "checks has a check that does not exist; there are autoscaling, "},
            bad{R"({"name":"n","faults":{"random":{"kinds":{"fire":1}}}})",
-               "faults.random.kinds.fire is no kind of fault; there are crash, "},
+               "faults.random.kinds.fire is not a known fault; there are crash, "},
            bad{R"({"name":"n","faults":{"random":{"shortest":"2s","longest":"1s"}}})",
-               "faults.random has faults whose longest time is shorter than their shortest"},
+               "faults.random has faults whose maximum duration is less than their minimum"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"loss","node":"master1"}]}})",
-               "faults.schedule[0] has a loss without a share such as 20%"},
+               "faults.schedule[0] has a loss without a percentage such as 20%"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"pause","node":"master1","by":"5%"}]}})",
-               "faults.schedule[0] has a share of something that is no loss"},
+               "faults.schedule[0] has a percentage on a fault that is not a loss"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"crash"}]}})",
                "faults.schedule[0] has a fault without a node"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"cut","node":"master1"}]}})",
                "faults.schedule[0] has a fault between two nodes without the other one"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"bitRot","node":"worker4"}]}})",
-               "faults.schedule[0] has a fault of a disk on a node without a store"},
+               "faults.schedule[0] has a disk fault on a node without a store"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"slowActor","node":"worker4"}]}})",
                "faults.schedule[0] has a slow actor without the actor's name"},
            bad{R"({"name":"n","faults":{"schedule":[{"at":"1s","fault":"crash","node":"worker1"}]}})",
-               "faults.schedule[0].node is no node of the cluster: they are master1 and so on, then worker<n>"},
+               "faults.schedule[0].node is not a node of the cluster: nodes are named master<n> and worker<n>"},
        }) {
     auto s = read(text);
     ASSERT_FALSE(s) << text;
@@ -110,7 +110,7 @@ TEST(read_scenario, says_where_a_field_stands) {
   ASSERT_TRUE(document);
   auto s = read_scenario(*document);
   ASSERT_FALSE(s);
-  EXPECT_EQ(s.error(), "line 4, column 14: faults.schedule[0].fault is no kind of fault; did you mean crash?");
+  EXPECT_EQ(s.error(), "line 4, column 14: faults.schedule[0].fault is not a known fault; did you mean crash?");
 }
 
 } // namespace

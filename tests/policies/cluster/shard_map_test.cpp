@@ -72,10 +72,11 @@ TEST(shard_map, knows_the_next_step_of_a_move) {
 }
 
 TEST(shard_map, refuses_moves_that_cannot_be) {
-  EXPECT_EQ(with_move({}, "pods", 1).error(), "there is no shard 1; 'troupe store shards add' makes one");
-  EXPECT_NE(with_move(two_shards(), "services", 1).error().find("services stay in shard 0"), std::string::npos);
+  EXPECT_EQ(with_move({}, "pods", 1).error(), "there is no shard 1; create one with 'troupe store shards add'");
+  EXPECT_NE(with_move(two_shards(), "services", 1).error().find("services must stay in shard 0"), std::string::npos);
   auto third = with_shard(moving(), 1);
-  EXPECT_EQ(with_move(third, "pods", 2).error(), "pods is on its way to shard 1; try again when it is there");
+  EXPECT_EQ(with_move(third, "pods", 2).error(),
+            "pods is being moved to shard 1; try again when the move has finished");
   EXPECT_EQ(*with_move(moving(), "pods", 1), moving()) << "asked twice";
   EXPECT_EQ(*with_move(two_shards(), "pods", 0), two_shards()) << "is there";
 }
@@ -84,10 +85,10 @@ TEST(shard_map, lets_into_a_volatile_shard_what_may_be_lost) {
   auto map = with_volatile_shard(two_shards());
   EXPECT_TRUE(with_move(map, "events", 2));
   EXPECT_EQ(with_move(map, "leases.coordination.k8s.io", 2).error(),
-            "elections hang on leases: when a volatile shard loses them, two leaders may be at work for some seconds; "
-            "'--allow-loss' accepts that");
-  EXPECT_EQ(with_move(map, "pods", 2).error(),
-            "a volatile shard may lose all that it has, and nobody makes pods again; '--allow-loss' accepts that");
+            "leader election depends on leases: if a volatile shard loses them, two leaders can be active for a few "
+            "seconds; '--allow-loss' accepts that");
+  EXPECT_EQ(with_move(map, "pods", 2).error(), "a volatile shard can lose all of its data, and pods are not recreated "
+                                               "automatically; '--allow-loss' accepts that");
   EXPECT_TRUE(with_move(map, "pods", 2, loss::accepted));
   EXPECT_FALSE(with_move(map, "services", 2, loss::accepted));
   EXPECT_TRUE(with_move(map, "pods", 1)) << "the other one is on disks";

@@ -39,7 +39,7 @@ TEST(cause, says_what_would_be_right) {
             "line 2, column 1: this line has no \"key: value\"; put a colon and a space after the key");
   EXPECT_EQ(refusal("a:1\nb: 2\n"), "line 1, column 2: there is no space after this colon; write \"key: value\"");
   EXPECT_EQ(refusal("a: b: c\n"), "line 1, column 5: a colon and a space are not expected here; put the value in "
-                                  "quotes, or indent the line as its neighbours");
+                                  "quotes, or indent the line like its neighbors");
   EXPECT_EQ(refusal("a: @b\n"), "line 1, column 4: no value begins with this character; put the value in quotes");
   EXPECT_EQ(refusal("a: 1\nb: 'c\nd: 2\n"), "line 2, column 4: the quotation mark is never closed; close it");
   EXPECT_EQ(refusal("a: *.log\n"), "line 1, column 4: & and * begin names of anchors; put a text that begins with them "
@@ -49,8 +49,9 @@ TEST(cause, says_what_would_be_right) {
   EXPECT_EQ(refusal("a: 1\nb: \x01\n"), "line 2, column 4: the control character U+0001 is not allowed; remove it, or "
                                         "write it as an escape in double quotes");
   EXPECT_EQ(refusal("a: 1\na: 2\n"), "line 2, column 1: key \"a\" already set in map; keep one of the two");
-  EXPECT_EQ(refusal("a: 1\n---\nb: 2\n"),
-            "line 3, column 1: a second document begins here; the file has one: remove the rest");
+  EXPECT_EQ(
+      refusal("a: 1\n---\nb: 2\n"),
+      "line 3, column 1: a second document begins here; the file must contain only one document: remove the rest");
 }
 
 TEST(cause, says_the_limits) {

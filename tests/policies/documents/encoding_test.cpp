@@ -32,10 +32,10 @@ TEST(encoding, names_the_place_of_what_is_no_text) {
   EXPECT_EQ(as_utf8("a: 1\r\nb: \xe9t\xe9\r\n"), "!line 2, column 4: the byte e9 is no UTF-8; save the file as UTF-8");
   EXPECT_EQ(as_utf8("\xff\xfe"
                     "a\0\n\0\0\xde"sv),
-            "!line 2, column 1: here the text is no UTF-16; save the file as UTF-8");
+            "!line 2, column 1: the text here is not valid UTF-16; save the file as UTF-8");
   EXPECT_EQ(as_utf8("\xff\xfe"
                     "a\0b"sv),
-            "!line 1, column 2: here the text is no UTF-16; save the file as UTF-8");
+            "!line 1, column 2: the text here is not valid UTF-16; save the file as UTF-8");
 }
 
 TEST(encoding, leaves_empty_bytes_of_a_damaged_file) {

@@ -34,7 +34,7 @@ TEST(follow, stations_come_in_the_order_of_their_times) {
   EXPECT_THAT(told, testing::ElementsAre("controller: written", "scheduler: bound to its node",
                                          "default-scheduler: Scheduled: assigned", "kubelet: seen by its node",
                                          "kubelet: container c started", "kubelet: container c started",
-                                         "kubelet: container c ended with 4", "kubelet: BackOff: again (3 times)",
+                                         "kubelet: container c exited with 4", "kubelet: BackOff: again (3 times)",
                                          "kubelet: last change of its status", ": Ready is True"));
 }
 

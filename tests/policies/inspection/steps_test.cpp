@@ -20,10 +20,10 @@ TEST(steps, who_hears_of_a_revision_before_the_api_server_has_its_answer_does_no
                       {at_us(90), stage::seen, 6, "kubelet", "host1"},
                       {at_us(75), stage::written, 6, "apiserver", "binding for the scheduler"},
                       {at_us(95), stage::bound, 6, "store", "host1"}});
-  EXPECT_THAT(texts(way), testing::ElementsAre("written: created for jane", "committed as revision 5",
-                                               "told of revision 5", "scheduled to host1",
-                                               "written: binding for the scheduler",
-                                               "bound to host1, committed as revision 6", "seen by its node host1"));
+  EXPECT_THAT(texts(way),
+              testing::ElementsAre("written: created for jane", "committed as revision 5", "notified of revision 5",
+                                   "scheduled to host1", "written: binding for the scheduler",
+                                   "bound to host1, committed as revision 6", "seen by its node host1"));
   EXPECT_EQ(way[1].at, at_us(40)) << "it was committed by then";
   EXPECT_TRUE(std::is_sorted(way.begin(), way.end(), [](auto& a, auto& b) { return a.at < b.at; }));
 }
@@ -34,7 +34,7 @@ TEST(steps, times_that_are_equal_as_in_a_simulation_do_not_mix_up_the_order) {
                       {at_us(1), stage::committed, 5, "store"},
                       {at_us(1), stage::reconciled, 5, "replicaset controller", "create for default/web"}});
   EXPECT_THAT(texts(way), testing::ElementsAre("reconciled: create for default/web", "written: created for jane",
-                                               "committed as revision 5", "told of revision 5"));
+                                               "committed as revision 5", "notified of revision 5"));
 }
 
 TEST(steps, an_earlier_object_of_the_same_name_is_another_one) {

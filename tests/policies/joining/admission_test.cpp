@@ -78,7 +78,7 @@ TEST(admission, refusals_say_what_to_do) {
       {"a clock that is ahead", [](world& w) { w.request.clock = now + 3600; }, 400, {"3600 s ahead of", "NTP"}},
       {"an old program", [](world& w) { w.cluster.program = "0.3.0"; }, 400, {"too old", "install troupe 0.3.0"}},
       {"a new program", [](world& w) { w.request.program = "0.3.0"; }, 400, {"too new", "upgrade the cluster"}},
-      {"a program of another kind", [](world& w) { w.request.program = "x"; }, 400, {"no version"}},
+      {"a program of another kind", [](world& w) { w.request.program = "x"; }, 400, {"not a troupe version"}},
       {"another protocol", [](world& w) { w.request.protocol = 2; }, 400, {"protocol 2", "install troupe 0.1.0"}},
       {"a name that is taken",
        [](world& w) { w.request.name = "host1"; },

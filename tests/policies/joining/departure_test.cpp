@@ -44,9 +44,8 @@ TEST(departure, waits_until_nothing_hangs_on_the_node) {
        {3, 4, 5},
        {{0, 3, false, {3}}},
        refused,
-       "c can't be taken out: no other control-plane node can be reached (a, b), and the store would end with it; "
-       "start "
-       "troupe there, or let another one join first"},
+       "c cannot be removed: no other control-plane node is reachable (a, b), so the store would be lost; start troupe "
+       "there, or join another control-plane node first"},
   };
   for (auto& c : cases) {
     auto found = judge_departure(3, {nodes, c.reachable, c.shards});

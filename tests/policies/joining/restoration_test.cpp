@@ -92,7 +92,7 @@ TEST(restoration, types_of_volatile_shards_are_in_shard_0_then) {
 
 TEST(restoration, a_cluster_without_a_range_left_is_refused) {
   EXPECT_EQ(told(restore_members({record(3, "w", false)}, starting(1, "a"), "10.244.2.0/24")),
-            "all ranges for pods of the cluster's 10.244.2.0/24 are taken");
+            "all pod CIDRs in the cluster's 10.244.2.0/24 are allocated");
 }
 
 } // namespace

@@ -123,8 +123,8 @@ TEST(layout, routes_of_others_to_the_pods_of_a_node_are_told) {
   on.foreign.push_back({0x0af40000, 16});
   auto plan = plan_layout(cluster({b}), on);
   EXPECT_EQ(plan.wanted.routes, std::set<route>{direct_b}) << "ours is more precise than the second one";
-  EXPECT_EQ(plan.problems, std::vector<std::string>{
-                             "node b: somebody else's route to 10.244.2.0/25 may lead packets to its pods elsewhere"});
+  EXPECT_EQ(plan.problems,
+            std::vector<std::string>{"node b: another route to 10.244.2.0/25 may divert traffic from its pods"});
 }
 
 TEST(layout, a_tiny_link_does_not_turn_the_mtu_over) {

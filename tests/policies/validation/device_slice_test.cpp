@@ -35,7 +35,7 @@ TEST(device_slice, facts_of_devices) {
   };
   run_rules("resource.k8s.io/v1", "ResourceSlice", slice,
             {{"versions", {{"spec.devices[0].attributes.v", R"({"version":"1.2.3-rc.1+b.007"})"}}, {}},
-             {"no version", {{"spec.devices[0].attributes.v", R"({"version":"1.2"})"}}, {version("1.2")}},
+             {"not a troupe version", {{"spec.devices[0].attributes.v", R"({"version":"1.2"})"}}, {version("1.2")}},
              {"leading zeros", {{"spec.devices[0].attributes.v", R"({"version":"1.2.3-01"})"}}, {version("1.2.3-01")}},
              {"two values",
               {{"spec.devices[0].attributes.v", R"({"int":1,"bool":true})"}},

@@ -85,7 +85,7 @@ TEST(metadata, of_an_update) {
   run_update_rules(
       "v1", "ConfigMap", old,
       {{"no change", {}, {}},
-       {"no version",
+       {"not a troupe version",
         {{"metadata.resourceVersion", "-"}},
         {"metadata.resourceVersion: Invalid value: \"\": must be specified for an update"}},
        {"another name", {{"metadata.name", R"("n")"}}, {"metadata.name: Invalid value: \"n\": field is immutable"}},

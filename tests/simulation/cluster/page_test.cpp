@@ -24,7 +24,7 @@ TEST(page_of, shows_faults_gaps_leaders_and_the_violation_and_needs_nothing_else
   s.name = "mixed";
   auto page = page_of(s, {run(1, ""), run(2, "at 5 ms: a < b")});
   for (auto part :
-       {"1 of 2 seeds held", "at 5 ms: a &lt; b", "cut &lt;master1&gt; &amp; worker4", "master3 leads at 4200 ms",
+       {"1 of 2 seeds passed", "at 5 ms: a &lt; b", "cut &lt;master1&gt; &amp; worker4", "master3 leads at 4200 ms",
         "no write was acknowledged for 2200 ms", "second 1: 2 writes", "<polyline class=\"slowest\""})
     EXPECT_NE(page.find(part), std::string::npos) << part;
   for (auto foreign : {"<script", "http://", "https://", "src="})
@@ -37,7 +37,7 @@ TEST(page_of, draws_every_run_that_failed_and_few_of_the_others) {
   auto page = page_of({}, runs);
   EXPECT_NE(page.find("<h2>Seed 60</h2>"), std::string::npos);
   EXPECT_EQ(page.find("<h2>Seed 40</h2>"), std::string::npos);
-  EXPECT_NE(page.find("40 held"), std::string::npos) << "its row is there";
+  EXPECT_NE(page.find("40 passed"), std::string::npos) << "its row is there";
 }
 
 } // namespace

@@ -97,7 +97,7 @@ TEST(exporter, shards_follow_one_another_and_their_views_go_as_soon_as_they_are_
 TEST(exporter, a_state_that_does_not_decode_ends_it) {
   store s;
   engine::batch wrong;
-  wrong.put(0, "no version", "x");
+  wrong.put(0, "not a troupe version", "x");
   ASSERT_TRUE(s.files->write(wrong, engine::durability::deferred).has_value());
   exporter e({}, {s.now()});
   EXPECT_EQ(e.next().error().text(), "reading or writing failed: a version key does not decode");

@@ -110,7 +110,7 @@ TEST(reader, refuses_what_is_cut_at_any_byte) {
   auto bytes = test::sample();
   for (std::size_t n = 0; n < bytes.size(); ++n) {
     auto verdict = judge(bytes.substr(0, n));
-    EXPECT_EQ(verdict, n < 14 ? "this is no backup of this program" : "the backup is cut off") << n;
+    EXPECT_EQ(verdict, n < 14 ? "this is not a troupe backup" : "the backup is truncated") << n;
   }
   EXPECT_EQ(judge(bytes + "x"), "the backup is damaged");
 }
@@ -125,14 +125,14 @@ TEST(reader, refuses_a_change_of_any_byte) {
 }
 
 TEST(reader, tells_foreign_and_newer_files_apart_from_damaged_ones) {
-  EXPECT_EQ(judge("hello"), "this is no backup of this program");
-  EXPECT_EQ(judge("troupe-backup 3\n whatever it is"), "the backup was written by a newer version of this program");
+  EXPECT_EQ(judge("hello"), "this is not a troupe backup");
+  EXPECT_EQ(judge("troupe-backup 3\n whatever it is"), "the backup was written by a newer version of troupe");
   std::string bbolt(4096, '\0');
   bbolt.replace(16, 4, "\xed\xda\x0c\xed");
-  EXPECT_EQ(verify(from(bbolt)).error().text(), "this is no backup of this program: it is a snapshot of etcd");
+  EXPECT_EQ(verify(from(bbolt)).error().text(), "this is not a troupe backup: it is a snapshot of etcd");
   auto newer = test::sample();
   newer[16 + 4] = 2; // The version of the first chunk.
-  EXPECT_EQ(judge(newer), "the backup was written by a newer version of this program");
+  EXPECT_EQ(judge(newer), "the backup was written by a newer version of troupe");
 }
 
 TEST(reader, refuses_records_that_make_no_sense) {

@@ -82,7 +82,7 @@ TEST(raft_encoding, says_what_is_wrong) {
   } const cases[] = {
       {"nothing", "", decode_errc::truncated},
       {"a newer program", std::string("\x02\x01\x01\x01", 4), decode_errc::version},
-      {"no version", std::string("\x00\x01\x01\x01", 4), decode_errc::malformed},
+      {"not a troupe version", std::string("\x00\x01\x01\x01", 4), decode_errc::malformed},
       {"ends early", std::string("\x01\x01\x01", 3), decode_errc::truncated},
       {"goes on", std::string("\x01\x01\x01\x01\x00", 5), decode_errc::trailing},
       {"a number in a longer form than needed", std::string("\x01\x81\x00\x01\x01", 5), decode_errc::malformed},

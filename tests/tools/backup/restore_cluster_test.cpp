@@ -129,7 +129,7 @@ TEST_F(restore_cluster_test, the_directory_of_a_node_keeps_what_it_has_but_its_s
   ASSERT_EQ(restore({.data_dir = dir / "d", .node_name = "host1", .revisions_ahead = 1}), 0) << err.str();
   store::test::write(dir / "d/images", "x");
   EXPECT_EQ(restore({.data_dir = dir / "d"}), 1);
-  EXPECT_NE(err.str().find("put that store aside with --replace"), std::string::npos) << err.str();
+  EXPECT_NE(err.str().find("move the store aside with --replace"), std::string::npos) << err.str();
   ASSERT_EQ(restore({.data_dir = dir / "d", .revisions_ahead = 5, .replace = true}), 0) << err.str();
   EXPECT_TRUE(content(dir / "d/store").ends_with(" 55"));
   EXPECT_TRUE(content(dir / "d/replaced-20270115T080000Z/store").ends_with(" 51"));
@@ -164,7 +164,7 @@ TEST_F(restore_cluster_test, without_the_right_keys_nothing_begins) {
   store::test::write(dir / "kept/ca.key", keys.authority_key);
   store::test::write(dir / "kept/sa.key", "SA KEY");
   EXPECT_EQ(restore(s), 1);
-  EXPECT_NE(err.str().find("is not that of the cluster in the backup"), std::string::npos) << err.str();
+  EXPECT_NE(err.str().find("does not match the cluster in the backup"), std::string::npos) << err.str();
   EXPECT_FALSE(fs::exists(dir / "new"));
   store::test::write(dir / "kept/ca.crt", keys.authority);
   ASSERT_EQ(restore(s), 0) << err.str();

@@ -84,7 +84,7 @@ TEST_F(snapshot_test, a_damaged_backup_is_refused_and_leaves_nothing) {
 
 TEST_F(snapshot_test, it_says_what_does_not_fit_together) {
   EXPECT_EQ(save({.file = dir / "s", .kubeconfig = "x", .endpoint = "x"}), 1);
-  EXPECT_NE(err.str().find("neither --data-dir nor --kubeconfig"), std::string::npos) << err.str();
+  EXPECT_NE(err.str().find("cannot be combined with --data-dir or --kubeconfig"), std::string::npos) << err.str();
   EXPECT_EQ(save({.file = dir / "s", .data_dir = dir / "none"}), 1);
   EXPECT_NE(err.str().find("there is no store in"), std::string::npos) << err.str();
   EXPECT_EQ(save({.file = dir / "s", .kubeconfig = dir / "none"}), 1);

@@ -100,7 +100,8 @@ TEST(stopped_store, has_all_its_shards) {
   write_log(dir / "s", {put(1, "/troupe/shards", map_with(R"("pods":{"shard":1,"since":3,"until":8,"moves":1})"))}, 1);
   EXPECT_EQ(keys_of(dir / "s"), "there is no store in " + dir / "s-1");
   write_log(dir / "s-1", {put(1, "/registry/pods/a")}, 1);
-  EXPECT_NE(keys_of(dir / "s").find("member of shard 1 had not got pods yet"), std::string::npos) << keys_of(dir / "s");
+  EXPECT_NE(keys_of(dir / "s").find("replica of shard 1 had not received pods"), std::string::npos)
+      << keys_of(dir / "s");
   write_log(dir / "s-1", {put(2, "/registry/pods/b")}, 2);
   EXPECT_EQ(keys_of(dir / "s"), "/troupe/shards | /registry/pods/a/registry/pods/b");
 }
@@ -109,7 +110,7 @@ TEST(stopped_store, one_with_a_type_between_two_shards_is_refused) {
   store::test::scratch dir;
   auto move = R"({"type":"pods","from":0,"to":1,"phase":"copying","fence":8})";
   write_log(dir / "s", {put(1, "/troupe/shards", map_with("", move))}, 1);
-  EXPECT_NE(keys_of(dir / "s").find("pods is on its way from shard 0 to 1"), std::string::npos) << keys_of(dir / "s");
+  EXPECT_NE(keys_of(dir / "s").find("pods is being moved from shard 0 to 1"), std::string::npos) << keys_of(dir / "s");
 }
 
 } // namespace

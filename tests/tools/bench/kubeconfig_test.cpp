@@ -79,7 +79,7 @@ TEST(kubeconfig, says_what_is_wrong) {
     std::string context, text, error;
   };
   for (const auto& c : std::vector<test_case>{
-           {"plugin", config, "its user needs another program to log in; use --token or a client certificate"},
+           {"plugin", config, "its user needs a credential plugin; use --token or a client certificate"},
            {"lost", config, "cluster \"nowhere\" is not there"},
            {"missing", config, "context \"missing\" is not there"},
            {"spoiled", config, "certificate-authority-data is not base64"},

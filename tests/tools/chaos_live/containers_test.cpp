@@ -25,18 +25,22 @@ struct off_case {
 
 TEST(live_containers, pods_and_processes_must_fit) {
   const off_case cases[] = {
-    {.name = "each has the other", .pods = {pod(running)}, .there = {{"i", "u", "c", 7}}},
-    {.name = "a pod that is over needs none", .pods = {pod(R"({"phase":"Succeeded"})")}},
-    {.name = "a process of somebody else", .there = {{"other", "u", "c", 7}}},
-    {.name = "no process", .pods = {pod(running)}, .off = "container main of pod p does not run on n"},
-    {.name = "a process elsewhere", .pods = {pod(running)}, .there = {{"other", "u", "c", 7}},
-     .off = "container main of pod p does not run on n"},
-    {.name = "it starts again",
-     .pods = {pod(R"({"phase":"Running","containerStatuses":[{"name":"main","state":{"waiting":{}}}]})")},
-     .off = "pod p waits for 1 of its containers"},
-    {.name = "its pod is gone", .there = {{"i", "u", "c", 7}}, .off = "container c runs on n, and no pod wants it"},
-    {.name = "its pod is over", .pods = {pod(R"({"phase":"Failed"})")}, .there = {{"i", "u", "c", 7}},
-     .off = "container c runs on n, and no pod wants it"},
+      {.name = "each has the other", .pods = {pod(running)}, .there = {{"i", "u", "c", 7}}},
+      {.name = "a pod that is over needs none", .pods = {pod(R"({"phase":"Succeeded"})")}},
+      {.name = "a process of somebody else", .there = {{"other", "u", "c", 7}}},
+      {.name = "no process", .pods = {pod(running)}, .off = "container main of pod p does not run on n"},
+      {.name = "a process elsewhere",
+       .pods = {pod(running)},
+       .there = {{"other", "u", "c", 7}},
+       .off = "container main of pod p does not run on n"},
+      {.name = "it starts again",
+       .pods = {pod(R"({"phase":"Running","containerStatuses":[{"name":"main","state":{"waiting":{}}}]})")},
+       .off = "pod p waits for 1 of its containers"},
+      {.name = "its pod is gone", .there = {{"i", "u", "c", 7}}, .off = "container c runs on n, but belongs to no pod"},
+      {.name = "its pod is over",
+       .pods = {pod(R"({"phase":"Failed"})")},
+       .there = {{"i", "u", "c", 7}},
+       .off = "container c runs on n, but belongs to no pod"},
   };
   for (auto& c : cases) {
     SCOPED_TRACE(c.name);

@@ -11,12 +11,12 @@ TEST(report, does_not_say_that_held_what_a_check_could_not_see) {
   for (bool live : {false, true}) {
     report r;
     r.live = live;
-    EXPECT_EQ(verdict_of(r), "held");
+    EXPECT_EQ(verdict_of(r), "passed");
     r.unproven.emplace_back("writes: nobody told");
     EXPECT_EQ(verdict_of(r), "NOT PROVEN");
     EXPECT_THAT(text_of(r, "calm"), HasSubstr("not proven: writes: nobody told"));
     EXPECT_FALSE(api::bool_at(document_of(r), {"held"}));
-    EXPECT_THAT(page_of({}, {r}), HasSubstr("0 of 1 seeds held"));
+    EXPECT_THAT(page_of({}, {r}), HasSubstr("0 of 1 seeds passed"));
     r.violation = "a write is lost";
     EXPECT_EQ(verdict_of(r), "VIOLATED");
   }

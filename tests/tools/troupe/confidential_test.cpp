@@ -55,10 +55,10 @@ TEST(confidential, a_file_that_everybody_may_read_is_refused) {
   const auto file = fs::path(testing::TempDir()) / "troupe-secret";
   std::ofstream(file) << "key\n";
   fs::permissions(file, fs::perms::owner_read | fs::perms::others_read);
-  const auto open = read_secret_file("--join-file", file, "with it join the cluster");
+  const auto open = read_secret_file("--join-file", file, "use it to join the cluster");
   ASSERT_FALSE(open.has_value());
-  EXPECT_EQ(open.error(), "--join-file: everybody on this host may read " + file.string() +
-                              ", and with it join the cluster: chmod 600 " + file.string());
+  EXPECT_EQ(open.error(), "--join-file: all users on this host can read " + file.string() +
+                              ", and use it to join the cluster: chmod 600 " + file.string());
   fs::permissions(file, fs::perms::owner_read | fs::perms::group_read);
   EXPECT_EQ(read_secret_file("--join-file", file, "").value_or("nothing"), "key");
   fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write);

@@ -55,7 +55,7 @@ std::vector<std::string> containers_off(const std::vector<json::object>& pods,
   for (auto& [node, instance] : instances)
     for (auto& r : running)
       if (r.instance == instance && !wanted.contains(r.id))
-        out.push_back(fmt::format("container {} runs on {}, and no pod wants it", r.id, node));
+        out.push_back(fmt::format("container {} runs on {}, but belongs to no pod", r.id, node));
   return out;
 }
 

@@ -43,7 +43,7 @@ tl::expected<std::vector<finding>, std::string> judge_writes(const watch_record&
   if (record.all().empty()) return out;
   auto first = record.all().begin()->first.first;
   if (!record.covers(first, upto))
-    return tl::make_unexpected("no API server has told all changes, every one had forgotten some");
+    return tl::make_unexpected("no API server delivered all events, because each had already discarded some");
   // Revisions of other types are there, too; what they changed does not matter.
   chaos::store_history history;
   auto next = first;
@@ -68,7 +68,7 @@ std::vector<finding> judge_finalizers(const watch_record& record,
     if (e.what.value || guarded == released_ms.end()) continue;
     // Whoever told it later than it happened makes this weaker, never wrong.
     if (guarded->second == 0 || e.seen_ms < guarded->second)
-      add(out, "finalizers", e.what.key + " is gone, and its finalizer was not");
+      add(out, "finalizers", e.what.key + " was deleted while it still had a finalizer");
   }
   return out;
 }

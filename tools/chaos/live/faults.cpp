@@ -87,7 +87,8 @@ tl::expected<measures, std::string> measures_of(const fault& f, std::string_view
     case fault_kind::slow_disk:
     case fault_kind::failing_sync:
     case fault_kind::slow_actor: out.ordered = true; return out;
-    case fault_kind::bit_rot: return tl::make_unexpected("damage on a real disk does not heal");
+    case fault_kind::bit_rot:
+      return tl::make_unexpected("damage to a real disk cannot be undone");
   }
   return tl::make_unexpected("it is not known");
 }

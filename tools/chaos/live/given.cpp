@@ -21,7 +21,7 @@ std::string refusal_of(const json::object& faults, std::string_view name) {
     for (auto& n : *all)
       if (auto* o = n.if_object(); o && api::string_at(*o, {"name"}) == name)
         return std::string(api::string_at(*o, {"error"}));
-  return "it does not say whether it may be broken";
+  return "it does not report whether it allows fault injection";
 }
 
 } // namespace
@@ -84,7 +84,7 @@ tl::expected<std::vector<node_order>, std::string> orders_of(const policies::cha
     case fault_kind::full_disk:
     case fault_kind::bit_rot: break;
   }
-  return failure("a node can't do that to itself");
+  return failure("a node cannot inject this fault into itself");
 }
 
 } // namespace troupe::tools::chaos::live

@@ -13,7 +13,7 @@ int hold(std::int64_t pid, std::uint64_t ms) {
   for (int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE, SIGQUIT}) std::signal(number, SIG_IGN);
   const auto parent = net::owned::process::verified(pid, [&] { return ::getppid() == pid; });
   if (!parent) {
-    fmt::print(stderr, "Error: a process is held by a child of its own only\n");
+    fmt::print(stderr, "Error: only a child process can pause its parent\n");
     return 2;
   }
   if (!parent->signal(SIGSTOP)) return 1;

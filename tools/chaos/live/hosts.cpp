@@ -79,7 +79,7 @@ done carry_out(const words& argv) {
 } // namespace
 
 tl::expected<std::unique_ptr<hosts>, std::string> hosts::make(const policies::chaos::shape& shape, bool small_disks) {
-  if (::geteuid() != 0) return failure("hosts made of namespaces need root");
+  if (::geteuid() != 0) return failure("the live engine creates namespaces, which requires root");
   for (const char* program : {"ip", "nft", "tc", "mount"})
     if (process::find_program(program).empty()) return failure(fmt::format("the program {} is not installed", program));
   std::unique_ptr<hosts> out(new hosts(shape, small_disks));
@@ -296,7 +296,7 @@ void hosts::note(const std::string& text, bool begins) {
 done hosts::begin(const policies::chaos::fault& f, const std::string& text) {
   auto what = measures_of(f, state_.id, size(), can_);
   if (what && what->fills_disk && (!small_disks_ || f.node > shape_.control_plane))
-    what = failure("the host has no disk of its own");
+    what = failure("the host has no dedicated disk");
   if (!what) return failure(what.error());
   note(text, true);
   active_.push_back(f);
@@ -333,7 +333,7 @@ done hosts::kill_container(const policies::chaos::fault& f) const {
   std::erase_if(all, [own = instance(f.node)](auto& c) { return c.instance != own; });
   if (all.empty()) return failure("no container runs there");
   auto& chosen = all[f.at_ms % all.size()];
-  if (!actors::runtime::kill_first_process(chosen)) return failure("it has ended by itself");
+  if (!actors::runtime::kill_first_process(chosen)) return failure("it has already exited");
   return {};
 }
 

@@ -155,7 +155,8 @@ int heal(const std::string& format) {
       continue;
     }
     if (runs(state->harness)) {
-      if (!as_document) fmt::print("run {} goes on, its harness is process {}\n", state->id, state->harness.pid);
+      if (!as_document)
+        fmt::print("run {} is still in progress; its harness is process {}\n", state->id, state->harness.pid);
       continue;
     }
     auto gone = clear(*state);

@@ -127,7 +127,7 @@ done live_run::add_server(std::uint64_t node) {
 
 done live_run::start_cluster() {
   if (containers() && options_.image.empty())
-    return failure("containers need an image: name it with --image; tools/sample/make-image makes one");
+    return failure("containers need an image: pass it with --image, or create one with tools/sample/make-image");
   if (!options_.kubeconfig.empty()) return find_cluster();
   auto plan = chaos::plan_faults(scenario_, report_.seed);
   bool small = std::any_of(plan.begin(), plan.end(), [](auto& f) { return f.what == chaos::fault_kind::full_disk; });
@@ -208,7 +208,7 @@ void live_run::come_to_rest() {
   };
   look_failed_ = unseen;
   if (!go_on(at_rest, scenario_.converge_ms) && !interrupted())
-    hold("convergence", "after the last fault the cluster does not come to rest: " + waiting());
+    hold("convergence", "the cluster did not converge after the last fault: " + waiting());
   report_.rest_ms = now_ms() - report_.end_ms;
 }
 
@@ -225,10 +225,10 @@ tl::expected<report, std::string> live_run::run() {
     look();
     return false;
   };
-  if (!go_on(ready, scenario_.ready_ms)) return no_begin("the cluster does not get ready: " + waiting());
+  if (!go_on(ready, scenario_.ready_ms)) return no_begin("the cluster did not become ready: " + waiting());
   if (auto ok = make_room(); !ok) return no_begin(ok.error());
   watch_all();
-  if (!go_on([this] { return all_watched(1); }, scenario_.ready_ms)) return no_begin("the watches do not begin");
+  if (!go_on([this] { return all_watched(1); }, scenario_.ready_ms)) return no_begin("the watches did not start");
   report_.begin_ms = last_write_ms_ = now_ms();
   prepare_load();
   plan_faults();

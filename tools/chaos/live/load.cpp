@@ -42,7 +42,7 @@ void live_run::insist(request what, std::function<void(const reply&)> then) {
       return at(now_ms() + again_ms, [=, this] { insist(what, then); });
     // What is there, or gone, is what was wanted.
     if (!r.ok() && r.code != 409 && r.code != 404)
-      violated(fmt::format("a right request was refused with {}: {}", r.code, api::string_at(r.body, {"message"})));
+      violated(fmt::format("a valid request was rejected with {}: {}", r.code, api::string_at(r.body, {"message"})));
     if (then) then(r);
   });
 }
@@ -60,7 +60,8 @@ void live_run::prepare_load() {
   if (load.namespaces.every_ms > 0) at(report_.begin_ms + load.namespaces.every_ms, [this] { churn(1); });
   if (load.watches.clients > 0) skip("the load watches: each API server is watched anyway, in every run");
   for (auto name : {"members", "leaks"})
-    if (policies::chaos::checks(scenario_, name)) skip(fmt::format("the check {}: it needs the store's insides", name));
+    if (policies::chaos::checks(scenario_, name))
+      skip(fmt::format("the check {}: it needs access to the store's internals", name));
   ask_who_leads();
   place_services();
   prepare_side_load();

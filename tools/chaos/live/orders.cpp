@@ -12,7 +12,7 @@ constexpr std::uint64_t repeat_ms = 300;
 
 /// Until a server has passed it on, or its time is over. It ends by itself.
 void live_run::order(node_order what, const std::string& text, std::uint64_t until_ms) {
-  if (now_ms() + repeat_ms > until_ms) return skip(text + ": no API server could pass it on in time");
+  if (now_ms() + repeat_ms > until_ms) return skip(text + ": no API server could forward it in time");
   what.for_ms = until_ms - now_ms();
   request ask{.method = "POST", .path = order_path(what), .body = "{}", .limit = std::chrono::milliseconds(2'000)};
   // A node with a server needs no link to hear it.

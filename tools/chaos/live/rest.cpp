@@ -66,7 +66,7 @@ std::vector<std::string> waits_of(const std::vector<std::string>& names, const l
     if (!api::string_at(m, {"metadata", "deletionTimestamp"}).empty())
       add(fmt::format("config map {} waits for its finalizers", name_of(m)));
   for (auto& n : of("namespaces"))
-    if (name_of(n).starts_with("churn-")) add(fmt::format("namespace {} has not gone", name_of(n)));
+    if (name_of(n).starts_with("churn-")) add(fmt::format("namespace {} has not been deleted", name_of(n)));
   return all;
 }
 

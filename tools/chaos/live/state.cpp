@@ -55,25 +55,25 @@ std::string text_of(const run_state& s) {
 tl::expected<run_state, std::string> read_state(std::string_view text) {
   boost::system::error_code error;
   auto document = json::parse(json::string_view(text.data(), text.size()), error);
-  if (error || !document.is_object()) return failure("it is no JSON object");
+  if (error || !document.is_object()) return failure("it is not a JSON object");
   auto& o = document.get_object();
   run_state out;
   out.id = api::string_at(o, {"id"});
-  if (!right_id(out.id)) return failure(fmt::format("the id {} is none", out.id));
+  if (!right_id(out.id)) return failure(fmt::format("the ID {} is invalid", out.id));
   out.harness.pid = api::int_at(o, {"harness", "pid"});
   out.harness.started = static_cast<std::uint64_t>(api::int_at(o, {"harness", "started"}));
   out.folder = api::string_at(o, {"folder"});
   if (!plain_path(out.folder) || !out.folder.ends_with("/" + folder_name(out.id)))
-    return failure(fmt::format("the folder {} is not one of run {}", out.folder, out.id));
+    return failure(fmt::format("the directory {} does not belong to run {}", out.folder, out.id));
   if (!read_list(o, "namespaces", out.namespaces) || !read_list(o, "mounts", out.mounts) ||
       !read_list(o, "faults", out.faults))
-    return failure("namespaces, mounts and faults are lists of texts");
+    return failure("namespaces, mounts and faults must be lists of strings");
   for (auto& one : out.namespaces)
     if (!one.starts_with(namespace_prefix(out.id)) || one.find('/') != one.npos)
-      return failure(fmt::format("the namespace {} is not one of run {}", one, out.id));
+      return failure(fmt::format("the namespace {} does not belong to run {}", one, out.id));
   for (auto& one : out.mounts)
     if (!plain_path(one) || !one.starts_with(out.folder + "/"))
-      return failure(fmt::format("the mount {} is not one of run {}", one, out.id));
+      return failure(fmt::format("the mount {} does not belong to run {}", one, out.id));
   return out;
 }
 

@@ -74,9 +74,9 @@ std::string live_run::waiting() const {
     names.push_back(n.name);
   auto all = waits_of(names, seen_);
   if (all.empty()) all = containers_waiting();
-  if (insisting_ > 0) all.push_back(fmt::format("{} requests of clients have no answer", insisting_));
+  if (insisting_ > 0) all.push_back(fmt::format("{} client requests have no response", insisting_));
   if (std::any_of(clients_.begin(), clients_.end(), [](auto& c) { return c.busy; }))
-    all.push_back("a client waits for an answer");
+    all.push_back("a client is waiting for a response");
   if (all.size() > reasons_max) {
     auto more = all.size() - reasons_max;
     all.resize(reasons_max);
@@ -138,7 +138,7 @@ void live_run::judge() {
     if (records_[type].gap(0)) {
       // What has changed unseen would look like a mistake of the controllers.
       for (auto check : {"bindings", "owners", "surge"})
-        not_proven(check, fmt::format("not all changes of {} were told", watched_types[type].name));
+        not_proven(check, fmt::format("not all changes of {} were delivered", watched_types[type].name));
       return;
     }
   auto objects = judge_objects(records_);
