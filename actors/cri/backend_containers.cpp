@@ -39,9 +39,10 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
   config.limits = cgroups_.supported(std::move(config.limits));
   v1::CreateContainerRequest r;
   r.set_pod_sandbox_id(s.status.id);
-  *r.mutable_config() = container_message(config, s.status.config,
-                                          {config_.node.instance, known.user, limits_.oom_score_min,
-                                           s.status.config.log_directory, runtime::thermal_throttle_paths()});
+  *r.mutable_config() =
+      container_message(config, s.status.config,
+                        {config_.node.instance, known.user, limits_.oom_score_min, s.status.config.log_directory,
+                         runtime::thermal_throttle_paths(), known.user_name});
   *r.mutable_sandbox_config() = sandbox_message(s.status.config, config_.node.instance, s.cgroup);
   // Runtimes make the file, not its directory.
   const runtime::host_logs logs(where_.data);

@@ -72,7 +72,10 @@ void set_security(const runtime::container_config& c, const runtime::sandbox_con
   to.set_privileged(secure.privileged);
   // A group without a user is an error to runtimes.
   auto user = secure.run_as_user >= 0 ? secure.run_as_user : secure.run_as_group >= 0 ? facts.image_user : -1;
-  if (user < 0 && secure.run_as_group >= 0) user = 0;
+  if (user < 0 && secure.run_as_group >= 0) {
+    to.set_run_as_username(facts.image_user_name);
+    if (facts.image_user_name.empty()) user = 0;
+  }
   if (user >= 0) to.mutable_run_as_user()->set_value(user);
   if (secure.run_as_group >= 0) to.mutable_run_as_group()->set_value(secure.run_as_group);
   for (auto group : secure.supplemental_groups)

@@ -22,6 +22,7 @@ struct container_facts {
   std::int64_t oom_score_min = -1000;         ///< lowest that this machine lets a process have
   std::string log_directory;                  ///< of the sandbox
   std::vector<std::string> masked_paths = {}; ///< Specific to this machine.
+  std::string image_user_name = {};           ///< Empty unless the image's user is a name.
 };
 [[nodiscard]] v1::ContainerConfig container_message(const runtime::container_config& config,
                                                     const runtime::sandbox_config& pod, const container_facts& facts);

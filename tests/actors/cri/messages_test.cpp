@@ -40,6 +40,14 @@ TEST(cri_messages, without_a_configuration_pods_get_the_nodes_name_servers) {
   EXPECT_EQ(sandbox_message(config, "a", "").dns_config().servers(0), "10.96.0.10");
 }
 
+TEST(cri_messages, a_group_alone_keeps_the_user_name_of_the_image) {
+  runtime::container_config c;
+  c.secure.run_as_group = 7;
+  auto out = container_message(c, pod(), {.instance = "a1", .image_user_name = "postgres"});
+  EXPECT_EQ(out.linux().security_context().run_as_username(), "postgres");
+  EXPECT_FALSE(out.linux().security_context().has_run_as_user());
+}
+
 TEST(cri_messages, a_container_is_confined_as_it_asks) {
   runtime::container_config c;
   c.name = "main", c.image_ref = "sha256:1", c.log_path = "/logs/default_web_u1/main/0.log";
