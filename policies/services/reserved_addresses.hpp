@@ -10,7 +10,7 @@ namespace troupe::policies::services {
 inline constexpr std::string_view ingress_ports_annotation = "troupe.dev/ingress-ports";
 [[nodiscard]] std::set<std::uint16_t> ingress_ports_of(const api::object& node);
 
-/// Why a Service cannot have this port on an address of a node, such as "is reserved for SSH"; empty if it can. Covers the
+/// Why a Service cannot have this port on a node address, such as "is reserved for SSH", or empty. Covers the
 /// ports that are the same in every cluster.
 [[nodiscard]] std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept;
 

@@ -240,9 +240,9 @@ TEST_F(drain_test, what_waits_is_told_and_never_handled_and_the_actor_goes_on) {
   run();
   auto all = drained(book.id());
   ASSERT_EQ(all.size(), flood + 1U);
-  EXPECT_EQ(done, fmt::format(
-                      "5001 messages were removed from the mailbox of actor {}; the senders of 0 requests were told so",
-                      book.id()));
+  EXPECT_EQ(done, fmt::format("5001 messages were removed from the mailbox of actor {}; the senders of 0 requests were "
+                              "notified",
+                              book.id()));
   auto& first = all[1];
   EXPECT_EQ(api::string_at(first, {"type"}), "data(string)");
   EXPECT_EQ(api::int_at(first, {"sender", "id"}), static_cast<std::int64_t>(self->id()));
