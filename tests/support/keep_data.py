@@ -73,6 +73,7 @@ def main() -> int:
             troupe("down")
         for log in data.rglob("*.log"):
             log.write_text("")
+        (data / "store/reserve").unlink(missing_ok=True)
         options.into.parent.mkdir(parents=True, exist_ok=True)
         with tarfile.open(options.into, "w:xz") as archive:
             for name in "data", "join", "cluster.backup":
