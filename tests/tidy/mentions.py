@@ -1,0 +1,68 @@
+"""Checks that every command and flag that a page or a message mentions exists.
+
+The commands come from docs/reference/commands.md, which an end-to-end test keeps equal to the binary's output.
+Prints the mentions that do not exist, and exits with 1 if there are any.
+"""
+
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
+# Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
+FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/kubectl")
+INVOCATION = re.compile(r"(?:^|[`'(|&;$] ?|sudo |  )troupe ([a-z][^`'|&;)#\n]*)", re.M)
+FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*[a-z0-9](?![\w*-])")
+LITERALS = re.compile(r'(?:"(?:[^"\\\n]|\\.)*"\s*)+')
+
+Commands = dict[tuple[str, ...], set[str]]
+
+
+def read_commands() -> Commands:
+    commands: Commands = {(): {"--help", "--version"}, ("help",): set()}
+    for section in (ROOT / "docs/reference/commands.md").read_text().split("\n## troupe ")[1:]:
+        synopses = " ".join(re.findall(r"^\| `(.*?)` \|", section, re.M))
+        commands[tuple(section.partition("\n")[0].split())] = {"--help", *FLAG.findall(synopses)}
+    return commands
+
+
+def unknown_in_invocations(text: str, commands: Commands) -> Iterator[str]:
+    for line in INVOCATION.findall(text):
+        words, path = line.split("  ")[0].split(), tuple[str, ...]()
+        while words and (*path, words[0]) in commands:
+            path = (*path, words.pop(0))
+        if path[:1] and path[0] in (*OWN_PARSERS, "help"):
+            continue
+        has_subcommands = any(other[:-1] == path for other in commands if other)
+        if has_subcommands and words and re.fullmatch("[a-z][a-z-]*", words[0]):
+            yield " ".join(("troupe", *path, words[0]))
+        yield from (" ".join(("troupe", *path, flag)) for flag in FLAG.findall(" ".join(words)) if flag not in commands[path])
+
+
+def messages(source: str) -> str:
+    """The string literals of C++ source that are sentences, one per line."""
+    code = re.sub(r"^\s*//.*", "", source, flags=re.M)
+    joined = (re.sub(r'"\s*"', "", found.strip())[1:-1] for found in LITERALS.findall(code))
+    return "\n".join(" " + text.replace("\\n", "\n") for text in joined if text.count(" ") >= 3)
+
+
+def problems() -> Iterator[str]:
+    commands = read_commands()
+    flags = set().union(*commands.values())
+    for page in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")):
+        code = "\n".join(re.findall(r"```(?:sh|console)\n.*?```|`[^`\n]+`", page.read_text(), re.S))
+        yield from (f"{page.relative_to(ROOT)}: {found}" for found in unknown_in_invocations(code, commands))
+    for top in ("actors", "net", "policies", "storage", "tools"):
+        for source in (ROOT / top).rglob("*.cpp"):
+            name, text = str(source.relative_to(ROOT)), messages(source.read_text())
+            yield from (f"{name}: {found}" for found in unknown_in_invocations(text, commands))
+            if not name.startswith(FOREIGN_FLAGS):
+                yield from (f"{name}: {flag}" for flag in FLAG.findall(text) if flag not in flags)
+
+
+if __name__ == "__main__":
+    found = sorted(set(problems()))
+    print("".join(f"unknown command or flag in {problem}\n" for problem in found), end="")
+    sys.exit(bool(found))
