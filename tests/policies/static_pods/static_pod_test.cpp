@@ -44,8 +44,7 @@ TEST(static_pod, another_content_file_or_node_is_another_pod) {
 }
 
 TEST(static_pod, what_needs_the_api_or_is_invalid_is_refused) {
-  EXPECT_EQ(refusal(R"({"apiVersion":"v1","kind":"Service"})"),
-            R"(it is not a v1 Pod, but kind "Service" of "v1")");
+  EXPECT_EQ(refusal(R"({"apiVersion":"v1","kind":"Service"})"), R"(it is not a v1 Pod, but kind "Service" of "v1")");
   EXPECT_EQ(refusal(R"({"apiVersion":"v1","kind":"Pod","metadata":{},"spec":{}})"),
             "invalid pod: name is needed for the pod");
   auto with = [](const std::string& spec) {
