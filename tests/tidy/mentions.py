@@ -12,9 +12,12 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
 # Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
-FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/kubectl")
+FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/kubectl", "net/nftables")
+OTHER_TOOLS = {"--endpoints", "--now", "--check"}  # Flags of etcdctl, systemctl and `troupe import`.
+# Labels in binary formats that happen to look like commands.
+NOT_COMMANDS = ("troupe discovery", "troupe store value")
 INVOCATION = re.compile(r"(?:^|[`'(|&;$] ?|sudo |  )troupe ([a-z][^`'|&;)#\n]*)", re.M)
-FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*[a-z0-9](?![\w*-])")
+FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*[a-z0-9](?![\w*…-]|-\W)")
 LITERALS = re.compile(r'(?:"(?:[^"\\\n]|\\.)*"\s*)+')
 
 Commands = dict[tuple[str, ...], set[str]]
@@ -33,7 +36,7 @@ def unknown_in_invocations(text: str, commands: Commands) -> Iterator[str]:
         words, path = line.split("  ")[0].split(), tuple[str, ...]()
         while words and (*path, words[0]) in commands:
             path = (*path, words.pop(0))
-        if path[:1] and path[0] in (*OWN_PARSERS, "help"):
+        if (path and path[0] in (*OWN_PARSERS, "help")) or "{" in "".join(words[:1]) or f"troupe {line}".startswith(NOT_COMMANDS):
             continue
         has_subcommands = any(other[:-1] == path for other in commands if other)
         if has_subcommands and words and re.fullmatch("[a-z][a-z-]*", words[0]):
@@ -50,7 +53,7 @@ def messages(source: str) -> str:
 
 def problems() -> Iterator[str]:
     commands = read_commands()
-    flags = set().union(*commands.values())
+    flags = OTHER_TOOLS.union(*commands.values())
     for page in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")):
         code = "\n".join(re.findall(r"```(?:sh|console)\n.*?```|`[^`\n]+`", page.read_text(), re.S))
         yield from (f"{page.relative_to(ROOT)}: {found}" for found in unknown_in_invocations(code, commands))

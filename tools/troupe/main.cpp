@@ -107,7 +107,7 @@ int main(int argc, char** argv) {
   std::string format = "text";
   bool as_json = false;
   auto* version_command = app.add_subcommand("version", "Print the version");
-  version_command->add_flag("--json", as_json, "as the document that the API serves at /version");
+  version_command->add_flag("--json", as_json, "Print the document that the API serves at /version");
   declare_output(*version_command, format);
   version_command->footer("Examples:\n  troupe version\n  troupe version -o yaml");
 
