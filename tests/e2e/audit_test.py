@@ -106,7 +106,7 @@ def test_a_wrong_policy_stops_the_start(k):
             "--audit-policy-file",
             str(policy),
         ]
-        expect_in("--audit-policy-file requires --audit-log-path", up(k, *args))
+        expect_in("--audit-policy-file needs --audit-log-path", up(k, *args))
         said = up(k, *args, "--audit-log-path", os.path.join(folder, "audit.log"))
         expect_in(f"the audit policy {policy} is invalid:\nline ", said)
         expect_in(': rules[4].level: Unsupported value: "Requests"', said)
