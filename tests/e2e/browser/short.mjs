@@ -111,7 +111,7 @@ export async function logs_and_terminals_of_real_containers(world, { kubeconfig,
       await each.keyboard.insertText("echo $((6 * 7)) in $HOSTNAME; exit 3");
       await each.keyboard.press("Enter");
       await sees(each, `42 in ${pods[0]}`);
-      await sees(each, "exit code 3");
+      await sees(each, "exited with code 3");
     }
   } finally {
     await door.close();
