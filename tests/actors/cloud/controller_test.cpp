@@ -194,7 +194,7 @@ TEST(cloud_controller, a_cloud_that_throttles_is_left_alone_and_holds_back_delet
 }
 
 TEST(remote_provider, pages_of_proxies_are_failures) {
-  EXPECT_EQ(answer_of_http(502, "", "<html>"), R"({"error":"the provider has answered with the HTTP status 502"})");
+  EXPECT_EQ(answer_of_http(502, "", "<html>"), R"({"error":"the provider responded with HTTP status 502"})");
   EXPECT_EQ(answer_of_http(503, "7", R"({"error":"busy"})"), R"({"error":"busy","retryAfterSeconds":7})");
   EXPECT_FALSE(rules::read_answer(operation::delete_balancer, answer_of_http(404, "", "{}")).ok());
   EXPECT_EQ(rules::read_answer(operation::describe, answer_of_http(429, "", "")).retry_after, 1s);

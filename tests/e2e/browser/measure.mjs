@@ -98,7 +98,7 @@ try {
   }
   const list = await openTab(`/list/pods?ns=${ns}`);
   console.log(`first rows after ${await list.shownAfter("Running")} ms`);
-  console.log(`all ${pods} after ${await list.shownAfter(`${pods} in all`)} ms: ${await memory()}`);
+  console.log(`all ${pods} after ${await list.shownAfter(`${pods} in total`)} ms: ${await memory()}`);
   console.log(`scrolling three rows a frame: ${quantiles(await list.run(scroll))}; ${await memory()}`);
   await list.collect();
   console.log(`after the browser has collected its garbage: ${await memory()}`);

@@ -15,7 +15,8 @@ TEST(cause, names_what_can_be_seen_once_it_is_pointed_out) {
             "line 1, column 1: this is the fence of a Markdown code block; delete this "
             "line, and the one at the block's other end");
   EXPECT_EQ(refusal("a: 1\n```\n").substr(0, 63), "line 2, column 1: this is the fence of a Markdown code block; d");
-  EXPECT_EQ(refusal("a:\n\tb: 1\n"), "line 2, column 1: a tab indents this line; YAML takes spaces only");
+  EXPECT_EQ(refusal("a:\n\tb: 1\n"),
+            "line 2, column 1: a tab indents this line; YAML allows only spaces for indentation");
   EXPECT_EQ(refusal("a:\n \u00a0b: 1\n"),
             "line 2, column 2: there is a no-break space (U+00A0); type a normal space, or nothing, in its place");
   EXPECT_EQ(refusal("a: 1\nb:\u00a02\nc: 3\n"),

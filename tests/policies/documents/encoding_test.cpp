@@ -29,7 +29,8 @@ TEST(encoding, takes_what_windows_saves) {
 }
 
 TEST(encoding, names_the_place_of_what_is_no_text) {
-  EXPECT_EQ(as_utf8("a: 1\r\nb: \xe9t\xe9\r\n"), "!line 2, column 4: the byte e9 is no UTF-8; save the file as UTF-8");
+  EXPECT_EQ(as_utf8("a: 1\r\nb: \xe9t\xe9\r\n"),
+            "!line 2, column 4: the byte e9 is not valid UTF-8; save the file as UTF-8");
   EXPECT_EQ(as_utf8("\xff\xfe"
                     "a\0\n\0\0\xde"sv),
             "!line 2, column 1: the text here is not valid UTF-16; save the file as UTF-8");

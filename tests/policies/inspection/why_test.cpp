@@ -254,7 +254,7 @@ TEST(why, a_job_says_how_far_it_is_and_who_is_missing) {
       {"under way",
        R"({"kind": "Job", "spec": {"completions": 3}, "status": {"startTime": "x", "succeeded": 1, "active": 2}})",
        {"Running"},
-       "1 of 3 pods have succeeded, 2 run"},
+       "1 of 3 pods have succeeded, 2 are running"},
       {"suspended", R"({"kind": "Job", "spec": {"suspend": true}, "status": {}})", {"Suspended"}},
       {"done", R"({"kind": "Job", "status": {"conditions": [{"type": "Complete", "status": "True"}]}})", {}},
       {.name = "a daemon set that nobody looks at",
