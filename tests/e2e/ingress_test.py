@@ -263,7 +263,7 @@ def test_ingresses_are_served_by_both_nodes(c: Any) -> None:
             squatter.bind(("", 80))
             squatter.listen()
             k.apply(ingress("first", rule("first.test", ("Prefix", "/", "moving"))))
-            told(k, "first", "PortInUse", f"node {first.name}: port 80 is taken")
+            told(k, "first", "PortInUse", f"node {first.name}: port 80 is in use")
             has_addresses(k, "first", worker)
             proxy_condition(k, first, "True PortInUse")
         has_addresses(k, "first", first, worker)

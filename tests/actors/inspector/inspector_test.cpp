@@ -141,7 +141,7 @@ TEST_F(inspector_test, an_actor_that_does_not_tell_its_state_is_shown_with_what_
   EXPECT_EQ(api::string_at(told, {"actor", "name"}), "silent");
   EXPECT_EQ(api::string_at(told, {"stateError"}), "actors of this kind do not report their state");
   told = ask({{"what", "actor"}, {"id", 999'999}});
-  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 runs on that node");
+  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 lives there");
 }
 
 TEST_F(inspector_test, the_store_is_told_with_its_term_and_indexes) {
