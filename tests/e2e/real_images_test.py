@@ -115,4 +115,5 @@ def test_a_shop_survives_kills_of_its_node(bench):
         wait_for("the old containers to exit", lambda: expect_equal(shell(host, masters).split(), ["3", "1", "1"]) is None)
         take_down(fleet, host)
         bystanders.check()
-        expect_equal(shell(host, f"grep {host.data} /proc/mounts || :; pgrep -l 'nginx|java|postgres|conmon' || :"), "")
+        expect_equal(shell(host, f"grep {host.data} /proc/mounts || :; pgrep -l 'nginx|java' || :"), "")
+        expect_equal(shell(host, "pgrep -l 'postgres|conmon' || :"), "")
