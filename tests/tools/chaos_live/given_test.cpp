@@ -61,7 +61,7 @@ TEST(live_given, nodes_do_to_themselves_what_they_can) {
     EXPECT_EQ(paths, c.paths);
   }
   for (auto what : {fault_kind::power, fault_kind::bit_rot, fault_kind::full_disk, fault_kind::slow, fault_kind::reset})
-    EXPECT_THAT(orders_of({.what = what, .node = 1}, three).error(), HasSubstr("can't")) << text(what);
+    EXPECT_THAT(orders_of({.what = what, .node = 1}, three).error(), HasSubstr("cannot")) << text(what);
 }
 
 } // namespace
