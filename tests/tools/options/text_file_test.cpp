@@ -24,7 +24,7 @@ TEST_F(text_file, is_text_whatever_program_saved_it) {
   EXPECT_EQ(read_pem(with(wide)), " key\r\n");
   EXPECT_EQ(read_pem(with("Subject: M\xfcller\n")), "Subject: M\xfcller\n") << "around a certificate";
   EXPECT_EQ(read_word(with("M\xfcller\n")).error(),
-            path + ": line 1, column 2: the byte fc is no UTF-8; save the file as UTF-8");
+            path + ": line 1, column 2: the byte fc is not valid UTF-8; save the file as UTF-8");
 }
 
 TEST_F(text_file, names_what_cannot_be_read) {
