@@ -34,10 +34,10 @@ result<void> exporter::add_leases(const source& from) {
   auto cursor = from.state->scan(mvcc::lease_family, {});
   for (cursor->seek({}); cursor->valid();) {
     if (cursor->key().size() != id_bytes)
-      return failure(error{errc::damaged, "a key of a lease that is not there"});
+      return failure(error{errc::damaged, "a key is attached to a lease that does not exist"});
     mvcc::reader in(cursor->value());
     lease l{mvcc::parse_lease(cursor->key()), in.signed_number()};
-    if (!in.done()) return failure(error{errc::damaged, "a lease does not decode"});
+    if (!in.done()) return failure(error{errc::damaged, "a lease cannot be decoded"});
     out_.add(l);
     auto following = static_cast<std::uint64_t>(l.id) + 1;
     if (following == 0) return {}; // It was the last one in the order of their bytes.

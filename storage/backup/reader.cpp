@@ -90,7 +90,7 @@ result<header> reader::open() {
   if (alone_) alone_->revision = in.signed_number();
   found_.head.taken_seconds = in.signed_number();
   if (!alone_) found_.head.about = in.text();
-  if (!in.done() || (alone_ && alone_->revision < 1)) return fail(errc::damaged, "the header does not decode");
+  if (!in.done() || (alone_ && alone_->revision < 1)) return fail(errc::damaged, "the header cannot be decoded");
   if (alone_) found_.shards.push_back({*alone_});
   at_ = chunk_.size();
   return found_.head;
@@ -135,13 +135,14 @@ void reader::sum_up(bool shard_begins) {
 result<void> reader::finish(std::string_view payload) {
   mvcc::reader in(payload);
   auto leases = in.number(), keys = in.number(), checksum = in.number();
-  if (!in.done()) return fail(errc::damaged, "the last chunk does not decode");
+  if (!in.done()) return fail(errc::damaged, "the last chunk cannot be decoded");
   if (leases != found_.leases || keys != found_.keys || checksum != found_.hash)
-    return fail(errc::damaged, fmt::format("{} of {} keys are there", found_.keys, keys));
+    return fail(errc::damaged, fmt::format("only {} of {} keys were found", found_.keys, keys));
   auto padding = take((block_bytes - found_.file_bytes % block_bytes) % block_bytes);
   if (!padding) return tl::unexpected(padding.error());
   digest_.add(*padding);
-  if (padding->find_first_not_of('\0') != std::string::npos) return fail(errc::damaged, "the end is not empty");
+  if (padding->find_first_not_of('\0') != std::string::npos)
+    return fail(errc::damaged, "the padding at its end contains data");
   auto sum = take(digest::bytes);
   if (!sum) return tl::unexpected(sum.error());
   if (sum->size() < digest::bytes) return fail(errc::cut);
@@ -165,16 +166,16 @@ result<void> reader::count(const shard& s, bool begins_chunk) {
 
 result<void> reader::count(const entry& e, bool begins_chunk) {
   if (auto* s = std::get_if<shard>(&e)) return count(*s, begins_chunk);
-  if (found_.shards.empty()) return fail(errc::damaged, "a record of no shard");
+  if (found_.shards.empty()) return fail(errc::damaged, "a record does not belong to any shard");
   auto& here = found_.shards.back();
   if (std::holds_alternative<lease>(e)) {
-    if (last_key_) return fail(errc::damaged, "a lease behind the keys");
+    if (last_key_) return fail(errc::damaged, "a lease record follows the key records");
     ++found_.leases, ++here.leases;
     return {};
   }
   auto& kv = std::get<mvcc::key_value>(e);
   if (last_key_ && kv.key <= *last_key_) return fail(errc::damaged, "keys out of order");
-  if (kv.mod_revision > here.which.revision) return fail(errc::damaged, "a key beyond the revision of its shard");
+  if (kv.mod_revision > here.which.revision) return fail(errc::damaged, "a key has a higher revision than its shard");
   last_key_ = kv.key;
   ++found_.keys, ++here.keys;
   return {};
@@ -192,7 +193,7 @@ result<std::optional<entry>> reader::next() {
   if (kind == static_cast<int>(record_kind::lease)) out = take_lease(in);
   else if (kind == static_cast<int>(record_kind::key)) out = take_key(in);
   else if (kind == static_cast<int>(record_kind::shard)) out = take_shard(in);
-  if (!out || !in.ok()) return fail(errc::damaged, "a record does not decode");
+  if (!out || !in.ok()) return fail(errc::damaged, "a record cannot be decoded");
   bool first = at_ == 0;
   at_ = chunk_.size() - in.rest().size();
   if (auto ok = count(*out, first); !ok) return tl::unexpected(ok.error());

@@ -117,7 +117,7 @@ tl::expected<std::string, std::string> cipher::open(std::string_view place, std:
       EVP_DecryptUpdate(context.get(), to, &size, bytes(body), static_cast<int>(body.size())) != 1 ||
       EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, tag_size, tag.data()) != 1 ||
       EVP_DecryptFinal_ex(context.get(), to + size, &last) != 1)
-    return tl::make_unexpected(fmt::format("{} can't be decrypted by the keys of this cluster", place));
+    return tl::make_unexpected(fmt::format("{} can't be decrypted with the keys of this cluster", place));
   return out;
 }
 

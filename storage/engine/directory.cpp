@@ -43,8 +43,8 @@ result<int> read_format(const std::string& path) {
     return failure(error{errc::damaged, path + " has a wrong checksum"});
   int version = std::atoi(text.c_str() + magic.size());
   if (version > directory_format)
-    return failure(error{errc::newer_format, fmt::format("{}: format {}, this program knows up to {}", path, version,
-                                                         directory_format)});
+    return failure(error{errc::newer_format, fmt::format("{}: format {}, but this version supports formats up to {}",
+                                                         path, version, directory_format)});
   return version;
 }
 
@@ -66,7 +66,7 @@ result<void> refuse_foreign(const std::string& path) {
   for (auto& entry : fs::directory_iterator(path, ec)) {
     auto name = entry.path().filename().string();
     if (name != lock_name && name != std::string(creating_name) + ".new" && name != "lost+found")
-      return failure(error{errc::foreign, fmt::format("{} holds \"{}\" but no {}", path, name, format_name)});
+      return failure(error{errc::foreign, fmt::format("{} contains \"{}\" but no {}", path, name, format_name)});
   }
   if (ec) return failure(error{errc::io, fmt::format("{}: {}", path, ec.message())});
   return {};

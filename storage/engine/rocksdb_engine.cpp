@@ -181,7 +181,7 @@ result<void> make_empty(const std::string& path) {
   std::error_code why;
   std::filesystem::remove_all(path, why);
   if (!why) std::filesystem::create_directories(path, why);
-  if (why) return failure(error{errc::io, fmt::format("empty {}: {}", path, why.message())});
+  if (why) return failure(error{errc::io, fmt::format("clear directory {}: {}", path, why.message())});
   return {};
 }
 
@@ -194,7 +194,7 @@ result<void> check_families(const rocksdb::Options& base, const options& o) {
     base.env->GetChildren(o.path, &files).PermitUncheckedError();
     for (auto& f : files)
       if (f.ends_with(".sst") || f.ends_with(".log") || f.starts_with("MANIFEST"))
-        return failure(error{errc::missing, fmt::format("{}/CURRENT is missing beside {}", o.path, f)});
+        return failure(error{errc::missing, fmt::format("{}/CURRENT is missing, although {} exists", o.path, f)});
     return {};
   }
   std::vector<std::string> found;

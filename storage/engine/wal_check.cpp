@@ -148,7 +148,7 @@ result<void> check_manifest(const std::string& path) {
   auto current = read_file(path + "/CURRENT");
   if (!current) return tl::unexpected(current.error());
   if (!current->starts_with("MANIFEST-") || !current->ends_with('\n'))
-    return failure(error{errc::damaged, path + "/CURRENT names no manifest"});
+    return failure(error{errc::damaged, path + "/CURRENT does not refer to a manifest"});
   current->pop_back();
   auto manifest = read_file(path + "/" + *current);
   if (!manifest) return tl::unexpected(manifest.error());
@@ -181,7 +181,7 @@ result<wal_verdict> check_write_ahead_logs(const std::string& path) {
   auto verdict = wal_verdict::clean;
   for (auto& log : *logs) {
     if (verdict != wal_verdict::clean)
-      return failure(error{errc::damaged, "a log before " + log.string() + " is cut off"});
+      return failure(error{errc::damaged, "a log before " + log.string() + " is truncated"});
     auto file = read_file(log);
     if (!file) return tl::unexpected(file.error());
     verdict = judge_wal(*file);
@@ -201,7 +201,7 @@ result<void> cut_torn_tail(const std::string& path) {
   bool ok = fd >= 0 && ::ftruncate(fd, static_cast<off_t>(end_of_whole_writes(*file))) == 0 && ::fsync(fd) == 0;
   auto why = errno;
   if (fd >= 0) ::close(fd);
-  if (!ok) return failure(error{errc::io, "cut " + logs->back().string() + ": " + std::strerror(why)});
+  if (!ok) return failure(error{errc::io, "truncate " + logs->back().string() + ": " + std::strerror(why)});
   return {};
 }
 

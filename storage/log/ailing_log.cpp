@@ -40,7 +40,7 @@ public:
 
 private:
   static engine::result<void> failure() {
-    return engine::failure(engine::error{engine::errc::io, "sync: Input/output error (on purpose)"});
+    return engine::failure(engine::error{engine::errc::io, "sync: Input/output error (injected fault)"});
   }
   std::unique_ptr<raft_log> inner_;
   std::shared_ptr<const ailments> what_;

@@ -44,18 +44,18 @@ engine::result<void> engine_log::load() {
   edges_.fresh = !*hard && !*snapshot;
   if (*hard) {
     auto value = raft::decode_hard_state(**hard);
-    if (!value) return damaged("hard state does not decode");
+    if (!value) return damaged("hard state cannot be decoded");
     edges_.hard = *value;
   }
   if (*snapshot) {
     auto value = raft::decode_snapshot_meta(**snapshot);
-    if (!value) return damaged("snapshot mark does not decode");
+    if (!value) return damaged("snapshot mark cannot be decoded");
     edges_.snapshot = *value;
   }
   edges_.start = {edges_.snapshot.term, edges_.snapshot.index};
   if (*start) {
     auto value = raft::decode_snapshot_meta(**start);
-    if (!value) return damaged("start mark does not decode");
+    if (!value) return damaged("start mark cannot be decoded");
     edges_.start = {value->term, value->index};
   }
   return find_last();

@@ -67,22 +67,23 @@ engine::result<void> journal::load_file(std::uint32_t number, bool newest) {
   auto bytes = (*file)->read_all();
   if (!bytes) return tl::unexpected(bytes.error());
   auto head = decode_preamble(*bytes);
-  if (!head || head->number != number) return damaged(name + " has no beginning");
+  if (!head || head->number != number) return damaged(name + " has no valid header");
   frame_reader in(*bytes, head->salt);
   std::size_t synced = 0;
   for (bool first = true; auto f = in.next(); first = false) {
     synced = f->synced;
     auto changes = decode_changes(f->payload, number, f->payload_at);
-    if (!changes) return damaged(fmt::format("{} does not decode at {}", name, f->payload_at));
+    if (!changes) return damaged(fmt::format("{} cannot be decoded at offset {}", name, f->payload_at));
     auto* from = std::get_if<origin>(&changes->front());
     if (first != (from != nullptr) || (first && number_ > 0 && from->end_before != end_))
-      return damaged(fmt::format("{} does not go on where the file before ends", name));
+      return damaged(fmt::format("{} does not continue from the end of the previous file", name));
     for (auto& c : *changes)
-      if (!index_.take(c)) return damaged(fmt::format("{} contradicts itself at {}", name, f->payload_at));
+      if (!index_.take(c))
+        return damaged(fmt::format("{} has an inconsistent record at offset {}", name, f->payload_at));
   }
   auto rest = in.rest();
   if (in.end() == preamble_bytes || rest == tail::damaged || (rest == tail::torn && !newest))
-    return damaged(fmt::format("{} can't be read from {} on", name, in.end()));
+    return damaged(fmt::format("{} can't be read after offset {}", name, in.end()));
   if (rest == tail::torn)
     if (auto ok = (*file)->clear_from(in.end()); !ok) return ok;
   // A process that died may have left what the system, but not the disk, knows; from now on others rely on it. After a
@@ -228,7 +229,7 @@ engine::result<void> journal::write_frame(bool sync) {
       e->where.file = number_;
       e->where.at += at;
     }
-    if (!index_.take(c)) return damaged("entries would have a gap between them");
+    if (!index_.take(c)) return damaged("the write would leave a gap between entries");
   }
   return {};
 }
@@ -244,7 +245,7 @@ engine::result<void> journal::begin_file(std::size_t room) {
   auto beginning = encode(head);
   beginning += first.finish(head.salt, 0);
   constexpr std::uint64_t largest = std::uint64_t{1} << 31;
-  if (room > largest) return engine::failure(engine::error{engine::errc::invalid, "a write of more than 2 GiB"});
+  if (room > largest) return engine::failure(engine::error{engine::errc::invalid, "the write is larger than 2 GiB"});
   const std::uint64_t least = beginning.size() + room;
   // On a full disk the file comes from the reserve, which has to last.
   const bool ample = engine::current_disk_level() == engine::disk_level::ample;

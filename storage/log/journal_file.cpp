@@ -56,7 +56,7 @@ engine::result<std::shared_ptr<journal_file>> journal_file::open(const std::stri
   if (fd < 0) return io_error("open", path);
   std::shared_ptr<journal_file> self(new journal_file(path, fd, 0));
   struct stat found{};
-  if (::fstat(fd, &found) != 0) return io_error("look at", path);
+  if (::fstat(fd, &found) != 0) return io_error("stat", path);
   self->size_ = static_cast<std::uint64_t>(found.st_size);
   return self;
 }

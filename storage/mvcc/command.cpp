@@ -76,7 +76,7 @@ result<command> decode_command(std::string_view data) {
       break;
     default: in.fail();
   }
-  if (!in.done()) return failure(error{errc::bad_encoding, "the command is cut off or too long"});
+  if (!in.done()) return failure(error{errc::bad_encoding, "the command is truncated or too long"});
   return out;
 }
 

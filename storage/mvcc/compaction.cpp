@@ -22,7 +22,7 @@ engine::result<void> scrub_key(const engine::engine& store, std::string_view key
       continue;
     }
     auto record = decode_record(cursor->value());
-    if (!record) return damaged("a version does not decode");
+    if (!record) return damaged("a version cannot be decoded");
     // A removal at the compaction itself stays until the next one: a watch may still start there.
     if (record->removal && at.main < compacted) out.remove(kv_family, cursor->key());
   }
@@ -41,7 +41,7 @@ engine::result<bool> state::scrub(std::size_t versions_max) {
   std::size_t done = 0;
   for (cursor->seek(revision_key(next)); cursor->valid(); cursor->next(), ++done) {
     auto at = parse_revision(cursor->key());
-    if (!at) return damaged("a revision key does not decode");
+    if (!at) return damaged("a revision key cannot be decoded");
     if (at->main > mark_.compacted) break;
     next = *at;
     if (done >= versions_max) {
@@ -66,7 +66,7 @@ engine::result<std::uint32_t> state_hash(const engine::view& store, revision at,
   bool hidden = false; // The newest version at or below the compaction was seen: older ones do not count.
   for (cursor->seek({}); cursor->valid(); cursor->next()) {
     auto stored = parse_version(cursor->key());
-    if (!stored) return damaged("a version key does not decode");
+    if (!stored) return damaged("a version key cannot be decoded");
     if (stored->prefix != prefix) {
       prefix = stored->prefix;
       hidden = false;
@@ -74,7 +74,7 @@ engine::result<std::uint32_t> state_hash(const engine::view& store, revision at,
     if (stored->at.main > at || hidden) continue;
     hidden = stored->at.main <= compacted;
     auto record = decode_record(cursor->value());
-    if (!record) return damaged("a version does not decode");
+    if (!record) return damaged("a version cannot be decoded");
     if (record->removal && stored->at.main < compacted) continue;
     hash = engine::crc32c(cursor->value(), engine::crc32c(cursor->key(), hash));
   }

@@ -17,7 +17,7 @@ result<event> state::read_event(const std::string& key, version_at at, bool prev
   cursor->seek(wanted);
   if (!cursor->valid() || cursor->key() != wanted) return storage_error("a version in the history is missing");
   auto record = decode_record(cursor->value());
-  if (!record) return storage_error("a version does not decode");
+  if (!record) return storage_error("a version cannot be decoded");
   event out;
   if (record->removal) {
     auto kv = std::make_shared<key_value>();
@@ -33,7 +33,7 @@ result<event> state::read_event(const std::string& key, version_at at, bool prev
   auto before = parse_version(cursor->key());
   if (!before || before->prefix != prefix) return out;
   auto old = decode_record(cursor->value());
-  if (!old) return storage_error("a version does not decode");
+  if (!old) return storage_error("a version cannot be decoded");
   if (!old->removal) out.prev_kv = materialize({prefix, before->at, *old, nullptr}, true);
   return out;
 }
@@ -48,7 +48,7 @@ result<history_page> state::history(const key_range& keys, revision from, bool p
   std::size_t looked_at = 0;
   for (cursor->seek(revision_key({from, 0})); cursor->valid(); cursor->next(), ++looked_at) {
     auto at = parse_revision(cursor->key());
-    if (!at) return storage_error("a revision key does not decode");
+    if (!at) return storage_error("a revision key cannot be decoded");
     if (at->sub == 0) { // All of the revision before has been seen: a page may end here.
       page.upto = std::max(page.upto, at->main - 1);
       if (page.events.size() >= limits.events_max || looked_at >= limits.scan_max) return page;

@@ -35,7 +35,7 @@ engine::result<mark> decode_mark(std::string_view stored) {
   m.scrubbed.main = in.signed_number();
   m.scrubbed.sub = static_cast<std::uint32_t>(in.number());
   if (!in.done())
-    return engine::failure(engine::error{engine::errc::damaged, "key-value state: the mark does not decode"});
+    return engine::failure(engine::error{engine::errc::damaged, "key-value state: the mark cannot be decoded"});
   return m;
 }
 

@@ -32,7 +32,8 @@ engine::result<void> state::load_placement() {
       reader in(cursor->value());
       auto at = in.signed_number();
       if (!in.done())
-        return engine::failure(engine::error{engine::errc::damaged, "key-value state: a floor does not decode"});
+        return engine::failure(
+            engine::error{engine::errc::damaged, "key-value state: a revision floor cannot be decoded"});
       floors_.emplace(key.substr(floor_keys.size()), at);
     }
   }
@@ -89,7 +90,7 @@ result<void> state::check_import(const import_request& r) const {
     if (!sound) return refuse(errc::bad_import, kv.key);
     auto known = find_newest(kv.key, false);
     if (!known) return tl::unexpected(known.error());
-    if (*known) return refuse(errc::bad_import, kv.key + " is there already");
+    if (*known) return refuse(errc::bad_import, kv.key + " already exists");
   }
   return {};
 }
@@ -153,7 +154,7 @@ result<void> state::forget_key(std::string_view prefix) {
     auto key = unescaped(prefix);
     if (newest) {
       auto record = decode_record(cursor->value());
-      if (!record) return refuse(errc::storage, "a version does not decode");
+      if (!record) return refuse(errc::storage, "a version cannot be decoded");
       if (!record->removal) detach(record->lease, key);
       pending_.insert_or_assign(key, nullptr);
       recent_.put(key, nullptr);
@@ -181,7 +182,7 @@ result<reply> state::apply(const forget_request& r) {
   bool more = false;
   for (cursor->seek(o.lower); cursor->valid();) {
     auto stored = parse_version(cursor->key());
-    if (!stored) return refuse(errc::storage, "a version key does not decode");
+    if (!stored) return refuse(errc::storage, "a version key cannot be decoded");
     if ((more = done++ == std::max(r.keys_max, 1U))) break;
     std::string prefix(stored->prefix);
     if (auto ok = forget_key(prefix); !ok) return tl::unexpected(ok.error());

@@ -40,7 +40,7 @@ engine::result<void> state::load() {
   cursor->seek_last();
   if (cursor->valid()) {
     auto at = parse_revision(cursor->key());
-    if (!at || at->main > mark_.current) return damaged("versions beyond the mark");
+    if (!at || at->main > mark_.current) return damaged("found versions that are newer than the current revision");
   }
   if (auto ok = cursor->status(); !ok) return ok;
   if (auto ok = load_placement(); !ok) return ok;
@@ -51,12 +51,12 @@ engine::result<void> state::load_leases() {
   auto cursor = store_->scan(lease_family, {});
   for (cursor->seek({}); cursor->valid(); cursor->next()) {
     auto key = cursor->key();
-    if (key.size() < 8) return damaged("a lease does not decode");
+    if (key.size() < 8) return damaged("a lease cannot be decoded");
     auto id = parse_lease(key);
     if (key.size() == 8) {
       reader in(cursor->value());
       leases_[id].ttl_seconds = in.signed_number();
-      if (!in.done()) return damaged("a lease does not decode");
+      if (!in.done()) return damaged("a lease cannot be decoded");
     } else if (auto it = leases_.find(id); it != leases_.end()) {
       it->second.keys.emplace(key.substr(8));
     } else {
@@ -130,10 +130,10 @@ result<key_value_ptr> state::find_newest(const std::string& key, bool with_value
   key_value_ptr found;
   if (cursor->valid()) {
     auto stored = parse_version(cursor->key());
-    if (!stored) return failure(error{errc::storage, "a version key does not decode"});
+    if (!stored) return failure(error{errc::storage, "a version key cannot be decoded"});
     if (stored->prefix == prefix) {
       auto record = decode_record(cursor->value());
-      if (!record) return failure(error{errc::storage, "a version does not decode"});
+      if (!record) return failure(error{errc::storage, "a version cannot be decoded"});
       if (!record->removal) found = materialize({stored->prefix, stored->at, *record, nullptr}, true);
     }
   } else if (auto ok = cursor->status(); !ok) {

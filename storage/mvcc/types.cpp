@@ -38,9 +38,9 @@ std::string_view to_string(errc code) noexcept {
     case errc::invalid_lease: return "lease TTL is out of range";
     case errc::value_provided: return "value is provided";
     case errc::lease_provided: return "lease is provided";
-    case errc::bad_encoding: return "the command does not decode";
+    case errc::bad_encoding: return "the command cannot be decoded";
     case errc::storage: return "the storage failed";
-    case errc::moved: return "the key moves to another shard";
+    case errc::moved: return "the key is being moved to another shard";
     case errc::not_fenced: return "the keys are not fenced off";
     case errc::bad_import: return "the entry can't be imported";
   }

@@ -29,14 +29,14 @@ result<void> walk_keys(engine::cursor& cursor, std::string_view from, revision a
   std::string prefix;
   for (cursor.seek(from); cursor.valid();) {
     auto stored = parse_version(cursor.key());
-    if (!stored) return broken("a version key does not decode");
+    if (!stored) return broken("a version key cannot be decoded");
     prefix = stored->prefix;
     if (stored->at.main > at) {
       cursor.seek(version_key(prefix, {at, newest_sub}));
       continue;
     }
     auto record = decode_record(cursor.value());
-    if (!record) return broken("a version does not decode");
+    if (!record) return broken("a version cannot be decoded");
     if (!record->removal && !visit(stored_version{prefix, stored->at, *record})) return {};
     leave_key(cursor, prefix);
   }

@@ -79,7 +79,8 @@ void invariants::observe(server_id member, const batch& b) {
     s.applied = e.index;
     const auto [it, first] = applied_.try_emplace(e.index, e.term, hash_of(e));
     if (!first && it->second != std::pair(e.term, hash_of(e)))
-      fail(fmt::format("state machine safety: {} applies {}, others something else", member.value, describe(e)));
+      fail(fmt::format("state machine safety: {} applies {}, but other members applied a different entry", member.value,
+                       describe(e)));
   }
 }
 
@@ -92,7 +93,7 @@ void invariants::note_entry(server_id member, seen& s, const entry& e) {
     const content now{before == s.tail.end() ? term_number{} : before->second, e.kind, hash_of(e)};
     const auto [it, first] = entries_.try_emplace({e.index, e.term}, now);
     if (!first && it->second != now)
-      fail(fmt::format("log matching: {} has another {} than others", member.value, describe(e)));
+      fail(fmt::format("log matching: {} has entry {}, which differs on other members", member.value, describe(e)));
   }
   s.tail.emplace(e.index, e.term);
 }

@@ -17,19 +17,19 @@ outcome outcome_of(errc code) noexcept {
 std::string_view sentence(errc code) noexcept {
   switch (code) {
   case errc::not_leader:
-    return "This member does not lead the group.";
+    return "This member is not the leader.";
   case errc::transferring:
-    return "The leadership is being handed over to another member.";
+    return "Leadership is being transferred to another member.";
   case errc::too_large:
     return "The entry is larger than the group allows.";
   case errc::busy:
-    return "Too much is waiting to be committed; try again later.";
+    return "Too many entries are waiting to be committed; try again later.";
   case errc::configuration_pending:
     return "An earlier membership change is not yet committed.";
   case errc::bad_configuration:
-    return "The membership change does not fit the present members.";
+    return "The membership change is not valid for the current members.";
   case errc::leader_alive:
-    return "A leader was heard from a moment ago.";
+    return "The current leader is still active.";
   case errc::not_voter:
     return "The server is not a voter of the group.";
   case errc::superseded:
@@ -37,9 +37,9 @@ std::string_view sentence(errc code) noexcept {
   case errc::unavailable:
     return "This part of the log can't be read.";
   case errc::leadership_lost:
-    return "The leadership was lost before the entry was committed; it may still be.";
+    return "Leadership was lost before the entry was committed; it may still be committed.";
   case errc::stopped:
-    return "The group stopped before the entry was known to be committed; it may still be.";
+    return "The group stopped before the entry was known to be committed; it may still be committed.";
   }
   return "Unknown error.";
 }

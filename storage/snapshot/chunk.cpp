@@ -37,7 +37,7 @@ std::string frame(chunk_kind kind, std::uint32_t number, std::string_view payloa
 }
 
 engine::result<std::size_t> chunk_size(std::string_view header) {
-  if (!header.starts_with(magic)) return fail(engine::errc::damaged, "no chunk starts here");
+  if (!header.starts_with(magic)) return fail(engine::errc::damaged, "expected the start of a chunk");
   if (header[4] > format_version)
     return fail(engine::errc::newer_format, fmt::format("chunk format {} is unknown", int(header[4])));
   auto kind = header[5];

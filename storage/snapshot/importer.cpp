@@ -14,7 +14,7 @@ engine::failure fail(engine::errc code, std::string detail) {
 
 engine::result<void> importer::accept(const chunk& c) {
   engine::result<void> ok;
-  if (phase_ == phase::failed || phase_ == phase::finished) return fail(engine::errc::invalid, "no chunk is expected");
+  if (phase_ == phase::failed || phase_ == phase::finished) return fail(engine::errc::invalid, "unexpected chunk");
   bool starts = c.kind == chunk_kind::begin;
   if (c.number != number_ || starts != (phase_ == phase::begin)) ok = fail(engine::errc::damaged, "a chunk is missing");
   else if (starts) ok = begin(c.payload);
@@ -28,13 +28,13 @@ engine::result<void> importer::begin(std::string_view payload) {
   std::string_view description;
   std::uint32_t count;
   if (!take_text(payload, description) || !take_number(payload, count))
-    return fail(engine::errc::damaged, "the first chunk does not decode");
+    return fail(engine::errc::damaged, "the first chunk cannot be decoded");
   bool same = count == families_.size();
   for (std::size_t i = 0; same && i < families_.size(); ++i) {
     std::string_view name;
     same = take_text(payload, name) && name == families_[i].name;
   }
-  if (!same || !payload.empty()) return fail(engine::errc::foreign, "it holds other column families");
+  if (!same || !payload.empty()) return fail(engine::errc::foreign, "the column families do not match");
   description_ = description;
   phase_ = phase::data;
   return {};
@@ -48,7 +48,7 @@ engine::result<void> importer::data(std::string_view payload) {
     std::string_view key, value;
     if (!take_number(payload, where) || where >= families_.size() || !take_text(payload, key) ||
         !take_text(payload, value))
-      return fail(engine::errc::damaged, "a record does not decode");
+      return fail(engine::errc::damaged, "a record cannot be decoded");
     changes.put(where, key, value);
     ++records_;
   }
@@ -59,7 +59,7 @@ engine::result<void> importer::end(std::string_view payload) {
   std::uint64_t records;
   std::uint32_t checksum;
   if (!take_number(payload, records) || !take_number(payload, checksum) || !payload.empty())
-    return fail(engine::errc::damaged, "the last chunk does not decode");
+    return fail(engine::errc::damaged, "the last chunk cannot be decoded");
   if (records != records_ || checksum != checksum_) return fail(engine::errc::damaged, "records are missing");
   if (auto ok = target_.flush(true); !ok) return ok;
   phase_ = phase::finished;

@@ -100,7 +100,7 @@ TEST(exporter, a_state_that_does_not_decode_ends_it) {
   wrong.put(0, "not a troupe version", "x");
   ASSERT_TRUE(s.files->write(wrong, engine::durability::deferred).has_value());
   exporter e({}, {s.now()});
-  EXPECT_EQ(e.next().error().text(), "reading or writing failed: a version key does not decode");
+  EXPECT_EQ(e.next().error().text(), "reading or writing failed: a version key cannot be decoded");
 }
 
 } // namespace

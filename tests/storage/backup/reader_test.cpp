@@ -159,7 +159,7 @@ TEST(reader, refuses_records_that_make_no_sense) {
   writer w({});
   w.add(test::key_of("a", "", 1));
   w.end();
-  EXPECT_EQ(verify(from(w.take())).error().text(), "the backup is damaged: a record of no shard");
+  EXPECT_EQ(verify(from(w.take())).error().text(), "the backup is damaged: a record does not belong to any shard");
 }
 
 TEST(reader, survives_noise) {
