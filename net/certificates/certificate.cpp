@@ -86,14 +86,14 @@ result<credential> make_authority(const std::string& common_name, const key& own
                      "critical,digitalSignature,keyCertSign,cRLSign") ||
       !add_extension(certificate.get(), certificate.get(), NID_subject_key_identifier, "hash") ||
       X509_sign(certificate.get(), own.native(), EVP_sha256()) <= 0)
-    return crypto_failure("make an authority");
+    return crypto_failure("create a certificate authority");
   return credential{to_pem(certificate.get()), own};
 }
 
 result<std::string> issue_for(const credential& authority, const key& subject, const certificate_request& what,
                               const validity& when, const random_source& random) {
   const auto issuer = parse(authority.certificate_pem);
-  if (!issuer) return crypto_failure("read the authority's certificate", errc::malformed);
+  if (!issuer) return crypto_failure("read the CA certificate", errc::malformed);
   const x509_ptr certificate(X509_new());
   auto* leaf = certificate.get();
   auto* name = X509_get_subject_name(leaf);

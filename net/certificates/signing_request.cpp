@@ -36,7 +36,7 @@ result<std::string> make_signing_request(const key& holder, const std::string& c
                                static_cast<int>(common_name.size()), -1, 0) == 1 &&
     X509_REQ_set_pubkey(request.get(), holder.native()) == 1 &&
     X509_REQ_sign(request.get(), holder.native(), EVP_sha256()) > 0;
-  if (!ok) return crypto_failure("make a signing request");
+  if (!ok) return crypto_failure("create a signing request");
   const auto out = writer();
   if (PEM_write_bio_X509_REQ(out.get(), request.get()) != 1) return crypto_failure("write a signing request");
   return written(out.get());

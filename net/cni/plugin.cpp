@@ -25,7 +25,7 @@ tl::expected<std::string, std::string> plugins::call(std::string_view verb, cons
   if (program.empty()) return tl::unexpected(fmt::format("failed to find plugin \"{}\" in path [{}]", type, path_));
   auto input = json::serialize(config);
   auto done = process::run({.argv = {program}, .env = environment(verb, to, path_), .input = input});
-  if (done.timed_out) return tl::unexpected("plugin type=\"" + type + "\" failed: it did not end in time");
+  if (done.timed_out) return tl::unexpected("plugin type=\"" + type + "\" failed: timed out");
   if (!done.ok()) return tl::unexpected(parse_error(type, done.code, done.out, done.err));
   return std::move(done.out);
 }

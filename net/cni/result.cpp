@@ -8,14 +8,14 @@ namespace json = api::json;
 tl::expected<result, std::string> parse_result(std::string_view text) {
   boost::system::error_code ec;
   auto doc = json::parse(text, ec);
-  if (ec || !doc.is_object()) return tl::unexpected(std::string("the plugin's answer is not a JSON object"));
+  if (ec || !doc.is_object()) return tl::unexpected(std::string("the plugin's result is not a JSON object"));
   result out;
   if (auto* ips = api::array_at(doc, {"ips"}))
     for (auto& ip : *ips) {
       auto address = api::string_at(ip, {"address"});
       if (!address.empty()) out.ips.emplace_back(address.substr(0, address.find('/')));
     }
-  if (out.ips.empty()) return tl::unexpected(std::string("the plugin's answer has no address"));
+  if (out.ips.empty()) return tl::unexpected(std::string("the plugin's result has no IP address"));
   out.document = std::move(doc.as_object());
   return out;
 }

@@ -19,8 +19,9 @@ tl::expected<void, std::string> fetch_snapshot(const client_config& c, const pie
   gpr_set_log_function([](gpr_log_func_args*) {}); // Every failed attempt would be lines on standard error.
   auto channel = grpc::CreateChannel(c.endpoint, credentials(c.tls));
   if (!channel->WaitForConnected(std::chrono::system_clock::now() + c.connect_limit))
-    return tl::make_unexpected("nobody answers at " + c.endpoint +
-                               (c.tls ? ", or its certificate or ours is not accepted" : " in plain text"));
+    return tl::make_unexpected(
+        "cannot connect to " + c.endpoint +
+        (c.tls ? ": the server is unreachable, or the server or client certificate was rejected" : " without TLS"));
   grpc::ClientContext context;
   auto stream = ::etcdserverpb::Maintenance::NewStub(channel)->Snapshot(&context, {});
   ::etcdserverpb::SnapshotResponse piece;

@@ -12,12 +12,12 @@ namespace {
 constexpr std::size_t message_overhead_bytes = 512 << 10; // etcd's allowance above the request itself.
 
 const status too_many{code::resource_exhausted, "etcdserver: too many requests"};
-const status not_by_clients{code::unimplemented, "etcdserver: the members of this store change with the nodes of its "
-                                                 "cluster, not by this call"};
+const status not_by_clients{
+    code::unimplemented, "etcdserver: members cannot be changed through this API; add or remove cluster nodes instead"};
 const status not_admitted{code::permission_denied, "etcdserver: permission denied"};
 const status dropped{code::unavailable, "etcdserver: server stopped"};
 const status unreadable{code::internal, "grpc: error unmarshalling request"};
-const status not_one{code::internal, "grpc: a request of this method is one message"};
+const status not_one{code::internal, "grpc: this method requires exactly one request message"};
 
 template <class Message> std::string prefixed(const Message& m) {
   const auto n = m.ByteSizeLong();
@@ -269,8 +269,8 @@ bool is_loopback(std::string_view host) {
 
 tl::expected<std::unique_ptr<server>, std::string> server::start(const server_config& c, handler& h) {
   if (!c.tls && !is_loopback(c.host))
-    return tl::make_unexpected("plain text is only served on a loopback address: give a certificate and a key to "
-                               "listen on " + c.host);
+    return tl::make_unexpected(
+        "TLS is required except on a loopback address: provide a certificate and a key to listen on " + c.host);
   rpc::server_config r;
   if (c.tls) {
     auto context = context_of(*c.tls);

@@ -61,17 +61,17 @@ std::vector<int> processes_of(const std::string& directory) {
 
 /// The first alert, without the prefix of its line.
 std::string first_alert(const process::outcome& ended) {
-  if (ended.timed_out) return "it did not answer in time";
+  if (ended.timed_out) return "timed out";
   std::string_view text = ended.err;
   if (auto alert = text.find("[ALERT]"); alert != text.npos) text.remove_prefix(alert);
   text = text.substr(0, text.find('\n'));
   if (auto colon = text.rfind(" : "); colon != text.npos) text.remove_prefix(colon + 3);
-  return text.empty() ? fmt::format("it ended with {}", ended.code) : std::string(text);
+  return text.empty() ? fmt::format("exited with code {}", ended.code) : std::string(text);
 }
 
 std::string first_look(const policies::http_routes::certificate& certificate) {
   // For such a block, wherever it stands, the program would wait for a password at the terminal.
-  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos) return "it has a PEM block that needs a password";
+  if (pem_of(certificate).find("ENCRYPTED") != std::string::npos) return "it contains a password-protected PEM block";
   return certificates::pair_complaint(certificate.chain_pem, certificate.key_pem);
 }
 
@@ -96,7 +96,8 @@ tl::expected<void, std::string> write_files(const std::string& directory, const 
 
 tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_point now) {
   if (how_.directory.find_first_of("'\n") != std::string::npos)
-    return tl::unexpected(fmt::format("{} cannot be named in its configuration", how_.directory));
+    return tl::unexpected(fmt::format(
+        "the path {} contains a quote or a newline, which HAProxy's configuration does not allow", how_.directory));
   passwd entry{}, *found = nullptr;
   char room[4096];
   if (::getpwnam_r(how_.user.c_str(), &entry, room, sizeof room, &found) != 0 || !found) how_.user = "nobody";
@@ -191,8 +192,7 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
     return outcome{running_digest().has_value(), std::move(reason), std::move(error), std::move(out.refused)};
   };
   if (!program_.starts_with('/') && process::find_program(program_).empty())
-    return failed("ProxyNotInstalled",
-                  fmt::format("the program {} is not installed; run 'apt-get install haproxy'", program_));
+    return failed("ProxyNotInstalled", fmt::format("{} is not installed; run 'apt-get install haproxy'", program_));
   if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error());
   leave_out_bad_certificates(table, out, false);
   auto done = bring_to(table);
@@ -212,7 +212,7 @@ outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point
             "port {} is in use by another process; stop that process, or choose another port with --ingress-{}-port",
             https ? how_.https_port : how_.http_port, https ? "https" : "http"));
   }
-  if (!done) return failed("ProxyFailed", "HAProxy does not start: " + done.error());
+  if (!done) return failed("ProxyFailed", "HAProxy failed to start: " + done.error());
   for (auto& [digest, judged] : verdicts_)
     judged.final = true;
   out.running = true;
@@ -225,7 +225,7 @@ tl::expected<void, std::string> stop(const std::string& directory) {
                            [&](const owned::process& proxy) {
                              if (proxy.signal(SIGKILL) && !proxy.wait(std::chrono::seconds(10))) stuck = proxy.pid();
                            });
-  if (stuck != 0) return tl::unexpected(fmt::format("process {} does not end", stuck));
+  if (stuck != 0) return tl::unexpected(fmt::format("process {} did not exit after SIGKILL", stuck));
   return owned::directory(directory).remove_self();
 }
 

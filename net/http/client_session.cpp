@@ -55,7 +55,7 @@ void client_session::cancel() {
 
 void client_session::received(std::string_view bytes) {
   while (!bytes.empty() && !link_.ended()) {
-    if (!current_) return break_off(client_errc::protocol, "the server sent bytes that nobody asked for");
+    if (!current_) return break_off(client_errc::protocol, "the server sent unsolicited data");
     if (!in_body_) read_head(bytes);
     if (in_body_ && current_ && !link_.ended()) read_body(bytes);
   }
@@ -98,7 +98,7 @@ void client_session::read_body(std::string_view& bytes) {
       continue;
     }
     if (current_->response.body.size() + piece->data.size() > config_.body_bytes_max)
-      return break_off(client_errc::too_large, "the answer is too large");
+      return break_off(client_errc::too_large, "the response is too large");
     current_->response.body += piece->data;
   }
 }

@@ -92,7 +92,7 @@ void exchange::abort() {
 void exchange::dropped() {
   if (phase_.load() == phase::streaming) return abort();
   if (!closed() && enter(phase::answered)) {
-    auto body = core_->describe(500, "the request was dropped without an answer");
+    auto body = core_->describe(500, "the request was dropped without a response");
     headers fields{{"Content-Type", body.content_type}};
     io_->submit({shared_from_this(), verb_respond, std::make_shared<const std::string>(std::move(body.text)),
                  std::make_shared<parts>(parts{500, std::move(fields)})});

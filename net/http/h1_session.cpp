@@ -208,7 +208,7 @@ void h1_session::deadline_passed() {
     case phase::head:
     case phase::body:
       core_->counters.timeouts.fetch_add(1, std::memory_order_relaxed);
-      return refuse(408, "the request did not arrive in time");
+      return refuse(408, "timed out reading the request");
     case phase::idle: return link_.end(ending::finished);
     default: return;
   }

@@ -90,7 +90,8 @@ private:
         complain(netlink::end_lease(on->index, each));
     held_ = std::move(addresses);
     for (auto& each : held_)
-      if (!find(each)) complain(tl::unexpected(std::string("no Ethernet interface is on the network of an address")));
+      if (!find(each))
+        complain(tl::unexpected(std::string("no Ethernet interface is in the subnet of a load balancer address")));
     renew();
   }
 

@@ -76,7 +76,7 @@ void connection::go_on(done_handler done) {
     read_peer();
     return done(std::nullopt);
   }
-  const auto why = shut_ ? "no answer in time" : tls_->error().empty() ? "connection closed" : tls_->error();
+  const auto why = shut_ ? "timed out" : tls_->error().empty() ? "connection closed" : tls_->error();
   shut();
   done(fmt::format("handshake with {}: {}", address_, why));
 }
@@ -137,8 +137,8 @@ void connection::expect_settled(std::chrono::milliseconds limit) {
   timer_.async_wait([weak = weak_from_this()](error_code error) {
     auto self = weak.lock();
     if (error || !self || self->settled_) return;
-    spdlog::info("link: silent_peer peer={} address={} why=\"no hello in time\"", self->peer_.common_name,
-                 self->address_);
+    spdlog::info("link: silent_peer peer={} address={} why=\"timed out waiting for the peer's hello message\"",
+                 self->peer_.common_name, self->address_);
     self->shut();
   });
 }
@@ -174,7 +174,7 @@ void connection::listen_for_life(std::chrono::steady_clock::time_point until) {
     if (!self->listening_) return self->listen_for_life(now + self->silence_);
     auto heard = std::max(self->heard_, now - since_last_byte(self->socket_.native_handle()));
     if (auto due = heard + self->silence_; now < due) return self->listen_for_life(due);
-    spdlog::info("link: silent_peer peer={} address={} why=\"not a byte within {} ms\"", self->peer_.common_name,
+    spdlog::info("link: silent_peer peer={} address={} why=\"no data received for {} ms\"", self->peer_.common_name,
                  self->address_, self->silence_.count());
     self->shut();
   });

@@ -15,7 +15,7 @@ using boost::system::error_code;
 tl::expected<tls::context, std::string> make_context(const credential& own) {
   const std::string http(http_protocol), aside(aside_protocol);
   auto made = tls::context::mutual({own.certificate_pem, own.key_pem, own.ca_pem, {http, aside}, {aside}});
-  if (!made) return tl::make_unexpected(fmt::format("credentials of the link: {}", made.error()));
+  if (!made) return tl::make_unexpected(fmt::format("invalid link credentials: {}", made.error()));
   return made;
 }
 
@@ -140,7 +140,7 @@ void endpoint::dial(const std::string& address, std::uint16_t port,
     a->socket.async_connect(to, [this, a, address, port, protocol = to.protocol()](error_code e) {
       a->timer.cancel();
       if (e) {
-        auto why = e == asio::error::operation_aborted ? std::string("no answer in time") : e.message();
+        auto why = e == asio::error::operation_aborted ? std::string("timed out") : e.message();
         return a->done(tl::make_unexpected(fmt::format("connect to {}:{}: {}", address, port, why)));
       }
       // As a socket that is new to the event loop: one that has connected tells with each wait that it could write.

@@ -21,7 +21,7 @@ tl::expected<std::vector<address>, std::string> addresses() {
     });
     if (a.ip != 0) out.push_back(a);
   });
-  if (error != 0) return failure("list of the addresses", error);
+  if (error != 0) return failure("list IP addresses", error);
   return out;
 }
 
@@ -35,7 +35,7 @@ tl::expected<void, std::string> add_address(const std::string& device, std::uint
   mnl_attr_put_u32(m.header, IFA_LOCAL, htonl(ip));
   mnl_attr_put_u32(m.header, IFA_ADDRESS, htonl(ip));
   auto error = exchange(m.header);
-  if (error != 0 && error != EEXIST) return failure("give an address to interface " + device, error);
+  if (error != 0 && error != EEXIST) return failure("add an address to interface " + device, error);
   return {};
 }
 

@@ -24,7 +24,7 @@ tl::expected<void, std::string> lease_address(std::uint32_t index, const ipv6_ad
   ifa_cacheinfo times{};
   times.ifa_valid = static_cast<std::uint32_t>(lease.count());
   mnl_attr_put(m.header, IFA_CACHEINFO, sizeof times, &times);
-  if (auto error = exchange(m.header); error != 0) return failure("give an IPv6 address to an interface", error);
+  if (auto error = exchange(m.header); error != 0) return failure("add an IPv6 address to an interface", error);
   return {};
 }
 

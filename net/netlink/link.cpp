@@ -81,7 +81,7 @@ tl::expected<std::vector<link>, std::string> links() {
   request<ifinfomsg> m(RTM_GETLINK, NLM_F_DUMP);
   std::vector<link> out;
   if (auto error = exchange(m.header, [&](const nlmsghdr* h) { out.push_back(read_link(h)); }))
-    return failure("list of the network interfaces", error);
+    return failure("list network interfaces", error);
   return out;
 }
 
@@ -91,7 +91,7 @@ tl::expected<std::optional<link>, std::string> find_link(const std::string& name
   mnl_attr_put_strz(m.header, IFLA_IFNAME, name.c_str());
   std::optional<link> out;
   auto error = exchange(m.header, [&](const nlmsghdr* h) { out = read_link(h); });
-  if (error != 0 && error != ENODEV) return failure("look for interface " + name, error);
+  if (error != 0 && error != ENODEV) return failure("look up interface " + name, error);
   return out;
 }
 
@@ -106,7 +106,7 @@ outcome make_bridge(const std::string& name, std::uint32_t ipv4, std::uint32_t m
   mnl_attr_nest_end(m.header, nest);
   auto error = exchange(m.header);
   if (error == EEXIST) return set_up(name);
-  if (error != 0) return failure("make bridge " + name, error);
+  if (error != 0) return failure("create bridge " + name, error);
   return {};
 }
 

@@ -46,7 +46,7 @@ outcome write_sysctl(const std::string& name, const std::string& value) {
 outcome pin(const std::string& source, const std::string& path) {
   if (path.empty()) return {};
   int n = ::open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (n < 0) return failure("make " + path);
+  if (n < 0) return failure("create " + path);
   ::close(n);
   if (::mount(source.c_str(), path.c_str(), nullptr, MS_BIND, nullptr) != 0) return failure("pin " + path);
   return {};
@@ -96,7 +96,7 @@ outcome put_text(const std::string& path, const std::string& text) {
 /// Makes them with a user namespace above, and brings the thread into all but that one.
 outcome enter_owned(const namespace_request& r, int flags) {
   const holder first(flags | CLONE_NEWUSER);
-  if (!first.lives()) return failure("make a user namespace");
+  if (!first.lives()) return failure("create a user namespace");
   for (auto* map : {"uid_map", "gid_map"})
     if (auto done = put_text(first.file(map), fmt::format("0 {} {}", r.first_user, users_of_namespace)); !done)
       return done;

@@ -38,7 +38,7 @@ tl::expected<std::vector<entry>, std::string> dump(const std::string& device, st
     });
     out.push_back(e);
   });
-  if (error != 0) return failure("list of the neighbours of " + device, error);
+  if (error != 0) return failure("list the neighbours of " + device, error);
   return out;
 }
 

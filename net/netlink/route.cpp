@@ -54,7 +54,7 @@ tl::expected<std::vector<route>, std::string> routes() {
     bool cached = (info->rtm_flags & RTM_F_CLONED) != 0;
     if (table == RT_TABLE_MAIN && info->rtm_type == RTN_UNICAST && !cached) out.push_back(r);
   });
-  if (error != 0) return failure("list of the routes", error);
+  if (error != 0) return failure("list routes", error);
   return out;
 }
 

@@ -21,10 +21,9 @@ bool set_to_one(std::string_view name) {
 } // namespace
 
 std::string bridge_filter_advice(std::string_view error) {
-  auto out =
-      std::string("pods do not reach services whose endpoints are on the same node: the kernel module br_netfilter "
-                  "is not loaded; run 'modprobe br_netfilter' on the host, and put the line 'br_netfilter' into "
-                  "/etc/modules-load.d/troupe.conf");
+  auto out = std::string(
+      "pods cannot reach Services whose endpoints are on the same node: the kernel module br_netfilter is not loaded; "
+      "run 'modprobe br_netfilter' on the host, and add the line 'br_netfilter' to /etc/modules-load.d/troupe.conf");
   auto line = error.substr(0, error.find('\n'));
   return line.empty() ? out : fmt::format("{} ({})", out, line);
 }
@@ -40,7 +39,7 @@ std::string filter_bridges() {
   }
   (void)set_to_one("bridge-nf-call-ip6tables");
   if (set_to_one(needed)) return {};
-  return "pods do not reach services whose endpoints are on the same node: run 'sysctl -w "
+  return "pods cannot reach Services whose endpoints are on the same node: run 'sysctl -w "
          "net.bridge.bridge-nf-call-iptables=1' on the host";
 }
 

@@ -89,14 +89,14 @@ udp_targets first_targets(const change& c) {
 tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows, const udp_targets& targets) {
   if (flows.empty() && targets.empty()) return 0;
   handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
-  if (!reader || !writer) return failed("cannot open the connection table");
+  if (!reader || !writer) return failed("cannot open the conntrack table");
   search s{flows, targets, local_ipv4_addresses(), {}};
   nfct_callback_register(reader.get(), NFCT_T_ALL, visit, &s);
   std::uint32_t family = AF_INET;
-  if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) return failed("cannot read the connection table");
+  if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) return failed("cannot read the conntrack table");
   for (auto& e : s.found)
     if (nfct_query(writer.get(), NFCT_Q_DESTROY, e.get()) != 0 && errno != ENOENT)
-      return failed("cannot remove a connection");
+      return failed("cannot delete a conntrack entry");
   return s.found.size();
 }
 

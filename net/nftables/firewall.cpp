@@ -47,9 +47,8 @@ void open_legacy(const passage& p, std::string_view comment, firewall_report& re
   auto program = legacy_program();
   if (program.empty()) {
     if (!p.pods.empty())
-      report.closed.emplace_back(
-          "this host has packet filter rules of iptables-legacy, which is not installed: install "
-          "it, or remove the kernel module iptable_filter");
+      report.closed.emplace_back("this host has firewall rules from iptables-legacy, which is not installed: install "
+                                 "it, or remove the kernel module iptable_filter");
     return;
   }
   auto listing = process::run({.argv = {program, "-w", "5", "-S"}});
@@ -60,7 +59,7 @@ void open_legacy(const passage& p, std::string_view comment, firewall_report& re
   if (done.ok())
     report.changed = true;
   else
-    report.closed.push_back(fmt::format("the rules of {} may refuse packets of pods: {}", program, done.err));
+    report.closed.push_back(fmt::format("{} rules may block pod traffic: {}", program, done.err));
 }
 
 } // namespace
@@ -68,11 +67,10 @@ void open_legacy(const passage& p, std::string_view comment, firewall_report& re
 std::string firewall_advice(std::string_view family, std::string_view table, std::string_view error, const passage& p) {
   // It may own its table, so that nobody else writes there.
   if (table == "firewalld")
-    return fmt::format(
-        "firewalld refuses packets of pods: run 'firewall-cmd --permanent --zone=trusted --add-source={} "
-        "&& firewall-cmd --reload'",
-        p.pods);
-  return fmt::format("the packet filter table \"{} {}\" refuses packets of pods, and accepting them failed: {}", family,
+    return fmt::format("firewalld blocks pod traffic: run 'firewall-cmd --permanent --zone=trusted --add-source={} && "
+                       "firewall-cmd --reload'",
+                       p.pods);
+  return fmt::format("the nftables table \"{} {}\" blocks pod traffic, and adding rules to allow it failed: {}", family,
                      table, error.substr(0, error.find('\n')));
 }
 

@@ -164,10 +164,10 @@ outcome make_directories(const std::string& path, unsigned mode) {
     const auto part = path.substr(0, at);
     if (::mkdir(part.c_str(), mode) != 0) {
       if (errno == EEXIST) continue;
-      return system_failure("make directory", path);
+      return system_failure("create directory", path);
     }
     const fd created(::open(part.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-    if (!created || ::fchmod(created.number(), mode) != 0) return system_failure("make directory", path);
+    if (!created || ::fchmod(created.number(), mode) != 0) return system_failure("create directory", path);
   }
   return {};
 }

@@ -18,7 +18,8 @@ answer<void> blob_reader::connect() {
   if (!got) return tl::unexpected(got.error());
   auto range = got->head.fields.find("content-range");
   if (got->head.status == 206 && !range.starts_with(fmt::format("bytes {}-", at_)))
-    return tl::unexpected(failure{kind::other, fmt::format("{} answers with another range: {}", got->url, range)});
+    return tl::unexpected(
+        failure{kind::other, fmt::format("{} returned an unexpected Content-Range: {}", got->url, range)});
   skip_ = got->head.status == 206 ? 0 : at_;
   reply_ = std::move(*got);
   return {};

@@ -277,7 +277,8 @@ answer<repository::reply> repository::ask_any(const query& q) {
   }
   // A host that was unreachable is skipped while there is another, so that each layer does not wait for it again.
   if (alive.empty()) alive = capable;
-  failure reported{kind::other, fmt::format("no host of {} may be asked for this", image_.domain)};
+  failure reported{kind::other, fmt::format("no host configured for registry {} has the capability for this request",
+                                            image_.domain)};
   int reported_rank = 0;
   for (auto* at : alive) {
     auto got = ask_with_retries(*at, q, at == alive.back());
@@ -320,7 +321,8 @@ answer<std::string> repository::blob(const std::string& digest) {
   auto got = ask_any({need::pull, "GET", "/blobs/" + digest, {{"Accept", blob_types}}});
   if (!got) return tl::unexpected(got.error());
   auto text = read_whole(std::move(*got));
-  if (text && digest_of(*text) != digest) return refuse(kind::other, fmt::format("the digest of {} is wrong", digest));
+  if (text && digest_of(*text) != digest)
+    return refuse(kind::other, fmt::format("the digest of {} does not match its content", digest));
   return text;
 }
 

@@ -141,7 +141,7 @@ void call::data(std::string_view bytes) {
       return deliver();
     }
   if (shared.buffered_bytes + bytes.size() > shared.config.buffered_bytes_max)
-    return end({code::resource_exhausted, "grpc: the server holds too many requests in memory"});
+    return end({code::resource_exhausted, "grpc: the server's memory limit for requests is reached"});
   shared.buffered_bytes += bytes.size();
   held_ += bytes.size();
   judge(in_.feed(bytes));
@@ -152,7 +152,7 @@ void call::judge(message_reader::verdict v) {
   if (v == message_reader::verdict::good) return;
   const auto max = std::to_string(at_->shared().config.message_bytes_max);
   if (v == message_reader::verdict::compressed)
-    return end({code::unimplemented, "grpc: this server takes no compressed messages"});
+    return end({code::unimplemented, "grpc: compressed messages are not supported"});
   end({code::resource_exhausted,
        "grpc: received message larger than max (" + std::to_string(in_.announced()) + " vs. " + max + ")"});
 }
@@ -182,7 +182,7 @@ void call::deliver() {
   }
   if (!complete_ || waits || finished_ || told_end_ || !by_ || !(eager_ || wanted_)) return;
   told_end_ = true;
-  if (!in_.empty()) return end({code::internal, "grpc: the request ends within a message"});
+  if (!in_.empty()) return end({code::internal, "grpc: the request message is truncated"});
   if (eager_) at_->read_whole(*this);
   else tell_end();
 }

@@ -127,7 +127,8 @@ tl::expected<void, violation> reader::accept_header() {
     if (!last_) return protocol_error("control frame is fragmented");
     if ((header_[1] & 0x7f) > static_cast<int>(control_max)) return protocol_error("control frame too long");
   } else if ((kind_ == opcode::continuation) != message_kind_.has_value()) {
-    return protocol_error(message_kind_ ? "message inside a message" : "continuation of nothing");
+    return protocol_error(message_kind_ ? "new message before the final fragment of the previous one"
+                                        : "unexpected continuation frame");
   }
   return {};
 }

@@ -225,7 +225,7 @@ def certificates(k: Any, client: Client) -> None:
     expect_equal(client.get("a.example", "/a", good[0])["x-forwarded-proto"], "https")
     told(k, "tls", "InvalidCertificate", 'secret "mixed" is not used: tls: private key does not match public key')
     told(k, "tls", "InvalidCertificate", 'secret "short" is not used')
-    told(k, "tls", "InvalidCertificate", "needs a password")
+    told(k, "tls", "InvalidCertificate", "password-protected")
     told(k, "tls", "SecretNotFound", '"gone"')
     k.apply(secret("good", *renewed))
     client.comes_to("one", "a.example", "/a", renewed[0])

@@ -118,7 +118,7 @@ TEST_F(etcdctl_test, a_table_of_the_state_names_the_member_and_changes_of_member
   EXPECT_THAT(members, HasSubstr("| started | default |"));
   auto added = server.ctl("member add x --peer-urls=http://127.0.0.1:1");
   EXPECT_NE(added.status, 0);
-  EXPECT_THAT(added.text, HasSubstr("the members of this store change with the nodes of its cluster"));
+  EXPECT_THAT(added.text, HasSubstr("members cannot be changed through this API"));
 }
 
 TEST_F(etcdctl_test, a_snapshot_saved_by_the_client_of_etcd_becomes_a_new_store) {

@@ -76,7 +76,7 @@ TEST_F(client_test, nobody_at_the_endpoint_is_said_so) {
   where.connect_limit = 100ms;
   auto done = fetch_snapshot(where, keep());
   ASSERT_FALSE(done.has_value());
-  EXPECT_EQ(done.error(), "nobody answers at " + where.endpoint + " in plain text");
+  EXPECT_EQ(done.error(), "cannot connect to " + where.endpoint + " without TLS");
 }
 
 } // namespace

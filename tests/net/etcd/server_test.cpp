@@ -139,7 +139,7 @@ TEST_F(server_test, changes_of_members_are_refused_with_the_reason) {
   auto s = pb::Cluster::NewStub(channel)->MemberAdd(&context, {}, &a);
   EXPECT_EQ(s.error_code(), grpc::StatusCode::UNIMPLEMENTED);
   EXPECT_EQ(s.error_message(),
-            "etcdserver: the members of this store change with the nodes of its cluster, not by this call");
+            "etcdserver: members cannot be changed through this API; add or remove cluster nodes instead");
 }
 
 TEST_F(server_test, a_waiting_call_knows_its_deadline_and_more_than_the_limit_are_refused) {

@@ -187,7 +187,7 @@ TEST(endpoint, a_dial_that_leads_nowhere_says_why_in_time) {
   silent full(0); // Its queue is full, so that the kernel does not answer.
   descriptor one(plain(full.port, SOCK_NONBLOCK)), two(plain(full.port, SOCK_NONBLOCK));
   descriptor three(plain(full.port, SOCK_NONBLOCK));
-  EXPECT_EQ(why("127.0.0.1", full.port), "connect to " + at(full.port) + "no answer in time");
+  EXPECT_EQ(why("127.0.0.1", full.port), "connect to " + at(full.port) + "timed out");
 }
 
 TEST(endpoint, renewed_credentials_are_shown_to_those_who_come_later) {
@@ -206,7 +206,7 @@ TEST(endpoint, renewed_credentials_are_shown_to_those_who_come_later) {
   fresh.certificate_pem = "damaged";
   auto failed = server.door->renew(fresh);
   ASSERT_FALSE(failed);
-  EXPECT_EQ(failed.error().rfind("credentials of the link: cannot read the certificate", 0), 0U) << failed.error();
+  EXPECT_EQ(failed.error().rfind("invalid link credentials: cannot read the certificate", 0), 0U) << failed.error();
   EXPECT_EQ(guest.dial(server).value()->peer().common_name, "after");
 }
 
@@ -238,7 +238,7 @@ TEST(endpoint, what_cannot_be_started_says_why) {
                                                     ": Address already in use; choose another port with --link-port");
   EXPECT_EQ(why([](auto& c) { c.address = "example"; }), "example is not an IP address");
   auto reason = [&](auto change) {
-    const std::string said = why(change), begin = "credentials of the link: ";
+    const std::string said = why(change), begin = "invalid link credentials: ";
     return said.rfind(begin, 0) == 0 ? said.substr(begin.size(), said.find(':', begin.size()) - begin.size()) : said;
   };
   EXPECT_EQ(reason([](auto& c) { c.own.certificate_pem = "x"; }), "cannot read the certificate");

@@ -31,8 +31,8 @@ TEST_F(call_test, requests_that_cannot_be_read_are_refused_with_the_reason) {
   EXPECT_EQ(p.status_of(p.ask("/s/Once", framed(std::string(101, 'x')))),
             "8 grpc: received message larger than max (101 vs. 100)");
   EXPECT_EQ(p.status_of(p.ask("/s/Once", std::string("\1\0\0\0\0", 5))),
-            "12 grpc: this server takes no compressed messages");
-  EXPECT_EQ(p.status_of(p.ask("/s/Once", framed("abc").substr(0, 7))), "13 grpc: the request ends within a message");
+            "12 grpc: compressed messages are not supported");
+  EXPECT_EQ(p.status_of(p.ask("/s/Once", framed("abc").substr(0, 7))), "13 grpc: the request message is truncated");
   EXPECT_EQ(p.status_of(p.ask("/s/Once", framed("still good"))), "0");
 }
 
@@ -45,7 +45,7 @@ TEST_F(call_test, what_all_requests_hold_in_memory_is_bounded_and_given_back) {
   auto a = p.ask("/s/Once", large.substr(0, 800), false);
   ASSERT_TRUE(p.until([&] { return p.unsent(a) == 0; }));
   auto b = p.ask("/s/Once", large.substr(0, 800), false);
-  EXPECT_EQ(p.status_of(b), "8 grpc: the server holds too many requests in memory");
+  EXPECT_EQ(p.status_of(b), "8 grpc: the server's memory limit for requests is reached");
   p.reset(a);
   ASSERT_TRUE(p.done(a));
   EXPECT_TRUE(http::eventually([&] {
