@@ -56,7 +56,7 @@ void check_bound(worker_state& w, const token_identity& token, std::function<voi
 
 } // namespace
 
-api::status token_unknown() { return api::service_unavailable("the token cannot be checked yet; try again"); }
+api::status token_unknown() { return api::service_unavailable("the token cannot be verified yet; retry in a moment"); }
 
 void check_token(worker_state& w, const token_identity& token, std::function<void(token_state)> then) {
   auto& accounts = w.caches["serviceaccounts"];

@@ -161,7 +161,8 @@ std::optional<mvcc::compare> same_definition(const worker_state& w, const operat
 
 /// The definition of a new object is not as the operation saw it.
 void lost_definition(worker_state& w, const operation_ptr& op) {
-  if (++op->attempts >= attempts_max) return w.fail(op, api::service_unavailable("the type is changing; try again"));
+  if (++op->attempts >= attempts_max)
+    return w.fail(op, api::service_unavailable("the CustomResourceDefinition is being updated; retry in a moment"));
   await_definitions(w, policies::custom_resources::version_of(*op->type).definition().revision() + 1, [=, &w] {
     // Several changes may be on their way.
     w.after(moved_delay * (op->attempts - 1), [=, &w] {

@@ -11,10 +11,11 @@ constexpr auto queue_wait_max = std::chrono::seconds(15);
 constexpr std::size_t list_lengths_max = 4096;
 
 constexpr metrics::family dispatched{"apiserver_flowcontrol_dispatched_requests_total", "counter",
-                                     "[BETA] Requests of limited priority levels that were dispatched."},
+                                     "[BETA] Number of requests dispatched at limited priority levels."},
     rejected{"apiserver_flowcontrol_rejected_requests_total", "counter",
-             "[BETA] Requests that were rejected by priority and fairness."},
-    in_queue{"apiserver_flowcontrol_current_inqueue_requests", "gauge", "[BETA] Requests that wait for seats."};
+             "[BETA] Number of requests rejected by API Priority and Fairness."},
+    in_queue{"apiserver_flowcontrol_current_inqueue_requests", "gauge",
+             "[BETA] Number of requests waiting in API Priority and Fairness queues."};
 
 } // namespace
 

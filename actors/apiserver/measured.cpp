@@ -36,7 +36,7 @@ object_handle measured_object(const operation& op, const api::object& o, const m
 }
 
 void ask_nodes(worker_state& w, const operation_ptr& op, items chosen) {
-  if (!w.measures) return w.fail(op, api::service_unavailable("the metrics of nodes are not ready"));
+  if (!w.measures) return w.fail(op, api::service_unavailable("node metrics are not available yet"));
   std::set<std::string> nodes;
   for (auto& o : chosen)
     if (auto node = node_of(*op, *o); !node.empty()) nodes.emplace(node);

@@ -141,7 +141,9 @@ void ask_kubelet(caf::event_based_actor* self, const session_config& config, con
                 .then([=](const caf::actor& peer) { then(peer); },
                       [=](caf::error& e) { otherwise(status_of(e, wanted.pod)); });
           },
-          [=](caf::error&) { otherwise(api::service_unavailable("no kubelet of node " + node + " is connected")); });
+          [=](caf::error&) {
+            otherwise(api::service_unavailable("the kubelet of node " + node + " is not connected"));
+          });
 }
 
 void open_kubelet(caf::event_based_actor* self, const session_config& config, streams::request wanted, on_opened then,

@@ -95,7 +95,7 @@ void provider_client::authorize(const policies::authorization::attributes& wante
          [then](const outbound::answer& got) {
            const auto body = got.success();
            then(body ? authentication::reviewed_access(*body)
-                     : policies::authorization::verdict{.reason = "the authorization webhook does not respond"});
+                     : policies::authorization::verdict{.reason = "the authorization webhook did not respond"});
          });
 }
 

@@ -123,7 +123,7 @@ void proxy_session_state::answer_for_kubelet(const object_handle& node) {
                     },
                     [this](caf::error& e) { fail_to_reach(text_of(e)); });
           },
-          [this](caf::error&) { fail_to_reach("no kubelet of this node is connected"); });
+          [this](caf::error&) { fail_to_reach("the kubelet of this node is not connected"); });
 }
 
 } // namespace troupe::actors::apiserver

@@ -90,7 +90,8 @@ void grant_token(worker_state& w, const operation_ptr& op, const object_handle& 
 void verbs::issue_token(worker_state& w, const operation_ptr& op) {
   auto request = decode_body(*w.context, op);
   if (!request) return w.fail(op, request.error());
-  if (!w.context->tokens) return w.fail(op, api::service_unavailable("no key for service-account tokens"));
+  if (!w.context->tokens)
+    return w.fail(op, api::service_unavailable("no signing key for service account tokens is configured"));
   if (auto fill = policies::kinds::of(op->sub->kind).defaults) fill(*request);
   if (auto errors = policies::validation::validate_token_request(*request); !errors.empty())
     return w.fail(op, invalid_payload(*op, errors));

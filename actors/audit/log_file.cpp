@@ -43,7 +43,7 @@ tl::expected<void, std::string> log_file::open() {
   if (fstat(fd_, &found) != 0) return failure("read", path_);
   // One that was there may be open to others; a device or a pipe is what its owner made it.
   if (S_ISREG(found.st_mode) && (found.st_mode & 0077) != 0 && fchmod(fd_, 0600) != 0)
-    return failure("close to others", path_);
+    return failure("restrict the permissions of", path_);
   size_ = static_cast<std::uint64_t>(found.st_size);
   return {};
 }
@@ -68,7 +68,7 @@ tl::expected<void, std::string> log_file::put_aside(api::time_point now) {
   auto folder = fs::path(path_).parent_path();
   auto old = folder / policies::audit::backup_name(fs::path(path_).filename().string(), now);
   close();
-  if (rename(path_.c_str(), old.c_str()) != 0 && errno != ENOENT) return failure("put aside", path_);
+  if (rename(path_.c_str(), old.c_str()) != 0 && errno != ENOENT) return failure("rotate", path_);
   remove_outdated(now);
   return open();
 }

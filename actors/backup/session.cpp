@@ -24,7 +24,7 @@ bool same_places(const shards::shard_map& a, const shards::shard_map& b) {
 std::string described(const shards::shard_map& map) {
   std::string out;
   for (auto& m : map.moves)
-    out += fmt::format("{}{} moves from shard {} to {}", out.empty() ? "" : ", ", m.type, m.from, m.to);
+    out += fmt::format("{}{} is being moved from shard {} to {}", out.empty() ? "" : ", ", m.type, m.from, m.to);
   for (auto& s : map.shards)
     if (s.founder != 0) out += fmt::format("{}shard {} is starting", out.empty() ? "" : ", ", s.id);
   return out;
@@ -33,7 +33,7 @@ std::string described(const shards::shard_map& map) {
 } // namespace
 
 void session_state::ask_map(std::function<void(const shared<shards::shard_map>&)> then) {
-  auto wrong = [this](caf::error& e) { refuse("the map of shards: " + text_of(e)); };
+  auto wrong = [this](caf::error& e) { refuse("cannot read the shard map: " + text_of(e)); };
   self->request(directory, config.timeout, lookup_atom::value, std::string(shards::shards_role))
     .then(
       [=, this](const caf::strong_actor_ptr& found) {

@@ -45,9 +45,10 @@ void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each)
 }
 
 chaos_state::outcome chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
-  if (under_way.size() >= faults_max) return tl::unexpected(fmt::format("{} faults are active", faults_max));
+  if (under_way.size() >= faults_max)
+    return tl::unexpected(fmt::format("too many active faults (the limit is {})", faults_max));
   if (std::find(what.addresses.begin(), what.addresses.end(), config.node_ip) != what.addresses.end())
-    return tl::unexpected(std::string("it shares its address with a node that it should be cut off from"));
+    return tl::unexpected(std::string("the node cannot be partitioned from a node that has the same IP address"));
   auto number = ++last;
   milliseconds time(what.for_ms);
   outcome done;
@@ -114,7 +115,7 @@ json::object chaos_state::answer(const json::object& question) {
     auto count = under_way.size();
     heal();
     if (count == 0) return {{"done", "no fault was active"}};
-    return {{"done", fmt::format("{} fault{} over", count, count == 1 ? " is" : "s are")}};
+    return {{"done", fmt::format("{} fault{} stopped", count, count == 1 ? " was" : "s were")}};
   }
   if (what != "list") return {{"error", fmt::format("this version does not support the command \"{}\"", what)}};
   json::array all;

@@ -25,7 +25,8 @@ means::outcome hold(std::vector<std::string> keeper, milliseconds time) {
   what.argv = std::move(keeper);
   what.limit = time + patience;
   auto done = net::process::run(what);
-  if (!done.ok()) return failure(fmt::format("the keeper ended with {}: {}", done.code, done.err));
+  if (!done.ok())
+    return failure(fmt::format("the fault injection process exited with code {}: {}", done.code, done.err));
   return {};
 }
 
@@ -39,7 +40,7 @@ means::outcome change_rules(const std::string& commands) {
 means::outcome kill_container(const std::string& instance, random_source& chance) {
   auto all = runtime::living_containers();
   std::erase_if(all, [&](auto& c) { return c.instance != instance; });
-  if (all.empty()) return failure("no container runs there");
+  if (all.empty()) return failure("no container is running on the node");
   auto& chosen = all[chance() % all.size()];
   if (!runtime::kill_first_process(chosen)) return failure("the container has already exited");
   return {};

@@ -39,7 +39,7 @@ struct remote_state {
     if (config.url.tls) {
       const auto authorities = config.ca_file.empty() ? std::string() : trimmed_file(config.ca_file);
       if (!config.ca_file.empty() && authorities.empty())
-        return tl::unexpected("nothing can be read in " + config.ca_file);
+        return tl::unexpected("the CA file is empty or unreadable: " + config.ca_file);
       auto context = net::tls::context::client({.ca_pem = authorities});
       if (!context) return tl::unexpected(context.error());
       to.tls = std::move(*context);
@@ -60,7 +60,7 @@ struct remote_state {
     if (!config.token_file.empty()) {
       const auto token = trimmed_file(config.token_file);
       if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; }))
-        return promise.deliver(failed_answer(config.token_file + " holds no token"));
+        return promise.deliver(failed_answer(config.token_file + " does not contain a valid token"));
       request.fields.add("Authorization", "Bearer " + token);
     }
     open.emplace(++last, std::pair(operation, std::move(promise)));

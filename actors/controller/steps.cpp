@@ -109,9 +109,10 @@ apiserver::call_ptr call_of(const policies::schema::registry& types, const contr
 
 std::string intent_of(const controllers::plan& p) {
   if (p.idle() || !p.reason.empty()) return p.idle() ? std::string() : p.reason;
-  if (p.batches.empty()) return "reports events";
-  constexpr std::string_view verbs[] = {"create",      "update",        "remove",    "remove all",
-                                        "make volume", "remove volume", "look for the", "look for any"};
+  if (p.batches.empty()) return "record events";
+  constexpr std::string_view verbs[] = {
+      "create",        "update",        "delete",              "delete all",
+      "create volume", "delete volume", "confirm deletion of", "confirm deletion of all"};
   constexpr std::size_t batches_told = 3;
   std::string out;
   for (std::size_t i = 0; i < std::min(p.batches.size(), batches_told); ++i) {
@@ -201,12 +202,12 @@ void controller_state::note(const api::object_key& key, const controllers::step&
   if (!r.ok() || !r.object || (!made && s.what != controllers::action::remove)) return;
   env->steps().note(api::storage_key(s.type, made ? r.object->key() : s.key), sent,
                     policies::inspection::stage::reconciled, made ? r.object->revision() : 0, what.name + " controller",
-                    (made ? "made for " : "removed for ") + what.key_type().resource + " " + key.text());
+                    (made ? "created for " : "deleted for ") + what.key_type().resource + " " + key.text());
 }
 
 void controller_state::step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r) {
   if (!is_success(s, r))
-    return step_failed(key, s, r.ok() ? s.type.text() + " are still there" : std::string(r.message()));
+    return step_failed(key, s, r.ok() ? s.type.text() + " still exist" : std::string(r.message()));
   if (s.what == controllers::action::confirm_gone) return batch_done(key);
   auto& j = jobs.at(key);
   std::string_view object_name = s.key.name;

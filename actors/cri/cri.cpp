@@ -48,7 +48,7 @@ std::string complaint(const std::string& endpoint) {
   auto version = client.call(r);
   if (version) return {};
   if (!version.error().is(net::cri::code::unimplemented))
-    return fmt::format("no runtime responds at {}: {}", endpoint, version.error().message);
+    return fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message);
   // Packages of Docker bring containerd so.
   return fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
                      "disabled_plugins, and its section must be valid",
@@ -90,8 +90,8 @@ runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_c
     auto where = parse_stream_url(*url);
     if (!where)
       return runtime::failed_session(
-          std::move(session),
-          runtime::failure_status(fmt::format("the runtime streams at {}, which is not plain HTTP", *url)));
+          std::move(session), runtime::failure_status(fmt::format(
+                                  "the runtime's streaming URL {} is not supported: it must use plain HTTP", *url)));
     return std::make_shared<remote_session>(io, loop, std::move(session), r.what, std::move(*where));
   };
   auto context = std::make_shared<runtime::session_context>(runtime::session_context{

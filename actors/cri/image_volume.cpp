@@ -23,7 +23,7 @@ std::string image_volume_complaint(const runtime::container_config& c, std::stri
   if (std::none_of(c.mounts.begin(), c.mounts.end(), [](auto& m) { return !m.image.empty(); })) return {};
   auto least = runtime == "containerd" ? "2.1" : runtime == "cri-o" ? "1.31" : "0";
   if (minor_of(version) >= minor_of(least)) return {};
-  return fmt::format("{} {} cannot mount images as volumes; {} can", runtime, version, least);
+  return fmt::format("{} {} does not support image volumes; upgrade to {} or later", runtime, version, least);
 }
 
 } // namespace troupe::actors::cri

@@ -6,7 +6,7 @@
 namespace troupe::actors::csi {
 
 void drivers_state::ask(const apiserver::call_ptr& call, reply_function done, failure failed) {
-  if (!api) return failed("no API server");
+  if (!api) return failed("the API server is not available");
   self->request(api, config.call_timeout, call_atom::value, call)
       .then([done = std::move(done)](const shared<apiserver::reply>& reply) { done(*reply); },
             [failed = std::move(failed)](caf::error& e) { failed(text_of(e)); });

@@ -122,7 +122,7 @@ void drivers_state::look_at_attachment(const job_ptr& j) {
         if (!reply.ok() || reply.object->deleting()) return later();
         auto& status = reply.object->status();
         if (auto why = api::string_at(status, {"attachError", "message"}); !why.empty())
-          return fail(fmt::format("attaching it failed: {}", why));
+          return fail(fmt::format("failed to attach the volume: {}", why));
         if (!api::bool_at(status, {"attached"})) return later();
         if (auto* told = api::object_at(status, {"attachmentMetadata"}))
           for (auto& [key, value] : *told)
@@ -201,7 +201,7 @@ caf::result<void> drivers_state::release_volumes(const std::string& pod_director
   std::erase_if(waiting, [&](auto& each) { // It ends before its volumes have come.
     auto& j = *each.second;
     if (j.order.use->directory != pod_directory) return false;
-    j.answer.deliver(failed_with("the pod has ended"));
+    j.answer.deliver(failed_with("the pod has terminated"));
     return true;
   });
   auto held = held_by(pod_directory); // A pod has few.

@@ -37,7 +37,7 @@ void drivers_state::bring(const shared<kubelet::volume_use>& use, path_function 
     pool->submit(unique, [=, this]() -> std::function<std::function<void()>()> {
       // It was taken from the pod meanwhile, and nobody would take it away again.
       if (!published.contains(directory_of(*use))) {
-        fail("the pod has ended");
+        fail("the pod has terminated");
         return {};
       }
       return [=]() -> std::function<void()> { return [done, path = publish(*order)] { done(path); }; };

@@ -38,7 +38,7 @@ greeting meet_driver(const std::string& socket, const std::string& home) {
   if (!is_driver_name(out.name))
     problem = fmt::format("\"{}\" is not a valid driver name", out.name);
   else if (out.driver.service.empty())
-    problem = "none of the services v1.DRAPlugin and v1beta1.DRAPlugin is supported by the plugin";
+    problem = "the plugin supports neither v1.DRAPlugin nor v1beta1.DRAPlugin";
   else if (auto kept = runtime::files::make_directories(home + "/drivers/" + out.name, 0700); !kept)
     problem = kept.error();
   net::csi::registration::RegistrationStatus status;

@@ -109,7 +109,7 @@ runtime::worker_pool& claims_state::workers() {
 
 void claims_state::ask(const apiserver::call_ptr& call, std::function<void(const apiserver::reply&)> then,
                        const done_function& failed) {
-  if (!api) return failed("no API server");
+  if (!api) return failed("the API server is not available");
   self->request(api, config.call_timeout, call_atom::value, call)
       .then([then = std::move(then)](const shared<apiserver::reply>& reply) { then(*reply); },
             [failed](caf::error& e) { failed(text_of(e)); });
@@ -224,7 +224,7 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
           if (given)
             answer.deliver(given);
           else
-            answer.deliver(make_error(errc::runtime_failed, why.empty() ? "the pod has ended" : why));
+            answer.deliver(make_error(errc::runtime_failed, why.empty() ? "the pod has terminated" : why));
         });
         return answer;
       },

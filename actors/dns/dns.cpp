@@ -92,7 +92,7 @@ caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const
   auto seed = env->random()();
   return parent.spawn(dns, directory, config, [config, seed]() -> tl::expected<running_server, std::string> {
     auto address = policies::services::parse_ipv4(config.address);
-    if (!address) return tl::unexpected("not an address: " + config.address);
+    if (!address) return tl::unexpected("invalid IP address: " + config.address);
     service_config how{.address = *address, .port = 0};
     if (config.resolv_conf) {
       how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };

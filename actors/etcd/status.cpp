@@ -22,7 +22,7 @@ status to_status(storage::mvcc::errc reason) {
     case errc::value_provided: return {code::invalid_argument, "etcdserver: value is provided"};
     case errc::lease_provided: return {code::invalid_argument, "etcdserver: lease is provided"};
     case errc::bad_encoding: return {code::internal, "etcdserver: corrupt cluster"};
-    case errc::moved: return {code::failed_precondition, "etcdserver: the key moves to another shard"};
+    case errc::moved: return {code::failed_precondition, "etcdserver: the key is being moved to another shard"};
     case errc::not_fenced:
     case errc::bad_import: return {code::invalid_argument, "etcdserver: the keys can't be placed here"};
     case errc::storage: return {code::data_loss, "etcdserver: corrupt cluster"};
@@ -33,7 +33,7 @@ status to_status(storage::mvcc::errc reason) {
 status request_too_large() { return {code::invalid_argument, "etcdserver: request is too large"}; }
 status no_space() { return {code::resource_exhausted, "etcdserver: mvcc: database space exceeded"}; }
 status alarms_raise_themselves() {
-  return {code::unimplemented, "etcdserver: the store raises and clears its alarms itself"};
+  return {code::unimplemented, "etcdserver: alarms are raised and cleared automatically"};
 }
 status bad_transferee() { return {code::failed_precondition, "etcdserver: bad leader transferee"}; }
 status transfer_too_slow() {

@@ -37,8 +37,7 @@ driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, std
 }
 
 std::vector<std::string> purge(const std::string& run_dir) {
-  if (auto stopped = net::haproxy::stop(directory_in(run_dir)); !stopped)
-    return {"the proxy of ingresses: " + stopped.error()};
+  if (auto stopped = net::haproxy::stop(directory_in(run_dir)); !stopped) return {"Ingress proxy: " + stopped.error()};
   return {};
 }
 

@@ -200,7 +200,7 @@ void router_state::report() {
     for (auto& each : served)
       if (each->kind() != "Gateway")
         problems.insert({each->key(), "PortInUse",
-                         fmt::format("node {}: a Service of type LoadBalancer has port {}, and gets its requests",
+                         fmt::format("node {}: a Service of type LoadBalancer uses port {} and receives its traffic",
                                      config.node_name, port)});
   if (told.empty()) told_since = self->clock().now();
   std::set<std::string> present;

@@ -65,7 +65,7 @@ void inspector_state::restart_actor(std::uint64_t id, const std::string& by, con
             answer("done",
                    fmt::format("{} (actor {}) is restarting, together with the actors that depend on it", label, id));
           },
-          [=](caf::error& e) { answer("error", "its supervisor does not respond: " + text_of(e)); });
+          [=](caf::error& e) { answer("error", "the actor's supervisor did not respond: " + text_of(e)); });
 }
 
 std::string inspector_state::never_held(std::uint64_t id) const {
@@ -86,7 +86,7 @@ void inspector_state::pause_actor(std::uint64_t id, caf::timespan lease, const s
   } else if (seconds < 1 || seconds > hold_seconds_max) {
     out["error"] = fmt::format("a pause must last 1 to {} seconds", hold_seconds_max);
   } else if (!actors::pause(target, lease)) {
-    out["error"] = fmt::format("actor {} has ended", id);
+    out["error"] = fmt::format("actor {} has exited", id);
   } else {
     spdlog::warn("inspector: pause actor={} kind={} seconds={} by=\"{}\"", id, kind, seconds, by);
     out["done"] = fmt::format("{} (actor {}) is paused for {} seconds", kind, id, seconds);
@@ -103,7 +103,7 @@ void inspector_state::resume_actor(std::uint64_t id, const std::string& by, cons
     out["error"] = fmt::format("actor {} is not paused", id);
   } else {
     spdlog::warn("inspector: resume actor={} by=\"{}\"", id, by);
-    out["done"] = fmt::format("{} (actor {}) goes on", kind_of(id), id);
+    out["done"] = fmt::format("{} (actor {}) was resumed", kind_of(id), id);
   }
   then(std::move(out));
 }
@@ -117,7 +117,7 @@ void inspector_state::set_log_level(const std::string& level, const std::string&
     return then(std::move(out));
   }
   auto before = spdlog::level::to_string_view(spdlog::get_level());
-  out["done"] = fmt::format("log level {} instead of {}", level, std::string_view(before.data(), before.size()));
+  out["done"] = fmt::format("log level set to {} (was {})", level, std::string_view(before.data(), before.size()));
   spdlog::warn("inspector: log_level level={} by=\"{}\"", level, by);
   spdlog::set_level(wanted);
   then(std::move(out));

@@ -28,7 +28,7 @@ tl::expected<json::array, api::status> addresses_of(const inspector_state& s, st
   for (std::string name; std::getline(words, name, ',');) {
     auto of = s.addresses.find(name);
     if (of == s.addresses.end()) return failure(api::bad_request("there is no node \"" + name + "\" in the cluster"));
-    if (name == but) return failure(api::bad_request("a node can't lose itself"));
+    if (name == but) return failure(api::bad_request("a node cannot be partitioned from itself"));
     add(of->second);
   }
   return out;
@@ -83,7 +83,7 @@ void inspector_state::order_chaos(const json::object& question, const on_answer&
           for (auto& m : *o) out[m.key()] = std::move(m.value());
         then(std::move(out));
       },
-      [=](caf::error& e) mutable { refuse("its chaos actor does not answer: " + text_of(e)); });
+      [=](caf::error& e) mutable { refuse("the node's chaos actor did not respond: " + text_of(e)); });
 }
 
 } // namespace troupe::actors::inspector

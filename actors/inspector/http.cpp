@@ -110,7 +110,7 @@ void inspector_state::gather(const json::object& question, std::string_view node
     }
     auto peer = peers.find(id);
     if (peer == peers.end() || !peer->second) {
-      g->arrived(id, failed("there is no link to it"));
+      g->arrived(id, failed("the node is not connected"));
       continue;
     }
     self->request(peer->second, patience, call_atom::value, text)
@@ -119,13 +119,13 @@ void inspector_state::gather(const json::object& question, std::string_view node
           boost::system::error_code error;
           auto value = json::parse(told, error);
           auto* o = error ? nullptr : value.if_object();
-          if (!o) return g->arrived(id, failed("its answer is not JSON"));
+          if (!o) return g->arrived(id, failed("the response is not valid JSON"));
           (*o)["node"] = id; // Nobody speaks for another node.
           (*o)["name"] = called;
           g->arrived(id, std::move(*o));
         },
         [=](caf::error& e) {
-          g->arrived(id, failed(e == caf::sec::request_timeout ? "it does not answer" : text_of(e)));
+          g->arrived(id, failed(e == caf::sec::request_timeout ? "the node did not respond" : text_of(e)));
         });
   }
 }

@@ -76,7 +76,8 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
       [=](call_atom, const std::string& question) -> caf::result<std::string> {
         if (auto& asker = self->current_sender(); !self->state.trusts(asker)) {
           spdlog::warn("inspector: refused asker={}", caf::to_string(asker));
-          return api::json::serialize(api::json::object{{"error", "it responds only to control-plane nodes"}});
+          return api::json::serialize(
+              api::json::object{{"error", "the node accepts queries only from control-plane nodes"}});
         }
         auto promise = self->make_response_promise<std::string>();
         boost::system::error_code error;

@@ -122,7 +122,7 @@ void inspector_state::describe_actor(std::uint64_t id, on_answer then) {
   auto now = sample(true);
   auto row = std::find_if(now.actors.begin(), now.actors.end(), [&](auto& a) { return a.id == id; });
   if (row == now.actors.end()) {
-    out["error"] = "no actor " + std::to_string(id) + " lives there";
+    out["error"] = "no actor " + std::to_string(id) + " runs on that node";
     return then(std::move(out));
   }
   json::array children;
@@ -136,13 +136,13 @@ void inspector_state::describe_actor(std::uint64_t id, on_answer then) {
   now.actors = {inspection::actor_sample(*row)};
   out["actor"] = document(now)["actors"].as_array()[0];
   if (!target) { // It is on its way out.
-    out["stateError"] = "it has ended";
+    out["stateError"] = "the actor has exited";
     return then(std::move(out));
   }
   if (target == self) return ask_state(self, target, kind, config.actor_timeout, with(then, std::move(out)));
   auto go_on = [=, this](json::object so_far) {
     if (!paused) return ask_state(self, target, kind, config.actor_timeout, with(then, std::move(so_far)));
-    so_far["stateError"] = "it is paused";
+    so_far["stateError"] = "the actor is paused";
     then(std::move(so_far));
   };
   expect_question(target);
@@ -156,7 +156,7 @@ void inspector_state::describe_actor(std::uint64_t id, on_answer then) {
       },
       [=](caf::error&) { // Its handler takes long: what waits is known by number alone.
         auto more = out;
-        more["waitingError"] = "it does not answer";
+        more["waitingError"] = "the actor did not respond";
         go_on(std::move(more));
       });
 }

@@ -20,8 +20,8 @@ void inspector_state::take_snapshot(std::uint32_t shard, const std::string& by, 
     then(std::move(out));
   };
   auto failed = [=](caf::error& e) {
-    answer("error", fmt::format("no snapshot of shard {}: {}", shard,
-                                e == caf::sec::request_timeout ? "the store does not answer" : text_of(e)));
+    answer("error", fmt::format("cannot take a snapshot of shard {}: {}", shard,
+                                e == caf::sec::request_timeout ? "the store did not respond" : text_of(e)));
   };
   if (!store) return answer("error", std::string(policies::inspection::no_store));
   auto take = [=, this](const caf::actor& member) {
@@ -43,7 +43,7 @@ void inspector_state::take_snapshot(std::uint32_t shard, const std::string& by, 
   self->request(directory, config.actor_timeout, lookup_atom::value, shards::store_role(shard))
     .then(
       [=](const caf::strong_actor_ptr& member) { take(caf::actor_cast<caf::actor>(member)); },
-      [=](caf::error&) { answer("error", fmt::format("it has no member of shard {}", shard)); });
+      [=](caf::error&) { answer("error", fmt::format("the node is not a member of shard {}", shard)); });
 }
 
 } // namespace troupe::actors::inspector

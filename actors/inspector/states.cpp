@@ -50,7 +50,7 @@ json::array describe(const std::vector<link::link_view>& all) {
 
 json::object failed(const caf::error& e) {
   if (e == caf::sec::unexpected_message) return {{"stateError", "actors of this kind do not report their state"}};
-  return {{"stateError", e == caf::sec::request_timeout ? "it does not answer" : text_of(e)}};
+  return {{"stateError", e == caf::sec::request_timeout ? "the actor did not respond" : text_of(e)}};
 }
 
 on_answer redacted(on_answer then) {
@@ -92,7 +92,7 @@ void ask_state(inspector_state::self_pointer self, const caf::actor& target, con
         [=](const std::string& text) {
           boost::system::error_code error;
           auto state = json::parse(text, error);
-          if (error) return then({{"stateError", "its state is not valid JSON"}});
+          if (error) return then({{"stateError", "the actor's state is not valid JSON"}});
           then({{"state", std::move(state)}});
         },
         refused);
@@ -101,7 +101,7 @@ void ask_state(inspector_state::self_pointer self, const caf::actor& target, con
 
 void ask_store(inspector_state::self_pointer self, const caf::actor& store, const caf::actor& shards,
                caf::timespan timeout, on_answer then) {
-  auto refused = [=](caf::error& e) { then({{"error", "the store does not answer: " + text_of(e)}}); };
+  auto refused = [=](caf::error& e) { then({{"error", "the store did not respond: " + text_of(e)}}); };
   auto first = [=] {
     self->request(store, timeout, status_atom::value)
       .then([=](const store::store_status& s) { then({{"shards", json::array{describe(0, s)}}}); }, refused);

@@ -119,7 +119,7 @@ void inspector_state::trace(const json::object& question, const on_answer& then)
     then(std::move(out));
   };
   std::string session(api::string_at(question, {"session"}));
-  if (session.empty()) return refuse("a trace needs the name of a session");
+  if (session.empty()) return refuse("a trace requires a session name");
   auto t = traces.find(session);
   auto filter = filter_of(question, *this);
   if (api::bool_at(question, {"end"})) {
@@ -134,10 +134,10 @@ void inspector_state::trace(const json::object& question, const on_answer& then)
     if (rate <= 0) rate = default_rate;
     rate = std::min<std::int64_t>(rate, trace_rate_max);
     auto number = begin_trace(self->system(), std::move(filter), static_cast<std::uint32_t>(rate));
-    if (!number) return refuse(fmt::format("there are {} traces already", traces_max));
+    if (!number) return refuse(fmt::format("too many active traces (the limit is {})", traces_max));
     t = traces.emplace(session, open_trace{*number}).first;
     spdlog::warn("inspector: trace limit={} by=\"{}\"", rate, api::string_at(question, {"by"}));
-    out["done"] = fmt::format("messages are traced, at most {} per second", rate);
+    out["done"] = fmt::format("tracing up to {} messages per second", rate);
   } else if (!filter.every_actor) {
     aim_trace(t->second.number, std::move(filter)); // Actors of a role come and go.
   }
@@ -178,7 +178,7 @@ void inspector_state::drain_actor(std::uint64_t id, bool end, const std::string&
   }
   know_contents();
   auto found = drain(target, config.drain_lease);
-  if (!found) return refuse(fmt::format("actor {} has ended", id));
+  if (!found) return refuse(fmt::format("actor {} has exited", id));
   if (found->begun) {
     spdlog::warn("inspector: drain actor={} by=\"{}\"", id, by);
     out["done"] = fmt::format("removing messages from the mailbox of actor {}", id);

@@ -12,11 +12,11 @@ using verdict = policies::joining::query_limit::verdict;
 const char* reason_of(discovery::fault f) {
   switch (f) {
   case discovery::fault::forged:
-    return "it was signed with another secret";
+    return "the query was signed with a different secret";
   case discovery::fault::other_version:
-    return "it has another protocol version";
+    return "the query uses a different protocol version";
   default:
-    return "it is malformed";
+    return "the query is malformed";
   }
 }
 

@@ -47,7 +47,7 @@ struct step {
 
 void registrar_state::ask_encryption(const job_ptr& j) {
   auto& q = j->what;
-  if (!config.cipher) return j->done(refusal(api::service_unavailable("this store has no keys to encrypt with")));
+  if (!config.cipher) return j->done(refusal(api::service_unavailable("the store has no encryption keys")));
   const auto o = policies::documents::read_object(q.body);
   if (q.method == "GET" && q.path == "store/encryption") return change_encryption(j, {});
   if (q.method != "POST") return j->done(refusal(api::bad_request("this endpoint requires a POST with a JSON object")));
@@ -58,7 +58,7 @@ void registrar_state::ask_encryption(const job_ptr& j) {
   if (wanted == "disable") return change_encryption(j, cluster::with_plain_values);
   if (wanted == "end") return change_encryption(j, cluster::without_encryption);
   if (wanted != "enable" && wanted != "rotate")
-    return j->done(refusal(api::bad_request("\"do\" is enable, rotate, disable or end")));
+    return j->done(refusal(api::bad_request("\"do\" must be enable, rotate, disable or end")));
   std::set<std::string> types;
   if (auto* names = api::array_at(*o, {"types"}))
     for (auto& each : *names) {
@@ -105,7 +105,7 @@ void registrar_state::renew_values(const job_ptr& j, const json::object& body) {
   auto type = stored_type(*env->types(), api::string_at(body, {"type"}));
   auto after = std::string(api::string_at(body, {"after"}));
   const bool write = api::bool_at(body, {"write"});
-  if (type.empty() || !shards) return j->done(refusal(api::bad_request("\"type\" names no stored resource type")));
+  if (type.empty() || !shards) return j->done(refusal(api::bad_request("\"type\" must be a stored resource type")));
   self->request(shards, config.timeout, read_atom::value)
       .then(
           [=, this](const shared<cluster::shard_map>& map, mvcc::revision) {

@@ -76,7 +76,8 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
   if (auto conflict = joining::network_conflict(r.expected, config.settings); !conflict.empty())
     return j->done(refusal(api::bad_request(std::move(conflict))));
   auto holder = certificates::verify_signing_request(r.signing_request);
-  if (!holder) return j->done(refusal(api::bad_request("the node's signing request: " + holder.error().message)));
+  if (!holder)
+    return j->done(refusal(api::bad_request("invalid certificate signing request: " + holder.error().message)));
   auto key = certificates::sha256(holder->public_der());
   auto before = all.joined.find(key);
   auto* known = before == all.joined.end() ? nullptr : all.node(before->second.value);
@@ -141,7 +142,8 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
   store::mvcc::txn_request txn;
   if (!r.signing_request.empty()) {
     auto holder = certificates::verify_signing_request(r.signing_request);
-    if (!holder) return j->done(refusal(api::bad_request("the node's signing request: " + holder.error().message)));
+    if (!holder)
+      return j->done(refusal(api::bad_request("invalid certificate signing request: " + holder.error().message)));
     auto certificate = sign(node, *holder);
     if (!certificate) return j->done(refusal(certificate.error()));
     reply.certificate = std::move(*certificate);

@@ -68,7 +68,7 @@ void registrar_state::remove_objects(const std::string& node) {
 }
 
 void registrar_state::delete_objects(const std::string& node, std::function<void(std::string)> then) {
-  if (!api) return then("there is no API server");
+  if (!api) return then("the API server is not available");
   auto who = apiserver::admin();
   self->request(api, config.timeout, call_atom::value, apiserver::remove(who, lease_type, {"kube-node-lease", node}))
     .then([](const shared<apiserver::reply>&) {}, [](caf::error&) {});

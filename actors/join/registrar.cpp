@@ -26,7 +26,7 @@ answer refusal(const caf::error& e) {
     return refusal(api::internal_error(text_of(e)));
   // Whatever has happened, the same question may be asked again.
   default:
-    return refusal(api::service_unavailable("the store does not answer: " + text_of(e)));
+    return refusal(api::service_unavailable("the store did not respond: " + text_of(e)));
   }
 }
 

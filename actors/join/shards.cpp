@@ -81,7 +81,7 @@ void registrar_state::ask_shards(const job_ptr& j) {
     auto type = stored_type(*env->types(), wanted);
     auto to = api::int_at(*o, {"to"}, -1);
     if (type.empty()) return j->done(refusal(api::bad_request("there is no stored resource type \"" + wanted + "\"")));
-    if (to < 0 || to > 0xffff) return j->done(refusal(api::bad_request("\"to\" names no shard")));
+    if (to < 0 || to > 0xffff) return j->done(refusal(api::bad_request("\"to\" must be a shard number")));
     auto loss = api::bool_at(*o, {"allowLoss"}) ? cluster::loss::accepted : cluster::loss::refused;
     return change_shards(j, [=](cluster::shard_map map) {
       return cluster::with_move(std::move(map), type, static_cast<std::uint32_t>(to), loss);

@@ -98,7 +98,7 @@ void registrar_state::want_voters(const job_ptr& j, const registry& all) {
   if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
   auto text = std::to_string(api::int_at(*o, {"voters"}, 0));
   auto wanted = cluster::parse_wanted_voters(text);
-  if (!wanted) return j->done(refusal(api::bad_request("\"voters\" is 1, 3 or 5")));
+  if (!wanted) return j->done(refusal(api::bad_request("\"voters\" must be 1, 3 or 5")));
   auto now = all;
   now.wanted_voters.value = *wanted;
   if (*wanted == all.wanted_voters.value) return show_store(j, now);

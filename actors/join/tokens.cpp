@@ -37,7 +37,8 @@ void registrar_state::make_token(const job_ptr& j, const joining::token_wish& wi
       --left;
     }
   if (left >= tokens_max)
-    return j->done(refusal(api::too_many_requests("there are 1000 tokens: delete some with 'troupe token delete'", 0)));
+    return j->done(refusal(
+        api::too_many_requests("the limit of 1000 tokens is reached: delete some with 'troupe token delete'", 0)));
   joining::join_string s;
   s.addresses = api_addresses(all.records(), config.node_id);
   auto ca = certificates::public_key_hash(config.authority.certificate_pem);

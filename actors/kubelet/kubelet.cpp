@@ -314,7 +314,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
       },
       [self](call_atom, const shared<apiserver::call>& c) -> caf::result<shared<apiserver::reply>> {
         if (auto own = self->state.answer_static(*c)) return share(std::move(*own));
-        if (!self->state.api) return make_error(errc::unavailable, "no API server");
+        if (!self->state.api) return make_error(errc::unavailable, "the API server is not available");
         return self->delegate(self->state.api, call_atom::value, c);
       },
       [self](changed_atom, const shared<informer::update>& u) { self->state.pods_changed(*u); },

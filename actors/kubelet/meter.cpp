@@ -220,7 +220,7 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
       answer.deliver(std::uint32_t{200}, type, write(*n));
     else
       answer.deliver(std::uint32_t{500}, std::string("text/plain; charset=utf-8"),
-                     std::string("the container runtime does not answer\n"));
+                     std::string("the container runtime did not respond\n"));
   });
   return answer;
 }
@@ -231,7 +231,7 @@ caf::result<std::string> meter_state::objects() {
     if (n)
       answer.deliver(api::json::serialize(measures::api_objects(*n)));
     else
-      answer.deliver(make_error(errc::unavailable, "the container runtime does not answer"));
+      answer.deliver(make_error(errc::unavailable, "the container runtime did not respond"));
   });
   return answer;
 }

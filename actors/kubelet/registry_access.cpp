@@ -23,7 +23,7 @@ std::vector<credential_provider> providers_of(const std::string& file) {
     return std::vector<credential_provider>{};
   };
   auto text = files::read(file);
-  if (!text) return complain("it cannot be read");
+  if (!text) return complain("the file cannot be read");
   auto document = policies::documents::read_object(*text);
   if (!document) return complain(document.error());
   auto found = policies::node::parse_credential_providers(*document);
@@ -53,8 +53,9 @@ void registry_access_state::ask(const credential_provider& p, const std::string&
   c.input = request;
   c.limit = std::chrono::minutes(1);
   auto done = net::process::run(c);
-  auto answer = done.ok() ? policies::node::parse_provider_answer(p, image, done.out)
-                          : tl::unexpected(done.timed_out ? std::string("it takes too long") : done.err);
+  auto answer = done.ok()
+                    ? policies::node::parse_provider_answer(p, image, done.out)
+                    : tl::unexpected(done.timed_out ? std::string("the credential provider timed out") : done.err);
   if (!answer) {
     spdlog::warn("kubelet: credential_provider_failed name={} image={} why=\"{}\"", p.name, image, answer.error());
     return;

@@ -148,7 +148,7 @@ void port_state::serve(const exchange_ptr& x) {
   self->request(kubelet, config.call_timeout, read_atom::value, r.path + (r.query.empty() ? "" : "?" + r.query))
       .then([=](std::uint32_t code, const std::string& type,
                 const std::string& text) { respond(*x, static_cast<int>(code), type, text); },
-            [=](caf::error&) { refuse(*x, 503, "the kubelet does not answer\n"); });
+            [=](caf::error&) { refuse(*x, 503, "the kubelet did not respond\n"); });
 }
 
 namespace {

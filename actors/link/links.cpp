@@ -101,10 +101,10 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   auto peer = policies::cluster::identity_of({subject.common_name, subject.organizations, subject.dns_names});
   auto* record = peer ? record_of(peer->id) : nullptr;
   std::string_view wrong;
-  if (!peer) wrong = "its certificate is not that of a node";
-  else if (peer->id == config.self.id) wrong = "it has this node's own id";
-  else if (record && record->removed) wrong = "it was removed from the cluster";
-  else if (dialed != 0 && peer->id != dialed) wrong = "another node answers at that address";
+  if (!peer) wrong = "the peer's certificate is not a node certificate";
+  else if (peer->id == config.self.id) wrong = "the peer has the same ID as this node";
+  else if (record && record->removed) wrong = "the peer was removed from the cluster";
+  else if (dialed != 0 && peer->id != dialed) wrong = "a different node responded at that address";
   else if (dialed == 0 && !policies::cluster::dials(*peer, config.self))
     wrong = "the peer is not the side that opens this link";
   if (!wrong.empty()) {
@@ -233,7 +233,7 @@ void links_state::closed(std::uint64_t link) { drop(link, "the connection was cl
 
 void links_state::down(const caf::actor_addr& source) {
   for (auto& [number, l] : links)
-    if (l.other && l.other.address() == source) return drop(number, "the peer is gone");
+    if (l.other && l.other.address() == source) return drop(number, "the peer disconnected");
 }
 
 std::vector<link_view> links_state::views() const {

@@ -74,7 +74,7 @@ api::json::object provider_state::answer(std::string_view operation, const std::
             {"endpoints", true},
             {"resyncSeconds", 0}};
   if (operation == known::ensure_balancer) return book.ensure(request.get_object());
-  if (operation != known::delete_balancer) return {{"error", "there is no such operation"}, {"final", true}};
+  if (operation != known::delete_balancer) return {{"error", "unknown operation"}, {"final", true}};
   book.release(api::string_at(request, {"id"}));
   return {};
 }

@@ -136,7 +136,7 @@ void speaker_state::carry_out(const policy::election_step& step, bool rules_chan
     spdlog::info("speaker: taken address={}", text);
     for (auto& service : wanted.at(address).services)
       events::record(recorder, apiserver::node(config.node_name), "speaker", config.node_name, *service, false,
-                     "Announcing", fmt::format("Node {} answers for {}", config.node_name, text));
+                     "Announcing", fmt::format("Node {} is announcing {}", config.node_name, text));
   }
 }
 

@@ -37,7 +37,8 @@ void mounter_state::mount_disk(const job_ptr& j, const std::string& device, cons
   if (std::ranges::any_of(all, [&](auto& each) { return each.device == number; })) return mount(j, then);
   run(j->use->directory, volumes::probe_command(device), probe_limit, [=, this](const tools::end& how) {
     if (how.code != 0 && how.code != nothing_there)
-      return fail(j, fmt::format("cannot tell what is on {}: {}: {}", device, volumes::end_text(how), how.output));
+      return fail(
+          j, fmt::format("cannot detect the file system on {}: {}: {}", device, volumes::end_text(how), how.output));
     auto found = volumes::format_in(how.output);
     if (!found.empty()) return read_only ? mount(j, then) : check(j, device, type, found, then);
     if (read_only)

@@ -83,7 +83,7 @@ void mounter_state::read_secret(const job_ptr& j, std::function<void(volumes::se
   auto refuse = [=, this](std::string_view why) {
     fail(j, fmt::format("couldn't get secret {}/{} err: {}", ns, secret, why));
   };
-  if (!api) return refuse("no API server");
+  if (!api) return refuse("the API server is not available");
   self->request(api, config.call_timeout, call_atom::value,
                 apiserver::get(apiserver::node(config.node), {"", "v1", "secrets"}, {ns, secret}))
       .then(

@@ -110,7 +110,7 @@ void mounter_state::mount_share(const job_ptr& j) {
   run(j->use->directory, {"stat", "-t", j->at}, config.answer_limit, [=, this](const tools::end& how) {
     if (how.code == 0) return finish(j, j->at);
     auto& source = command[command.size() - 2];
-    fail(j, how.timed_out ? fmt::format("{} does not answer", source) : fmt::format("{}: {}", source, how.output));
+    fail(j, how.timed_out ? fmt::format("{} did not respond", source) : fmt::format("{}: {}", source, how.output));
   });
 }
 

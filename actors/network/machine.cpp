@@ -89,7 +89,7 @@ netlink::route to_kernel(const policy::route& r, const std::string& instance) {
 
 outcome put(const netlink::route& r, const std::string& device) {
   // Without an interface the kernel would look for one by itself.
-  if (r.index == 0) return tl::unexpected("the interface " + device + " is gone");
+  if (r.index == 0) return tl::unexpected("the interface " + device + " no longer exists");
   return netlink::put_route(r);
 }
 

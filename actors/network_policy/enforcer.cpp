@@ -149,7 +149,7 @@ void enforcer_state::failed(const caf::error& e) {
     for (auto& policy : plan.objects(model::input::policies)) {
       if (++told > warned_max) break;
       events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, *policy, true,
-                     "NotEnforced", "node " + config.node_name + " cannot write its rules: " + text_of(e));
+                     "NotEnforced", "node " + config.node_name + " cannot apply the policy's rules: " + text_of(e));
     }
   }
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);

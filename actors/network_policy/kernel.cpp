@@ -20,7 +20,7 @@ struct kernel_state {
     if (!client) client = std::make_unique<net::nftables::client>();
     auto before = net::nftables::generation();
     if (auto done = client->run(net::policy_table::commands(config, what)); !done)
-      return make_error(errc::unavailable, "packet filter: " + done.error().substr(0, done.error().find('\n')));
+      return make_error(errc::unavailable, "nftables: " + done.error().substr(0, done.error().find('\n')));
     written = what.after;
     // The listing is spared while all changes of the packet filter are known to be ours.
     auto now = net::nftables::generation();
@@ -66,7 +66,7 @@ kernel_maker real_kernel(environment_ptr env, const std::string& instance, const
 
 std::vector<std::string> purge(const std::string& instance) {
   if (auto done = net::nftables::client().run(net::policy_table::no_table(instance)); !done)
-    return {"table of network policies: " + done.error()};
+    return {"nftables table for NetworkPolicies: " + done.error()};
   return {};
 }
 

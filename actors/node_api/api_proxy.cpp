@@ -28,7 +28,7 @@ api::json::object describe(const api_proxy_state& s) {
 } // namespace
 
 caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
-  if (!given) return failed(api::bad_request("a call without content"));
+  if (!given) return failed(api::bad_request("the request is empty"));
   if (under_way >= limits.calls_max) return failed(api::too_many_requests("too many requests, please try again later"));
   ++under_way;
   auto c = *given;

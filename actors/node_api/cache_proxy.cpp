@@ -42,12 +42,12 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
         return ask<object_handle>(self, a, ns, name, at_least);
       },
       [=](list_atom a, const shared<list_query>& query) -> caf::result<shared<list_result>> {
-        if (!query) return refused("no query");
+        if (!query) return refused("the query is missing");
         return ask<shared<list_result>>(self, a, query);
       },
       [=](watch_atom a, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
-        if (!query) return refused("no query");
-        if (!self->state.belongs_to_sender(subscriber)) return refused("a subscriber of another node");
+        if (!query) return refused("the query is missing");
+        if (!self->state.belongs_to_sender(subscriber)) return refused("the subscriber belongs to another node");
         return ask<std::int64_t>(self, a, query, subscriber);
       },
       [=](cancel_atom a, std::uint64_t id, const caf::actor& subscriber) {

@@ -19,7 +19,7 @@ tl::expected<std::string, std::string> answer::success() const {
   if (status == 0) return tl::unexpected(body);
   if (status / 100 == 2) return body;
   return tl::unexpected(
-      fmt::format("the server answered with status {}: {}", status, std::string_view(body).substr(0, shown_max)));
+      fmt::format("the server responded with status {}: {}", status, std::string_view(body).substr(0, shown_max)));
 }
 
 } // namespace troupe::actors::outbound

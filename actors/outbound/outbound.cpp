@@ -78,7 +78,7 @@ void outbound_state::collect(call what, caf::response_promise promise) {
     if (got->body.size() <= answer_bytes_max) got->body += bytes;
   };
   j.back.on_end = [got, id, me = self->address()](std::optional<http::client_error> error) {
-    if (got->body.size() > answer_bytes_max) *got = {0, "the answer is too large"};
+    if (got->body.size() > answer_bytes_max) *got = {0, "the response is too large"};
     if (error) *got = {0, error->code == http::client_errc::timed_out ? "context deadline exceeded" : error->message};
     report_end(me, id, std::move(*got));
   };
@@ -107,7 +107,7 @@ void outbound_state::pass_on(call what, const http::responder& to) {
   j.back.on_data = [writer](std::string_view bytes) { writer->write(std::string(bytes)); };
   j.back.on_end = [=](std::optional<http::client_error> error) {
     if (!*writer)
-      unavailable(error ? error->message : "no answer");
+      unavailable(error ? error->message : "no response");
     else
       error ? writer->abort() : writer->finish();
     gone();
@@ -150,7 +150,7 @@ tl::expected<net::tls::context, std::string> outbound_state::tls_for(const routi
 
 /// Only API services stream or upgrade, and they are always Services.
 void outbound_state::send_to_url(job& j) {
-  if (!env->threads()) return j.refuse({{}, "a simulated cluster reaches no other servers"});
+  if (!env->threads()) return j.refuse({{}, "a simulated cluster cannot connect to external servers"});
   auto url = http::parse_url(j.what.to.url);
   if (!url) return j.refuse({{}, "the URL is invalid"});
   auto tls = tls_for(j.what.to);
@@ -169,7 +169,7 @@ void outbound_state::send_to_url(job& j) {
 }
 
 void outbound_state::send(job& j, const routing::service_end& end, const std::string& server_name) {
-  if (!env->threads()) return j.refuse({{}, "a simulated cluster reaches no other servers"});
+  if (!env->threads()) return j.refuse({{}, "a simulated cluster cannot connect to external servers"});
   auto tls = tls_for(j.what.to);
   if (!tls) return j.refuse({{}, tls.error()});
   if (!config.reaches_pods && !end.pod.empty()) {

@@ -65,7 +65,7 @@ void tunnel_state::give_credit() {
 
 void tunnel_state::join_client(const net::http::headers& fields) {
   client = config->upgraded(fields);
-  if (!client) return finish("the client is gone");
+  if (!client) return finish("the client disconnected");
   auto tell = [me = self->address()](auto... message) {
     if (auto alive = caf::actor_cast<caf::actor>(me)) caf::anon_send(alive, std::move(message)...);
   };
@@ -121,7 +121,7 @@ caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor
   self->set_down_handler([=](caf::down_msg&) { self->state.finish("lost the connection to node " + node); });
   self->request(directory, timeout, lookup_atom::value, "kubelet/" + node)
       .then([=](const caf::strong_actor_ptr& kubelet) { self->state.open(kubelet); },
-            [=](caf::error&) { self->state.finish("no kubelet of node " + node + " is connected"); });
+            [=](caf::error&) { self->state.finish("the kubelet of node " + node + " is not connected"); });
   tell_state(self, [=] { return api::json::object{{"node", node}, {"answered", self->state.body.has_value()}}; });
   return {
       [=](data_atom, streams::channel from, const std::string& bytes) {

@@ -50,7 +50,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     scripts.push_back(writer->apply(*job.what));
   for (auto& script : scripts) {
     if (script.empty()) continue;
-    if (auto done = client->run(script); !done) return make_error(errc::unavailable, "packet filter: " + done.error());
+    if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error());
   }
   forget_clients(*job.what);
   auto cut = net::nftables::forget(net::nftables::cut_flows(*job.what), net::nftables::first_targets(*job.what));

@@ -37,7 +37,7 @@ tl::expected<std::uint32_t, std::string> read_answer(int n) {
     auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd p{n, POLLIN, 0};
     if (left.count() <= 0 || ::poll(&p, 1, static_cast<int>(left.count())) == 0)
-      return tl::unexpected(std::string("the runtime did not answer in time"));
+      return tl::unexpected(std::string("timed out waiting for the runtime"));
     char buffer[4096];
     auto got = ::read(n, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;

@@ -165,7 +165,7 @@ caf::result<void> hollow_state::start(const std::string& id) {
   auto& e = found->second;
   if (e.status.state == container_state::running) return caf::unit;
   if (e.status.state == container_state::exited)
-    return make_error(errc::invalid_argument, fmt::format("container \"{}\" cannot be started any more", id));
+    return make_error(errc::invalid_argument, fmt::format("container \"{}\" can no longer be started", id));
   auto answer = self->make_response_promise<void>();
   e.starting.push_back(answer);
   if (e.starting.size() > 1) return answer;
@@ -222,7 +222,7 @@ void hollow_state::end(const std::string& id, std::int32_t code) {
   auto found = containers.find(id);
   if (found == containers.end()) return;
   auto& e = found->second;
-  for (auto& p : e.starting) p.deliver(make_error(errc::runtime_failed, "the container was stopped before its start"));
+  for (auto& p : e.starting) p.deliver(make_error(errc::runtime_failed, "the container was stopped before it started"));
   e.starting.clear();
   if (e.status.state != container_state::running) return;
   e.status.state = container_state::exited;
@@ -301,7 +301,7 @@ hollow_pods_actor::behavior_type hollow_pods(hollow_state::self_pointer self, en
     auto subnet = net::cni::parse_subnet(cidr);
     if (!subnet) return make_error(errc::invalid_argument, subnet.error());
     if (!state.taken.empty() && subnet->base != state.base)
-      return make_error(errc::invalid_argument, "pods have addresses of another network");
+      return make_error(errc::invalid_argument, "existing pods have addresses from a different pod CIDR");
     state.base = subnet->base;
     state.hosts = 1u << (32 - subnet->bits);
     return caf::unit;

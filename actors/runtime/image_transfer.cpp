@@ -19,8 +19,9 @@ std::string blob_path(const std::string& directory, const std::string& digest) {
 tl::expected<std::string, std::string> read_blob(const std::string& path, const std::string& digest) {
   constexpr std::size_t document_limit = 8 * 1024 * 1024;
   auto text = files::read(path, document_limit);
-  if (!text) return tl::unexpected(fmt::format("the image lacks {}", digest));
-  if (digest_of(*text) != digest) return tl::unexpected(fmt::format("the digest of {} is wrong", digest));
+  if (!text) return tl::unexpected(fmt::format("the image does not contain {}", digest));
+  if (digest_of(*text) != digest)
+    return tl::unexpected(fmt::format("the digest of {} does not match its content", digest));
   return std::move(*text);
 }
 
@@ -98,11 +99,11 @@ tl::expected<image_store::names, std::string> image_store::load_saved(const std:
   for (auto& image : *images) {
     source from;
     auto config = files::read(resolve(directory, image.config));
-    if (!config) return tl::unexpected(fmt::format("the archive lacks {}", image.config));
+    if (!config) return tl::unexpected(fmt::format("the archive does not contain {}", image.config));
     from.config = std::move(*config);
     for (auto& l : image.layers) {
       from.layer_files.push_back(resolve(directory, l));
-      if (from.layer_files.back().empty()) return tl::unexpected(fmt::format("the archive lacks {}", l));
+      if (from.layer_files.back().empty()) return tl::unexpected(fmt::format("the archive does not contain {}", l));
     }
     for (auto& t : image.tags)
       if (auto name = oci::name_of_annotation(t); !name.empty()) from.tags.push_back(name);

@@ -85,7 +85,7 @@ layer_store::outcome layer_store::keep(const hold& by, const std::string& diff_i
   net::process::fd directory(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory || ::syncfs(directory.number()) != 0) return files::failure("sync layer " + diff_id);
   auto final = root() + "/" + name;
-  if (::rename(fresh.c_str(), final.c_str()) != 0) return files::failure("name layer " + final);
+  if (::rename(fresh.c_str(), final.c_str()) != 0) return files::failure("rename layer to " + final);
   return {};
 }
 

@@ -23,7 +23,7 @@ void check_programs(const embedded_config& config, std::vector<condition>& out) 
     if (net::cni::find_plugin(config.cni_path, plugin).empty())
       out.push_back(
           {"MissingProgram",
-           fmt::format("the CNI plugin {} is in none of {} (Debian package containernetworking-plugins)", plugin,
+           fmt::format("the CNI plugin {} was not found in {} (Debian package containernetworking-plugins)", plugin,
                        config.cni_path),
            true});
 }
@@ -41,7 +41,7 @@ void check_rights(std::vector<condition>& out) {
   for (auto* needed : {"CAP_SYS_ADMIN", "CAP_NET_ADMIN", "CAP_MKNOD"})
     if (!has(needed))
       out.push_back(
-          {"NoCapability", fmt::format("this process lacks {}, without which no container can start", needed), true});
+          {"NoCapability", fmt::format("this process lacks {}, which is required to start containers", needed), true});
   if (!has("CAP_SYS_RESOURCE"))
     out.push_back({"NoCapSysResource",
                    fmt::format("this process lacks CAP_SYS_RESOURCE: the OOM score of containers is never set below {}",
@@ -49,8 +49,11 @@ void check_rights(std::vector<condition>& out) {
   rlimit files{};
   constexpr rlim_t files_wanted = 4096;
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < files_wanted)
-    out.push_back(
-        {"FewFiles", fmt::format("the limit of open files is {}: many pods will not fit", files.rlim_max), false});
+    out.push_back({"FewFiles",
+                   fmt::format("the limit of open files is {}, which restricts the number of pods; raise it with "
+                               "'ulimit -n' or LimitNOFILE",
+                               files.rlim_max),
+                   false});
 }
 
 } // namespace

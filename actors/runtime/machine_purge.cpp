@@ -59,7 +59,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
   for (auto& stay : network_.remove()) left.push_back(stay);
   const auto root = owned_cgroup::root_of(config_.instance);
   cgroups_.kill_processes(root, kill_timeout);
-  for (auto& stay : cgroups_.remove(root)) left.push_back("control group " + stay);
+  for (auto& stay : cgroups_.remove(root)) left.push_back("cgroup " + stay);
   for (auto& path : {where_.run, where_.layers()}) {
     const net::owned::directory directory(path);
     note(directory.unmount_content());

@@ -132,7 +132,7 @@ int sealed_pause() {
 /// Makes `path` lead there: the process is named after it.
 backend::outcome place_pause(const std::string& path) {
   static const int fd = sealed_pause();
-  if (fd < 0) return files::failure("memory of the pause program");
+  if (fd < 0) return files::failure("create the in-memory pause binary");
   auto target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
   std::error_code ignored;
   if (std::filesystem::read_symlink(path, ignored) == target) return {};

@@ -47,7 +47,7 @@ caf::result<shared<inventory>> pods_state::list() const {
 caf::result<void> pods_state::set_pod_cidr(const std::string& cidr) {
   for (auto& [id, e] : sandboxes)
     if (!e.record.pod_cidr.empty() && e.record.pod_cidr != cidr)
-      return make_error(errc::invalid_argument, "sandbox " + id + " has an address of " + e.record.pod_cidr);
+      return make_error(errc::invalid_argument, "sandbox " + id + " already has an address in " + e.record.pod_cidr);
   auto answer = self->make_response_promise<void>();
   pool->submit("network", [=, this, m = machine]() -> std::function<std::function<void()>()> {
     return [=]() -> std::function<void()> {

@@ -57,7 +57,7 @@ caf::result<void> pods_state::start(const std::string& id) {
     if (record.status.state == container_state::exited || sandbox == sandboxes.end() ||
         !sandbox->second.record.status.ready) {
       answer.deliver(
-          make_error(errc::invalid_argument, fmt::format("container \"{}\" cannot be started any more", id)));
+          make_error(errc::invalid_argument, fmt::format("container \"{}\" can no longer be started", id)));
       return {};
     }
     return [=, this]() -> then {

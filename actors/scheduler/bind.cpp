@@ -63,7 +63,7 @@ void scheduler_state::bound(const scheduling::pod_ptr& pod, const std::string& n
                    fmt::format("Successfully assigned {} to {}", pod->key.text(), node));
     return;
   }
-  auto why = reply ? std::string(reply->message()) : std::string("the API server did not answer in time");
+  auto why = reply ? std::string(reply->message()) : std::string("timed out waiting for the API server");
   release(pod, node, "running Bind plugin \"DefaultBinder\": " + why);
 }
 

@@ -64,7 +64,7 @@ void scheduler_state::choose(const scheduling::pod_ptr& pod, const std::string& 
             return look_at_claims();
           }
           if (!waits) return;
-          auto why = reply ? std::string(reply->message()) : std::string("the API server did not answer in time");
+          auto why = reply ? std::string(reply->message()) : std::string("timed out waiting for the API server");
           release(pod, node, "running PreBind plugin \"VolumeBinding\": " + why);
         });
 }

@@ -95,10 +95,12 @@ void scheduler_state::write_claim(const device_reservation_ptr& mine, shared<api
     if (found == claiming.end() || found->second != mine) return;
     if (!reply || !reply->ok() || !reply->object)
       return release(mine->pod, mine->node,
-                     refused_by_devices(reply ? reply->message() : "the API server did not answer in time"));
+                     refused_by_devices(reply ? reply->message() : "timed out waiting for the API server"));
     if (to_allocate && !api::has_finalizer(reply->object->metadata(), dra::finalizer))
-      return release(mine->pod, mine->node, refused_by_devices("the claim did not take its finalizer"));
-    if (to_allocate && !api) return release(mine->pod, mine->node, refused_by_devices("there is no API server"));
+      return release(mine->pod, mine->node,
+                     refused_by_devices("the finalizer could not be added to the ResourceClaim"));
+    if (to_allocate && !api)
+      return release(mine->pod, mine->node, refused_by_devices("the API server is not available"));
     if (to_allocate) return allocate_claim(mine, reply->object.pointer(), *to_allocate);
     --mine->open;
     mine->written[reply->object->key()] = reply->object->revision();
@@ -117,7 +119,7 @@ void scheduler_state::look_at_devices() {
       shown.push_back(each);
   for (auto& each : shown) {
     auto* node = all.find(each->node);
-    auto why = node ? scheduling::devices_missing(*each->pod, all, *node) : "the node is gone";
+    auto why = node ? scheduling::devices_missing(*each->pod, all, *node) : "the node no longer exists";
     if (!why.empty()) {
       release(each->pod, each->node, refused_by_devices(why));
       continue;

@@ -35,7 +35,8 @@ void shards_state::mind_life(std::uint32_t shard) {
   auto& l = lives[shard];
   if (l.changing) return;
   if (l.member == 0) return begin_life(shard);
-  if (cluster::member_of(*s->in_memory, config.store.self) != l.member) return end_life(shard, "its group has ended");
+  if (cluster::member_of(*s->in_memory, config.store.self) != l.member)
+    return end_life(shard, "the shard's Raft group no longer exists");
   if (l.leading && cluster::is_missed(*s->in_memory, l.member))
     change_group(
       shard, [member = l.member](const group& g) { return std::optional(cluster::with_answer(g, member)); },
@@ -90,7 +91,7 @@ void shards_state::watch_over(const shards_status& all) {
     l.silent = status.leader == 0 ? l.silent + 1 : 0;
     const bool waits = l.silent * config.spread_interval >= config.leader_patience;
     if (waits && cluster::gives_up(*s->in_memory, l.member, removed())) {
-      end_life(shard, "most of its group is gone");
+      end_life(shard, "a majority of the shard's members is lost");
       continue;
     }
     change_group(

@@ -135,7 +135,7 @@ void mover_state::if_still(std::function<void()> then) {
     .then(
       [=, this](const shared<mvcc::range_response>& found) {
         if (!found->kvs.empty() && found->kvs.front()->mod_revision == decided_on) return then();
-        spdlog::info("mover: step_given_up why=\"the map has changed\"");
+        spdlog::info("mover: step_given_up why=\"the shard map has changed\"");
         again();
       },
       [=, this](caf::error& e) { failed("read_map", e); });

@@ -24,7 +24,7 @@ public:
   std::string_view key() const override { return {}; }
   std::string_view value() const override { return {}; }
   media::result<void> status() const override { return damage(); }
-  static media::failure damage() { return media::failure(media::error{media::errc::damaged, "a checksum is wrong"}); }
+  static media::failure damage() { return media::failure(media::error{media::errc::damaged, "checksum mismatch"}); }
 };
 
 } // namespace
@@ -60,7 +60,7 @@ std::unique_ptr<media::cursor> disk_engine::scan(media::family where, const medi
 media::result<void> disk_engine::write(const media::batch& changes, media::durability wanted) {
   auto fail = [&](media::errc why) {
     closed_ = true;
-    return media::failure(media::error{why, "the disk of the simulation"});
+    return media::failure(media::error{why, "simulated disk"});
   };
   if (closed_) return fail(media::errc::closed);
   if (ails_ == ailment::full) return fail(media::errc::no_space);
@@ -74,7 +74,7 @@ media::result<void> disk_engine::write(const media::batch& changes, media::durab
 }
 
 media::result<void> disk_engine::flush(bool) {
-  if (closed_) return media::failure(media::error{media::errc::closed, "the disk of the simulation"});
+  if (closed_) return media::failure(media::error{media::errc::closed, "simulated disk"});
   if (!lies_) undo_.clear();
   flushed_ = sequence();
   return {};
@@ -175,7 +175,7 @@ std::string member_disk::reopen_log(std::unique_ptr<storage::mvcc::state> state)
   if (!log) return "the log can't be opened: " + log.error().text();
   files_->log = std::move(*log);
   files_->state = std::move(state);
-  return files_->state ? std::string() : "a state was lost while it was installed";
+  return files_->state ? std::string() : "the state was lost while a snapshot was being installed";
 }
 
 } // namespace troupe::actors::simulation

@@ -96,10 +96,10 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
     if (!alive(from)) return;
     if (auto m = from->minder()) caf::anon_send(m, open_atom::value, std::string(why), to);
   };
-  if (lost) return refuse("no answer in time");
+  if (lost) return refuse("timed out");
   auto target = processes_.find(to);
   if (is_cut(from->node, to) || is_cut(to, from->node) || (target != processes_.end() && target->second->paused))
-    return after(connect_limit, [refuse] { refuse("no answer in time"); });
+    return after(connect_limit, [refuse] { refuse("timed out"); });
   auto minder = target == processes_.end() ? link::links_actor{} : target->second->minder();
   if (!minder) return refuse("connection refused");
   ++counters_.connections;

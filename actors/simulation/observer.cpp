@@ -42,7 +42,7 @@ struct observer_state {
     if (b.watch != watch) return;
     for (auto& e : b.events) {
       if (e.kv->mod_revision < next)
-        listener->violated("a watch from revision " + std::to_string(next) + " told revision " +
+        listener->violated("a watch from revision " + std::to_string(next) + " delivered revision " +
                            std::to_string(e.kv->mod_revision));
     }
     listener->changed(b);

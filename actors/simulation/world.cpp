@@ -195,7 +195,7 @@ void world::crash(std::uint64_t id, bool silent) {
   if (pods_) pods_(id, nullptr, false);
   if (!n.disk) return;
   if (auto wrong = n.disk->crash(silent, chance_); !wrong.empty() && stuck_.empty())
-    stuck_ = fmt::format("after a crash, member {} refuses its disk: {}", id, wrong);
+    stuck_ = fmt::format("after a crash, member {} cannot recover from its disk: {}", id, wrong);
 }
 
 void world::pause(std::uint64_t id, bool stands) {
@@ -211,7 +211,7 @@ void world::skew(std::uint64_t id, moment by) {
 void world::settle() {
   for (std::uint64_t turns = 0;; ++turns) {
     if (turns > turns_max_) {
-      stuck_ = fmt::format("actors send each other messages without end at {} ms",
+      stuck_ = fmt::format("actors are in an endless message loop at {} ms",
                            std::chrono::duration_cast<milliseconds>(now_).count());
       return;
     }

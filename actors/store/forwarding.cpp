@@ -22,7 +22,7 @@ bool may_be_repeated(const caf::error& e) {
 
 void shard::pass_on(passed_on w) {
   if (held_.size() + with_leader_.size() >= config_.waiting_max)
-    return w.promise.deliver(make_error(errc::overloaded, "writes are waiting for a leader"));
+    return w.promise.deliver(make_error(errc::overloaded, "too many writes are waiting for a leader"));
   auto leader = fsm_->leader();
   auto at = leader ? peers_.find(leader->value) : peers_.end();
   bool here = leads() && handovers_.empty(); // It has become the leader itself meanwhile.
@@ -53,7 +53,7 @@ void shard::handed_back(std::uint64_t ticket, caf::error why) {
   auto& w = found.mapped();
   if (may_be_repeated(why) && now() < w.until) return held_.push_back(std::move(w)); // The leader has changed.
   if (why.category() == caf::atom("system"))
-    why = make_error(errc::may_have_happened, "the leader did not answer");
+    why = make_error(errc::may_have_happened, "the leader did not respond");
   w.promise.deliver(std::move(why));
 }
 
@@ -75,7 +75,7 @@ void shard::peer(std::uint64_t id, const member_actor& where) {
       ++at;
       continue;
     }
-    at->second.promise.deliver(make_error(errc::may_have_happened, "the leader went away"));
+    at->second.promise.deliver(make_error(errc::may_have_happened, "lost the connection to the leader"));
     at = with_leader_.erase(at);
   }
   if (leader && leader->value == id) ask_again({}); // The next one can answer it.
@@ -105,7 +105,7 @@ void shard::expire_forsaken() {
       ++at;
       continue;
     }
-    w.promise.deliver(make_error(errc::may_have_happened, "the leader was replaced before it answered"));
+    w.promise.deliver(make_error(errc::may_have_happened, "the leader changed before it responded"));
     at = with_leader_.erase(at);
   }
 }

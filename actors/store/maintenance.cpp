@@ -162,7 +162,7 @@ void shard::expire_snapshots() {
       ++at;
       continue;
     }
-    auto why = senders_.empty() ? "the disk takes too long" : "another member is receiving a snapshot";
+    auto why = senders_.empty() ? "timed out waiting for the disk" : "another member is receiving a snapshot";
     at->second.promise.deliver(make_error(errc::unavailable, why));
     at = snapshots_.erase(at);
   }

@@ -42,7 +42,7 @@ void shard::finish_handovers() {
 void shard::expire_handovers() {
   std::erase_if(handovers_, [this](handover& h) {
     if (now() < h.until) return false;
-    h.promise.deliver(make_error(errc::unavailable, "the other member did not take the leadership in time"));
+    h.promise.deliver(make_error(errc::unavailable, "the leadership transfer timed out"));
     return true;
   });
 }

@@ -43,9 +43,10 @@ bool fits_on_disk(const mvcc::txn_request& txn, mvcc::state& state, storage::eng
 
 tl::expected<raft::entry_id, caf::error> shard::propose(std::string encoded) {
   if (stopped_) return tl::unexpected(make_error(errc::storage_failed, "the store stopped"));
-  if (waiting_.size() >= config_.waiting_max) return tl::unexpected(make_error(errc::overloaded, "writes are waiting"));
+  if (waiting_.size() >= config_.waiting_max)
+    return tl::unexpected(make_error(errc::overloaded, "too many pending writes"));
   if (config_.revision_bound > 0 && kv().current() + std::ssize(waiting_) >= config_.revision_bound)
-    return tl::unexpected(make_error(errc::overloaded, "more revisions have to be reserved"));
+    return tl::unexpected(make_error(errc::overloaded, "the shard is waiting to reserve more revisions"));
   auto id = fsm_->propose(std::make_shared<const std::string>(std::move(encoded)));
   if (!id) return tl::unexpected(to_error(id.error()));
   rhythm_.proposed(now());
@@ -91,7 +92,7 @@ caf::result<shared<mvcc::txn_response>> shard::write_here(const shared<mvcc::txn
 }
 
 void shard::write_here(const shared<mvcc::txn_request>& request, asker who) {
-  if (!request) return who.deliver(make_error(errc::invalid_argument, "no request"));
+  if (!request) return who.deliver(make_error(errc::invalid_argument, "the request is empty"));
   if (auto ok = check(*request, config_.operations_max); !ok) return who.deliver(to_error(ok.error()));
   if (!stopped_ && leads() && !fits_on_disk(*request, kv(), storage::engine::current_disk_level()))
     return who.deliver(make_error(errc::storage_failed, "the disk of the store's leader is full; delete pods, PVCs or "
@@ -102,7 +103,7 @@ void shard::write_here(const shared<mvcc::txn_request>& request, asker who) {
 }
 
 caf::result<shared<command_response>> shard::call_here(const shared<command_request>& request) {
-  if (!request) return make_error(errc::invalid_argument, "no request");
+  if (!request) return make_error(errc::invalid_argument, "the request is empty");
   mvcc::command c;
   if (auto* grant = std::get_if<mvcc::lease_grant_request>(&*request)) c = *grant;
   else if (auto* revoke = std::get_if<lease_revoke>(&*request)) c = mvcc::lease_revoke_request{revoke->id};
@@ -117,7 +118,7 @@ caf::result<shared<command_response>> shard::call_here(const shared<command_requ
   else return list_leases();
   if (auto* p = std::get_if<mvcc::placement_request>(&c); p && config_.revision_bound > 0)
     if (auto* advance = std::get_if<mvcc::advance_request>(p); advance && advance->at_least > config_.revision_bound)
-      return make_error(errc::unavailable, "more revisions have to be reserved");
+      return make_error(errc::unavailable, "the shard is waiting to reserve more revisions");
   auto id = propose(encode(c));
   if (!id) return std::move(id.error());
   auto promise = self_->make_response_promise<shared<command_response>>();
@@ -200,7 +201,8 @@ caf::result<shared<command_response>> shard::checksum(const hash_query& q) {
   if (q.at > kv().current()) return to_error(mvcc::error{mvcc::errc::future_revision, {}});
   if (q.at > 0 && q.at < kv().compacted())
     return to_error(mvcc::error{mvcc::errc::compacted, {}, kv().compacted()});
-  if (with_.files->hashing.use_count() > at_once_max) return make_error(errc::overloaded, "checksums are being made");
+  if (with_.files->hashing.use_count() > at_once_max)
+    return make_error(errc::overloaded, "too many checksums are being computed");
   auto view = kv().snapshot();
   if (!view) return make_error(errc::storage_failed, view.error().text());
   hash_job job{q.at > 0 ? q.at : kv().current(), kv().current(), kv().compacted(),

@@ -5,7 +5,7 @@ namespace troupe::actors::store {
 
 caf::result<mvcc::revision> shard::read() {
   if (stopped_) return make_error(errc::storage_failed, "the store stopped");
-  if (unasked_.size() >= config_.waiting_max) return make_error(errc::overloaded, "reads are waiting");
+  if (unasked_.size() >= config_.waiting_max) return make_error(errc::overloaded, "too many pending reads");
   auto promise = self_->make_response_promise<mvcc::revision>();
   unasked_.push_back({promise, {}, now()});
   wake();
@@ -27,7 +27,7 @@ caf::result<group_answers> shard::list(const read_group& group) {
 }
 
 void shard::list(const shared<mvcc::range_request>& request, asker who) {
-  if (!request) return who.deliver(make_error(errc::invalid_argument, "no request"));
+  if (!request) return who.deliver(make_error(errc::invalid_argument, "the request is empty"));
   if (stopped_) return who.deliver(make_error(errc::storage_failed, "the store stopped"));
   if (auto ok = check(*request); !ok) return who.deliver(to_error(ok.error()));
   // An old revision never changes: any member that has it may answer.
@@ -35,7 +35,7 @@ void shard::list(const shared<mvcc::range_request>& request, asker who) {
   reader r{std::move(who), request, now()};
   if (settled || !request->linearizable) return answer(r);
   if (unasked_.size() >= config_.waiting_max)
-    return r.promise.deliver(make_error(errc::overloaded, "reads are waiting"));
+    return r.promise.deliver(make_error(errc::overloaded, "too many pending reads"));
   unasked_.push_back(std::move(r));
   wake();
 }
@@ -114,7 +114,7 @@ void shard::serve_reads() {
 }
 
 caf::result<mvcc::revision> shard::watch(const shared<watch_request>& request, const subscriber_actor& subscriber) {
-  if (!request) return make_error(errc::invalid_argument, "no request");
+  if (!request) return make_error(errc::invalid_argument, "the request is empty");
   if (stopped_) return make_error(errc::storage_failed, "the store stopped");
   if (auto refused = watches_.open(*request, subscriber, kv())) return refused;
   if (!catching_up_ && watches_.behind()) {
@@ -126,7 +126,7 @@ caf::result<mvcc::revision> shard::watch(const shared<watch_request>& request, c
 
 caf::result<shard_view> shard::view() {
   if (stopped_) return make_error(errc::storage_failed, "the store stopped");
-  if (installing_ || late_) return make_error(errc::unavailable, "the member is getting a new state");
+  if (installing_ || late_) return make_error(errc::unavailable, "the member is installing a snapshot");
   // A view looks into the files: they stay open until it is gone, whatever becomes of the member.
   auto seen = kv().snapshot();
   if (!seen) return make_error(errc::storage_failed, seen.error().text());

@@ -25,7 +25,7 @@ shard::shard(pointer self, store_dependencies with, const store_config& config)
 bool shard::start() {
   auto& log = *with_.files->log;
   if (with_.files->log_failed()) {
-    self_->quit(make_error(errc::storage_failed, "the raft log must be opened again"));
+    self_->quit(make_error(errc::storage_failed, "the raft log failed and must be reopened"));
     return false;
   }
   writer_id_ = with_.files->take_over();

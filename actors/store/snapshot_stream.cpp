@@ -53,7 +53,7 @@ void snapshot_sender_state::answered(std::uint32_t wanted) {
 void snapshot_sender_state::failed(caf::error why) {
   --in_flight;
   if (code_of(why) != errc::none) return finish(text_of(why)); // The member refuses it.
-  if (++failures > failures_max) return finish("the member does not answer");
+  if (++failures > failures_max) return finish("the member did not respond");
   if (in_flight == 0) self->delayed_send(self, caf::timespan{retry_pause}, retry_atom::value);
 }
 
@@ -105,7 +105,7 @@ caf::behavior snapshot_sender(snapshot_sender_state::self_pointer self, snapshot
 
 caf::error snapshot_receiver_state::begin(const snapshot_piece& p) {
   auto described = storage::raft::decode_snapshot_meta(p.meta);
-  if (!described) return make_error(errc::invalid_argument, "the snapshot has no description");
+  if (!described) return make_error(errc::invalid_argument, "the snapshot metadata is invalid");
   importer.reset();
   engine.reset();
   auto made = files->make_incoming(config);
@@ -122,7 +122,7 @@ caf::result<std::uint32_t> snapshot_receiver_state::take(const snapshot_piece& p
   if (p.stream != stream && p.number == 0)
     if (auto bad = begin(p)) return bad;
   if (p.stream != stream || !importer)
-    return make_error(errc::invalid_argument, "a snapshot begins with its first piece");
+    return make_error(errc::invalid_argument, "the first chunk of the snapshot was not received");
   if (p.number != next) return next;
   if (p.last) {
     ++next;
@@ -143,7 +143,7 @@ void snapshot_receiver_state::end(const snapshot_piece& p) {
   bool whole = importer->finished();
   importer.reset();
   engine.reset();
-  if (!whole) done.error = "the snapshot ends too early";
+  if (!whole) done.error = "the snapshot is truncated";
   else if (auto ok = files->complete_incoming(config, meta.index.value); !ok) done.error = ok.error().text();
   self->send(shard, written_atom::value, std::move(done));
 }
@@ -157,7 +157,7 @@ snapshot_receiver_actor::behavior_type snapshot_receiver(snapshot_receiver_state
   s.shard = std::move(shard);
   tell_state(self, [self] { return describe(self->state); });
   return {[=](data_atom, const shared<snapshot_piece>& p) -> caf::result<std::uint32_t> {
-    if (!p) return make_error(errc::invalid_argument, "no piece");
+    if (!p) return make_error(errc::invalid_argument, "the snapshot chunk is missing");
     return self->state.take(*p);
   }};
 }

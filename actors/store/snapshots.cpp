@@ -35,7 +35,7 @@ void shard::sent(const snapshot_sent& done) {
 
 caf::result<std::uint32_t> shard::piece(const shared<snapshot_piece>& p) {
   if (p && p->stream == received_) return p->number + 1; // Our last answer was lost.
-  if (stopped_ || installing_ || !p) return make_error(errc::unavailable, "the member takes no snapshot now");
+  if (stopped_ || installing_ || !p) return make_error(errc::unavailable, "the member cannot accept a snapshot now");
   if (!receiver_) {
     receiver_ = caf::actor_cast<caf::actor>(spawn_blocking(*self_, *with_.environment, snapshot_receiver, with_.files,
                                                            config_, snapshot_listener_actor(self_)));

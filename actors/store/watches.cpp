@@ -64,7 +64,8 @@ watch_table::slot watch_table::subscribe(const subscriber_actor& who) {
 
 caf::error watch_table::open(const watch_request& r, const subscriber_actor& subscriber,
                              const storage::mvcc::state& kv) {
-  if (!subscriber || r.keys.key.empty() || r.from < 0) return make_error(errc::invalid_argument, "watch request");
+  if (!subscriber || r.keys.key.empty() || r.from < 0)
+    return make_error(errc::invalid_argument, "invalid watch request");
   if (watches_.size() >= limits_.watches_max) return make_error(errc::overloaded, "too many watches");
   if (auto first = kv.readable_from(r.keys); r.from > 0 && r.from < first)
     return to_error(mvcc::error{mvcc::errc::compacted, {}, first});

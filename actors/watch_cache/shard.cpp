@@ -74,7 +74,7 @@ std::int64_t watch_cache_state::capped(std::int64_t revision) const {
 
 void watch_cache_state::confirm_place(std::function<void(bool, std::int64_t)> then,
                                       std::function<void(const caf::error&)> failed) {
-  if (!shards) return failed(make_error(errc::unavailable, "the map of shards"));
+  if (!shards) return failed(make_error(errc::unavailable, "the shard map"));
   self->request(shards, config.store_timeout, read_atom::value)
       .then(
           [=, this](const shared<shards::shard_map>& map, std::int64_t revision_0) {

@@ -177,7 +177,7 @@ def test_api_service_with_objects_and_streams(outer: Kubectl) -> None:
 
         wait_for("the silent server to be named", lambda: "server APIs: example.com/v2" in conditions())
         k.apply(local_service("things"))
-        wait_for("what is left to be named", lambda: "singles.example.com are still there" in conditions())
+        wait_for("what is left to be named", lambda: "singles.example.com still exist" in conditions())
         expect_equal(things.kept, {"singles/held"})
         things.kept.clear()
         k.run("wait", "--for=delete", "namespace/shop")

@@ -93,7 +93,7 @@ def ways_are_cut_and_mended(fleet, one, two, worker):
     wait_for("them to lose each other", lambda: lost(worker, two) and lost(two, worker), 10)
     expect(worker.reaches(one), "only that way is cut")
     expect_in("cut from", faults(fleet, one)[worker.name][0])
-    expect_in("1 fault is over", fleet.of(one, "chaos", "heal", "--node", worker.name))
+    expect_in("1 fault was stopped", fleet.of(one, "chaos", "heal", "--node", worker.name))
     expect(worker.reaches(two), "it is healed")
 
 
@@ -116,7 +116,7 @@ def disks_and_actors_are_slow(fleet, one, two):
 def only_who_may(fleet, k, one, worker):
     expect_in("is not a known fault", refused(fleet, one, "fire", "--node", worker.name))
     expect_in("there is no node", refused(fleet, one, "pause", "--node", "nobody"))
-    expect_in("no container runs there", refused(fleet, one, "containerKill", "--node", worker.name))
+    expect_in("no container is running", refused(fleet, one, "containerKill", "--node", worker.name))
     path = "/troupe/v1/chaos/faults"
     expect_in("forbidden", k.call("get", "--raw", path, "--as", "jane").stderr.lower())
     k.run("create", "clusterrole", "chaos", "--verb=get,post", "--non-resource-url=/troupe/v1/chaos/*")

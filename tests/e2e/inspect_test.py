@@ -161,7 +161,7 @@ def test_messages_of_the_scheduler_are_traced_while_it_binds_a_pod(c):
                 return pool.submit(inspect, fleet, host, "trace", "--for", "20", *conditions)
             traces = {"scheduler": begin("--role", "scheduler"), "object": begin("--object", "default/seen")}
             def begun():
-                return "messages are traced" in k.run("get", "events", "-A", "-o", "jsonpath={..message}")
+                return "tracing up to" in k.run("get", "events", "-A", "-o", "jsonpath={..message}")
             wait_for("an event that says so", begun)
             wait_for("both", lambda: fleet.processes[host].text().count("inspector: trace limit=") >= 2)
             k.run("create", "secret", "generic", "hidden", "--from-literal=password=hunter2")

@@ -82,7 +82,7 @@ TEST_F(session_test, says_which_move_takes_too_long) {
   pass(31s);
   EXPECT_FALSE(to->begun);
   EXPECT_EQ(to->refused.code, 503);
-  EXPECT_THAT(to->refused.message, HasSubstr("configmaps moves from shard 0 to 1; try again when"));
+  EXPECT_THAT(to->refused.message, HasSubstr("configmaps is being moved from shard 0 to 1; try again when"));
 }
 
 TEST_F(session_test, ends_with_its_client_and_when_the_member_wants_its_state_back) {

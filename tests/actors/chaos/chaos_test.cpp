@@ -42,7 +42,9 @@ struct chaos_test : actor_fixture {
       done.push_back("mend " + std::to_string(n));
       return means::outcome();
     };
-    c.how.kill_container = [](random_source&) { return means::outcome(tl::unexpect, "no container runs there"); };
+    c.how.kill_container = [](random_source&) {
+      return means::outcome(tl::unexpect, "no container is running on the node");
+    };
     return c;
   }
   json::object order(json::object what) {
@@ -93,11 +95,12 @@ TEST_F(chaos_test, ways_are_cut_and_mended) {
                                 "cut 3 10.0.0.2 true 800 20%"));
   pass(1s);
   EXPECT_EQ(done.back(), "mend 3");
-  EXPECT_EQ(api::string_at(order({{"order", "heal"}}), {"done"}), "1 fault is over");
+  EXPECT_EQ(api::string_at(order({{"order", "heal"}}), {"done"}), "1 fault was stopped");
   EXPECT_EQ(done.back(), "mend 2");
   EXPECT_EQ(api::string_at(order({{"order", "heal"}}), {"done"}), "no fault was active");
   auto refused = begin({{"fault", "cut"}, {"forMs", 500}, {"addresses", json::array{"10.0.0.1"}}});
-  EXPECT_EQ(api::string_at(refused, {"error"}), "it shares its address with a node that it should be cut off from");
+  EXPECT_EQ(api::string_at(refused, {"error"}),
+            "the node cannot be partitioned from a node that has the same IP address");
 }
 
 TEST_F(chaos_test, an_answer_gets_out_before_the_process_can_say_nothing_more) {
@@ -130,11 +133,12 @@ TEST_F(chaos_test, a_slow_actor_does_one_message_at_a_time) {
 
 TEST_F(chaos_test, what_is_wrong_is_said) {
   EXPECT_EQ(api::string_at(begin({{"fault", "fire"}}), {"error"}), "\"fire\" is not a known fault");
-  EXPECT_EQ(api::string_at(begin({{"fault", "containerKill"}}), {"error"}), "no container runs there");
+  EXPECT_EQ(api::string_at(begin({{"fault", "containerKill"}}), {"error"}), "no container is running on the node");
   EXPECT_EQ(api::string_at(order({{"order", "dance"}}), {"error"}),
             "this version does not support the command \"dance\"");
   for (int n = 0; n < 32; ++n) begin({{"fault", "failingSync"}, {"forMs", 1'000}});
-  EXPECT_EQ(api::string_at(begin({{"fault", "failingSync"}, {"forMs", 1'000}}), {"error"}), "32 faults are active");
+  EXPECT_EQ(api::string_at(begin({{"fault", "failingSync"}, {"forMs", 1'000}}), {"error"}),
+            "too many active faults (the limit is 32)");
 }
 
 TEST_F(chaos_test, nothing_outlives_its_actor) {

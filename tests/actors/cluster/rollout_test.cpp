@@ -76,7 +76,7 @@ TEST(rollout, the_way_of_a_pod_is_noted_step_by_step) {
     auto text = s.who + ": " + text_of(s);
     way.push_back(text.substr(0, text.find(" revision ")));
   }
-  std::vector<std::string> wanted{"replicaset controller: reconciled: made for replicasets default/web-",
+  std::vector<std::string> wanted{"replicaset controller: reconciled: created for replicasets default/web-",
                                   "apiserver: written: created for system:kube-controller-manager",
                                   "store: committed as",
                                   "watch cache: notified of",

@@ -9,7 +9,7 @@ TEST(cri_image_volume, old_runtimes_are_told_from_new_ones) {
   EXPECT_EQ(image_volume_complaint(c, "containerd", "1.6.20~ds1"), "");
   c.mounts.push_back({.container_path = "/models", .image = "models:1"});
   EXPECT_EQ(image_volume_complaint(c, "containerd", "1.6.20~ds1"),
-            "containerd 1.6.20~ds1 cannot mount images as volumes; 2.1 can");
+            "containerd 1.6.20~ds1 does not support image volumes; upgrade to 2.1 or later");
   EXPECT_EQ(image_volume_complaint(c, "containerd", "v2.1.0"), "");
   EXPECT_EQ(image_volume_complaint(c, "cri-o", "1.31.2"), "");
   EXPECT_NE(image_volume_complaint(c, "cri-o", "1.30.0"), "");

@@ -77,7 +77,7 @@ TEST_F(drivers_test, a_volume_is_attached_first) {
   EXPECT_TRUE(driver->calls().empty());
   cluster.put("volumeattachments", {{"metadata", {{"name", name}}},
                                     {"status", {{"attached", false}, {"attachError", {{"message", "no slot"}}}}}});
-  EXPECT_EQ(prepare(use("p")), "error: attaching it failed: no slot");
+  EXPECT_EQ(prepare(use("p")), "error: failed to attach the volume: no slot");
   cluster.put("volumeattachments", {{"metadata", {{"name", name}}},
                                     {"status", {{"attached", true}, {"attachmentMetadata", {{"device", "/dev/x"}}}}}});
   caf::scoped_actor self{sys};

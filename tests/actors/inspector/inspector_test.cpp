@@ -141,7 +141,7 @@ TEST_F(inspector_test, an_actor_that_does_not_tell_its_state_is_shown_with_what_
   EXPECT_EQ(api::string_at(told, {"actor", "name"}), "silent");
   EXPECT_EQ(api::string_at(told, {"stateError"}), "actors of this kind do not report their state");
   told = ask({{"what", "actor"}, {"id", 999'999}});
-  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 lives there");
+  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 runs on that node");
 }
 
 TEST_F(inspector_test, the_store_is_told_with_its_term_and_indexes) {
@@ -164,7 +164,7 @@ TEST_F(inspector_test, a_snapshot_of_a_shard_is_taken_and_shown) {
   auto& shard_0 = api::array_at(store, {"shards"})->at(0);
   EXPECT_GT(api::int_at(shard_0, {"snapshotIndex"}), 0);
   told = ask({{"what", "snapshot"}, {"shard", 7}}, 6s);
-  EXPECT_EQ(api::string_at(told, {"error"}), "it has no member of shard 7");
+  EXPECT_EQ(api::string_at(told, {"error"}), "the node is not a member of shard 7");
 }
 
 TEST_F(inspector_test, what_was_noted_of_objects_is_told_by_their_names) {
@@ -231,7 +231,7 @@ TEST_F(gathering_test, all_nodes_answer_in_their_order_and_who_is_not_reached_is
   EXPECT_EQ(api::string_at(all[0], {"name"}), "host1");
   EXPECT_EQ(api::string_at(all[1], {"name"}), "host2");
   EXPECT_EQ(api::string_at(all[1], {"error"}), "it has no store");
-  EXPECT_EQ(api::string_at(all[2], {"error"}), "there is no link to it");
+  EXPECT_EQ(api::string_at(all[2], {"error"}), "the node is not connected");
   EXPECT_EQ(gather("host2").size(), 1U);
   EXPECT_EQ(gather("nobody").size(), 0U);
   nodes({{1, "host1"}});

@@ -97,7 +97,7 @@ TEST_F(trace_test, more_than_the_limit_is_dropped_and_counted) {
 TEST_F(trace_test, a_trace_that_nobody_asks_for_ends) {
   for (auto* session : {"a", "b", "c", "d"}) found({}, session);
   auto refused = ask({{"what", "trace"}, {"session", "e"}});
-  EXPECT_THAT(api::string_at(refused, {"error"}), testing::HasSubstr("4 traces already"));
+  EXPECT_THAT(api::string_at(refused, {"error"}), testing::HasSubstr("too many active traces (the limit is 4)"));
   pass(3s);
   found({}, "a");
   pass(3s);
@@ -126,7 +126,7 @@ TEST_F(trace_test, a_paused_actor_keeps_its_mail_in_order_until_it_is_resumed) {
   run();
   EXPECT_TRUE(written->empty());
   EXPECT_EQ(find(actors(), "notebook")->mailbox, 4U);
-  EXPECT_THAT(api::string_at(order("resume", book.id()), {"done"}), testing::HasSubstr("goes on"));
+  EXPECT_THAT(api::string_at(order("resume", book.id()), {"done"}), testing::HasSubstr("was resumed"));
   run();
   EXPECT_THAT(*written, testing::UnorderedElementsAre("1", "2", "3", "urgent"));
   std::erase(*written, "urgent");
@@ -151,7 +151,7 @@ TEST_F(trace_test, a_paused_actor_looks_like_it_and_tells_what_waits) {
   auto told = ask({{"what", "actor"}, {"id", book.id()}});
   EXPECT_TRUE(api::bool_at(told, {"actor", "paused"}));
   EXPECT_EQ(json::serialize(told["waiting"]), R"j([{"type":"data(string)","count":1}])j");
-  EXPECT_EQ(api::string_at(told, {"stateError"}), "it is paused");
+  EXPECT_EQ(api::string_at(told, {"stateError"}), "the actor is paused");
   for (auto* bond : {"monitors", "monitoredBy", "linkedWith", "asks"}) EXPECT_TRUE(api::array_at(told, {bond})) << bond;
   order("resume", book.id());
   run();

@@ -56,7 +56,7 @@ TEST_F(join_shards, refuse_what_cannot_be) {
   for (auto& r : std::vector<row>{
            {"store/shards/moves", R"({"type":"nonsense","to":0})", 400,
             "there is no stored resource type \"nonsense\""},
-           {"store/shards/moves", R"({"type":"pods"})", 400, "\"to\" names no shard"},
+           {"store/shards/moves", R"({"type":"pods"})", 400, "\"to\" must be a shard number"},
            {"store/shards/moves", R"({"type":"pods","to":3})", 400, "there is no shard 3"},
            {"store/shards/moves", R"({"type":"services","to":0})", 400, "services must stay in shard 0"},
            {"store/shards/layout", R"({"name":"small"})", 404, ""},

@@ -20,7 +20,7 @@ TEST_F(join_store, the_wanted_number_of_voters_is_shown_and_set) {
   for (auto* bad : {R"({"voters":4})", R"({"voters":"5"})", "{}", ""}) {
     auto a = as_master("POST", "store/voters", bad);
     EXPECT_EQ(a.code, 400) << bad;
-    EXPECT_NE(a.body.find("is 1, 3 or 5"), std::string::npos) << a.body;
+    EXPECT_NE(a.body.find("must be 1, 3 or 5"), std::string::npos) << a.body;
   }
   auto cut = as_master("POST", "store/voters", R"({"voters":5)");
   EXPECT_EQ(cut.code, 400);

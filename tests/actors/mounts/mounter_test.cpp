@@ -112,7 +112,7 @@ TEST_F(mounter_test, a_server_that_is_gone_holds_up_nobody) {
   program("mount", "for at; do :; done; echo \"1 1 0:9 / $at rw - nfs s rw\" >> " + table());
   publish(share_spec);
   program("stat", "sleep 1000");
-  EXPECT_EQ(publish(share_spec), "error: s:/x does not answer");
+  EXPECT_EQ(publish(share_spec), "error: s:/x did not respond");
   program("umount", "[ $1 = -i ] || sleep 1000; : > " + table());
   EXPECT_EQ(release(), "") << "by force";
   EXPECT_LT(std::chrono::steady_clock::now() - begun, seconds(30));

@@ -272,7 +272,7 @@ TEST_F(pods_test, the_pod_network_changes_only_while_nobody_uses_it) {
   sandbox("p");
   tell(write_atom::value, std::string("10.2.0.0/24"));
   EXPECT_FALSE(done());
-  EXPECT_NE(last.find("has an address of 10.0.0.0/24"), std::string::npos);
+  EXPECT_NE(last.find("already has an address in 10.0.0.0/24"), std::string::npos);
 }
 
 } // namespace

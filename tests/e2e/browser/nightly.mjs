@@ -187,7 +187,7 @@ export async function an_actor_shows_its_state_and_is_paused(world) {
   await press(page, "scheduler");
   await sees(dialog(page), "state:");
   await press(page, "Pause for a minute");
-  await sees(dialog(page), "it is paused");
+  await sees(dialog(page), "the actor is paused");
   await press(page, "Resume");
   await sees(dialog(page), "Pause for a minute");
 }
