@@ -24,7 +24,7 @@ status to_status(storage::mvcc::errc reason) {
     case errc::bad_encoding: return {code::internal, "etcdserver: corrupt cluster"};
     case errc::moved: return {code::failed_precondition, "etcdserver: the key is being moved to another shard"};
     case errc::not_fenced:
-    case errc::bad_import: return {code::invalid_argument, "etcdserver: the keys can't be placed here"};
+    case errc::bad_import: return {code::invalid_argument, "etcdserver: the keys cannot be imported into this shard"};
     case errc::storage: return {code::data_loss, "etcdserver: corrupt cluster"};
   }
   return {code::unknown, "etcdserver: unknown error"};

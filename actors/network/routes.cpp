@@ -19,9 +19,9 @@ namespace {
 tl::expected<policy::cluster_view, std::string> view_of(const routes_config& c) {
   auto pods = policy::parse_subnet(c.pod_cidr), cluster = policy::parse_subnet(c.cluster_cidr),
        services = policy::parse_subnet(c.service_cidr);
-  if (!pods) return tl::unexpected("invalid CIDR: node pod CIDR \"" + c.pod_cidr + "\"");
-  if (!cluster) return tl::unexpected("invalid CIDR: cluster CIDR \"" + c.cluster_cidr + "\"");
-  if (!services) return tl::unexpected("invalid CIDR: Service CIDR \"" + c.service_cidr + "\"");
+  if (!pods) return tl::unexpected("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");
+  if (!cluster) return tl::unexpected("invalid cluster CIDR: \"" + c.cluster_cidr + "\"");
+  if (!services) return tl::unexpected("invalid Service CIDR: \"" + c.service_cidr + "\"");
   auto address = policies::services::parse_ipv4(c.node_ip);
   if (!address) return tl::unexpected("not an IPv4 address of this node: \"" + c.node_ip + "\"");
   return policy::cluster_view{

@@ -86,7 +86,7 @@ bool walker::ascend(const visitor& visit) {
   fd parent(::openat(current_.number(), "..", O_PATH | O_DIRECTORY | O_CLOEXEC));
   struct stat status {};
   if (!parent || ::fstat(parent.number(), &status) != 0) {
-    result_ = system_failure("leave", describe(name));
+    result_ = system_failure("return to the parent of", describe(name));
     return false;
   }
   if (status.st_dev != levels_.back().device || status.st_ino != levels_.back().inode) {

@@ -44,7 +44,7 @@ engine::result<std::shared_ptr<journal_file>> journal_file::create(const std::st
   }
   if (auto ok = self->write(0, beginning); !ok) return tl::unexpected(ok.error());
   if (::fsync(fd) != 0) return io_error("sync", unfinished);
-  if (::rename(unfinished.c_str(), path.c_str()) != 0) return io_error("name", path);
+  if (::rename(unfinished.c_str(), path.c_str()) != 0) return io_error("rename", path);
   self->path_ = path;
   auto folder = std::filesystem::path(path).parent_path();
   if (auto ok = engine::sync_directory(folder); !ok) return tl::unexpected(ok.error());
@@ -121,7 +121,7 @@ engine::result<std::string> journal_file::read_all() const {
 }
 
 engine::result<void> journal_file::clear_from(std::uint64_t end) {
-  if (::ftruncate(fd_, static_cast<off_t>(end)) != 0) return io_error("cut", path_);
+  if (::ftruncate(fd_, static_cast<off_t>(end)) != 0) return io_error("truncate", path_);
   written_ = std::min(written_, end);
   if (!reserve(fd_, std::max(size_, end))) size_ = end;
   if (::fsync(fd_) != 0) return io_error("sync", path_);

@@ -41,7 +41,7 @@ std::string_view to_string(errc code) noexcept {
     case errc::bad_encoding: return "the command cannot be decoded";
     case errc::storage: return "the storage failed";
     case errc::moved: return "the key is being moved to another shard";
-    case errc::not_fenced: return "the keys are not fenced off";
+    case errc::not_fenced: return "the key range is not fenced for a shard move";
     case errc::bad_import: return "the entry can't be imported";
   }
   return "unknown error";
