@@ -29,7 +29,7 @@ public:
     if (!object_) return;
     for (auto& member : *object_)
       if (std::find(known_.begin(), known_.end(), member.key()) == known_.end())
-        fail(member.key(), field_error_type::forbidden, {}, "there is no such field");
+        fail(member.key(), field_error_type::forbidden, {}, "unknown field");
   }
 
   [[nodiscard]] std::string at(std::string_view name) const {
@@ -170,7 +170,7 @@ void read_document(const json::value& from, policy& to, api::field_errors& error
   in.list("rules",
           [&](const json::value& v, const std::string& place) { to.rules.push_back(read_rule(v, place, errors)); });
   if (to.rules.empty() && errors.empty())
-    in.fail("rules", field_error_type::required, {}, "a policy has at least one rule");
+    in.fail("rules", field_error_type::required, {}, "a policy must have at least one rule");
 }
 
 } // namespace

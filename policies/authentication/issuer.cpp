@@ -44,7 +44,7 @@ std::string issuer::broken_rule(std::string_view list, const json::value& about)
       const auto claim = api::string_at(rule, {"claim"}), source = api::string_at(rule, {"expression"});
       auto* found = claim.empty() ? nullptr : api::find(about, {claim});
       if (!claim.empty() && (!found || *found != json::value(api::string_at(rule, {"requiredValue"}))))
-        return fmt::format("required claim {} is missing or has another value", claim);
+        return fmt::format("required claim {} is missing or has the wrong value", claim);
       if (claim.empty() && !evaluate(source, about).is_true())
         return fmt::format("validation expression '{}' failed: {}", source, api::string_at(rule, {"message"}));
     }
@@ -52,13 +52,13 @@ std::string issuer::broken_rule(std::string_view list, const json::value& about)
 }
 
 std::string issuer::objection(const json::value& claims, api::time_point now) const {
-  if (issuer_url_of(api::string_at(claims, {"iss"})) != url()) return "the token is of another issuer";
+  if (issuer_url_of(api::string_at(claims, {"iss"})) != url()) return "the token is from a different issuer";
   const auto seconds = std::chrono::duration<double>(now.time_since_epoch()).count();
   if (seconds_at(claims, "exp").value_or(0) <= seconds) return "the token has expired";
   if (seconds_at(claims, "nbf").value_or(0) > seconds + not_before_leeway) return "the token is not valid yet";
   const auto given = strings_in(api::find(claims, {"aud"})).value_or(std::vector<std::string>());
   const auto wanted = strings_in(api::find(declared_, {"issuer", "audiences"})).value();
-  if (std::ranges::find_first_of(given, wanted) == given.end()) return "the token is for another audience";
+  if (std::ranges::find_first_of(given, wanted) == given.end()) return "the token is for a different audience";
   // Anybody can claim an address.
   if (auto* verified = api::find(claims, {"email_verified"});
       verified && *verified != json::value(true) &&
@@ -76,7 +76,7 @@ tl::expected<std::vector<std::string>, std::string> issuer::mapped(const json::o
   const auto computed = claim.empty() ? evaluate(source, claims) : cel::result{};
   if (claim.empty() && !computed.ok()) return tl::unexpected(fmt::format("'{}': {}", source, computed.error));
   auto out = strings_in(claim.empty() ? &computed.value : api::find(claims, {claim}));
-  if (!out) return tl::unexpected(fmt::format("'{}{}' is no string and no list of strings", claim, source));
+  if (!out) return tl::unexpected(fmt::format("'{}{}' is not a string or a list of strings", claim, source));
   for (auto& each : *out)
     each.insert(0, api::string_at(*mapping, {"prefix"}));
   return std::move(*out);

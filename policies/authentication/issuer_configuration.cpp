@@ -43,8 +43,7 @@ struct entry_reader {
 
   void visit(const json::value& given, const json::value& form, const std::string& at) {
     if (given.kind() != form.kind())
-      return errors.push_back(
-          wrong_field(at, fmt::format("must be of the type {}", std::string(to_string(form.kind())))));
+      return errors.push_back(wrong_field(at, fmt::format("must be of type {}", std::string(to_string(form.kind())))));
     if (auto* items = given.if_array())
       for (std::size_t i = 0; i < items->size(); ++i)
         visit((*items)[i], form.at(0), fmt::format("{}[{}]", at, i));
@@ -56,7 +55,7 @@ struct entry_reader {
       if (auto* known = form.get_object().if_contains(member.key()))
         visit(member.value(), *known, below);
       else
-        errors.push_back(wrong_field(below, "there is no such field"));
+        errors.push_back(wrong_field(below, "unknown field"));
     }
     check_source(*members, form.get_object(), at);
   }
@@ -83,7 +82,8 @@ struct entry_reader {
       errors.push_back(wrong_field(at, form.contains("claim") ? "exactly one of claim and expression is required"
                                                               : "an expression is required"));
     else if (form.contains("prefix") && has("claim") != given.contains("prefix"))
-      errors.push_back(wrong_field(at + ".prefix", "is required with a claim, and with a claim only; it may be \"\""));
+      errors.push_back(
+          wrong_field(at + ".prefix", "is required when claim is set, and not allowed otherwise; it may be \"\""));
     else if (has("requiredValue") && has("expression"))
       errors.push_back(wrong_field(at + ".requiredValue", "may not be specified when expression is set"));
   }
@@ -126,7 +126,7 @@ struct entry_reader {
       if (std::ranges::any_of(key, [](char c) { return c >= 'A' && c <= 'Z'; })) refuse("must be lowercase");
       // The cluster believes these keys: they say which node or pod a token is bound to.
       if (is_reserved(key)) refuse("k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use");
-      if (!keys.insert(key).second) refuse("is there twice");
+      if (!keys.insert(key).second) refuse("is a duplicate");
     }
   }
 };
@@ -157,7 +157,7 @@ tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view tex
     return wrong("kind", "must be AuthenticationConfiguration of apiserver.config.k8s.io/v1");
   for (auto& member : root.as_object())
     if (member.key() != "kind" && member.key() != "apiVersion" && (member.key() != "jwt" || !member.value().is_array()))
-      return wrong(std::string(member.key()), "only the list jwt is supported");
+      return wrong(std::string(member.key()), "only the jwt field is supported");
   std::vector<issuer> out;
   if (auto* entries = api::array_at(root, {"jwt"}))
     for (auto& entry : *entries) {
@@ -166,7 +166,7 @@ tl::expected<std::vector<issuer>, std::string> read_issuers(std::string_view tex
       auto one = issuer::read(entry.get_object());
       if (!one) return wrong(at + "." + one.error().field, one.error().detail);
       if (std::ranges::find(out, one->url(), &issuer::url) != out.end())
-        return wrong(at + ".issuer.url", "is there twice");
+        return wrong(at + ".issuer.url", "is a duplicate");
       out.push_back(std::move(*one));
     }
   return out;

@@ -92,7 +92,7 @@ api::result<void> holds(const grant_write& w, const std::vector<policy_rule>& wa
   constexpr std::size_t pieces_max = 20'000; // A small body can stand for millions.
   if (auto n = count_pieces(wanted); n > pieces_max)
     return api::failure(api::bad_request(fmt::format(
-      "the rules stand for {} single permissions, and at most {} can be checked against those that the user holds", n,
+      "the rules expand to {} individual permissions, but at most {} can be checked against the user's permissions", n,
       pieces_max)));
   auto missing = missing_rules(rules_for(w.who, w.ns, view).rules, wanted);
   if (missing.empty()) return {};

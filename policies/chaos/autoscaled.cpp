@@ -23,8 +23,7 @@ std::string autoscaled::changed(const api::json::object& before, const api::json
                      : *l == load::below ? is < was && is >= least
                                          : false;
   if (right) return {};
-  return fmt::format("the autoscaler of {} changed its size from {} to {}, though its load is {} the target", name, was,
-                     is,
+  return fmt::format("the autoscaler of {} scaled it from {} to {}, though its load is {} the target", name, was, is,
                      *l == load::above   ? "above"
                      : *l == load::below ? "below"
                                          : "at");

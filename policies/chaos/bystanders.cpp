@@ -22,27 +22,29 @@ json::object content(const json::object& stored) {
 std::string handwritten_record::changed(const std::string& key, const json::object* now) {
   auto found = all_.find(key);
   if (found == all_.end()) return {};
-  if (!now) return found->second.empty() ? std::string() : fmt::format("{} was written by hand, and is gone", key);
+  if (!now)
+    return found->second.empty() ? std::string()
+                                 : fmt::format("{} was created by a user and was deleted unexpectedly", key);
   auto fresh = content(*now);
   if (found->second.empty())
     found->second = fresh;
   else if (found->second != fresh)
-    return fmt::format("{} was written by hand, and is changed from {} to {}", key, json::serialize(found->second),
-                       json::serialize(fresh));
+    return fmt::format("{} was created by a user and was changed unexpectedly from {} to {}", key,
+                       json::serialize(found->second), json::serialize(fresh));
   return {};
 }
 
 std::string steady_record::changed(const std::string& key, const json::object* now) const {
   if (key.find("/" + std::string(prefix)) == std::string::npos) return {};
-  if (!now) return fmt::format("{} is gone, and nobody wanted that", key);
+  if (!now) return fmt::format("{} was deleted unexpectedly", key);
   if (!api::string_at(*now, {"metadata", "deletionTimestamp"}).empty())
-    return fmt::format("{} is being deleted, and nobody wanted that", key);
+    return fmt::format("{} is being deleted unexpectedly", key);
   return {};
 }
 
 std::string steady_record::ended(std::uint64_t node, const std::string& name) const {
   if (name.find("/" + std::string(prefix)) == std::string::npos) return {};
-  return fmt::format("a container of pod {} has ended on node {}, and nobody wanted that", name, node);
+  return fmt::format("a container of pod {} exited unexpectedly on node {}", name, node);
 }
 
 } // namespace troupe::policies::chaos

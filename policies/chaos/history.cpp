@@ -22,15 +22,16 @@ std::string store_history::told(std::uint64_t who, const change& c) {
   if (n < all_.size()) {
     auto& known = all_[n];
     if (!same(known, c))
-      return fmt::format("member {} told revision {} of {} where another one told revision {} of {}{}", who, c.at,
-                         c.key, known.at, known.key,
-                         known.at == c.at && known.key == c.key ? ", with another value" : "");
+      return fmt::format("member {} reported revision {} of {} where another member reported revision {} of {}{}", who,
+                         c.at, c.key, known.at, known.key,
+                         known.at == c.at && known.key == c.key ? ", with a different value" : "");
     ++n;
     return {};
   }
   auto before = all_.empty() ? c.at : all_.back().at;
-  if (c.at < before) return fmt::format("member {} told revision {} after revision {}", who, c.at, before);
-  if (c.at > before + 1) return fmt::format("member {} told revision {} after revision {}: a gap", who, c.at, before);
+  if (c.at < before) return fmt::format("member {} reported revision {} after revision {}", who, c.at, before);
+  if (c.at > before + 1)
+    return fmt::format("member {} reported revision {} after revision {}: a gap", who, c.at, before);
   by_key_[c.key].push_back(all_.size());
   all_.push_back(c);
   n = all_.size();
@@ -39,7 +40,7 @@ std::string store_history::told(std::uint64_t who, const change& c) {
 
 std::string store_history::skipped(std::uint64_t who, revision upto) {
   if (auto last = all_.empty() ? 0 : all_.back().at; last < upto)
-    return fmt::format("member {} has compacted revision {}, and nobody told more than {}", who, upto, last);
+    return fmt::format("member {} has compacted revision {}, but the highest reported revision is {}", who, upto, last);
   auto behind = std::partition_point(all_.begin(), all_.end(), [upto](auto& c) { return c.at <= upto; });
   upto_[who] = std::max(upto_[who], static_cast<std::size_t>(behind - all_.begin()));
   return {};
@@ -84,9 +85,10 @@ std::string write_ledger::verify(const store_history& h) const {
     if (!c)
       return fmt::format("the write of {} that was acknowledged at revision {} of {} is lost", e.token, e.at, e.key);
     if (!c->value || c->value->find(e.token) == std::string::npos)
-      return fmt::format("revision {} of {} is not what was acknowledged: {} is not in it", e.at, e.key, e.token);
+      return fmt::format("revision {} of {} differs from the acknowledged write: it does not contain {}", e.at, e.key,
+                         e.token);
     if (auto* before = e.after ? h.before(e.key, e.at) : nullptr; before && before->at != e.after)
-      return fmt::format("{} was to be written on condition that {} is at revision {}, and it was at {}", e.token,
+      return fmt::format("the write of {} required {} to be at revision {}, but it was at {}", e.token,
                          e.key, e.after, before->at);
   }
   return verify_refused(h);
@@ -102,7 +104,7 @@ std::string write_ledger::verify_refused(const store_history& h) const {
     for (std::string_view rest = *c.value; !rest.empty();) {
       auto end = std::min(rest.find('"'), rest.size());
       if (auto text = rest.substr(0, end); refused->second.contains(text))
-        return fmt::format("the write of {} to {} was refused and is there, at revision {}", text, c.key, c.at);
+        return fmt::format("the write of {} to {} was rejected, but is stored at revision {}", text, c.key, c.at);
       rest.remove_prefix(std::min(end + 1, rest.size()));
     }
   }
@@ -112,7 +114,7 @@ std::string write_ledger::verify_refused(const store_history& h) const {
 std::string leader_record::leads(std::uint64_t term, std::uint64_t who) {
   auto [at, fresh] = by_term_.try_emplace(term, who);
   if (at->second == who) return {};
-  return fmt::format("members {} and {} both led in term {}", at->second, who, term);
+  return fmt::format("members {} and {} were both leaders in term {}", at->second, who, term);
 }
 
 std::string binding_record::changed(const std::string& key, const std::string* pod) {
@@ -122,7 +124,7 @@ std::string binding_record::changed(const std::string& key, const std::string* p
   }
   boost::system::error_code error;
   auto value = json::parse(*pod, error);
-  if (error || !value.is_object()) return fmt::format("{} is stored as something that is no object", key);
+  if (error || !value.is_object()) return fmt::format("the stored value of {} is not an object", key);
   auto& o = value.get_object();
   auto uid = std::string(api::string_at(o, {"metadata", "uid"}));
   auto where = std::string(api::string_at(o, {"spec", "nodeName"}));
@@ -132,7 +134,7 @@ std::string binding_record::changed(const std::string& key, const std::string* p
     return {};
   }
   auto& known = at->second;
-  if (known.uid != uid) return fmt::format("{} became another pod while it was there", key);
+  if (known.uid != uid) return fmt::format("{} was replaced by another pod without being deleted", key);
   if (!known.node.empty() && known.node != where)
     return fmt::format("{} was bound to {} and then to {}", key, known.node, where.empty() ? "none" : where);
   bound_ += known.node.empty() && !where.empty();

@@ -8,8 +8,8 @@ std::string identity_record::started(std::uint64_t node, const std::string& name
   std::string wrong;
   for (auto& [other, count] : places)
     if (other.uid != uid)
-      wrong = fmt::format("pod {} was started on node {} while another one of that name ran on node {}", name, node,
-                          other.node);
+      wrong = fmt::format("pod {} was started on node {} while another pod with that name was running on node {}", name,
+                          node, other.node);
   ++places[{node, uid}];
   return wrong;
 }

@@ -48,7 +48,7 @@ std::string owner_record::changed(const std::string& key, const json::object* no
   auto before = std::exchange(known, fresh);
   if (before.uid != fresh.uid || before.controller.empty() || fresh.controller.empty()) return {};
   if (before.controller == fresh.controller) return {};
-  return fmt::format("{} of controller {} was taken by {}", key, before.controller, fresh.controller);
+  return fmt::format("{} was owned by controller {}, but was adopted by {}", key, before.controller, fresh.controller);
 }
 
 std::string surge_record::deployment_changed(const json::object* was, const json::object* now, std::uint64_t now_ms) {
@@ -81,7 +81,7 @@ std::string surge_record::replica_set_changed(const std::string& key, const json
     if (p.deployment == fresh.deployment) sum += p.replicas;
   for (auto& s : found->second.sizes) most = std::max(most, s.most);
   if (sum <= most) return {};
-  return fmt::format("the replica sets of deployment {} ask for {} pods where at most {} are allowed",
+  return fmt::format("the ReplicaSets of Deployment {} request {} pods, but at most {} are allowed",
                      found->second.name, sum, most);
 }
 
@@ -89,7 +89,7 @@ std::string size_record::look(const set& s, std::uint64_t now_ms) const {
   constexpr std::uint64_t patience_ms = 3'000;
   auto since = std::max(s.since_ms, steady_ms_);
   if (s.key.empty() || s.wanted == s.there || now_ms <= since + patience_ms) return {};
-  return fmt::format("{} had {} pods and wanted {}, and nothing happened for {} ms", s.key, s.there, s.wanted,
+  return fmt::format("{} had {} pods instead of {} and made no progress for {} ms", s.key, s.there, s.wanted,
                      now_ms - since);
 }
 

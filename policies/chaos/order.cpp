@@ -28,7 +28,7 @@ std::string wrong_amount(const order& o) {
   if (slow && (o.amount_ms < 1 || o.amount_ms > delay_ms_max))
     return fmt::format("{} needs a delay from 1 to {} ms", text(o.what), delay_ms_max);
   if (o.what == fault_kind::skew && (o.amount_ms == 0 || o.amount_ms < -skew_ms_max || o.amount_ms > skew_ms_max))
-    return fmt::format("skew needs an error of at most {} ms, forwards or back", skew_ms_max);
+    return fmt::format("skew needs a clock offset of at most {} ms in either direction", skew_ms_max);
   if (o.what == fault_kind::loss && (o.amount_ms < 1 || o.amount_ms > 100))
     return "loss needs a percentage from 1% to 100%";
   return {};
@@ -58,14 +58,14 @@ tl::expected<order, std::string> read_order(const json::object& document) {
   order out{.what = *kind};
   auto duration = api::int_at(document, {"forMs"});
   if (!at_once(*kind) && (duration < 1 || static_cast<std::uint64_t>(duration) > order_ms_max))
-    return failure(fmt::format("a fault lasts from 1 to {} ms", order_ms_max));
+    return failure(fmt::format("a fault must last from 1 to {} ms", order_ms_max));
   out.for_ms = at_once(*kind) ? 0 : static_cast<std::uint64_t>(duration);
   out.amount_ms = api::int_at(document, {"byMs"});
   if (auto wrong = wrong_amount(out); !wrong.empty()) return failure(wrong);
   if (*kind == fault_kind::loss) out.percent = static_cast<std::uint32_t>(std::exchange(out.amount_ms, 0));
   out.actor = inspection::current_name(api::string_at(document, {"actor"}));
   if (*kind == fault_kind::slow_actor && out.actor.empty())
-    return failure("slowActor needs the name of a kind of actor");
+    return failure("slowActor needs an actor kind");
   if (!of_ways(*kind)) return out;
   if (auto* all = api::array_at(document, {"addresses"}))
     for (auto& one : *all) {

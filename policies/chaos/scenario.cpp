@@ -63,7 +63,7 @@ struct reader {
     return [&, this](const std::string& path, const json::value& v) {
       if (v.is_string()) to = v.get_string();
       else if (v.is_null())
-        fail(path, "has no value", "write one, or remove the line");
+        fail(path, "has no value", "add a value or remove the line");
       else
         fail(path, "is not a string", v.is_object() || v.is_array() ? "" : "put it in quotes");
     };
@@ -157,7 +157,7 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
   if (f.what == fault_kind::slow_actor && f.actor.empty()) r.fail(path, "has a slow actor without the actor's name");
   if (f.what == fault_kind::loss && f.percent == 0) r.fail(path, "has a loss without a percentage such as 20%");
   if (f.what != fault_kind::loss && f.percent > 0) r.fail(path, "has a percentage on a fault that is not a loss");
-  if (pair && f.other == 0) r.fail(path, "has a fault between two nodes without the other one");
+  if (pair && f.other == 0) r.fail(path, "has a fault between two nodes without the second node");
   if (f.what == fault_kind::split && f.side.empty()) r.fail(path, "has a split without a side");
   out.schedule.push_back(std::move(f));
 }

@@ -30,7 +30,7 @@ std::string watch_record::told(revision at, std::string name, const json::object
   auto before = std::exchange(s.seen, std::max(s.seen, at));
   s.events.push_back({at, std::move(name), now ? content_of(*now) : std::string()});
   // Changes of one transaction have one revision.
-  return at < before ? fmt::format("revision {} was told after {}", at, before) : std::string();
+  return at < before ? fmt::format("revision {} was delivered after {}", at, before) : std::string();
 }
 
 std::string watch_record::verify(const store_history& h, const std::string& prefix) const {
@@ -40,7 +40,7 @@ std::string watch_record::verify(const store_history& h, const std::string& pref
   for (auto& s : stretches_)
     if (auto wrong = verify(s, changes, prefix.size()); !wrong.empty()) return wrong;
   if (!stretches_.empty() && !changes.empty() && seen() < changes.back()->at)
-    return fmt::format("nothing was told after revision {}, and there is revision {}", seen(), changes.back()->at);
+    return fmt::format("nothing was delivered after revision {}, but revision {} exists", seen(), changes.back()->at);
   return {};
 }
 
@@ -49,12 +49,12 @@ std::string watch_record::verify(const stretch& s, const std::vector<const chang
   for (auto* c : changes) {
     if (c->at <= s.from || c->at > s.seen) continue;
     if (at == s.events.end() || at->at != c->at || !c->key.ends_with("/" + at->name))
-      return fmt::format("revision {} of {} was not told", c->at, c->key.substr(cut));
+      return fmt::format("revision {} of {} was not delivered", c->at, c->key.substr(cut));
     if (at->content != content_of(*c))
-      return fmt::format("revision {} of {} was told as something else", c->at, c->key.substr(cut));
+      return fmt::format("revision {} of {} was delivered with different content", c->at, c->key.substr(cut));
     ++at;
   }
-  return at == s.events.end() ? std::string() : fmt::format("revision {} was told, which is none", at->at);
+  return at == s.events.end() ? std::string() : fmt::format("revision {} was delivered, but does not exist", at->at);
 }
 
 } // namespace troupe::policies::chaos

@@ -99,7 +99,7 @@ std::optional<json::object> status_patch(const api::object& service, const json:
   if (announce)
     controllers::set_condition(status,
                                {std::string(services::announced_condition), "True", "FromPool",
-                                "One node at a time answers for each address on its network"},
+                                "Each address is announced on its network by one node at a time"},
                                now);
   else if (controllers::remove_condition(status, services::announced_condition))
     if (auto* left = api::array_at(status, {"conditions"}); !left || left->empty()) status["conditions"] = nullptr;

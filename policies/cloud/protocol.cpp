@@ -42,7 +42,7 @@ answer read_answer(std::string_view operation_name, std::string_view text) {
     auto end = std::min(said.size(), error_bytes_max);
     while (end > 0 && end < said.size() && (said[end] & 0xc0) == 0x80)
       --end; // Not within a character.
-    out.error = end == 0 ? "the provider has failed" : said.substr(0, end);
+    out.error = end == 0 ? "the provider reported an error" : said.substr(0, end);
     out.retry_after = seconds_at(out.body, "retryAfterSeconds", 600);
     out.final = api::bool_at(out.body, {"final"});
   } else if (auto lacking = missing_member(operation_name, out.body); !lacking.empty()) {

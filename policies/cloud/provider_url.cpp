@@ -11,10 +11,10 @@ tl::expected<provider_url, std::string> parse_provider_url(std::string_view text
   provider_url out;
   out.tls = text.starts_with("https://");
   if (!out.tls && !text.starts_with("http://"))
-    return wrong("is neither builtin, none nor external, nor a URL such as https://provider.example:8443");
+    return wrong("must be builtin, none, external, or a URL such as https://provider.example:8443");
   auto rest = text.substr(text.find("//") + 2);
   if (std::ranges::any_of(rest, [](char c) { return c <= ' ' || c > '~'; }) || rest.find_first_of("@?#[") != rest.npos)
-    return wrong("must have a name or an IPv4 address, a port and a path, and nothing else");
+    return wrong("may contain only a host name or IPv4 address, a port and a path");
   auto authority = rest.substr(0, rest.find('/'));
   out.path = rest.substr(authority.size());
   while (out.path.ends_with('/'))
@@ -27,7 +27,7 @@ tl::expected<provider_url, std::string> parse_provider_url(std::string_view text
     auto digits = authority.substr(colon + 1);
     auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), out.port);
     if (error != std::errc{} || end != digits.data() + digits.size() || out.port == 0)
-      return wrong("has no port from 1 to 65535");
+      return wrong("must have a port from 1 to 65535");
   }
   if (!out.tls && out.host != "localhost" && services::parse_ipv4(out.host).value_or(0) >> 24 != 127)
     return wrong("is not on this host, so it needs https://");

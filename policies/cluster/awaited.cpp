@@ -26,7 +26,7 @@ std::string majority(std::uint64_t self, const std::vector<std::uint64_t>& voter
   }
   auto here = voters.size() - missing.size(), needed = voters.size() / 2 + 1;
   if (here >= needed) return {};
-  return fmt::format("a majority of the control plane: {} of {} voters {} here, {} {} needed; missing: {}", here,
+  return fmt::format("a majority of the control plane: {} of {} voters {} reachable, {} {} needed; missing: {}", here,
                      voters.size(), here == 1 ? "is" : "are", needed, needed == 1 ? "is" : "are",
                      fmt::join(missing, ", "));
 }
@@ -42,8 +42,8 @@ std::string awaited_nodes(std::uint64_t self, const std::vector<std::uint64_t>& 
     if (p.up) return {};
     missing.push_back(described(p));
   }
-  if (missing.empty()) return "a control-plane node, and knows none";
-  return fmt::format("a control-plane node, one is needed; missing: {}", fmt::join(missing, ", "));
+  if (missing.empty()) return "a control-plane node, but none is known";
+  return fmt::format("at least one control-plane node; missing: {}", fmt::join(missing, ", "));
 }
 
 } // namespace troupe::policies::cluster

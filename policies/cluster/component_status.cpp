@@ -16,7 +16,7 @@ api::object_ptr health_of(std::string_view name, std::string_view trouble) {
 } // namespace
 
 std::vector<api::object_ptr> component_statuses(const std::optional<api::object_table>& leases, api::time_point now) {
-  constexpr std::string_view silent = "the store does not answer";
+  constexpr std::string_view silent = "the store does not respond";
   auto elected = [&](const std::string& name) {
     if (!leases) return health_of(name, silent);
     const auto lease = leases->find({"kube-system", "kube-" + name});

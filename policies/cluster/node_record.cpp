@@ -34,7 +34,7 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   auto* o = value.if_object();
   if (!o) return bad("not an object");
   auto version = api::int_at(*o, {"version"}, -1);
-  if (version != format_version) return bad(fmt::format("format {} is not known to this program", version));
+  if (version != format_version) return bad(fmt::format("format {} is not supported by this version", version));
   node_record r;
   auto id = api::int_at(*o, {"id"});
   if (id <= 0) return bad("no id");
@@ -68,7 +68,7 @@ tl::expected<json::value, std::string> parse(std::string_view text) {
   json::parse_options options;
   options.max_depth = 4;
   auto value = json::parse(text, error, {}, options);
-  if (error) return tl::make_unexpected("node record: no JSON: " + error.message());
+  if (error) return tl::make_unexpected("node record: invalid JSON: " + error.message());
   return value;
 }
 

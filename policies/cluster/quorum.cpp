@@ -14,7 +14,7 @@ std::string listed(const std::vector<seen_voter>& all, const char* last) {
 
 std::string advise(const quorum& q, const std::string& own) {
   const bool one = q.away.size() == 1;
-  auto there = fmt::format("{} of {} voters can be reached, {} must be", q.present, q.voters, q.needed);
+  auto there = fmt::format("{} of {} voters are reachable, and quorum requires {}", q.present, q.voters, q.needed);
   if (q.lost())
     return fmt::format("{}: nothing can be written until {} is back. Start troupe there. Only if {} permanently lost: "
                        "run 'troupe down' on {} and then 'troupe store recover', which makes it the only voter",

@@ -90,7 +90,7 @@ tl::expected<shard_map, std::string> with_move(shard_map map, const std::string&
   auto from = shard_of(map, type);
   if (from == to) return map;
   if (auto why = worth_of(type); target->in_memory && how == loss::refused && !why.empty())
-    return bad(why + "; '--allow-loss' accepts that");
+    return bad(why + "; use --allow-loss to accept this risk");
   map.moves.push_back({type, from, to, move_phase::begun, 0});
   ++map.changes;
   return map;

@@ -38,7 +38,7 @@ public:
   std::string text(std::string_view name) {
     auto* v = member(name);
     if (!v) return {};
-    if (!v->is_string() || v->get_string().empty()) fail(fmt::format("has no text {}", name));
+    if (!v->is_string() || v->get_string().empty()) fail(fmt::format("has no string {}", name));
     return v->is_string() ? std::string(v->get_string()) : std::string();
   }
   const json::value* member(std::string_view name) {
@@ -56,7 +56,7 @@ public:
   }
   /// To be called when everything has been read.
   std::string error() {
-    if (object_ && object_->size() != seen_) fail("has members that this program does not know");
+    if (object_ && object_->size() != seen_) fail("has fields that this version does not support");
     return error_;
   }
 
@@ -92,7 +92,7 @@ std::string read_group(const json::value& from, volatile_group& to) {
   auto* numbers = lives ? lives->if_object() : nullptr;
   auto* configurations = voters ? voters->if_array() : nullptr;
   std::vector<std::uint64_t> ids;
-  if (!numbers || !configurations || !waiting || !read_ids(*waiting, ids)) in.fail("does not say who is in it");
+  if (!numbers || !configurations || !waiting || !read_ids(*waiting, ids)) in.fail("does not list its members");
   if (auto error = in.error(); !error.empty()) return error;
   to.waiting = {ids.begin(), ids.end()};
   for (auto& [name, life] : *numbers) {
@@ -101,7 +101,7 @@ std::string read_group(const json::value& from, volatile_group& to) {
     auto* n = life.if_int64();
     if (std::from_chars(name.data(), end, node) != std::from_chars_result{end, {}} || node == 0 || node > node_max ||
         !n || *n <= 0 || *n > life_max)
-      return "shard map: a life in a volatile group has no number";
+      return "shard map: a member of a volatile group has an invalid incarnation number";
     to.lives[node] = static_cast<std::uint64_t>(*n);
   }
   for (auto& c : *configurations)
@@ -144,7 +144,7 @@ std::string read_types(const json::value& from, shard_map& to) {
   for (auto& [type, v] : *all) {
     strict in(v, "a type");
     placement p{in.id("shard"), in.number("since", 1), in.number("until", 1), in.number("moves", 1)};
-    if (type.empty() || !to.find(p.shard)) in.fail("is in a shard that is not there");
+    if (type.empty() || !to.find(p.shard)) in.fail("is in a shard that does not exist");
     if (auto error = in.error(); !error.empty()) return error;
     to.types.emplace(std::string(type), p);
   }
@@ -159,12 +159,13 @@ std::string read_moves(const json::value& from, shard_map& to) {
     shard_move m{in.text("type"), in.id("from"), in.id("to"), move_phase::begun, in.number("fence", 0)};
     auto phase = in.text("phase");
     auto known = std::find(phase_names.begin(), phase_names.end(), phase);
-    if (known == phase_names.end()) in.fail("is in a phase that this program does not know");
+    if (known == phase_names.end()) in.fail("is in a phase that this version does not support");
     else m.phase = static_cast<move_phase>(known - phase_names.begin());
-    if (!to.find(m.from) || !to.find(m.to) || m.from == m.to) in.fail("is between shards that are not there");
-    if (to.move_of(m.type)) in.fail("of this type is there already");
-    if (shard_of(to, m.type) != (m.phase == move_phase::placed ? m.to : m.from)) in.fail("contradicts the place");
-    if ((m.fence > 0) != (m.phase != move_phase::begun)) in.fail("has a fence too many or too few");
+    if (!to.find(m.from) || !to.find(m.to) || m.from == m.to) in.fail("is between shards that do not exist");
+    if (to.move_of(m.type)) in.fail("of this type already exists");
+    if (shard_of(to, m.type) != (m.phase == move_phase::placed ? m.to : m.from))
+      in.fail("contradicts the type's current shard");
+    if ((m.fence > 0) != (m.phase != move_phase::begun)) in.fail("has a fence that does not match its phase");
     if (auto error = in.error(); !error.empty()) return error;
     to.moves.push_back(std::move(m));
   }
@@ -224,12 +225,12 @@ tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
   json::parse_options options;
   options.max_depth = 8;
   auto value = json::parse(text, error, {}, options);
-  if (error) return tl::make_unexpected("shard map: no JSON: " + error.message());
+  if (error) return tl::make_unexpected("shard map: invalid JSON: " + error.message());
   if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
   strict in(value, "it");
   auto format = in.number("format", 0);
   if (format < durable_format || format > encrypted_format)
-    return tl::make_unexpected(fmt::format("shard map: format {} is not known to this program", format));
+    return tl::make_unexpected(fmt::format("shard map: format {} is not supported by this version", format));
   shard_map map;
   map.changes = in.number("changes", 0);
   auto *shards = in.member("shards"), *types = in.member("types"), *moves = in.member("moves");

@@ -25,7 +25,7 @@ plan without_account(const api::object& secret, api::time_point now) {
   auto s = remove(secrets_type, secret);
   s.resource_version = string_at(secret.metadata(), {"resourceVersion"});
   out.then(std::move(s));
-  out.reason = "the service account is gone";
+  out.reason = "the service account was deleted";
   return out;
 }
 
@@ -62,7 +62,7 @@ plan plan_account_token(const account_token_view& view, const api::object_key& k
   if (token_data(*secret, "namespace").empty()) data["namespace"] = defaulting::encode_base64(secret->ns());
   api::set_at(body, {"metadata", "annotations", account_uid_annotation}, json::value(account->uid()));
   out.then(update(secrets_type, std::move(body)));
-  out.reason = "fills in a token";
+  out.reason = "populates the token";
   return out;
 }
 

@@ -33,7 +33,7 @@ void grow(plan& out, const storage_view& view, const api::object_ptr& claim, con
   auto body = editable(*volume);
   api::set_at(body, {"spec", "capacity", "storage"}, json::value(wanted.text()));
   out.then(update(volumes::volumes_type, std::move(body)));
-  out.reason = "grows it to " + wanted.text();
+  out.reason = "expands it to " + wanted.text();
 }
 
 void settle_growth(json::object& status, const api::object& volume) {

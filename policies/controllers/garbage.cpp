@@ -91,7 +91,7 @@ void finish_foreground(const garbage_view& view, const node& n, plan& out) {
   auto dependents = view.graph.dependents(n.object->uid());
   if (std::ranges::any_of(dependents, [&](auto* d) { return blocks(*d, n.object->uid()); })) return;
   out.then(without_finalizer(n, foreground_finalizer));
-  out.reason = "no dependent blocks the owner any more";
+  out.reason = "no dependent blocks the owner's deletion";
 }
 
 void release_dependents(const garbage_view& view, const node& n, plan& out) {
@@ -100,7 +100,7 @@ void release_dependents(const garbage_view& view, const node& n, plan& out) {
     releases.push_back(without_owners(*d, {std::string(n.object->uid())}));
   out.then(std::move(releases));
   out.then(without_finalizer(n, orphan_finalizer));
-  out.reason = "releases the dependents of an owner";
+  out.reason = "orphans the dependents of an owner";
 }
 
 /// The owners of an object by what became of them.
@@ -137,14 +137,14 @@ void collect(const garbage_view& view, const node& n, const owners& o, plan& out
     if (std::ranges::any_of(dependents, [](auto* d) { return waits_for_dependents(*d->object); }))
       out.then(without_blocking(n));
     out.then(removal(n, propagation::foreground));
-    out.reason = "its owner waits for it";
+    out.reason = "its owner is waiting for its deletion";
     return;
   }
   auto policy = api::has_finalizer(n.object->metadata(), orphan_finalizer)       ? propagation::orphan
                 : api::has_finalizer(n.object->metadata(), foreground_finalizer) ? propagation::foreground
                                                                  : propagation::background;
   out.then(removal(n, policy));
-  out.reason = "no owner is left";
+  out.reason = "all of its owners were deleted";
 }
 
 } // namespace

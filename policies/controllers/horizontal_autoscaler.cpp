@@ -127,8 +127,8 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   if (auto* metrics = api::array_at(autoscaler->spec(), {"metrics"}))
     for (auto& metric : *metrics) {
       auto type = api::string_at(metric, {"type"});
-      const auto answer =
-          count < target.answers.size() ? target.answers[count] : tl::unexpected<std::string>("nobody was asked");
+      const auto answer = count < target.answers.size() ? target.answers[count]
+                                                        : tl::unexpected<std::string>("the metric was not requested");
       ++count;
       auto judged = needs_adapter(metric)
                         ? judge_answer(metric, answer, autoscaler->ns(), target,

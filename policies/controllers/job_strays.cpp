@@ -40,7 +40,7 @@ plan plan_stray_pod(const job_view& view, const api::object_key& key, api::time_
   auto body = editable(*pod);
   end_tracking(body);
   out.then(update(pods_type, std::move(body)));
-  out.reason = "lets a pod without a job go";
+  out.reason = "releases a pod that has no Job";
   return out;
 }
 

@@ -160,7 +160,7 @@ plan plan_namespace_deletion(const namespace_deletion_view& view, const api::obj
   describe(status, left, view.remote, now);
   out.then(write_status(*ns, std::move(status)));
   out.look_again_after(swept ? ask_again : look_again);
-  out.reason = empty ? "looks once more for content" : "removes what is left";
+  out.reason = empty ? "checks again for content" : "deletes the remaining content";
   return out;
 }
 

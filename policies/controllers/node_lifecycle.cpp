@@ -169,7 +169,7 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
     out.then(update(nodes_type, std::move(body), "status"));
     if (before == "True")
       out.events.push_back({node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)});
-    out.reason = "the node is silent";
+    out.reason = "the node is unresponsive";
   } else {
     // A node's taints are written in a turn of their own: the status has a newer version now.
     auto taints = taints_of(*node, wanted_taints(*node, status), now);

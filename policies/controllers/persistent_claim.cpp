@@ -99,7 +99,7 @@ void find_volume(plan& out, const storage_view& view, const api::object_ptr& cla
       auto body = editable(*claim);
       api::set_at(body, {"spec", "storageClassName"}, json::value(chosen->name()));
       out.then(update(claims_type, std::move(body)));
-      out.reason = "it gets the default class";
+      out.reason = "assigns the default StorageClass";
       return;
     }
   auto say = [&](std::string reason, std::string text) {

@@ -101,7 +101,7 @@ void release(plan& out, const storage_view& view, const api::object_ptr& volume,
   if (phase == "Released" || phase == "Failed") return reclaim(out, view, volume);
   if (proof) out.then(std::move(*proof));
   out.then(phase_step(*volume, "Released"));
-  out.reason = "its claim is gone";
+  out.reason = "its claim was deleted";
 }
 
 /// The claim of a volume; null if there is none of that uid.
@@ -116,7 +116,7 @@ api::object_ptr claim_behind(const storage_view& view, const json::object& refer
 void make_directory(plan& out, const storage_view& view, const api::object_ptr& volume, const api::object_ptr& claim) {
   if (claim && !is_node_ready(view.nodes.find({"", std::string(volumes::node_of(*volume))}))) {
     out.then(remove(volumes_type, *volume));
-    out.reason = "its node was lost before the volume was made";
+    out.reason = "its node was lost before the volume was created";
     return;
   }
   auto s = on_node(action::make_volume, *volume);
@@ -141,7 +141,7 @@ void unbind(plan& out, const api::object& volume) {
     api::erase_at(body, {"spec", "claimRef", "uid"});
   }
   out.then(update(volumes_type, std::move(body)));
-  out.reason = "its claim has another volume";
+  out.reason = "its claim is bound to another volume";
 }
 
 } // namespace

@@ -95,7 +95,7 @@ void provision(plan& out, const storage_view& view, const api::object_ptr& claim
   auto node = view.nodes.find({"", chosen});
   if (!is_node_ready(node)) return forget_node(out, *claim);
   out.then(create(volumes::volumes_type, directory_volume(*claim, *type, *node, free_name(*claim, view.volumes))));
-  out.reason = fmt::format("makes a volume on {}", chosen);
+  out.reason = fmt::format("provisions a volume on {}", chosen);
 }
 
 } // namespace troupe::policies::controllers

@@ -88,7 +88,7 @@ private:
       steps.push_back(std::move(s));
     }
     out_.then(std::move(steps));
-    out_.reason = fmt::format("deletes {} pods, {} wanted", count, wanted_);
+    out_.reason = fmt::format("deletes {} pods, {} desired", count, wanted_);
     fails_with("FailedDelete");
   }
 

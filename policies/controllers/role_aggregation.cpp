@@ -63,7 +63,7 @@ plan plan_role_aggregation(const api::object_table& cluster_roles, const api::ob
   auto body = editable(*role);
   body["rules"] = std::move(rules);
   out.then(update(cluster_roles_type, std::move(body)));
-  out.reason = "the roles that it gathers have changed";
+  out.reason = "the aggregated roles have changed";
   return out;
 }
 

@@ -61,7 +61,7 @@ std::string kubelet_objection(bool serving, const certificate_wish& wish, const 
 
 /// Why the signer does not give that, in the words of Kubernetes; empty if it does.
 std::string objection(std::string_view signer, const certificate_wish& wish, const usage_set& usages) {
-  if (is_of_cluster(wish)) return "names of the cluster's own nodes are only given to who joins it";
+  if (is_of_cluster(wish)) return "certificates for the cluster's own node names are issued only when a node joins";
   if (signer == apiserver_client) return client_objection(usages);
   return signer == any_use ? std::string() : kubelet_objection(signer == kubelet_serving, wish, usages);
 }
@@ -163,7 +163,7 @@ plan plan_signing_request(const api::object_table& requests, const certificate_m
     out.look_again_after(end - now);
   } else {
     out.then(remove(signing_requests_type, *request));
-    out.reason = "nobody needs the request any more";
+    out.reason = "the request is no longer needed";
     return out;
   }
   auto signer = string_at(request->spec(), {"signerName"});

@@ -154,7 +154,7 @@ claim_obstacle obstacle_of(const claim_user& user, const api::object_table& clai
     auto claim = claims.find({std::string(user.set->ns()), name});
     if (!claim || !out.reason.empty()) return;
     if (goes_when_scaled && references(user, *claim).stale_pod())
-      out = {fmt::format("pvc {} goes with the pod that had it", name), false};
+      out = {fmt::format("pvc {} is being deleted with its previous pod", name), false};
     else if (claim->deleting())
       out = {fmt::format("pvc {} is being deleted", name), true};
   });

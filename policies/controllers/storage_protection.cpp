@@ -23,7 +23,7 @@ plan protect(const api::group_resource& type, const api::object& object, std::st
   else
     names.emplace_back(finalizer);
   out.then(update(type, std::move(body)));
-  out.reason = has ? "nobody uses it any more" : "it has no protection yet";
+  out.reason = has ? "it is no longer in use" : "it has no protection finalizer yet";
   return out;
 }
 

@@ -51,13 +51,13 @@ plan plan_unused_token(const unused_token_view& view, const api::object_key& key
   }
   if (invalid) {
     out.then(remove(secrets_type, *secret));
-    out.reason = "nobody has missed the token";
+    out.reason = "the invalidated token is still unused";
     return out;
   }
   auto body = editable(*secret);
   api::set_at(body, {"metadata", "labels", invalid_since_label}, json::value(date_of(now)));
   out.then(update(secrets_type, std::move(body)));
-  out.reason = "nobody uses the token";
+  out.reason = "the token is unused";
   return out;
 }
 

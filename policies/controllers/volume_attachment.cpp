@@ -138,7 +138,7 @@ plan plan_volume_attachments(const attachment_view& view, const api::object_key&
     }
     if (!stays) {
       steps.push_back(remove(volumes::attachments_type, *each));
-      out.reason = fmt::format("nobody uses it on {}", at);
+      out.reason = fmt::format("no pod uses it on {}", at);
     } else if (api::bool_at(each->status(), {"attached"})) {
       attached.insert(at);
     }

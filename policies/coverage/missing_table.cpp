@@ -45,22 +45,22 @@ bool remote_volume(const json::value& value) {
 }
 
 constexpr missing table[] = {
-    {"Pod", "spec.volumes[]", unknown_source, "no such volume can be mounted; the pods wait in ContainerCreating",
+    {"Pod", "spec.volumes[]", unknown_source, "this volume type cannot be mounted; the pods stay in ContainerCreating",
      "mounts it",
      "any type except `configMap`, `csi`, `downwardAPI`, `emptyDir`, `ephemeral`, `hostPath`, `image`, `iscsi`, "
      "`nfs`, `persistentVolumeClaim`, `projected` and `secret`"},
     {"Pod", "spec.volumes[].projected.sources[].clusterTrustBundle", nullptr, "is ignored; no file is created",
      "writes the bundle", ""},
     {"Service", "spec.trafficDistribution", filled, "is ignored; traffic goes to all endpoints",
-     "prefers near endpoints", ""},
+     "prefers nearby endpoints", ""},
     {"Service", "metadata.annotations", has_topology_mode,
-     "service.kubernetes.io/topology-mode is ignored; traffic goes to all endpoints", "prefers near endpoints",
+     "service.kubernetes.io/topology-mode is ignored; traffic goes to all endpoints", "prefers nearby endpoints",
      "`service.kubernetes.io/topology-mode`"},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},
-    {"DeviceClass", "spec.extendedResourceName", filled, "is ignored; pods that ask for the resource wait",
-     "gives them devices of the class", ""},
+    {"DeviceClass", "spec.extendedResourceName", filled, "is ignored; pods that request the resource wait",
+     "allocates devices of the class", ""},
     {"ResourceClaim", "spec.devices.requests[].exactly.capacity", nullptr, "the claim is not allocated; its pods wait",
      "allocates a part of a device", ""},
     {"ResourceSlice", "spec.devices[].consumesCounters", filled, "the device is not allocated",
@@ -70,7 +70,7 @@ constexpr missing table[] = {
     {"ResourceSlice", "spec.devices[].bindingConditions", filled, "the device is not allocated",
      "binds the pod when they are true", ""},
     {"ResourceSlice", "spec.devices[].taints[].effect", evicts, "blocks new claims; pods that use the device stay",
-     "evicts them, too", "`NoExecute`"},
+     "also evicts those pods", "`NoExecute`"},
 };
 
 } // namespace

@@ -58,13 +58,14 @@ std::optional<fault> visible_cause(std::string_view line, std::uint32_t number) 
   const auto begin = std::min(line.find_first_not_of(blank), line.size());
   const auto rest = line.substr(begin);
   if (rest.starts_with("```") || rest.starts_with("~~~"))
-    return fault{"this is the fence of a Markdown code block", "delete this line, and the one at the block's other end",
+    return fault{"this is the fence of a Markdown code block", "delete this line and the other fence of the block",
                  in_line(number, line, begin)};
   if (const auto tab = line.substr(0, begin).find('\t'); tab != line.npos)
-    return fault{"a tab indents this line", "YAML allows only spaces for indentation", in_line(number, line, tab)};
+    return fault{"this line is indented with a tab", "YAML allows only spaces for indentation",
+                 in_line(number, line, tab)};
   for (auto& each : schema::invisible_characters)
     if (const auto at = find_at_edge(line, each.utf8); at != line.npos)
-      return fault{fmt::format("there is {}", each.name), "type a normal space, or nothing, in its place",
+      return fault{fmt::format("there is {}", each.name), "replace it with a normal space, or remove it",
                    in_line(number, line, at)};
   for (auto& [curly, straight] : curly_quotes)
     if (const auto at = find_at_edge(line, curly); at != line.npos)
@@ -94,14 +95,15 @@ constexpr saying sayings[] = {
      "indent the line like its neighbors, and close quotes and brackets"},
     {"did not find expected '-' indicator", "this is not an item of the list above",
      "begin it with \"- \", or indent it like its neighbors"},
-    {"found character that cannot start any token", "no value begins with this character", "put the value in quotes"},
+    {"found character that cannot start any token", "a value cannot begin with this character",
+     "put the value in quotes"},
     {"found unexpected end of stream", "the quotation mark is never closed", "close it", true},
     {"did not find expected ',' or '}'", "the { is not closed, or a comma is missing", "check this part", true},
     {"did not find expected ',' or ']'", "the [ is not closed, or a comma is missing", "check this part", true},
     {"did not find expected node content", "a value is missing here, or a bracket is not closed", "check this part"},
-    {"did not find expected alphabetic or numeric character", "& and * begin names of anchors",
-     "put a text that begins with them in quotes", true},
-    {"found unknown escape character", "there is no such escape", R"(write \\ for a backslash, or use single quotes)"},
+    {"did not find expected alphabetic or numeric character", "& and * start an anchor or an alias",
+     "put a string that begins with them in quotes", true},
+    {"found unknown escape character", "unknown escape sequence", R"(write \\ for a backslash, or use single quotes)"},
     {"a second document begins here", "a second document begins here",
      "the file must contain only one document: remove the rest"},
     {"control characters are not allowed", "there is a control character", "remove it"}};
@@ -132,7 +134,7 @@ fault cause_of(std::string_view text, const yaml_fault& found, const schema::dec
       return {std::string(each.what), std::string(each.advice),
               each.from_begin && found.begin.line != 0 ? found.begin : found.at};
   if (found.what.starts_with("unknown anchor"))
-    return {found.what, "a text that begins with * must be in quotes", found.at};
+    return {found.what, "a string that begins with * must be in quotes", found.at};
   return {found.what, {}, found.at};
 }
 

@@ -52,7 +52,7 @@ std::string advice_for(std::string_view word, const std::vector<std::string>& kn
       if (typing_errors(plain(word), plain(each)) <= std::min(typing_errors_max, each.size() / 3)) near.push_back(each);
   if (!near.empty()) return fmt::format("did you mean {}?", fmt::join(near, " or "));
   if (known.empty() || known.size() > listed_max) return {};
-  return fmt::format("there {} {}", known.size() == 1 ? "is" : "are", fmt::join(known, ", "));
+  return fmt::format("valid {} {}", known.size() == 1 ? "value:" : "values:", fmt::join(known, ", "));
 }
 
 } // namespace troupe::policies::documents

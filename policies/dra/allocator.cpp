@@ -38,7 +38,7 @@ public:
 
   tl::expected<allocations, std::string> run() {
     if (steps_.size() > pod_requests_max)
-      return tl::unexpected(fmt::format("the claims of a pod may have {} requests in all", pod_requests_max));
+      return tl::unexpected(fmt::format("the claims of a pod may have at most {} requests in total", pod_requests_max));
     if (!meet(0)) return tl::unexpected(stopped_.empty() ? hindrance_ : stopped_);
     allocations out;
     for (std::size_t i = 0; i < claims_.size(); ++i) {
@@ -70,7 +70,7 @@ private:
   }
 
   bool goes_on() {
-    if (++spent_ > limit_ && stopped_.empty()) stopped_ = "the search for devices was given up as too long";
+    if (++spent_ > limit_ && stopped_.empty()) stopped_ = "the search for devices took too long and was stopped";
     return stopped_.empty();
   }
 
@@ -106,10 +106,10 @@ private:
     }
     if (wanted.all ? !out.free.empty() && kept.empty() && !unsettled_ : out.free.size() >= wanted.count) return out;
     auto type = wanted.device_class->name();
-    out.lack = !kept.empty()      ? fmt::format("a device of the class {} that matches {}", type, kept)
+    out.lack = !kept.empty()      ? fmt::format("a matching device of class {} {}", type, kept)
                : unsettled_       ? std::string("a pool of devices is incomplete or invalid")
-               : out.free.empty() ? fmt::format("no device of the class {} matches", type)
-                                  : fmt::format("fewer than {} devices of the class {} match", wanted.count, type);
+               : out.free.empty() ? fmt::format("no device of class {} matches", type)
+                                  : fmt::format("fewer than {} devices of class {} match", wanted.count, type);
     return out;
   }
 
@@ -163,9 +163,9 @@ private:
       if (lack.empty() && fits && stopped_.empty() && take(index, free, 0, count)) return true;
       // Users are told of the furthest request that the search has come to.
       if (index < told_) continue;
-      hindrance_ = about(s, !fits           ? "more devices than a claim or a pod may have"
+      hindrance_ = about(s, !fits           ? "the request exceeds the device limit of a claim or pod"
                             : !lack.empty() ? std::string_view(lack)
-                                            : "too few devices are left by the constraints and the other requests");
+                                            : "too few devices remain after the constraints and the other requests");
       told_ = &way == &s.ways->back() ? index + 1 : index;
     }
     return false;

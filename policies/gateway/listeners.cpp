@@ -26,9 +26,10 @@ void read_protocol(const api::object& gateway, resolved_listener& to) {
     to.refused.raise("UnsupportedProtocol", "the protocol " + in_quotes(name) + " is not supported");
   }
   if (to.speaks != protocol::https && to.speaks != protocol::tls_terminated) return;
-  if (mode != "Terminate") to.refused.raise("UnsupportedValue", "the TLS mode " + in_quotes(mode) + " does not fit");
+  if (mode != "Terminate")
+    to.refused.raise("UnsupportedValue", "the TLS mode " + in_quotes(mode) + " is not supported with this protocol");
   if (auto* options = api::object_at(*to.spec, {"tls", "options"}); options && !options->empty())
-    to.refused.raise("UnsupportedValue", "there are no tls.options");
+    to.refused.raise("UnsupportedValue", "tls.options is not supported");
   // To serve it all the same would let in the clients that its owner wants to keep out.
   if (api::find(gateway.spec(), {"tls", "frontend"}))
     to.refused.raise("UnsupportedValue", "the validation of client certificates is not supported");
@@ -41,7 +42,7 @@ void narrow_kinds(resolved_listener& to) {
   for (auto& each : wanted) {
     auto kind = api::string_at(each, {"kind"});
     if (api::string_at(each, {"group"}, group) != group || std::ranges::count(to.kinds, kind) == 0)
-      to.unresolved.raise("InvalidRouteKinds", "it cannot have routes of the kind " + in_quotes(kind));
+      to.unresolved.raise("InvalidRouteKinds", "it does not support routes of kind " + in_quotes(kind));
     else if (std::ranges::count(kept, kind) == 0)
       kept.push_back(kind);
   }
@@ -77,7 +78,7 @@ void resolver::read_certificates(const cluster_view& view, const api::object& ga
                               std::string(api::string_at(ref, {"name"}))};
     const auto name = "the Secret " + in_quotes(key.text());
     if (!api::string_at(ref, {"group"}).empty() || api::string_at(ref, {"kind"}, "Secret") != "Secret") {
-      to.unresolved.raise("InvalidCertificateRef", "the certificate " + in_quotes(key.name) + " is no Secret");
+      to.unresolved.raise("InvalidCertificateRef", "the certificate " + in_quotes(key.name) + " is not a Secret");
       continue;
     }
     if (!is_granted(view, "Gateway", gateway.ns(), "Secret", key)) {
@@ -107,19 +108,20 @@ resolved_gateway resolver::read_gateway(const cluster_view& view, const api::obj
     listener.hostname = api::string_at(spec, {"hostname"});
     listener.port = api::int_at(spec, {"port"});
     read_protocol(*object, listener);
-    if (listener.port < 1 || listener.port > 65535) listener.refused.raise("PortUnavailable", "there is no such port");
+    if (listener.port < 1 || listener.port > 65535)
+      listener.refused.raise("PortUnavailable", "the port must be between 1 and 65535");
     if (!listener.hostname.empty() && !http_routes::is_host(listener.hostname))
-      listener.refused.raise("UnsupportedValue", in_quotes(listener.hostname) + " is not the name of a host");
+      listener.refused.raise("UnsupportedValue", in_quotes(listener.hostname) + " is not a valid hostname");
     if (listener.speaks == protocol::https || listener.speaks == protocol::tls_terminated)
       read_certificates(view, *object, listener);
     narrow_kinds(listener);
   }
   find_conflicts(out.listeners);
   if (api::find(object->spec(), {"infrastructure", "parametersRef"}))
-    out.refused.raise("InvalidParameters", "there are no parameters");
+    out.refused.raise("InvalidParameters", "parametersRef is not supported");
   for (auto& address : list_at(object->spec(), {"addresses"}))
     if (auto type = api::string_at(address, {"type"}, "IPAddress"); type != "IPAddress")
-      out.refused.raise("UnsupportedAddress", "addresses of the type " + in_quotes(type) + " are not supported");
+      out.refused.raise("UnsupportedAddress", "addresses of type " + in_quotes(type) + " are not supported");
   if (std::ranges::all_of(out.listeners, [](auto& each) { return bool(each.refused); }))
     out.refused.raise("ListenersNotValid", "no listener is accepted");
   const auto key = service_key(*object);

@@ -96,7 +96,7 @@ void write_status(const api::group_resource& type, const api::object& object, js
 json::object class_status(const api::object& own, api::time_point now) {
   condition_writer conditions(own, list_at(own.status(), {"conditions"}), now);
   objection refused;
-  if (api::find(own.spec(), {"parametersRef"})) refused.raise("InvalidParameters", "there are no parameters");
+  if (api::find(own.spec(), {"parametersRef"})) refused.raise("InvalidParameters", "parametersRef is not supported");
   conditions.set("Accepted", refused);
   json::array features;
   for (auto name : supported_features)
@@ -110,7 +110,7 @@ objection why_not_served(const resolved_gateway& gateway, const resolved_listene
   if (listener.lacks_certificate) return {"Invalid", listener.unresolved.message};
   if (proxy_port(gateway, listener) == 0) return {"Pending", "the Gateway's Service does not have its port yet"};
   if (balancer_lacks(gateway, listener.port))
-    return {"Pending", "the load balancer has not taken its port; the events of the Gateway's Service say why"};
+    return {"Pending", "the load balancer does not serve this port; see the events of the Gateway's Service"};
   return {};
 }
 
@@ -127,7 +127,7 @@ json::object listener_status(const resolution& resolved, const resolved_gateway&
   conditions.set("Conflicted", bool(conflict), conflict ? conflict.reason : "NoConflicts", conflict.message);
   if (listener.overlaps)
     conditions.set("OverlappingTLSConfig", true, "OverlappingHostnames",
-                   "another listener of this port is for some of the same hosts");
+                   "another listener on this port has overlapping hostnames");
   json::array kinds;
   for (auto kind : listener.kinds)
     kinds.push_back(json::object{{"group", group}, {"kind", kind}});
@@ -148,7 +148,7 @@ objection why_not_served(const resolved_gateway& gateway, const json::array& add
     auto is_it = [&](auto& each) { return api::string_at(each, {"value"}) == text; };
     if (!text.empty() && std::ranges::none_of(addresses, is_it))
       return {"AddressNotUsable", service + " does not have the address " + in_quotes(text) +
-                                      "; it asks for the first one, and its events say why it waits"};
+                                      "; it requests only the first address; see its events"};
   }
   if (std::ranges::all_of(gateway.listeners, [&](auto& each) { return bool(why_not_served(gateway, each)); }))
     return {"Invalid", "no listener can be served"};
@@ -161,17 +161,19 @@ json::object gateway_status(const resolution& resolved, const resolved_gateway& 
   auto invalid = std::ranges::find_if(gateway.listeners, [](auto& each) { return bool(each.refused); });
   const bool wants_sets = api::string_at(object.spec(), {"allowedListeners", "namespaces", "from"}, "None") != "None";
   if (!gateway.refused && invalid != gateway.listeners.end())
-    conditions.set("Accepted", true, "ListenersNotValid", "the listener " + in_quotes(invalid->name) + " is refused");
+    conditions.set("Accepted", true, "ListenersNotValid",
+                   "the listener " + in_quotes(invalid->name) + " is not accepted");
   else
     conditions.set("Accepted", gateway.refused, wants_sets ? "ListenerSets are not supported and are ignored" : "");
   auto addresses = addresses_of(gateway, now);
   const auto service = "the Service " + in_quotes(service_key(object).name);
   const bool inside = !addresses.empty() &&
                       api::string_at(addresses[0], {"value"}) == api::string_at(gateway.service->spec(), {"clusterIP"});
-  conditions.set("Programmed", why_not_served(gateway, addresses, service),
-                 inside ? "only nodes and pods reach its address; others use the node ports of " + service +
-                              ", whose events say why it has no address of a load balancer"
-                        : std::string());
+  conditions.set(
+      "Programmed", why_not_served(gateway, addresses, service),
+      inside ? "its address is reachable only from nodes and pods; external clients can use the node ports of " +
+                   service + ", whose events explain why it has no load balancer address"
+             : std::string());
   json::array listeners;
   std::set<std::string_view> names; // An entry is known by its name, and two with one would never come to rest.
   for (auto& each : gateway.listeners)

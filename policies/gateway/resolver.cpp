@@ -61,7 +61,7 @@ objection attach(const cluster_view& view, const resolved_route& route, std::siz
     host_count += hosts.size();
     attached.emplace_back(&listener, std::move(hosts));
   }
-  if (!meant) return {"NoMatchingParent", "the Gateway has no listener of this name and port"};
+  if (!meant) return {"NoMatchingParent", "the Gateway has no listener with this name and port"};
   if (!allowed) return {"NotAllowedByListeners", "no listener accepts routes of this kind from this namespace"};
   if (attached.empty()) return {"NoMatchingListenerHostname", "no listener matches any of the route's hostnames"};
   if (host_count > hosts_left)
@@ -142,21 +142,21 @@ objection resolver::judge_backend(const cluster_view& view, const resolved_route
                             std::string(api::string_at(ref, {"name"}))};
   const auto name = "the Service " + in_quotes(key.text());
   if (!api::string_at(ref, {"group"}).empty() || api::string_at(ref, {"kind"}, "Service") != "Service")
-    return {"InvalidKind", "the backend " + in_quotes(key.name) + " is no Service"};
+    return {"InvalidKind", "the backend " + in_quotes(key.name) + " is not a Service"};
   if (!is_granted(view, route.kind.kind, route.object->ns(), "Service", key))
     return {"RefNotPermitted", "no ReferenceGrant allows the use of " + name};
   services_.insert(key);
   auto service = view(services_type).find(key);
   if (!service) return {"BackendNotFound", name + " does not exist"};
   if (api::string_at(service->spec(), {"type"}) == "ExternalName")
-    return {"InvalidKind", name + " is of the type ExternalName, which has no endpoints"};
+    return {"InvalidKind", name + " is of type ExternalName, which has no endpoints"};
   const auto number = api::int_at(ref, {"port"});
   for (auto& port : list_at(service->spec(), {"ports"})) {
     if (api::int_at(port, {"port"}) != number || api::string_at(port, {"protocol"}, "TCP") != "TCP") continue;
     auto speaks = api::string_at(port, {"appProtocol"});
     const bool http = route.kind.kind == "HTTPRoute" || route.kind.kind == "GRPCRoute";
     if ((http && speaks == "kubernetes.io/wss") || needs_tls(view, key, api::string_at(port, {"name"})))
-      return {"UnsupportedProtocol", name + " asks for TLS, which is not supported toward backends"};
+      return {"UnsupportedProtocol", name + " requires TLS, which is not supported for backends"};
     return {};
   }
   return {"BackendNotFound", name + " has no TCP port " + std::to_string(number)};
@@ -194,7 +194,8 @@ resolution resolver::resolve(const cluster_view& view) {
     for (auto& own : out.classes) {
       if (api::string_at(each->spec(), {"gatewayClassName"}) != own->name()) continue;
       auto& gateway = out.gateways[each->key()] = read_gateway(view, each);
-      if (api::find(own->spec(), {"parametersRef"})) gateway.refused = {"InvalidParameters", "its class is refused"};
+      if (api::find(own->spec(), {"parametersRef"}))
+        gateway.refused = {"InvalidParameters", "its GatewayClass is not accepted"};
     }
   secrets_before_.clear();
   out.abandoned = abandoned_services(view, out);

@@ -84,7 +84,7 @@ void rule_reader::read_pairs(const json::array& pairs, bool headers, std::map<st
   for (auto& each : pairs) {
     auto name = api::string_at(each, {"name"}), value = api::string_at(each, {"value"});
     if (auto type = api::string_at(each, {"type"}, "Exact"); type != "Exact")
-      unsupported("a match of the type " + in_quotes(type));
+      unsupported("a match of type " + in_quotes(type));
     check_header(name, value);
     to.try_emplace(headers ? in_lower_case(name) : std::string(name), value);
   }
@@ -95,7 +95,7 @@ void rule_reader::add_match(bool grpc, const json::value& match) {
   const auto before = complaints_;
   request_match m;
   auto type = api::string_at(match, {grpc ? "method" : "path", "type"}, grpc ? "Exact" : "PathPrefix");
-  if (type != "Exact" && (grpc || type != "PathPrefix")) unsupported("a match of the type " + in_quotes(type));
+  if (type != "Exact" && (grpc || type != "PathPrefix")) unsupported("a match of type " + in_quotes(type));
   if (grpc) {
     auto service = api::string_at(match, {"method", "service"}), method = api::string_at(match, {"method", "method"});
     m.of_path = method.empty() ? part::first_segments : service.empty() ? part::last_segment : part::whole;
@@ -119,7 +119,7 @@ void rule_reader::change_headers(const json::object& filter, bool of_response, t
     check_header(name, what == verb::remove ? "none" : value);
     // With these, one route could make the messages of others on the same connection mean something else.
     for (std::string_view framing : {"content-length", "transfer-encoding", "connection", "upgrade"})
-      if (in_lower_case(name) == framing) unsupported("a change of the header " + in_quotes(name));
+      if (in_lower_case(name) == framing) unsupported("modifying the header " + in_quotes(name));
     to.headers.push_back({what, of_response, std::string(name), std::string(value)});
   };
   for (auto what : {verb::set, verb::add})
@@ -134,10 +134,10 @@ void rule_reader::change_path(const json::object& filter, treatment& to) {
   if (!path) return;
   auto type = api::string_at(*path, {"type"});
   const bool prefix = type == "ReplacePrefixMatch";
-  if (!prefix && type != "ReplaceFullPath") return unsupported("a path of the type " + in_quotes(type));
-  if (to.path) return unsupported("a second change of the path");
+  if (!prefix && type != "ReplaceFullPath") return unsupported("a path modifier of type " + in_quotes(type));
+  if (to.path) return unsupported("more than one path modifier");
   if (prefix && (out.matches.size() != 1 || out.matches[0].of_path != request_match::part::first_segments))
-    return unsupported("ReplacePrefixMatch with other than one match of the type PathPrefix");
+    return unsupported("ReplacePrefixMatch without exactly one PathPrefix match");
   auto text = api::string_at(*path, {prefix ? "replacePrefixMatch" : "replaceFullPath"});
   to.path = http_routes::path_change{checked_path(text.empty() ? "/" : text, prefix), std::nullopt};
   if (prefix) to.path->prefix_bytes = out.matches[0].path.size();

@@ -55,7 +55,7 @@ std::string translator::backend_name(const api::object& ingress, const api::json
                            "remove it to serve all clients",
                            annotation));
     else
-      complain(ingress, "UnsupportedBackend", "a backend is a resource; only Services get requests");
+      complain(ingress, "UnsupportedBackend", "resource backends are not supported; use a Service");
     out.table.backends[""];
     return {};
   }
@@ -73,7 +73,7 @@ std::string translator::backend_name(const api::object& ingress, const api::json
   }
   if (api::string_at(service->spec(), {"type"}) == "ExternalName") {
     complain(ingress, "UnsupportedBackend",
-             fmt::format("service \"{}\" is of the type ExternalName, which has no endpoints", key.name));
+             fmt::format("service \"{}\" is of type ExternalName, which has no endpoints", key.name));
     return name;
   }
   if (auto* port = lookup_.tcp_port(key, port_text)) {
@@ -87,7 +87,7 @@ std::string translator::backend_name(const api::object& ingress, const api::json
 
 bool translator::valid_host(const api::object& ingress, std::string_view host) {
   if (host.empty() || http_routes::is_host(host)) return true;
-  complain(ingress, "InvalidHost", fmt::format("\"{}\" is not the name of a host", host.substr(0, 253)));
+  complain(ingress, "InvalidHost", fmt::format("\"{}\" is not a valid hostname", host.substr(0, 253)));
   return false;
 }
 
@@ -99,7 +99,7 @@ void translator::add_route(const api::object& ingress, const http_routes::match&
   } else if (owner->second != ingress.key()) {
     // The other one may be in a namespace that the reader of the event must not see.
     auto other = owner->second.ns == ingress.ns() ? fmt::format("the older ingress \"{}\"", owner->second.name)
-                                                  : std::string("an older ingress of another namespace");
+                                                  : std::string("an older ingress in another namespace");
     bool fallback = what.how == path_match::text && what.path.empty();
     complain(ingress, "RouteConflict",
              fmt::format("{} of {} is served by {}",
@@ -152,7 +152,7 @@ void translator::add_certificates(const api::object& ingress) {
     if (hosts.empty() && !for_rules.empty()) {
       if (secret_name != for_rules)
         complain(ingress, "CertificateConflict",
-                 fmt::format("secret \"{}\" is not used, because it names no hosts and secret \"{}\" comes first",
+                 fmt::format("secret \"{}\" is not used, because it lists no hosts and secret \"{}\" comes first",
                              secret_name, for_rules));
       continue;
     }

@@ -213,7 +213,7 @@ tl::expected<evidence, read_error> gather(const target& of, const std::string& n
   auto* found = notes.find({of.type, within, of.name, {}, {}});
   if (!found) return evidence{};
   if (!*found) return tl::make_unexpected(found->error());
-  if ((*found)->empty()) return tl::make_unexpected(read_error{0, "the answer has no object"});
+  if ((*found)->empty()) return tl::make_unexpected(read_error{0, "the response contains no object"});
   return reader{notes}.read((*found)->front(), within, 1);
 }
 

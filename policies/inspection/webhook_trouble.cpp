@@ -43,7 +43,8 @@ reason webhook_reason(const api::json::object& object, const webhook_evidence& w
                                               : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
                                                             name_of(webhook.service),
                                                             api::string_at(webhook.service, {"metadata", "namespace"}));
-  return {webhook.configuration, "WebhookFails", fmt::format("the webhook {} does not answer{}", webhook.name, behind)};
+  return {webhook.configuration, "WebhookFails",
+          fmt::format("the webhook {} does not respond{}", webhook.name, behind)};
 }
 
 } // namespace troupe::policies::inspection

@@ -99,7 +99,7 @@ void deletion(witness& w) {
     for (auto* type : {"NamespaceDeletionDiscoveryFailure", "NamespaceDeletionContentFailure",
                        "NamespaceContentRemaining", "NamespaceFinalizersRemaining"})
       w.say_condition(type, "True");
-    for (auto& child : w.e.children) w.say("ContentRemaining", fmt::format("{} is still there", name_of(child)));
+    for (auto& child : w.e.children) w.say("ContentRemaining", fmt::format("{} still exists", name_of(child)));
   }
   auto node = api::string_at(o, {"spec", "nodeName"});
   if (is(o, "Pod") && !node.empty()) {
@@ -192,7 +192,7 @@ void service(witness& w) {
     for (auto& l : *selector)
       labels += fmt::format("{}{}={}", labels.empty() ? "" : ",", std::string_view(l.key()),
                             api::string_at(*selector, {l.key()}));
-    w.say("NoEndpoints", fmt::format("no pod of its namespace has the labels {}", labels));
+    w.say("NoEndpoints", fmt::format("no pod in its namespace has the labels {}", labels));
   } else if (!api::bool_at(o, {"spec", "publishNotReadyAddresses"}) &&
              std::none_of(w.e.children.begin(), w.e.children.end(), [](auto& p) { return has(p, "Ready", "True"); })) {
     w.say("NoEndpoints", fmt::format("none of the {} pods that it selects is ready", w.e.children.size()));
@@ -222,7 +222,7 @@ void job(witness& w) {
 void workload(witness& w) {
   auto& o = w.e.object;
   if (w.e.controlled == false)
-    w.say("NoController", fmt::format("no controller for objects of the kind {} runs in this cluster",
+    w.say("NoController", fmt::format("no controller for the kind {} is running in this cluster",
                                       api::string_at(o, {"kind"})));
   if (is(o, "Job")) return job(w);
   if (api::bool_at(o, {"spec", "paused"})) w.say("Paused", "its rollout is paused");
@@ -266,8 +266,9 @@ void resource_claim(witness& w) {
     auto& others = dra::list_at(request, {"firstAvailable"});
     auto type = others.empty() ? api::string_at(request, {"exactly", "deviceClassName"})
                                : api::string_at(others.front(), {"deviceClassName"});
-    w.say("NotAllocated", fmt::format("its request {} gets devices of the class {} when a pod that uses it fits a node",
-                                      api::string_at(request, {"name"}), type));
+    w.say("NotAllocated",
+          fmt::format("its request {} is allocated devices of class {} when a pod that uses it is scheduled",
+                      api::string_at(request, {"name"}), type));
   }
 }
 

@@ -98,10 +98,10 @@ std::string network_conflict(const cluster_settings& expected, const cluster_set
 
 api::result<void> check_token(const token_record* token, std::int64_t now) {
   if (!token)
-    return refused(api::unauthorized(fmt::format("the token is not known or its secret is wrong: {}", new_token)));
+    return refused(api::unauthorized(fmt::format("the token is unknown or its secret is wrong: {}", new_token)));
   if (expired(*token, now))
     return refused(api::unauthorized(
-        fmt::format("the token {} has expired at {}: {}", token->id,
+        fmt::format("the token {} expired at {}: {}", token->id,
                     api::format_time(api::time_point(std::chrono::seconds(token->expires))), new_token)));
   return {};
 }
@@ -176,7 +176,7 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
       known->worker == r.worker)
     return *known;
   if (token->uses_left == 0)
-    return refused(api::unauthorized(fmt::format("the token {} is used up: {}", token->id, new_token)));
+    return refused(api::unauthorized(fmt::format("the token {} has no uses left: {}", token->id, new_token)));
   if (auto ok = check_name(r, c); !ok) return api::failure(ok.error());
   if (r.link_port == 0 || (r.control_plane && r.api_port == 0))
     return refused(api::bad_request("the node did not report its link port"));

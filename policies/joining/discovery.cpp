@@ -64,19 +64,19 @@ std::string nobody_answers(const search_report& seen, std::chrono::seconds searc
            "up the network, or use --join with a join string from 'troupe token create'";
   std::vector<std::string> hints;
   if (seen.forged > 0)
-    hints.push_back(fmt::format("{} came that {} made with another secret", counted(seen.forged, "answer", "answers"),
-                                seen.forged == 1 ? "was" : "were"));
-  if (seen.other_version > 0) hints.push_back("a cluster of another version of troupe answered: install its version");
+    hints.push_back(fmt::format("received {} that {} signed with a different secret",
+                                counted(seen.forged, "response", "responses"), seen.forged == 1 ? "was" : "were"));
+  if (seen.other_version > 0)
+    hints.push_back("a cluster with a different version of troupe responded: install that version");
   if (seen.stale + seen.malformed > 0)
-    hints.push_back(fmt::format("{} for other queries or without sense came",
+    hints.push_back(fmt::format("ignored {} with stale or malformed content",
                                 counted(seen.stale + seen.malformed, "datagram", "datagrams")));
   auto more = hints.empty() ? std::string() : fmt::format("; {}", fmt::join(hints, "; "));
-  return fmt::format(
-    "no cluster on this network answered in {} s{}; check that a control-plane node runs on the same LAN, that it was "
-    "started with the same discovery secret as this host, that UDP port {} to it and its answers from there pass "
-    "the firewalls, and that switches let multicast to 239.255.84.82 through (IGMP snooping needs a querier); or "
-    "join with --join and a string of 'troupe token create'",
-    searched.count(), more, port);
+  return fmt::format("no cluster on this network responded in {} s{}; check that a control-plane node is running on "
+                     "the same LAN with the same discovery secret, that firewalls allow UDP port {} in both "
+                     "directions, and that switches forward multicast to 239.255.84.82 (IGMP snooping needs a "
+                     "querier); or use --join with a join string from 'troupe token create'",
+                     searched.count(), more, port);
 }
 
 } // namespace troupe::policies::joining

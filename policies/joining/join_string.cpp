@@ -50,7 +50,7 @@ std::string to_text(const address& a) {
 }
 
 tl::expected<address, std::string> parse_address(std::string_view text) {
-  auto bad = [&] { return tl::make_unexpected(fmt::format("\"{}\" is no address with a port", text)); };
+  auto bad = [&] { return tl::make_unexpected(fmt::format("\"{}\" is not in the form HOST:PORT", text)); };
   auto colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return bad();
   auto host = text.substr(0, colon), port = text.substr(colon + 1);

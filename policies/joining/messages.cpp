@@ -29,18 +29,18 @@ bool read_port(const json::object& o, std::string_view name, std::uint16_t& to) 
 /// Documents of replies carry records in the form that the store has them in.
 tl::expected<cluster::node_record, std::string> record_in(const json::object& o, std::string_view name) {
   auto* inner = api::object_at(o, {name});
-  if (!inner) return tl::make_unexpected(fmt::format("the answer has no {}", name));
+  if (!inner) return tl::make_unexpected(fmt::format("the response has no {}", name));
   return cluster::decode_node_record(json::serialize(*inner));
 }
 
 tl::expected<std::vector<cluster::node_record>, std::string> nodes_in(const json::object& o) {
   auto* inner = api::array_at(o, {"roster"});
-  if (!inner) return tl::make_unexpected(std::string("the answer has no roster"));
+  if (!inner) return tl::make_unexpected(std::string("the response has no node list"));
   return cluster::decode_nodes(json::serialize(*inner));
 }
 
 tl::expected<json::object, std::string> read_reply(std::string_view text) {
-  auto o = read(text, "the answer");
+  auto o = read(text, "the response");
   if (!o) return o;
   auto version = api::int_at(*o, {"protocol"});
   if (version != protocol_version)
@@ -71,7 +71,7 @@ std::string encode(const join_request& r) {
 }
 
 tl::expected<join_request, std::string> decode_join_request(std::string_view text) {
-  auto o = read(text, "the request to join");
+  auto o = read(text, "the join request");
   if (!o) return tl::make_unexpected(o.error());
   join_request r;
   r.protocol = api::int_at(*o, {"protocol"});
@@ -129,7 +129,7 @@ tl::expected<join_reply, std::string> decode_join_reply(std::string_view text) {
   if (!nodes) return tl::make_unexpected(nodes.error());
   r.nodes = std::move(*nodes);
   auto* c = api::object_at(*o, {"cluster"});
-  if (!c) return tl::make_unexpected(std::string("the answer has no cluster"));
+  if (!c) return tl::make_unexpected(std::string("the response has no cluster"));
   r.settings = settings_in(*c);
   r.certificate = text_of(*o, "certificate");
   r.authority = text_of(*o, "authority");
@@ -137,7 +137,7 @@ tl::expected<join_reply, std::string> decode_join_reply(std::string_view text) {
   r.service_account_key = text_of(*o, "serviceAccountKey");
   if (r.certificate.empty() || r.authority.empty() || r.settings.cluster_cidr.empty() ||
       (r.node.control_plane && (r.authority_key.empty() || r.service_account_key.empty())))
-    return tl::make_unexpected(std::string("the answer is not complete"));
+    return tl::make_unexpected(std::string("the response is incomplete"));
   return r;
 }
 
@@ -152,7 +152,7 @@ std::string encode(const renew_request& r) {
 }
 
 tl::expected<renew_request, std::string> decode_renew_request(std::string_view text) {
-  auto o = read(text, "the request to renew");
+  auto o = read(text, "the renewal request");
   if (!o) return tl::make_unexpected(o.error());
   renew_request r;
   r.protocol = api::int_at(*o, {"protocol"});

@@ -38,7 +38,7 @@ tl::expected<json::object, std::string> read(std::string_view text, std::string_
   json::parse_options options;
   options.max_depth = 4;
   auto value = json::parse(text, error, {}, options);
-  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{}: no JSON object", what));
+  if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{}: not a JSON object", what));
   return std::move(value.get_object());
 }
 
@@ -72,7 +72,7 @@ tl::expected<token_record, std::string> decode_token_record(std::string_view tex
   if (!o) return tl::make_unexpected(o.error());
   auto version = api::int_at(*o, {"version"}, -1);
   if (version != format_version)
-    return tl::make_unexpected(fmt::format("token record: format {} is not known to this program", version));
+    return tl::make_unexpected(fmt::format("token record: format {} is not supported by this version", version));
   token_record t;
   t.id = api::string_at(*o, {"id"});
   t.salt = api::string_at(*o, {"salt"});
@@ -120,7 +120,7 @@ tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
   if (w.ttl_seconds < 0 || w.ttl_seconds > ttl_max)
     return bad("ttlSeconds must be between 0 (no expiry) and ten years");
   w.uses = api::int_at(*o, {"uses"}, w.uses);
-  if (w.uses < 0 || w.uses > uses_max) return bad("uses must be 0 (any number) to 1000000");
+  if (w.uses < 0 || w.uses > uses_max) return bad("uses must be between 0 (no limit) and 1000000");
   w.description = api::string_at(*o, {"description"});
   if (w.description.size() > description_max) return bad("the description must have at most 256 bytes");
   for (unsigned char c : w.description) // It is shown on terminals.

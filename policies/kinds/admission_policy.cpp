@@ -211,19 +211,16 @@ json::value parameter_reference(const row& r) {
 }
 
 constexpr column kind_column{"ParamKind", "string", "", 0, "Type of the parameters.", parameter_kind};
-constexpr column validating_columns[] = {
-    name_column,
-    {"Validations", "integer", "", 0, "How many checks it makes.", validation_count},
-    kind_column,
-    age_column};
-constexpr column mutating_columns[] = {name_column,
-                                       {"Mutations", "integer", "", 0, "How many changes it makes.", mutation_count},
-                                       kind_column,
-                                       age_column};
+constexpr column validating_columns[] = {name_column,
+                                         {"Validations", "integer", "", 0, "Number of validations.", validation_count},
+                                         kind_column,
+                                         age_column};
+constexpr column mutating_columns[] = {
+    name_column, {"Mutations", "integer", "", 0, "Number of mutations.", mutation_count}, kind_column, age_column};
 constexpr column policy_binding_columns[] = {
     name_column,
-    {"PolicyName", "string", "", 0, "The policy that it puts into effect.", bound_name},
-    {"ParamRef", "string", "", 0, "The objects that are the parameters.", parameter_reference},
+    {"PolicyName", "string", "", 0, "Policy that the binding applies.", bound_name},
+    {"ParamRef", "string", "", 0, "Objects that provide the parameters.", parameter_reference},
     age_column};
 constexpr printing::columns shown_validating = validating_columns, shown_mutating = mutating_columns,
                             shown_policy_bindings = policy_binding_columns;

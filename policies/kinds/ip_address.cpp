@@ -50,7 +50,7 @@ json::value address_parent(const row& r) {
 
 constexpr column address_columns[] = {
     name_column,
-    {"ParentRef", "string", "", 0, "Object that has the address.", address_parent},
+    {"ParentRef", "string", "", 0, "Object that the address is assigned to.", address_parent},
 };
 
 constexpr printing::columns shown_addresses = address_columns;

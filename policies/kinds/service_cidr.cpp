@@ -54,7 +54,7 @@ json::value range_list(const row& r) {
 
 constexpr column range_columns[] = {
     name_column,
-    {"CIDRs", "string", "", 0, "Addresses that services can get.", range_list},
+    {"CIDRs", "string", "", 0, "CIDRs that Service IPs are allocated from.", range_list},
     age_column,
 };
 

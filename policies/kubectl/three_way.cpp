@@ -102,7 +102,7 @@ json::object object_difference(const versions& of, const type_info* type, bool r
 } // namespace
 
 object_patch three_way_patch(view original, view modified, view current) {
-  if (!modified.value().is_object() || !current.value().is_object()) fail("a patch is made of objects");
+  if (!modified.value().is_object() || !current.value().is_object()) fail("a patch must be an object");
   const auto* type = builtin_type(modified);
   return {object_difference({original, modified, current}, type, false), type != nullptr};
 }

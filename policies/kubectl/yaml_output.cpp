@@ -71,7 +71,8 @@ private:
   }
 
   void emit(int initialized) {
-    if (initialized == 0 || yaml_emitter_emit(&emitter_, &event_) == 0) fail("cannot write YAML: a text is not UTF-8");
+    if (initialized == 0 || yaml_emitter_emit(&emitter_, &event_) == 0)
+      fail("cannot write YAML: a string is not valid UTF-8");
   }
 
   void scalar(std::string text, yaml_scalar_style_t style) {

@@ -183,7 +183,7 @@ address_book::outcome address_book::from_nodes(const api::object& service, const
     }
   }
   if (wanted.addresses.empty())
-    return tl::unexpected(asked.empty() ? std::string("no node that runs containers is ready to take its traffic")
+    return tl::unexpected(asked.empty() ? std::string("no node that runs containers is ready to receive its traffic")
                                         : fmt::format("loadBalancerIP {} is not the address of a ready node, and "
                                                       "the cluster has no --load-balancer-pool",
                                                       asked));

@@ -30,7 +30,7 @@ std::string clash(const node& fresh, const node& earlier) {
     return fmt::format("node {}: its pod CIDR {} overlaps {} of node {}", fresh.name, to_text(fresh.pods),
                        to_text(earlier.pods), earlier.name);
   if (fresh.address == earlier.address)
-    return fmt::format("node {}: its address {} is that of node {}", fresh.name, services::to_text(fresh.address),
+    return fmt::format("node {}: its address {} is also used by node {}", fresh.name, services::to_text(fresh.address),
                        earlier.name);
   return {};
 }

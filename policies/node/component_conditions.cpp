@@ -15,7 +15,7 @@ std::optional<api::json::object> component_conditions_patch(const api::object& n
     api::json::object next{{"type", type},
                            {"status", failed ? "True" : "False"},
                            {"reason", failed ? failure.reason : "Recovered"},
-                           {"message", failed ? failure.message : "the component works again"}};
+                           {"message", failed ? failure.message : "the component has recovered"}};
     auto same = [&](std::string_view field) {
       return present && api::string_at(*present, {field}) == api::string_at(next, {field});
     };

@@ -35,7 +35,7 @@ parse_credential_providers(const api::json::object& config) {
                           .images = texts_at(each, "matchImages"),
                           .args = texts_at(each, "args")};
     if (p.name.empty() || p.name.find('/') != std::string::npos || p.name == "." || p.name == "..")
-      return tl::unexpected(fmt::format("provider name \"{}\" is not the name of a program", p.name));
+      return tl::unexpected(fmt::format("provider name \"{}\" is not a valid executable name", p.name));
     if (p.images.empty()) return tl::unexpected(fmt::format("provider {} has no matchImages", p.name));
     if (!p.api_version.starts_with("credentialprovider.kubelet.k8s.io/"))
       return tl::unexpected(fmt::format("provider {} has an unsupported apiVersion \"{}\"", p.name, p.api_version));
@@ -62,7 +62,7 @@ tl::expected<provider_answer, std::string> parse_provider_answer(const credentia
   boost::system::error_code error;
   auto document = api::json::parse(output, error);
   if (error || api::string_at(document, {"kind"}) != "CredentialProviderResponse")
-    return tl::unexpected(fmt::format("{} did not answer with a CredentialProviderResponse", p.name));
+    return tl::unexpected(fmt::format("{} did not return a CredentialProviderResponse", p.name));
   provider_answer out;
   auto kind = api::string_at(document, {"cacheKeyType"});
   if (kind == "Image")
@@ -70,7 +70,7 @@ tl::expected<provider_answer, std::string> parse_provider_answer(const credentia
   else if (kind == "Registry")
     out.valid_for = image.substr(0, image.find('/'));
   else if (kind != "Global")
-    return tl::unexpected(fmt::format("{} answered with an invalid cacheKeyType \"{}\"", p.name, kind));
+    return tl::unexpected(fmt::format("{} returned an invalid cacheKeyType \"{}\"", p.name, kind));
   out.cache_seconds = seconds_of(api::string_at(document, {"cacheDuration"}), p.cache_seconds);
   if (auto* users = api::object_at(document, {"auth"}))
     for (auto& [place, who] : *users)

@@ -65,7 +65,7 @@ api::json::array conditions(const node_health& h, const api::json::object& prese
   if (!h.network_reason.empty())
     rows.push_back({network, true, h.network_reason, h.network_message});
   else if (condition_of(present, network))
-    rows.push_back({network, false, "PodNetworkWorks", "pods reach services, names and the API server"});
+    rows.push_back({network, false, "PodNetworkWorks", "pods can reach Services, DNS and the API server"});
   api::json::array out;
   for (auto& r : rows) {
     std::string_view status = r.truth ? "True" : "False";

@@ -78,7 +78,7 @@ tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std:
     if (name == "imagefs.inodesFree") name = "nodefs.inodesFree";
     const auto* row = std::find_if(signal_rows.begin(), signal_rows.end(), [&](auto& r) { return r.name == name; });
     if (row == signal_rows.end())
-      return tl::unexpected(fmt::format("\"{}\" is none of memory.available, nodefs.available, nodefs.inodesFree and "
+      return tl::unexpected(fmt::format("\"{}\" is not one of memory.available, nodefs.available, nodefs.inodesFree or "
                                         "pid.available",
                                         name));
     eviction_threshold t{.what = static_cast<signal>(row - signal_rows.begin()), .text = std::string(value)};
@@ -87,11 +87,11 @@ tl::expected<std::vector<eviction_threshold>, std::string> parse_thresholds(std:
       auto end = value.data() + value.size() - 1;
       auto [rest, ec] = std::from_chars(value.data(), end, t.amount);
       if (ec != std::errc{} || rest != end || t.amount < 0 || t.amount > 100)
-        return tl::unexpected(fmt::format("\"{}\" is no percentage from 0% to 100%", value));
+        return tl::unexpected(fmt::format("\"{}\" is not a percentage from 0% to 100%", value));
     } else if (auto amount = api::quantity::parse(value); amount && !amount->negative()) {
       t.amount = amount->value();
     } else {
-      return tl::unexpected(fmt::format("\"{}\" is no amount: write it as 100Mi or 5%", value));
+      return tl::unexpected(fmt::format("\"{}\" is not a quantity such as 100Mi or 5%", value));
     }
     out.push_back(std::move(t));
   }
@@ -113,7 +113,7 @@ std::vector<shortage> shortages(const std::vector<eviction_threshold>& threshold
 }
 
 std::string shortage::text() const {
-  return fmt::format("Attempting to reclaim {}: {} is {}, and --eviction-hard asks for {}", row_of(what).resource,
+  return fmt::format("Attempting to reclaim {}: {} is {}, and --eviction-hard requires {}", row_of(what).resource,
                      row_of(what).name, available, threshold);
 }
 

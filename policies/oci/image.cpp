@@ -85,7 +85,7 @@ tl::expected<config_document, std::string> parse_config(std::string_view text) {
   config_document out;
   out.diff_ids = strings_at(*doc, {"rootfs", "diff_ids"});
   for (auto& d : out.diff_ids)
-    if (!is_digest(d)) return tl::unexpected("the image configuration has a bad layer digest: \"" + d + "\"");
+    if (!is_digest(d)) return tl::unexpected("the image configuration has an invalid layer digest: \"" + d + "\"");
   auto& run = out.run;
   run.entrypoint = strings_at(*doc, {"config", "Entrypoint"});
   run.cmd = strings_at(*doc, {"config", "Cmd"});
@@ -108,11 +108,13 @@ tl::expected<std::vector<saved_image>, std::string> parse_saved(std::string_view
     image.config = api::string_at(v, {"Config"});
     image.tags = strings_at(v, {"RepoTags"});
     image.layers = strings_at(v, {"Layers"});
-    if (image.config.empty()) return tl::unexpected(std::string("manifest.json of the archive names no configuration"));
+    if (image.config.empty())
+      return tl::unexpected(std::string("manifest.json of the archive does not list a configuration"));
     if (!safe_path(image.config))
-      return tl::unexpected("the archive's manifest names a path outside of it: " + image.config);
+      return tl::unexpected("the archive's manifest refers to a path outside the archive: " + image.config);
     for (auto& path : image.layers)
-      if (!safe_path(path)) return tl::unexpected("the archive's manifest names a path outside of it: " + path);
+      if (!safe_path(path))
+        return tl::unexpected("the archive's manifest refers to a path outside the archive: " + path);
     out.push_back(std::move(image));
   }
   return out;

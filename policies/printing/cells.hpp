@@ -33,8 +33,8 @@ inline json::value age_cell(const row& r) {
   return json::value(age(api::string_at(r.body, {"metadata", "creationTimestamp"}), r.now));
 }
 
-inline constexpr column name_column{"Name",   "string", "name", 0, "Name of the object, unique among its like.",
+inline constexpr column name_column{"Name",   "string", "name", 0, "Name of the object.",
                                     name_cell};
-inline constexpr column age_column{"Age", "string", "", 0, "Time since the server made the object.", age_cell};
+inline constexpr column age_column{"Age", "string", "", 0, "Time since the object was created.", age_cell};
 
 } // namespace troupe::policies::printing

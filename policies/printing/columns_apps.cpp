@@ -20,7 +20,7 @@ json::value pod_selector(const row& r) { return json::value(selector_text(object
 constexpr column containers_column{"Containers", "string", "", 1, "Names of the containers in the template.",
                                    template_containers};
 constexpr column images_column{"Images", "string", "", 1, "Images of the containers in the template.", template_images};
-constexpr column selector_column{"Selector", "string", "", 1, "Labels of the pods that belong to the object.",
+constexpr column selector_column{"Selector", "string", "", 1, "Label selector for the object's pods.",
                                  pod_selector};
 
 json::value ready_of_wanted(const row& r) {
@@ -35,22 +35,22 @@ json::value deployment_selector(const row& r) {
 
 constexpr column deployment_columns[] = {
   name_column,
-  {"Ready", "string", "", 0, "Pods that are ready, of those wanted.", ready_of_wanted},
-  {"Up-to-date", "string", "", 0, "Pods that follow the present template.",
+  {"Ready", "string", "", 0, "Ready replicas out of desired replicas.", ready_of_wanted},
+  {"Up-to-date", "string", "", 0, "Replicas that use the current template.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "updatedReplicas"}); }},
-  {"Available", "string", "", 0, "Pods that have been ready for long enough.",
+  {"Available", "string", "", 0, "Replicas that have been ready for minReadySeconds.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "availableReplicas"}); }},
   age_column,
   containers_column,
   images_column,
-  {"Selector", "string", "", 1, "Labels of the pods that belong to the object.", deployment_selector},
+  {"Selector", "string", "", 1, "Label selector for the object's pods.", deployment_selector},
 };
 
-constexpr column desired_column{"Desired", "integer", "", 0, "Pods that are wanted.",
+constexpr column desired_column{"Desired", "integer", "", 0, "Desired number of replicas.",
                                 [](const row& r) -> json::value { return int_at(r.body, {"spec", "replicas"}); }};
-constexpr column current_column{"Current", "integer", "", 0, "Pods that are there.",
+constexpr column current_column{"Current", "integer", "", 0, "Current number of replicas.",
                                 [](const row& r) -> json::value { return int_at(r.body, {"status", "replicas"}); }};
-constexpr column ready_column{"Ready", "integer", "", 0, "Pods that are ready.",
+constexpr column ready_column{"Ready", "integer", "", 0, "Number of ready replicas.",
                               [](const row& r) -> json::value { return int_at(r.body, {"status", "readyReplicas"}); }};
 
 constexpr column replica_set_columns[] = {
@@ -66,13 +66,13 @@ constexpr column replication_controller_columns[] = {
   age_column,
   containers_column,
   images_column,
-  {"Selector", "string", "", 1, "Labels of the pods that belong to the object.",
+  {"Selector", "string", "", 1, "Label selector for the object's pods.",
    [](const row& r) { return json::value(label_pairs(object_at(r.body, {"spec", "selector"}))); }},
 };
 
 constexpr column stateful_set_columns[] = {
   name_column,
-  {"Ready", "string", "", 0, "Pods that are ready, of those wanted.", ready_of_wanted},
+  {"Ready", "string", "", 0, "Ready replicas out of desired replicas.", ready_of_wanted},
   age_column,
   containers_column,
   images_column,
@@ -82,13 +82,13 @@ constexpr column daemon_set_columns[] = {
   name_column,
   {"Desired", "integer", "", 0, "Nodes that should run the pod.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "desiredNumberScheduled"}); }},
-  {"Current", "integer", "", 0, "Nodes that run the pod and should.",
+  {"Current", "integer", "", 0, "Eligible nodes that run the pod.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "currentNumberScheduled"}); }},
   {"Ready", "integer", "", 0, "Nodes on which the pod is ready.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "numberReady"}); }},
-  {"Up-to-date", "integer", "", 0, "Nodes whose pod follows the present template.",
+  {"Up-to-date", "integer", "", 0, "Nodes whose pod uses the current template.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "updatedNumberScheduled"}); }},
-  {"Available", "integer", "", 0, "Nodes whose pod has been ready for long enough.",
+  {"Available", "integer", "", 0, "Nodes whose pod has been ready for minReadySeconds.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "numberAvailable"}); }},
   {"Node Selector", "string", "", 0, "Labels of the nodes that should run the pod.",
    [](const row& r) {
@@ -114,7 +114,7 @@ json::value owner(const row& r) {
 
 constexpr column revision_columns[] = {
   name_column,
-  {"Controller", "string", "", 0, "Object whose state the revision keeps.", owner},
+  {"Controller", "string", "", 0, "Controller that owns the revision.", owner},
   {"Revision", "string", "", 0, "Number of the revision.",
    [](const row& r) -> json::value { return int_at(r.body, {"revision"}); }},
   age_column,
@@ -123,7 +123,7 @@ constexpr column revision_columns[] = {
 constexpr column scale_columns[] = {
   {"Name", "string", "", 0, "Name of the object.", name_cell},
   desired_column,
-  {"Available", "integer", "", 0, "Pods that are there.",
+  {"Available", "integer", "", 0, "Current number of replicas.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "replicas"}); }},
   age_column,
 };

@@ -39,15 +39,15 @@ json::value job_duration(const row& r) {
 
 constexpr column job_columns[] = {
   name_column,
-  {"Status", "string", "", 0, "Where the job is in its life.", job_status},
-  {"Completions", "string", "", 0, "Pods that succeeded, of those wanted.", job_completions},
-  {"Duration", "string", "", 0, "Time from start to end, or up to now.", job_duration},
+  {"Status", "string", "", 0, "Status of the Job.", job_status},
+  {"Completions", "string", "", 0, "Succeeded pods out of desired completions.", job_completions},
+  {"Duration", "string", "", 0, "How long the Job ran or has been running.", job_duration},
   age_column,
   {"Containers", "string", "", 1, "Names of the containers in the template.",
    [](const row& r) { return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "name")); }},
   {"Images", "string", "", 1, "Images of the containers in the template.",
    [](const row& r) { return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "image")); }},
-  {"Selector", "string", "", 1, "Labels of the pods that belong to the object.",
+  {"Selector", "string", "", 1, "Label selector for the object's pods.",
    [](const row& r) { return json::value(selector_text(object_at(r.body, {"spec", "selector"}))); }},
 };
 
@@ -68,20 +68,20 @@ const json::object* cron_pod(const row& r) {
 
 constexpr column cron_job_columns[] = {
   name_column,
-  {"Schedule", "string", "", 0, "When jobs are made, in cron's form.",
+  {"Schedule", "string", "", 0, "Schedule, in cron format.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "schedule"})); }},
   {"Timezone", "string", "", 0, "Time zone of the schedule.",
    [](const row& r) { return text_or(r.body, {"spec", "timeZone"}, "<none>"); }},
-  {"Suspend", "boolean", "", 0, "Whether no new jobs are made.", suspended},
-  {"Active", "integer", "", 0, "Jobs that run now.",
+  {"Suspend", "boolean", "", 0, "Whether new Jobs are suspended.", suspended},
+  {"Active", "integer", "", 0, "Number of running Jobs.",
    [](const row& r) -> json::value { return count_at(r.body, {"status", "active"}); }},
-  {"Last Schedule", "string", "", 0, "Time since the last job was due.", last_schedule},
+  {"Last Schedule", "string", "", 0, "Time since the last Job was scheduled.", last_schedule},
   age_column,
   {"Containers", "string", "", 1, "Names of the containers in the template.",
    [](const row& r) { return json::value(container_list(cron_pod(r), "name")); }},
   {"Images", "string", "", 1, "Images of the containers in the template.",
    [](const row& r) { return json::value(container_list(cron_pod(r), "image")); }},
-  {"Selector", "string", "", 1, "Labels of the pods that belong to a job.",
+  {"Selector", "string", "", 1, "Label selector for a Job's pods.",
    [](const row& r) {
      return json::value(selector_text(object_at(r.body, {"spec", "jobTemplate", "spec", "selector"})));
    }},
@@ -126,17 +126,17 @@ json::value targets(const row& r) {
 
 constexpr column autoscaler_columns[] = {
   name_column,
-  {"Reference", "string", "", 0, "Object whose pods are counted up and down.",
+  {"Reference", "string", "", 0, "Workload that is scaled.",
    [](const row& r) {
      return json::value(fmt::format("{}/{}", string_at(r.body, {"spec", "scaleTargetRef", "kind"}),
                                     string_at(r.body, {"spec", "scaleTargetRef", "name"})));
    }},
-  {"Targets", "string", "", 0, "Measured and wanted values.", targets},
-  {"MinPods", "string", "", 0, "Least number of pods.",
+  {"Targets", "string", "", 0, "Current and target metric values.", targets},
+  {"MinPods", "string", "", 0, "Minimum number of replicas.",
    [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "minReplicas"}), "<unset>")); }},
-  {"MaxPods", "string", "", 0, "Greatest number of pods.",
+  {"MaxPods", "string", "", 0, "Maximum number of replicas.",
    [](const row& r) -> json::value { return int_at(r.body, {"spec", "maxReplicas"}); }},
-  {"Replicas", "string", "", 0, "Pods that are there.",
+  {"Replicas", "string", "", 0, "Current number of replicas.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "currentReplicas"}); }},
   age_column,
 };

@@ -34,19 +34,19 @@ json::value pod_ip(const row& r) {
 
 constexpr column pod_columns[] = {
   name_column,
-  {"Ready", "string", "", 0, "Containers that are ready, of all that the pod has.",
+  {"Ready", "string", "", 0, "Ready containers out of all containers.",
    [](const row& r) { return json::value(fmt::format("{}/{}", pod(r).ready, pod(r).total)); }},
-  {"Status", "string", "", 0, "Where the pod is in its life, summed up over its containers.",
+  {"Status", "string", "", 0, "Status of the pod, summarized from its containers.",
    [](const row& r) { return json::value(pod(r).word); }},
-  {"Restarts", "string", "", 0, "How often containers were restarted, and when the last time was.",
+  {"Restarts", "string", "", 0, "Number of container restarts, and the time since the last one.",
    [](const row& r) { return json::value(pod(r).restarts); }},
   age_column,
-  {"IP", "string", "", 1, "Address of the pod.", pod_ip},
+  {"IP", "string", "", 1, "IP address of the pod.", pod_ip},
   {"Node", "string", "", 1, "Node on which the pod runs.",
    [](const row& r) { return text_or(r.body, {"spec", "nodeName"}, "<none>"); }},
-  {"Nominated Node", "string", "", 1, "Node on which others make room for the pod.",
+  {"Nominated Node", "string", "", 1, "Node on which pods are preempted for this pod.",
    [](const row& r) { return text_or(r.body, {"status", "nominatedNodeName"}, "<none>"); }},
-  {"Readiness Gates", "string", "", 1, "Further conditions that hold, of those that must hold before the pod is ready.",
+  {"Readiness Gates", "string", "", 1, "Readiness gates that pass, out of all gates.",
    readiness_gates},
 };
 
@@ -92,13 +92,13 @@ json::value service_ports(const row& r) {
 
 constexpr column service_columns[] = {
   name_column,
-  {"Type", "string", "", 0, "How the service can be reached.",
+  {"Type", "string", "", 0, "Type of the Service.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "type"})); }},
-  {"Cluster-IP", "string", "", 0, "Virtual address inside the cluster.", cluster_ip},
+  {"Cluster-IP", "string", "", 0, "Virtual IP address inside the cluster.", cluster_ip},
   {"External-IP", "string", "", 0, "Addresses for clients outside the cluster.", external_ips},
-  {"Port(s)", "string", "", 0, "Ports, with the port on the nodes where there is one, and protocols.", service_ports},
+  {"Port(s)", "string", "", 0, "Ports, node ports and protocols.", service_ports},
   age_column,
-  {"Selector", "string", "", 1, "Labels of the pods behind the service.",
+  {"Selector", "string", "", 1, "Label selector for the Service's pods.",
    [](const row& r) { return json::value(label_pairs(object_at(r.body, {"spec", "selector"}))); }},
 };
 
@@ -123,7 +123,7 @@ json::value endpoint_addresses(const row& r) {
 
 constexpr column endpoints_columns[] = {
   name_column,
-  {"Endpoints", "string", "", 0, "Addresses and ports that take the traffic.", endpoint_addresses},
+  {"Endpoints", "string", "", 0, "Addresses and ports that receive the traffic.", endpoint_addresses},
   age_column,
 };
 
@@ -136,7 +136,7 @@ constexpr column config_map_columns[] = {
 
 constexpr column secret_columns[] = {
   name_column,
-  {"Type", "string", "", 0, "What the secret is for, which tells programs what entries to expect.",
+  {"Type", "string", "", 0, "Type of the Secret, which determines its expected keys.",
    [](const row& r) { return json::value(string_at(r.body, {"type"})); }},
   {"Data", "string", "", 0, "Number of entries.",
    [](const row& r) -> json::value { return count_at(r.body, {"data"}); }},
@@ -150,7 +150,7 @@ constexpr column service_account_columns[] = {
 
 constexpr column namespace_columns[] = {
   name_column,
-  {"Status", "string", "", 0, "Whether the namespace is in use or going away.",
+  {"Status", "string", "", 0, "Whether the namespace is Active or Terminating.",
    [](const row& r) { return json::value(string_at(r.body, {"status", "phase"})); }},
   age_column,
 };
@@ -170,9 +170,9 @@ std::string usage(const json::object& body, bool limits) {
 
 constexpr column quota_columns[] = {
     name_column,
-    {"Request", "string", "", 0, "Use and bound of what may be requested.",
+    {"Request", "string", "", 0, "Usage and quota of resource requests.",
      [](const row& r) { return json::value(usage(r.body, false)); }},
-    {"Limit", "string", "", 0, "Use and bound of what limits may add up to.",
+    {"Limit", "string", "", 0, "Usage and quota of resource limits.",
      [](const row& r) { return json::value(usage(r.body, true)); }},
     age_column,
 };
@@ -183,7 +183,7 @@ constexpr column pod_template_columns[] = {
    [](const row& r) { return json::value(container_list(object_at(r.body, {"template", "spec"}), "name")); }},
   {"Images", "string", "", 0, "Images of the containers.",
    [](const row& r) { return json::value(container_list(object_at(r.body, {"template", "spec"}), "image")); }},
-  {"Pod Labels", "string", "", 0, "Labels of pods made from the template.",
+  {"Pod Labels", "string", "", 0, "Labels of pods created from the template.",
    [](const row& r) { return json::value(label_pairs(object_at(r.body, {"template", "metadata", "labels"}))); }},
 };
 
@@ -200,18 +200,18 @@ json::value component_text(const row& r, std::string_view member) {
 
 constexpr column component_columns[] = {
     name_column,
-    {"Status", "string", "", 0, "Whether the component works.", component_health},
-    {"Message", "string", "", 0, "What the component says.", [](const row& r) { return component_text(r, "message"); }},
-    {"Error", "string", "", 0, "Why the component does not work.",
-     [](const row& r) { return component_text(r, "error"); }},
+    {"Status", "string", "", 0, "Whether the component is healthy.", component_health},
+    {"Message", "string", "", 0, "Message from the health check.",
+     [](const row& r) { return component_text(r, "message"); }},
+    {"Error", "string", "", 0, "Error from the health check.", [](const row& r) { return component_text(r, "error"); }},
 };
 
 constexpr column status_columns[] = {
     {"Status", "string", "", 0, "Success or failure.",
      [](const row& r) { return json::value(string_at(r.body, {"status"})); }},
-    {"Reason", "string", "", 0, "One word why.",
+    {"Reason", "string", "", 0, "Machine-readable reason.",
      [](const row& r) { return json::value(string_at(r.body, {"reason"})); }},
-    {"Message", "string", "", 0, "A sentence why.",
+    {"Message", "string", "", 0, "Human-readable message.",
      [](const row& r) { return json::value(string_at(r.body, {"message"})); }},
 };
 

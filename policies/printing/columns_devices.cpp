@@ -17,7 +17,7 @@ json::value claim_state(const row& r) {
 
 constexpr column device_claim_columns[] = {
     name_column,
-    {"State", "string", "", 0, "Whether the claim has its devices.", claim_state},
+    {"State", "string", "", 0, "Allocation state of the claim.", claim_state},
     age_column,
 };
 

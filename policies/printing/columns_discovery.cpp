@@ -30,7 +30,7 @@ json::value slice_addresses(const row& r) {
 
 constexpr column slice_columns[] = {
   name_column,
-  {"AddressType", "string", "", 0, "Kind of the addresses.",
+  {"AddressType", "string", "", 0, "Address type.",
    [](const row& r) { return json::value(string_at(r.body, {"addressType"})); }},
   {"Ports", "string", "", 0, "Ports on every endpoint.", slice_ports},
   {"Endpoints", "string", "", 0, "Addresses of the endpoints.", slice_addresses},
@@ -58,9 +58,9 @@ json::value ingress_addresses(const row& r) {
 
 constexpr column ingress_columns[] = {
   name_column,
-  {"Class", "string", "", 0, "Class, which names the controller in charge.",
+  {"Class", "string", "", 0, "IngressClass, which selects the controller.",
    [](const row& r) { return text_or(r.body, {"spec", "ingressClassName"}, "<none>"); }},
-  {"Hosts", "string", "", 0, "Names under which clients ask.", ingress_hosts},
+  {"Hosts", "string", "", 0, "Hostnames that the rules match.", ingress_hosts},
   {"Address", "string", "", 0, "Addresses for clients.", ingress_addresses},
   {"Ports", "string", "", 0, "Ports for clients.",
    [](const row& r) -> json::value { return count_at(r.body, {"spec", "tls"}) > 0 ? "80, 443" : "80"; }},
@@ -83,8 +83,8 @@ json::value ingress_class_name(const row& r) {
 }
 
 constexpr column ingress_class_columns[] = {
-    {"Name", "string", "name", 0, "Name of the object, unique among its like.", ingress_class_name},
-    {"Controller", "string", "", 0, "Controller in charge of the class.",
+    {"Name", "string", "name", 0, "Name of the object.", ingress_class_name},
+    {"Controller", "string", "", 0, "Controller that implements the class.",
      [](const row& r) {
        return json::value(string_at(r.body, {"spec", "controller"}));
      }},
@@ -94,7 +94,7 @@ constexpr column ingress_class_columns[] = {
 
 constexpr column network_policy_columns[] = {
   name_column,
-  {"Pod-Selector", "string", "", 0, "Labels of the pods to which the policy applies.",
+  {"Pod-Selector", "string", "", 0, "Label selector for the pods that the policy applies to.",
    [](const row& r) { return json::value(selector_text(object_at(r.body, {"spec", "podSelector"}))); }},
   age_column,
 };

@@ -26,8 +26,8 @@ json::value used_by_pod(const row& r, std::string_view what) {
 
 json::value window(const row& r) { return json::value(api::string_at(r.body, {"window"})); }
 
-constexpr std::string_view cpu_text = "CPU that it uses.", memory_text = "Memory that it uses.",
-                           window_text = "Length of the time that the figures are about.";
+constexpr std::string_view cpu_text = "CPU usage.", memory_text = "Memory usage.",
+                           window_text = "Time window of the measurement.";
 
 constexpr column node_metrics_columns[] = {
     name_column,

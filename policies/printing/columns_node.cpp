@@ -45,8 +45,8 @@ json::value kernel_version(const row& r) {
 
 constexpr column node_columns[] = {
     name_column,
-    {"Status", "string", "", 0, "Whether the node takes and runs pods.", node_status},
-    {"Roles", "string", "", 0, "What the node is for.", node_roles},
+    {"Status", "string", "", 0, "Whether the node is ready and schedulable.", node_status},
+    {"Roles", "string", "", 0, "Roles of the node.", node_roles},
     age_column,
     {"Version", "string", "", 0, "Version of the kubelet.",
      [](const row& r) {
@@ -60,7 +60,7 @@ constexpr column node_columns[] = {
      [](const row& r) {
        return text_or(r.body, {"status", "nodeInfo", "osImage"}, "<unknown>");
      }},
-    {"Kernel-Version", "string", "", 1, "Version of the kernel, and what processors it is for.", kernel_version},
+    {"Kernel-Version", "string", "", 1, "Kernel version and architecture.", kernel_version},
     {"Container-Runtime", "string", "", 1, "Name and version of the container runtime.",
      [](const row& r) {
        return text_or(r.body, {"status", "nodeInfo", "containerRuntimeVersion"}, "<unknown>");
@@ -115,27 +115,27 @@ json::value event_count(const row& r) {
 }
 
 constexpr column event_columns[] = {
-    {"Last Seen", "string", "", 0, "Time since it happened last.", last_seen},
+    {"Last Seen", "string", "", 0, "Time since the last occurrence.", last_seen},
     {"Type", "string", "", 0, "Normal or Warning.",
      [](const row& r) { return json::value(string_at(r.body, {"type"})); }},
-    {"Reason", "string", "", 0, "One word what happened.",
+    {"Reason", "string", "", 0, "Machine-readable reason.",
      [](const row& r) { return json::value(string_at(r.body, {"reason"})); }},
-    {"Object", "string", "", 0, "Object to which it happened.", event_object},
+    {"Object", "string", "", 0, "Object that the event is about.", event_object},
     {"Subobject", "string", "", 1, "Part of the object.",
      [](const row& r) {
        return json::value(either(r.body, {"involvedObject", "fieldPath"}, {"regarding", "fieldPath"}));
      }},
-    {"Source", "string", "", 1, "Component that saw it, and where.", event_source},
-    {"Message", "string", "", 0, "A sentence what happened.", event_message},
-    {"First Seen", "string", "", 1, "Time since it happened first.",
+    {"Source", "string", "", 1, "Component and host that reported the event.", event_source},
+    {"Message", "string", "", 0, "Human-readable message.", event_message},
+    {"First Seen", "string", "", 1, "Time since the first occurrence.",
      [](const row& r) { return json::value(first_seen(r)); }},
-    {"Count", "string", "", 1, "How often it happened.", event_count},
+    {"Count", "string", "", 1, "Number of occurrences.", event_count},
     {"Name", "string", "name", 1, "Name of the event.", name_cell},
 };
 
 constexpr column lease_columns[] = {
   name_column,
-  {"Holder", "string", "", 0, "Who holds the lease.",
+  {"Holder", "string", "", 0, "Holder of the Lease.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "holderIdentity"})); }},
   age_column,
 };

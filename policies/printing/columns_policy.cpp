@@ -9,9 +9,9 @@ using api::array_at, api::bool_at, api::find, api::int_at, api::object_at, api::
 
 constexpr column budget_columns[] = {
   name_column,
-  {"Min Available", "string", "", 0, "Pods that must stay, as number or share.",
+  {"Min Available", "string", "", 0, "Minimum number or percentage of available pods.",
    [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "minAvailable"}), "N/A")); }},
-  {"Max Unavailable", "string", "", 0, "Pods that may be away, as number or share.",
+  {"Max Unavailable", "string", "", 0, "Maximum number or percentage of unavailable pods.",
    [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "maxUnavailable"}), "N/A")); }},
   {"Allowed Disruptions", "integer", "", 0, "Pods that may be evicted now.",
    [](const row& r) -> json::value { return int_at(r.body, {"status", "disruptionsAllowed"}); }},
@@ -20,12 +20,12 @@ constexpr column budget_columns[] = {
 
 constexpr column priority_columns[] = {
   name_column,
-  {"Value", "integer", "", 0, "Priority of pods of the class; greater ones go first.",
+  {"Value", "integer", "", 0, "Priority of the class's pods; higher values are scheduled first.",
    [](const row& r) -> json::value { return int_at(r.body, {"value"}); }},
-  {"Global-Default", "boolean", "", 0, "Whether pods without a class get this one.",
+  {"Global-Default", "boolean", "", 0, "Whether this is the default class for pods.",
    [](const row& r) { return json::value(bool_at(r.body, {"globalDefault"})); }},
   age_column,
-  {"PreemptionPolicy", "string", "", 0, "Whether pods of the class may push out others.",
+  {"PreemptionPolicy", "string", "", 0, "Whether the class's pods may preempt other pods.",
    [](const row& r) { return json::value(string_at(r.body, {"preemptionPolicy"})); }},
 };
 
@@ -81,12 +81,12 @@ json::value requested_duration(const row& r) {
 constexpr column request_columns[] = {
   name_column,
   age_column,
-  {"SignerName", "string", "", 0, "Who is asked to sign.",
+  {"SignerName", "string", "", 0, "Name of the requested signer.",
    [](const row& r) { return text_or(r.body, {"spec", "signerName"}, "<none>"); }},
-  {"Requestor", "string", "", 0, "Who asks.",
+  {"Requestor", "string", "", 0, "User who created the request.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "username"})); }},
-  {"RequestedDuration", "string", "", 0, "How long the certificate shall be valid.", requested_duration},
-  {"Condition", "string", "", 0, "What was decided, and whether there is a certificate.", request_condition},
+  {"RequestedDuration", "string", "", 0, "Requested validity of the certificate.", requested_duration},
+  {"Condition", "string", "", 0, "Approval state, and whether a certificate was issued.", request_condition},
 };
 
 constexpr column webhook_columns[] = {
@@ -111,8 +111,8 @@ json::value available(const row& r) {
 
 constexpr column api_service_columns[] = {
   name_column,
-  {"Service", "string", "", 0, "Service that answers, or Local.", service_of},
-  {"Available", "string", "", 0, "Whether the service answers.", available},
+  {"Service", "string", "", 0, "Service that serves the API, or Local.", service_of},
+  {"Available", "string", "", 0, "Whether the Service is available.", available},
   age_column,
 };
 
@@ -123,14 +123,14 @@ json::value dangles(const row& r) {
 
 constexpr column flow_columns[] = {
     name_column,
-    {"PriorityLevel", "string", "", 0, "Level of the requests.",
+    {"PriorityLevel", "string", "", 0, "Priority level of matching requests.",
      [](const row& r) { return json::value(string_at(r.body, {"spec", "priorityLevelConfiguration", "name"})); }},
-    {"MatchingPrecedence", "string", "", 0, "Of schemas that match, the lowest one counts.",
+    {"MatchingPrecedence", "string", "", 0, "The matching schema with the lowest value is used.",
      [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "matchingPrecedence"}), "0")); }},
-    {"DistinguisherMethod", "string", "", 0, "What makes requests part of the same flow.",
+    {"DistinguisherMethod", "string", "", 0, "How requests are grouped into flows.",
      [](const row& r) { return text_or(r.body, {"spec", "distinguisherMethod", "type"}, "<none>"); }},
     age_column,
-    {"MissingPL", "string", "", 0, "Whether the level is missing.", dangles},
+    {"MissingPL", "string", "", 0, "Whether the priority level is missing.", dangles},
 };
 
 template <char member> json::value queuing_cell(const row& r) {
@@ -143,13 +143,13 @@ constexpr column level_columns[] = {
     name_column,
     {"Type", "string", "", 0, "Exempt or Limited.",
      [](const row& r) { return json::value(string_at(r.body, {"spec", "type"})); }},
-    {"NominalConcurrencyShares", "string", "", 0, "The level's part of the server's seats.",
+    {"NominalConcurrencyShares", "string", "", 0, "The level's share of the server's concurrency limit.",
      [](const row& r) {
        return json::value(scalar_text(find(r.body, {"spec", "limited", "nominalConcurrencyShares"}), "<none>"));
      }},
     {"Queues", "string", "", 0, "Number of queues.", queuing_cell<'q'>},
     {"HandSize", "string", "", 0, "How many queues a flow is spread over.", queuing_cell<'h'>},
-    {"QueueLengthLimit", "string", "", 0, "Most requests that wait in one queue.", queuing_cell<'l'>},
+    {"QueueLengthLimit", "string", "", 0, "Maximum number of requests in one queue.", queuing_cell<'l'>},
     age_column,
 };
 

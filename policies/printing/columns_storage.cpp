@@ -23,9 +23,9 @@ json::value volume_claim(const row& r) {
   return json::value(fmt::format("{}/{}", string_at(*claim, {"namespace"}), string_at(*claim, {"name"})));
 }
 
-constexpr column class_column{"StorageClass", "string", "", 0, "Class of the storage.", volume_class};
+constexpr column class_column{"StorageClass", "string", "", 0, "Name of the StorageClass.", volume_class};
 constexpr column attributes_column{
-  "VolumeAttributesClass", "string", "", 0, "Class of changeable attributes.",
+  "VolumeAttributesClass", "string", "", 0, "Name of the VolumeAttributesClass.",
   [](const row& r) { return text_or(r.body, {"spec", "volumeAttributesClassName"}, "<unset>"); }};
 constexpr column mode_column{"VolumeMode", "string", "", 1, "File system or raw block device.",
                              [](const row& r) { return text_or(r.body, {"spec", "volumeMode"}, "<unset>"); }};
@@ -34,15 +34,15 @@ constexpr column volume_columns[] = {
   name_column,
   {"Capacity", "string", "", 0, "Size of the volume.",
    [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "capacity", "storage"}), "0")); }},
-  {"Access Modes", "string", "", 0, "Ways in which it can be mounted.",
+  {"Access Modes", "string", "", 0, "Access modes of the volume.",
    [](const row& r) { return json::value(access_modes(array_at(r.body, {"spec", "accessModes"}))); }},
-  {"Reclaim Policy", "string", "", 0, "What happens to it after use.",
+  {"Reclaim Policy", "string", "", 0, "Reclaim policy of the volume.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "persistentVolumeReclaimPolicy"})); }},
-  {"Status", "string", "", 0, "Where the volume is in its life.", volume_phase},
-  {"Claim", "string", "", 0, "Claim that has the volume.", volume_claim},
+  {"Status", "string", "", 0, "Phase of the volume.", volume_phase},
+  {"Claim", "string", "", 0, "Claim that the volume is bound to.", volume_claim},
   class_column,
   attributes_column,
-  {"Reason", "string", "", 0, "Why the volume is in that state.",
+  {"Reason", "string", "", 0, "Reason for the volume's phase.",
    [](const row& r) { return json::value(string_at(r.body, {"status", "reason"})); }},
   age_column,
   mode_column,
@@ -52,14 +52,14 @@ bool bound(const row& r) { return !string_at(r.body, {"spec", "volumeName"}).emp
 
 constexpr column claim_columns[] = {
   name_column,
-  {"Status", "string", "", 0, "Where the claim is in its life.", volume_phase},
-  {"Volume", "string", "", 0, "Volume that serves the claim.",
+  {"Status", "string", "", 0, "Phase of the claim.", volume_phase},
+  {"Volume", "string", "", 0, "Volume that the claim is bound to.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "volumeName"})); }},
   {"Capacity", "string", "", 0, "Size of the volume.",
    [](const row& r) {
      return json::value(bound(r) ? scalar_text(find(r.body, {"status", "capacity", "storage"}), "0") : std::string());
    }},
-  {"Access Modes", "string", "", 0, "Ways in which the volume can be mounted.",
+  {"Access Modes", "string", "", 0, "Access modes of the bound volume.",
    [](const row& r) {
      return json::value(bound(r) ? access_modes(array_at(r.body, {"status", "accessModes"})) : std::string());
    }},
@@ -77,14 +77,14 @@ json::value class_name(const row& r) {
 }
 
 constexpr column storage_class_columns[] = {
-  {"Name", "string", "name", 0, "Name of the object, unique among its like.", class_name},
-  {"Provisioner", "string", "", 0, "Who makes volumes of the class.",
+  {"Name", "string", "name", 0, "Name of the object.", class_name},
+  {"Provisioner", "string", "", 0, "Provisioner that creates the volumes.",
    [](const row& r) { return json::value(string_at(r.body, {"provisioner"})); }},
-  {"ReclaimPolicy", "string", "", 0, "What happens to a volume after use.",
+  {"ReclaimPolicy", "string", "", 0, "Reclaim policy of new volumes.",
    [](const row& r) { return text_or(r.body, {"reclaimPolicy"}, "Delete"); }},
-  {"VolumeBindingMode", "string", "", 0, "When a claim gets its volume.",
+  {"VolumeBindingMode", "string", "", 0, "When claims are provisioned and bound.",
    [](const row& r) { return text_or(r.body, {"volumeBindingMode"}, "Immediate"); }},
-  {"AllowVolumeExpansion", "string", "", 0, "Whether volumes may grow.",
+  {"AllowVolumeExpansion", "string", "", 0, "Whether volumes can be expanded.",
    [](const row& r) { return json::value(bool_at(r.body, {"allowVolumeExpansion"})); }},
   age_column,
 };
@@ -108,14 +108,14 @@ constexpr column driver_columns[] = {
   name_column,
   {"AttachRequired", "boolean", "", 0, "Whether volumes are attached to a node first.",
    [](const row& r) { return json::value(bool_at(r.body, {"spec", "attachRequired"}, true)); }},
-  {"PodInfoOnMount", "boolean", "", 0, "Whether the driver is told about the pod.",
+  {"PodInfoOnMount", "boolean", "", 0, "Whether the driver receives pod information on mount.",
    [](const row& r) { return json::value(bool_at(r.body, {"spec", "podInfoOnMount"})); }},
-  {"StorageCapacity", "boolean", "", 0, "Whether the scheduler looks at the driver's capacity.",
+  {"StorageCapacity", "boolean", "", 0, "Whether the scheduler considers the driver's capacity.",
    [](const row& r) { return json::value(bool_at(r.body, {"spec", "storageCapacity"})); }},
   {"TokenRequests", "string", "", 0, "Audiences of the tokens that the driver gets.", audiences},
-  {"RequiresRepublish", "boolean", "", 0, "Whether the driver wants to be called again and again.",
+  {"RequiresRepublish", "boolean", "", 0, "Whether volumes are republished periodically.",
    [](const row& r) { return json::value(bool_at(r.body, {"spec", "requiresRepublish"})); }},
-  {"Modes", "string", "", 0, "Kinds of volumes that the driver has.", lifecycle_modes},
+  {"Modes", "string", "", 0, "Volume lifecycle modes that the driver supports.", lifecycle_modes},
   age_column,
 };
 
@@ -128,7 +128,7 @@ constexpr column csi_node_columns[] = {
 
 constexpr column attachment_columns[] = {
   name_column,
-  {"Attacher", "string", "name", 0, "Driver that attaches.",
+  {"Attacher", "string", "name", 0, "Driver that attaches the volume.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "attacher"})); }},
   {"PV", "string", "", 0, "Volume.",
    [](const row& r) { return json::value(string_at(r.body, {"spec", "source", "persistentVolumeName"})); }},
@@ -141,7 +141,7 @@ constexpr column attachment_columns[] = {
 
 constexpr column attributes_class_columns[] = {
     name_column,
-    {"DriverName", "string", "", 0, "Driver that knows the attributes.",
+    {"DriverName", "string", "", 0, "Driver that the attributes apply to.",
      [](const row& r) { return json::value(string_at(r.body, {"driverName"})); }},
     age_column,
 };

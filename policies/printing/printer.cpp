@@ -7,7 +7,7 @@ namespace {
 
 constexpr column name_and_creation[] = {
     name_column,
-    {"Created At", "date", "", 0, "Time at which the server made the object.",
+    {"Created At", "date", "", 0, "Time at which the object was created.",
      [](const row& r) -> json::value {
        auto created = api::parse_time(api::string_at(r.body, {"metadata", "creationTimestamp"}));
        return json::value(created ? api::format_time(*created) : std::string());

@@ -43,7 +43,7 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
   if (dra::allocation_of(*claim)) {
     out.allocated.push_back(claim);
     if (all.is_contested(*claim))
-      return fmt::format("resourceclaim \"{}\" has a device that another claim has, too", entry.claim);
+      return fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim);
     bool full = dra::users_of(*claim).size() >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
     return full ? "resourceclaim in use" : "";
   }

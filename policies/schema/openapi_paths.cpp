@@ -15,27 +15,27 @@ struct parameter {
 };
 
 constexpr parameter pretty{"pretty", "string", "If 'true', the output is indented."};
-constexpr parameter dry_run{"dryRun", "string", "All: check and answer, but do not store."};
-constexpr parameter field_manager{"fieldManager", "string", "Name of the actor that makes the change."};
+constexpr parameter dry_run{"dryRun", "string", "All: validate the request, but do not persist it."};
+constexpr parameter field_manager{"fieldManager", "string", "Name of the field manager that makes the change."};
 constexpr parameter field_validation_query{"fieldValidation", "string",
                                            "What to do with unknown and duplicate fields: Ignore, Warn or Strict."};
-constexpr parameter force{"force", "boolean", "Take over fields of other managers; only for apply."};
+constexpr parameter force{"force", "boolean", "Take ownership of fields from other managers; only for apply."};
 
 constexpr parameter list_parameters[] = {
     {"allowWatchBookmarks", "boolean", "Send bookmark events."},
-    {"continue", "string", "Token of the next chunk of a list."},
-    {"fieldSelector", "string", "Restrict by fields."},
-    {"labelSelector", "string", "Restrict by labels."},
-    {"limit", "integer", "Most items in one answer."},
-    {"resourceVersion", "string", "How fresh the answer must be, or where to start to watch."},
+    {"continue", "string", "Token for the next page of a list."},
+    {"fieldSelector", "string", "Field selector that filters the objects."},
+    {"labelSelector", "string", "Label selector that filters the objects."},
+    {"limit", "integer", "Maximum number of items in one response."},
+    {"resourceVersion", "string", "Resource version to read at, or to start a watch from."},
     {"resourceVersionMatch", "string", "How resourceVersion applies to a list."},
-    {"sendInitialEvents", "boolean", "Begin a watch with what exists."},
-    {"timeoutSeconds", "integer", "End after this time."},
+    {"sendInitialEvents", "boolean", "Begin a watch with events for the existing objects."},
+    {"timeoutSeconds", "integer", "Timeout for the request, in seconds."},
     {"watch", "boolean", "Stream changes."},
 };
 
 constexpr parameter delete_parameters[] = {
-    {"gracePeriodSeconds", "integer", "Seconds until deletion; zero means at once."},
+    {"gracePeriodSeconds", "integer", "Grace period in seconds; zero deletes immediately."},
     {"orphanDependents", "boolean", "Deprecated; use propagationPolicy."},
     {"propagationPolicy", "string", "Orphan, Background or Foreground."},
 };

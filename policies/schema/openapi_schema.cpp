@@ -171,10 +171,10 @@ json::object openapi_scalar(std::string_view name, openapi_version version) {
   if (last == "Quantity")
     return either("string", "number", "", "A number with a decimal or binary suffix, such as 500m, 2 or 64Mi.");
   if (last == "IntOrString")
-    return either("integer", "string", "int-or-string", "A number, or a text such as a port name or a percentage.");
+    return either("integer", "string", "int-or-string", "A number, or a string such as a port name or a percentage.");
   if (last == "JSON") return described({}, "Any value.");
   if (last == "RawExtension" || last == "FieldsV1" || last == "Patch")
-    return described(plain("object"), "Free-form data that the server keeps as it is.");
+    return described(plain("object"), "Free-form data that the server stores unchanged.");
   return {};
 }
 

@@ -49,7 +49,7 @@ command_line share_command(const api::object& volume, bool read_only, std::strin
 }
 
 std::string end_text(const command_end& how) {
-  if (how.timed_out) return "no answer in time";
+  if (how.timed_out) return "timed out";
   constexpr int signals = 128;
   return how.code > signals ? fmt::format("signal {}", how.code - signals) : fmt::format("exit status {}", how.code);
 }

@@ -116,7 +116,7 @@ tl::expected<verdict, std::string> admission_review::read(std::string_view answe
   auto operations =
       schema::parse_document(schema::body_format::json, schema::decode_base64(encoded, wrong_at).value_or(""));
   if (!operations || !(operations->is_array() || operations->is_null()))
-    return tl::unexpected<std::string>("the patch is no JSON patch in base64");
+    return tl::unexpected<std::string>("the patch is not a base64-encoded JSON patch");
   if (operations->is_null() || operations->get_array().empty()) return out;
   if (auto changed = patched(*operations))
     out.changed = std::move(*changed);

@@ -161,4 +161,4 @@ def test_what_a_dead_keeper_has_left_is_healed(c):
     expect(len(json.loads(healed.stdout)["healed"]) == 1, healed.stdout)
     gone()
     healed = subprocess.run([c.troupe, "chaos", "heal"], capture_output=True, text=True, timeout=180)
-    expect_in("nothing is left", healed.stdout)
+    expect_in("nothing to clean up", healed.stdout)

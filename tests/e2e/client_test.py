@@ -317,7 +317,7 @@ def test_help_and_completion(k: Kubectl) -> None:
         expect_in("Examples:\n  kubectl " + " ".join(words), text)
         listed = text.partition("Commands:\n")[2].partition("\n\n")[0]
         ahead += [[*words, line.split()[0]] for line in listed.splitlines()]
-    expect_in("no Kustomize", ours.fails("apply", "-k", "."))
+    expect_in("does not support Kustomize", ours.fails("apply", "-k", "."))
     expect_in('unknown command "gte"', ours.fails("gte", "pods"))
     script = 'source <(kubectl completion bash); COMP_POINT=${#COMP_LINE}; _troupe_kubectl; echo "${COMPREPLY[@]}"'
     path = f"{pathlib.Path(ours.binary).parent}:{ours.env['PATH']}"

@@ -154,7 +154,7 @@ def test_unknown_fields(k):
 def test_warnings(k):
     """What is accepted but is a slip, or has no effect, is told with the answer; not again when it stays."""
     web = deployment("warned", replicas=0, resources={"requests": {"memory": "100m"}}, template={"volumes": [{"name": "v", "flexVolume": {"driver": "a/b"}}]})
-    ignored = "Warning: spec.template.spec.volumes[0]: no such volume"
+    ignored = "Warning: spec.template.spec.volumes[0]: this volume type cannot be mounted"
     for dry_run in ("server", "none"):
         said = k.done("create", f"--dry-run={dry_run}", "-f", "-", stdin=web).stderr
         expect_in('Warning: spec.template.spec.containers[0].resources.requests[memory]: fractional byte value "100m" is invalid, '

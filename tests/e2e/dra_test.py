@@ -110,7 +110,7 @@ def test_a_device_goes_from_pod_to_pod(k: Kubectl) -> None:
         expect_equal([r["device"] for r in results], ["large"])
 
         k.apply(claim("own", large), user("second", "exit 0", resourceClaimName="own"))
-        waits_for(k, "second", "a device of the class things that matches is in use")
+        waits_for(k, "second", "a matching device of class things is in use")
         k.run("delete", "pod", "first")
         wait_for("the second one's end", lambda: k.json("get", "pod", "second")["status"]["phase"] == "Succeeded")
         expect_equal(said(k, "second"), "own")

@@ -228,8 +228,8 @@ def test_only_administrators_may_and_only_a_control_plane_node_serves(c):
         expect(plain.returncode != 0, "plain text is not spoken")
         def refuses(roles, listen):
             return fleet.refused(worker, "--join", fleet.token("--roles", roles), "--roles", roles, "--etcd-listen", listen)
-        expect_in("only control-plane nodes have the store", refuses("worker", f"0.0.0.0:{PORT}"))
-        expect_in("HOST:PORT is wanted", refuses("control-plane", str(PORT)))
+        expect_in("only control-plane nodes run the store", refuses("worker", f"0.0.0.0:{PORT}"))
+        expect_in("expected HOST:PORT", refuses("control-plane", str(PORT)))
         # The switch holds for one start.
         expect(fleet.processes[one].stop() == 0, "it ended well")
         fleet.again(one)

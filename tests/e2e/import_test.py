@@ -23,7 +23,7 @@ def test_from_a_cluster(k: Kubectl) -> None:
         source.within("kube-system").apply(config_map("of-the-distribution"))
         line = ("--from-kubeconfig", source.cluster.kubeconfig)
         report = imported(target, *line, "--check").stdout
-        expect_in('there is no storage class "none"', report)
+        expect_in('there is no StorageClass "none"', report)
         expect_in("0 refused", report)
         expect_not_in("shop", target.names("namespaces"))
 
@@ -55,7 +55,7 @@ def test_nothing_is_created_before_all_is_checked(k: Kubectl) -> None:
     line = ("-n", k.namespace, "-f", "-")
     done = imported(k, *line, stdin=objects, status=1)
     for reason in (
-        "this cluster has no type Widget in example.com/v1",
+        "this cluster has no kind Widget in example.com/v1",
         "metadata.name: Invalid value",
         'unknown field "dta"',
         "1 to create",

@@ -116,7 +116,7 @@ def test_a_start_without_a_majority_says_so_and_ends(k):
         done = nodes.start("a", "up")
         expect(time.monotonic() - begin < 40, "it takes some twenty seconds")
         expect_equal(done.returncode, 3)
-        expect_in("1 of 3 voters is here, 2 are needed; missing: b (", done.stderr)
+        expect_in("1 of 3 voters is reachable, 2 are needed; missing: b (", done.stderr)
         expect_in("running", nodes.of("a", "status").stdout)
         nodes.ready("b", "node")
         wait_for("the first one's readiness", lambda: nodes.of("a", "token", "list").returncode == 0)

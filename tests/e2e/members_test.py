@@ -141,7 +141,7 @@ def test_a_majority_is_lost_for_good(k):
         expect_in("nothing can be written until b or c is back", said)
         refused = nodes.call("node", "remove", "c", "--data-dir", nodes.dir("a"))
         expect(refused.returncode != 0, "no majority can take it out")
-        expect_in("1 of 3 voters can be reached", refused.stderr)
+        expect_in("1 of 3 voters are reachable", refused.stderr)
 
         recover = ("store", "recover", "--data-dir", nodes.dir("a"))
         expect_in("is running in", nodes.call(*recover, "--yes").stderr)

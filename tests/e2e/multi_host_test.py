@@ -153,7 +153,7 @@ def test_a_token_that_is_used_up_and_a_name_that_is_taken(c):
         once = fleet.token("--roles", "worker", "--uses", "1")
         fleet.join(two, once, roles="worker")
         said = fleet.refused(three, "--join", once, "--roles", "worker")
-        expect_in("used", said)
+        expect_in("no uses left", said)
         expect_in("troupe token create", said)
         many = fleet.token("--roles", "worker", "--uses", "0")
         said = fleet.refused(three, "--join", many, "--roles", "worker", "--node-name", "host2")

@@ -17,7 +17,7 @@ def test_a_full_disk_is_named_as_the_cause(k: Kubectl) -> None:
 
         def told(about: str) -> bool:
             said = run_command([full.troupe, "inspect", "why", about, "--data-dir", full.dir]).stdout
-            for part in ("kubelet has disk pressure", "nodefs.available is", "--eviction-hard asks for"):
+            for part in ("kubelet has disk pressure", "nodefs.available is", "--eviction-hard requires"):
                 expect_in(part, said)
             expect_in("node.kubernetes.io/disk-pressure", said if about == "deploy/web" else own.run("describe", about))
             return True

@@ -93,7 +93,7 @@ def test_users_and_rights_from_other_servers(outer: Kubectl) -> None:
                 "guess",
             ):
                 expect_in("must be logged in", run_with(wrong, "get", "--raw=/api"))
-            wait_for("the reason in the log", lambda: "the token is for another audience" in cluster.log_tail())
+            wait_for("the reason in the log", lambda: "the token is for a different audience" in cluster.log_tail())
             keys.append(second.published)
             wait_for("the provider's new key", lambda: "versions" in run_with(second.token(**claims), "get", "--raw=/api"))
 

@@ -162,7 +162,7 @@ tl::expected<survivor, std::string> recover_store(const std::string& store, std:
 
 int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
   if (!std::filesystem::exists(s.data_dir + "/cluster.json"))
-    return fail(err, fmt::format("there is no node in {}", s.data_dir));
+    return fail(err, fmt::format("{} is not a node's data directory", s.data_dir));
   auto lock = data_dir_lock::take(s.data_dir);
   if (!lock) return fail(err, lock.error());
   auto node = load_instance(s.data_dir);

@@ -33,7 +33,7 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
              r.node.founder ? "up" : "node", r.node.data_dir);
   if (!r.put_aside.empty()) fmt::print(out, "\nThe previous store was moved to {}\n", r.put_aside);
   if (auto& former = r.members.former; !former.empty())
-    fmt::print(out, "\nNo longer members, because their stores hold another history: {}\nOn each of them, run "
+    fmt::print(out, "\nNo longer members, because their data differs from the backup: {}\nOn each of them, run "
                     "'troupe node reset', which keeps its volumes, and then 'troupe node --join TOKEN'.\n",
                fmt::join(former, ", "));
 }

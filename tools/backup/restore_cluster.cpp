@@ -33,13 +33,14 @@ tl::expected<cluster_config, std::string> node_for(const snapshot_settings& s, c
     auto there = load_instance(s.data_dir);
     if (!there) return there;
     if (there->cluster_id != c.settings.id)
-      return failure(fmt::format("{} belongs to another cluster ({}, the backup is of {}): restore into a new "
+      return failure(fmt::format("{} belongs to another cluster ({}, but the backup is from {}): restore into a new "
                                  "directory",
                                  s.data_dir, there->cluster_id, c.settings.id));
     if (!there->control_plane)
       return failure(fmt::format("{} belongs to a worker: restore into a new directory", s.data_dir));
     if (!s.node_name.empty() && s.node_name != there->node_name)
-      return failure(fmt::format("{} belongs to node {}, which keeps its name", s.data_dir, there->node_name));
+      return failure(fmt::format("{} belongs to node {}, which cannot be renamed: remove --node-name", s.data_dir,
+                                 there->node_name));
     return there;
   }
   cluster_config wanted;
@@ -99,7 +100,7 @@ done write_beside_store(const cluster_config& c, const pki_files& keys, const jo
   auto folder = fs::path(c.data_dir) / "pki";
   std::error_code error;
   fs::create_directories(folder, error);
-  if (error) return failure(fmt::format("make {}: {}", folder.string(), error.message()));
+  if (error) return failure(fmt::format("cannot create {}: {}", folder.string(), error.message()));
   if (auto ok = written(certificates::save_public(folder / "ca.crt", keys.authority)); !ok) return ok;
   if (auto ok = written(certificates::save_private(folder / "ca.key", keys.authority_key)); !ok) return ok;
   if (auto ok = written(certificates::save_private(folder / "sa.key", keys.service_account_key)); !ok) return ok;
@@ -179,7 +180,7 @@ tl::expected<std::size_t, std::string> fill(const snapshot_settings& s, const fs
     }
     if (auto ok = to->add(std::move(**e)); !ok) return tl::unexpected(ok.error());
   }
-  if (stores.empty()) return failure("the backup has no shard");
+  if (stores.empty()) return failure("the backup contains no shards");
   for (auto& kv : edit.missing(first))
     if (auto ok = stores.front()->add(std::move(kv)); !ok) return tl::unexpected(ok.error());
   for (auto& store : stores)
@@ -203,7 +204,7 @@ done move_all(const std::vector<fs::path>& what, const fs::path& to) {
   fs::create_directories(to, error);
   for (auto& each : what) {
     if (!error) fs::rename(each, to / each.filename(), error);
-    if (error) return failure(fmt::format("move {} to {}: {}", each.string(), to.string(), error.message()));
+    if (error) return failure(fmt::format("cannot move {} to {}: {}", each.string(), to.string(), error.message()));
   }
   return {};
 }

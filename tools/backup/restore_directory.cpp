@@ -30,16 +30,16 @@ tl::expected<storage::mvcc::revision, std::string> fill(storage::backup::reader&
 } // namespace
 
 tl::unexpected<std::string> new_store::failed(const std::string& why) const {
-  return tl::make_unexpected(fmt::format("restore into {}: {}", path_, why));
+  return tl::make_unexpected(fmt::format("cannot restore into {}: {}", path_, why));
 }
 
 tl::expected<std::unique_ptr<new_store>, std::string> new_store::create(const std::string& path,
                                                                         storage::backup::restore_config config) {
   auto directory = engine::directory::open(path);
-  if (!directory) return tl::make_unexpected(fmt::format("restore into {}: {}", path, directory.error().text()));
+  if (!directory) return tl::make_unexpected(fmt::format("cannot restore into {}: {}", path, directory.error().text()));
   bool fresh = directory->fresh();
   std::unique_ptr<new_store> out(new new_store(path, std::move(*directory)));
-  if (!fresh) return out->failed("it holds a store");
+  if (!fresh) return out->failed("it already contains a store");
   auto state = engine::open_rocksdb({.path = path + "/state", .families = storage::mvcc::state::families(),
                                      .write_ahead_log = false, .compress = true});
   if (!state) return out->failed(state.error().text());
@@ -71,7 +71,7 @@ tl::expected<storage::mvcc::revision, std::string> restore_directory(storage::ba
   std::error_code error;
   bool existed = fs::exists(target, error);
   if (existed && !fs::is_empty(target, error))
-    return tl::make_unexpected(fmt::format("{} is not empty: a snapshot is restored into a new directory", target));
+    return tl::make_unexpected(fmt::format("{} is not empty: restore the snapshot into a new directory", target));
   auto done = fill(from, target, config);
   if (done) return done;
   for (auto& entry : fs::directory_iterator(target, error))

@@ -74,7 +74,7 @@ tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::in
   storage::backup::exporter out(head, std::move(found->shards));
   for (;;) {
     auto piece = out.next();
-    if (!piece) return failure(fmt::format("read {}: {}", path, piece.error().text()));
+    if (!piece) return failure(fmt::format("cannot read {}: {}", path, piece.error().text()));
     if (!*piece) return {};
     if (auto ok = sink(**piece); !ok) return ok;
   }

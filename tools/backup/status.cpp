@@ -42,7 +42,7 @@ std::string table(const storage::backup::summary& f, const policies::joining::cl
                     std::to_string(s.leases), std::to_string(s.bytes), fmt::format("{:08x}", s.hash)});
   auto what = cluster ? fmt::format("Cluster {}, {} its keys", cluster->settings.id,
                                     cluster->has_keys() ? "with" : "without")
-                      : std::string("A store alone");
+                      : std::string("Standalone store");
   return fmt::format("{}, taken {}, {} bytes\n\n{}", what, when(f.head.taken_seconds), f.file_bytes, table_of(rows));
 }
 

@@ -102,7 +102,7 @@ private:
     const auto begin = std::chrono::steady_clock::now();
     const auto got = run_closed_loop(*to, what, plan, [&](std::uint64_t n) {
       const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-      progress_.say(fmt::format("{}: {} answers, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
+      progress_.say(fmt::format("{}: {} responses, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
     });
     if (creates) {
       // Gets read what is there without a gap: nothing may have failed.
@@ -156,7 +156,7 @@ private:
                             plan.streams.size(), kind == wire::h2 ? "2" : "1.1", api_.to().tls ? " over TLS" : "",
                             got.written.count());
     const auto opening = std::chrono::duration<double>(got.opening).count();
-    out.figures.push_back({"opening_seconds", "open all", opening, "s", 2});
+    out.figures.push_back({"opening_seconds", "time to open", opening, "s", 2});
     add_latencies(out, got.seen);
     out.figures.push_back(milliseconds("last_watcher_p50_ms", "last watcher p50", got.last.at(0.5)));
     out.figures.push_back(milliseconds("last_watcher_p99_ms", "last watcher p99", got.last.at(0.99)));

@@ -35,8 +35,8 @@ std::string in_words(const api_error& why, const endpoint& to) {
   if (why.code == 0) return fmt::format("the server {} cannot be reached: {}", to.url(), why.message);
   if (why.code == 401)
     return fmt::format("the server {} does not accept these credentials ({})", to.url(), why.message);
-  if (why.code == 403) return fmt::format("not allowed on {}: {}", to.url(), why.message);
-  return fmt::format("{} answers {}: {}", to.url(), why.code, why.message);
+  if (why.code == 403) return fmt::format("permission denied for {}: {}", to.url(), why.message);
+  return fmt::format("{} returned status {}: {}", to.url(), why.code, why.message);
 }
 
 } // namespace
@@ -204,7 +204,9 @@ std::unique_ptr<api_client::watch> api_client::open_watch(const std::string& pat
     if (why)
       on_end(why->message);
     else
-      on_end(state->status == 200 ? "" : fmt::format("watch refused with {}: {}", state->status, state->partial));
+      on_end(state->status == 200
+                 ? ""
+                 : fmt::format("the watch was rejected with status {}: {}", state->status, state->partial));
   };
   auto out = std::make_unique<stream_watch>();
   out->cancel_ = impl_->client->stream(impl_->request("GET", path), std::move(callbacks));

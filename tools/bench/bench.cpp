@@ -206,10 +206,10 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
   auto all = std::make_shared<chosen>();
   auto* bench = app.add_subcommand("bench", "Run benchmarks");
   bench->require_subcommand(1);
-  bench->footer("Figures are printed as a table, or with -o json or yaml for scripts. docs/reference/benchmarks.md "
-                "tells how "
-                "ours were made.\n\nExamples:\n  troupe bench api --mode create --clients 64\n"
-                "  troupe bench startup\n  troupe bench idle --data-dir /var/lib/troupe -o json");
+  bench->footer(
+      "Results are printed as a table, or with -o json or yaml for scripts.\nSee docs/reference/benchmarks.md for the "
+      "published results and their method.\n\nExamples:\n  troupe bench api --mode create --clients 64\n  troupe bench "
+      "startup\n  troupe bench idle --data-dir /var/lib/troupe -o json");
   all->api = declare_api(*bench, all->api_settings);
   all->pods = declare_pods(*bench, all->pods_settings);
   all->startup = declare_startup(*bench, all->startup_settings);

@@ -70,7 +70,7 @@ tl::expected<bench_namespace, std::string> bench_namespace::open(api_client& api
   const auto made = api.post(
       "/api/v1/namespaces",
       json::serialize(json::object{{"apiVersion", "v1"}, {"kind", "Namespace"}, {"metadata", {{"name", name}}}}));
-  if (!made) return failure(fmt::format("make namespace {}: {}", name, made.error().message));
+  if (!made) return failure(fmt::format("cannot create namespace {}: {}", name, made.error().message));
   return bench_namespace(name, true);
 }
 
@@ -78,10 +78,10 @@ tl::expected<void, std::string> bench_namespace::clean_up(api_client& api, const
                                                           const std::vector<std::string>& resources) {
   for (const auto& each : resources)
     if (auto ok = empty(api, collection(each, name_), "app.kubernetes.io%2Finstance%3D" + run); !ok)
-      return failure(fmt::format("clean up {} in namespace {}: {}", each, name_, ok.error()));
+      return failure(fmt::format("cannot clean up {} in namespace {}: {}", each, name_, ok.error()));
   if (!made_) return {};
   if (auto ok = remove_namespace(api, name_); !ok)
-    return failure(fmt::format("remove namespace {}: {}", name_, ok.error()));
+    return failure(fmt::format("cannot delete namespace {}: {}", name_, ok.error()));
   return {};
 }
 

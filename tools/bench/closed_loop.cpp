@@ -156,7 +156,7 @@ private:
       if (!mend()) return;
       settle();
     }
-    if (active_ > 0) result.fatal = fmt::format("{} requests were not answered within a minute", active_);
+    if (active_ > 0) result.fatal = fmt::format("{} requests got no response within a minute", active_);
   }
 
   /// Replaces lanes that have ended.

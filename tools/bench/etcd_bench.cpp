@@ -50,7 +50,7 @@ public:
     const auto got = run(request(etcd::delete_path, etcd::remove_prefix(prefix_)), once());
     progress_.clear();
     if (got.latencies.count() == 1) return {};
-    return failure("delete the benchmark's keys: " + (got.fatal.empty() ? got.first_error : got.fatal));
+    return failure("cannot delete the benchmark's keys: " + (got.fatal.empty() ? got.first_error : got.fatal));
   }
 
   /// Shows a wrong address or protocol at once.
@@ -59,7 +59,7 @@ public:
     if (got.latencies.count() == 1) return {};
     if (!got.fatal.empty()) return failure(got.fatal);
     return failure("the endpoint does not serve the etcd v3 API: " +
-                   (got.first_error.empty() ? "the connection broke" : got.first_error));
+                   (got.first_error.empty() ? "the connection was lost" : got.first_error));
   }
 
 private:
@@ -92,7 +92,7 @@ private:
     return run_closed_loop(to_, what, how, [&](std::uint64_t n) {
       const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
       if (!name.empty())
-        progress_.say(fmt::format("{}: {} answers, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
+        progress_.say(fmt::format("{}: {} responses, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
     });
   }
 
@@ -135,13 +135,14 @@ private:
     section out;
     out.name = "watch";
     out.about = fmt::format("{} watches of one key each on {} streams", options_.watchers, got.streams);
-    out.figures.push_back({"opening_seconds", "open all", std::chrono::duration<double>(got.opening).count(), "s", 2});
+    out.figures.push_back(
+        {"opening_seconds", "time to open", std::chrono::duration<double>(got.opening).count(), "s", 2});
     if (!options_.pids.empty()) {
       const auto bytes = static_cast<double>(got.server_rss_kib > cold ? got.server_rss_kib - cold : 0) * 1024;
       const auto each = bytes / static_cast<double>(options_.watchers);
       out.figures.push_back({"server_rss_before_mib", "server RSS before", static_cast<double>(cold) / 1024, "MiB", 1});
       out.figures.push_back(
-          {"server_rss_mib", "server RSS with them", static_cast<double>(got.server_rss_kib) / 1024, "MiB", 1});
+          {"server_rss_mib", "server RSS after", static_cast<double>(got.server_rss_kib) / 1024, "MiB", 1});
       out.figures.push_back({"bytes_per_watch", "memory", each, "bytes/watch", 0});
     }
     return out;
@@ -158,7 +159,7 @@ private:
 
 int run_etcd(const etcd_options& options) {
   const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output");
+  if (!form) return complain("unknown output format");
   const auto where = endpoint_of(options);
   if (!where) return complain(where.error());
   auto to = dialer::make(*where, protocols_of(wire::h2));

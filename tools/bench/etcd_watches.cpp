@@ -30,7 +30,7 @@ public:
   [[nodiscard]] std::uint64_t open() const noexcept { return std::min<std::uint64_t>(answers_.messages(), wanted_); }
   [[nodiscard]] bool ended() const noexcept { return ended_; }
   [[nodiscard]] std::string what() const {
-    return error_.empty() ? fmt::format("the server ended a stream of watches (status {})", status_) : error_;
+    return error_.empty() ? fmt::format("the server closed a watch stream (status {})", status_) : error_;
   }
 
 private:

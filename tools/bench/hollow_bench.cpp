@@ -137,8 +137,8 @@ private:
     const auto seconds = [](std::uint64_t nanoseconds) { return static_cast<double>(nanoseconds) / 1e9; };
     add("pods", "pods running", static_cast<double>(running.size()), "", 0);
     add("first_pod_seconds", "first pod running", seconds(times.min()), "s");
-    add("half_running_seconds", "half of them", seconds(times.at(0.5)), "s");
-    add("all_running_seconds", "all of them", seconds(times.max()), "s");
+    add("half_running_seconds", "half of the pods running", seconds(times.at(0.5)), "s");
+    add("all_running_seconds", "all pods running", seconds(times.max()), "s");
     add("pods_per_second", "rate", static_cast<double>(running.size()) / seconds(times.max()), "/s", 0);
     return {};
   }
@@ -170,7 +170,7 @@ private:
 
 int run_hollow(const hollow_options& options) {
   const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output");
+  if (!form) return complain("unknown output format");
   catch_signals();
   auto out = open_report();
   auto cluster = own_cluster::prepare({options.data_root, "hollow", options.nodes});
@@ -180,7 +180,7 @@ int run_hollow(const hollow_options& options) {
   figures.about =
       options.bare
           ? fmt::format("{} nodes, {} pods created by {} clients", options.nodes, options.pods, options.clients)
-          : fmt::format("{} nodes, {} pods of {} deployments", options.nodes, options.pods, options.deployments);
+          : fmt::format("{} nodes, {} pods in {} Deployments", options.nodes, options.pods, options.deployments);
   const auto ok = hollow_session(options, **cluster, figures).run();
   if (!figures.figures.empty()) {
     out.sections.push_back(std::move(figures));

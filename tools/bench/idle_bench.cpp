@@ -25,7 +25,7 @@ using failure = tl::unexpected<std::string>;
 tl::expected<pid_t, std::string> pid_in(const std::string& data_dir) {
   const auto got = net::process::run({.argv = {"/proc/self/exe", "status", "--data-dir", data_dir}});
   const auto at = got.out.find("(process ");
-  if (!got.ok() || at == std::string::npos) return failure(fmt::format("no cluster runs in {}", data_dir));
+  if (!got.ok() || at == std::string::npos) return failure(fmt::format("no cluster is running in {}", data_dir));
   return static_cast<pid_t>(std::atol(got.out.c_str() + at + 9));
 }
 
@@ -80,7 +80,7 @@ void describe(section& to, const std::string& prefix, const std::vector<span>& o
 
 int run_idle(const idle_options& options) {
   const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output");
+  if (!form) return complain("unknown output format");
   auto pid = static_cast<pid_t>(options.pid);
   if (pid == 0) {
     const auto found = pid_in(options.data_dir);
@@ -97,13 +97,13 @@ int run_idle(const idle_options& options) {
   const auto begin = clock::now();
   const auto end = begin + std::chrono::milliseconds(static_cast<std::int64_t>(options.seconds * 1000));
   while (clock::now() < end && !interrupted()) {
-    line.say(fmt::format("watching process {} for {:.0f} s more", pid,
+    line.say(fmt::format("measuring process {} for another {:.0f} s", pid,
                          std::chrono::duration<double>(end - clock::now()).count()));
     std::this_thread::sleep_for(std::min<clock::duration>(std::chrono::milliseconds(200), end - clock::now()));
   }
   line.clear();
   const auto after = look(pids);
-  if (!after.contains(pid)) return complain(fmt::format("process {} has ended", pid));
+  if (!after.contains(pid)) return complain(fmt::format("process {} has exited", pid));
   const auto seconds = std::chrono::duration<double>(clock::now() - begin).count();
   section self;
   self.name = "idle";
@@ -116,7 +116,7 @@ int run_idle(const idle_options& options) {
   for (const auto& [name, of] : others) {
     section more;
     more.name = name;
-    more.about = fmt::format("{} process{} beside it", of.size(), of.size() == 1 ? "" : "es");
+    more.about = fmt::format("{} helper process{}", of.size(), of.size() == 1 ? "" : "es");
     describe(more, "", of, seconds);
     out.sections.push_back(std::move(more));
   }

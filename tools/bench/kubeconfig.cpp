@@ -25,7 +25,7 @@ tl::expected<const json::object*, std::string> named(const json::object& root, c
     for (const auto& each : *entries)
       if (const auto* entry = each.if_object(); entry && scalar(*entry, "name") == name)
         if (const auto* found = api::object_at(*entry, {inner})) return found;
-  return failure(fmt::format("{} \"{}\" is not there", inner, name));
+  return failure(fmt::format("{} \"{}\" not found", inner, name));
 }
 
 struct source {
@@ -115,7 +115,7 @@ tl::expected<endpoint, std::string> parse_kubeconfig(const std::string& text, co
   const auto document = policies::documents::document::read(text, {.as_written = true, .lenient = true});
   if (!document) return failure(document.error().text());
   const auto* root = document->value().if_object();
-  return root ? read_config(*root, context, {folder, read}) : failure("it is not a mapping");
+  return root ? read_config(*root, context, {folder, read}) : failure("it is not a YAML mapping");
 }
 
 } // namespace troupe::tools::bench

@@ -50,12 +50,12 @@ tl::expected<int, std::string> connect_to(const endpoint& to) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_socktype = SOCK_STREAM;
   if (const int code = ::getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &hints, &found); code != 0)
-    return failure(fmt::format("look up {}: {}", to.host, ::gai_strerror(code)));
+    return failure(fmt::format("cannot resolve {}: {}", to.host, ::gai_strerror(code)));
   int fd = -1, error = 0;
   for (auto* each = found; each != nullptr && fd < 0; each = each->ai_next)
     fd = connect_to(*each, error);
   ::freeaddrinfo(found);
-  if (fd < 0) return failure(fmt::format("connect to {}: {}", to.authority(), std::strerror(error)));
+  if (fd < 0) return failure(fmt::format("cannot connect to {}: {}", to.authority(), std::strerror(error)));
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   return fd;
@@ -96,7 +96,7 @@ tl::expected<std::unique_ptr<link>, std::string> dialer::open() const {
   made->channel_ = std::make_unique<tls::channel>(*fd, *tls_, tls::role::client,
                                                   to_.server_name.empty() ? to_.host : to_.server_name);
   if (auto ok = shake_hands(*made->channel_, *fd); !ok)
-    return failure(fmt::format("connect to {}: {}", to_.authority(), ok.error()));
+    return failure(fmt::format("cannot connect to {}: {}", to_.authority(), ok.error()));
   return made;
 }
 

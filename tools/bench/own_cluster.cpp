@@ -88,7 +88,7 @@ tl::expected<std::unique_ptr<own_cluster>, std::string> own_cluster::prepare(own
   }
   auto folder = options.root + "/troupe-bench.XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr)
-    return failure(fmt::format("create a directory in {}: {}", options.root, std::strerror(errno)));
+    return failure(fmt::format("cannot create a directory in {}: {}", options.root, std::strerror(errno)));
   std::unique_ptr<own_cluster> out(new own_cluster(std::move(options), std::move(folder)));
   out->port_ = free_port();
   if (out->port_ == 0) return failure("there is no free port");
@@ -125,7 +125,7 @@ tl::expected<void, std::string> own_cluster::spawn() {
   what.new_session = true;
   started_ = clock::now();
   auto made = process::start(what);
-  if (!made) return failure(fmt::format("start troupe up: {}", made.error()));
+  if (!made) return failure(fmt::format("cannot start troupe up: {}", made.error()));
   child_ = std::move(*made);
   return {};
 }

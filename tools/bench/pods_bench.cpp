@@ -51,7 +51,9 @@ private:
       if (got) return {};
       if (got.error().code != 404) return failure(got.error().message);
       if (interrupted()) return failure("interrupted");
-      if (clock::now() > limit) return failure("the namespace has no service account \"default\": no controllers run");
+      if (clock::now() > limit)
+        return failure(
+            "the namespace has no service account \"default\"; check that the cluster's controllers are running");
       std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
   }
@@ -61,7 +63,7 @@ private:
     auto body = bare_pod(name, run_, options_.image, options_.grace_s);
     pods_[name].sent = clock::now();
     if (const auto made = api_.post(path_, std::move(body)); !made)
-      return failure("create a pod: " + made.error().message);
+      return failure("cannot create a pod: " + made.error().message);
     return {};
   }
 
@@ -72,7 +74,7 @@ private:
     const auto limit = std::chrono::milliseconds(static_cast<std::int64_t>(options_.timeout_s * 1000));
     for (const auto& [name, p] : pods_)
       if (clock::now() - p.sent > limit)
-        return failure(fmt::format("pod {} is {} after {} s{}", name, p.ready ? "still there" : "not ready",
+        return failure(fmt::format("pod {} is {} after {} s{}", name, p.ready ? "not deleted" : "not ready",
                                    options_.timeout_s, problem_.empty() ? "" : ": " + problem_));
     if (!feed_.refusal().empty()) return failure("watch: " + feed_.refusal());
     return {};
@@ -102,7 +104,7 @@ private:
     mark(true, p.ready, ready_);
     p.deleted = clock::now();
     if (const auto gone = api_.remove(path_ + "/" + it->first); !gone && gone.error().code != 404)
-      return failure("delete a pod: " + gone.error().message);
+      return failure("cannot delete a pod: " + gone.error().message);
     return {};
   }
 
@@ -117,7 +119,7 @@ private:
     };
     add("scheduled", "scheduled", scheduled_);
     add("running", "running", running_);
-    add("removed", "deleted to gone", removed_);
+    add("removed", "deletion", removed_);
   }
 
   const pods_options& options_;
@@ -137,7 +139,7 @@ private:
 
 int run_pods(const pods_options& options) {
   const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output");
+  if (!form) return complain("unknown output format");
   const auto to = resolve(options.server);
   if (!to) return complain(to.error());
   catch_signals();
@@ -152,7 +154,7 @@ int run_pods(const pods_options& options) {
   figures.name = "pods";
   figures.about = fmt::format(
       "created to Ready, {}, image {}",
-      options.parallel == 1 ? "one after another" : fmt::format("{} at a time", options.parallel), options.image);
+      options.parallel == 1 ? "one at a time" : fmt::format("{} at a time", options.parallel), options.image);
   const auto measured = pods_session(options, **api, run, figures).measure();
   int code = measured ? 0 : complain(measured.error());
   if (!options.keep)

@@ -24,7 +24,7 @@ done create(api_client& api, const std::string& resource, std::string body) {
     const auto made = api.post(path, body);
     if (made) return {};
     if (made.error().code != 403 || clock::now() > limit || interrupted())
-      return failure(fmt::format("create in {}: {}", path, made.error().message));
+      return failure(fmt::format("cannot create an object in {}: {}", path, made.error().message));
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
 }
@@ -43,7 +43,7 @@ done await(api_client& api, const std::string& resource, const std::string& name
     const auto* status = api::object_at(event->object, {"status"});
     last = status == nullptr ? "without status" : api::json::serialize(*status);
   }
-  return failure(fmt::format("{} {} does not exist after a minute: {}", resource, name, last));
+  return failure(fmt::format("{} {} is not ready after a minute: {}", resource, name, last));
 }
 
 } // namespace

@@ -46,7 +46,7 @@ private:
     say("starting");
     if (auto ok = start(**cluster, empty_, sample_, "ask-first", true); !ok) return ok;
     if (auto ok = (*cluster)->stop(); !ok) return ok;
-    say("starting again");
+    say("restarting");
     return start(**cluster, again_, sample_again_, "ask-again", false);
   }
 
@@ -85,7 +85,7 @@ private:
 int run_startup(const startup_options& given) {
   auto options = given;
   const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output");
+  if (!form) return complain("unknown output format");
   if (options.runtime.empty()) options.runtime = ::geteuid() == 0 ? "embedded" : "hollow";
   if (options.sample && options.runtime != "embedded")
     return complain("--sample runs containers, so it requires root and --runtime embedded");

@@ -54,7 +54,7 @@ public:
   }
   void ended(bool complete) override {
     all_.lost = status_ == 200 || !complete ? "a watch was closed by the server"
-                                            : fmt::format("a watch was refused with {}: {}", status_, error_);
+                                            : fmt::format("a watch was rejected with status {}: {}", status_, error_);
   }
 
 private:
@@ -80,7 +80,7 @@ public:
     done = true;
     at = clock::now();
     if (!complete)
-      error = "the connection broke";
+      error = "the connection was lost";
     else if (code_ >= 300 && error.empty())
       error = fmt::format("status {}", code_);
   }
@@ -138,7 +138,7 @@ public:
     stage_.sent = clock::now();
     writer_->submit(what, answer);
     const bool ok = until([&] { return answer.done && (stage_.have >= watchers_.size() || !answer.error.empty()); },
-                          "not all watchers saw a write");
+                          "not all watchers received a write");
     const auto end = clock::now();
     if (!ok) {
       lanes_.clear(); // Before the answer goes that the writer still points to.

@@ -122,7 +122,7 @@ void simulated_run::verify_members() {
     if (other.second != *hash)
       hold("members", fmt::format("members {} and {} differ at revision {}", other.first, id, state.current()));
     if (const auto first = masters.front(); voters_[id] != voters_[first])
-      hold("members", fmt::format("member {} knows the voters {}, and member {} knows {}", id,
+      hold("members", fmt::format("member {} has the voters {}, but member {} has {}", id,
                                   fmt::join(voters_[id], " "), first, fmt::join(voters_[first], " ")));
   }
 }
@@ -131,7 +131,7 @@ void simulated_run::verify_members() {
 void simulated_run::verify_watchers() {
   for (std::size_t n = 0; n < watchers_.size(); ++n)
     if (auto wrong = watchers_[n].record.verify(history_, "/registry/configmaps/"); !wrong.empty())
-      hold("watches", fmt::format("watch {} of config maps: {}", n, wrong));
+      hold("watches", fmt::format("watch {} of ConfigMaps: {}", n, wrong));
 }
 
 /// What is owned goes with its owners, and what is in a namespace with that.

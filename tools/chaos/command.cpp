@@ -50,7 +50,7 @@ bool write_file(const run_settings& s, const std::string& name, const std::strin
   out << text;
   out.close();
   if (out) return true;
-  fmt::print(stderr, "Error: write {}: {}\n", file, error ? error.message() : std::strerror(errno));
+  fmt::print(stderr, "Error: cannot write {}: {}\n", file, error ? error.message() : std::strerror(errno));
   return false;
 }
 

@@ -73,7 +73,7 @@ void simulated_run::nodes_waiting(std::vector<std::string>& out) const {
 /// They go when each of their pods has succeeded and was counted.
 void simulated_run::jobs_waiting(std::vector<std::string>& out) const {
   for (auto* job : objects("jobs.batch"))
-    out.push_back(fmt::format("job {} has counted {} of {} pods", name_of(*job),
+    out.push_back(fmt::format("Job {} has completed {} of {} pods", name_of(*job),
                               api::int_at(*job, {"status", "succeeded"}), api::int_at(*job, {"spec", "completions"})));
 }
 
@@ -85,7 +85,7 @@ void simulated_run::sets_waiting(std::vector<std::string>& out) const {
     auto wanted = set ? api::int_at(*set, {"spec", "replicas"}, 1) : 0;
     if (!set || number("observedGeneration") < api::int_at(*set, {"metadata", "generation"}) ||
         number("replicas") != wanted || number("updatedReplicas") != wanted || number("availableReplicas") != wanted)
-      out.push_back(fmt::format("stateful set db-{} wants {} pods and has {}, {} of them updated, {} available", n,
+      out.push_back(fmt::format("StatefulSet db-{} needs {} pods and has {} ({} updated, {} available)", n,
                                 wanted, number("replicas"), number("updatedReplicas"), number("availableReplicas")));
   }
 }
@@ -115,23 +115,24 @@ void simulated_run::volumes_waiting(std::vector<std::string>& out) const {
 void simulated_run::guards_waiting(std::vector<std::string>& out) const {
   for (auto& [key, released] : guarded_)
     if (auto* c = history_.last(key); c && c->value)
-      out.push_back(fmt::format("{} waits for {}", key, released ? "its end, and has no finalizer" : "its release"));
+      out.push_back(fmt::format("{} waits for {}", key,
+                                released ? "deletion, although it has no finalizer" : "the removal of its finalizer"));
 }
 
 void simulated_run::deployments_waiting(std::vector<std::string>& out) const {
   for (std::uint32_t n = 0; begin_ms_ > 0 && n < scenario_.load.rollouts.deployments; ++n)
     for (auto type : {"deployments.apps", "services"})
       if (auto* c = history_.last(fmt::format("/registry/{}/default/web-{}", type, n)); !c || !c->value)
-        out.push_back(fmt::format("{} web-{} is not there", type, n));
+        out.push_back(fmt::format("{} web-{} does not exist", type, n));
   for (auto* d : objects("deployments.apps")) {
     auto wanted = api::int_at(*d, {"spec", "replicas"}, 1), generation = api::int_at(*d, {"metadata", "generation"});
     auto number = [&](std::string_view field) { return api::int_at(*d, {"status", field}); };
     if (number("observedGeneration") < generation)
-      out.push_back(fmt::format("deployment {} waits for its controller: generation {} of {} was seen", name_of(*d),
-                                number("observedGeneration"), generation));
+      out.push_back(fmt::format("Deployment {} is waiting for its controller: observed generation {} of {}",
+                                name_of(*d), number("observedGeneration"), generation));
     else if (number("replicas") != wanted || number("updatedReplicas") != wanted ||
              number("availableReplicas") != wanted)
-      out.push_back(fmt::format("deployment {} wants {} pods and has {}, {} of them updated, {} available", name_of(*d),
+      out.push_back(fmt::format("Deployment {} needs {} pods and has {} ({} updated, {} available)", name_of(*d),
                                 wanted, number("replicas"), number("updatedReplicas"), number("availableReplicas")));
   }
   for (auto* n : objects("namespaces"))
@@ -178,7 +179,8 @@ void simulated_run::networks_waiting(std::vector<std::string>& out) const {
     if (known.names)
       for (auto& [space, all] : known.names->services) named += all.size();
     if (named != services.size())
-      out.push_back(fmt::format("the DNS of {} knows {} of {} services", h->name(), named, services.size()));
+      out.push_back(
+          fmt::format("the DNS server of {} has records for {} of {} Services", h->name(), named, services.size()));
     for (std::uint32_t n = 0; n < scenario_.load.rollouts.deployments; ++n) {
       auto* stored = history_.last(fmt::format("/registry/deployments.apps/default/web-{}", n));
       auto* web = stored ? document(stored->key, stored->value.get()) : nullptr;

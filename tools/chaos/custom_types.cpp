@@ -55,15 +55,15 @@ void simulated_run::types_waiting(std::vector<std::string>& out) const {
     const auto name = *defined.insert(api::string_at(*each, {"metadata", "name"})).first;
     auto* conditions = api::array_at(*each, {"status", "conditions"});
     if (api::find(*each, {"metadata", "deletionTimestamp"}))
-      out.push_back(fmt::format("the definition {} is still being deleted", name));
+      out.push_back(fmt::format("the CRD {} is still being deleted", name));
     else if (!conditions || std::ranges::none_of(*conditions, [](auto& c) {
                return api::string_at(c, {"type"}) == "Established" && api::string_at(c, {"status"}) == "True";
              }))
-      out.push_back(fmt::format("the definition {} is not established", name));
+      out.push_back(fmt::format("the CRD {} is not established", name));
   }
   for (std::uint64_t number = 0; number < type_names; ++number)
     if (const auto name = definition_name(number); !defined.contains(name) && !objects(name).empty())
-      out.push_back(fmt::format("objects of {} have outlived their definition", name));
+      out.push_back(fmt::format("objects of {} still exist after their CRD was deleted", name));
 }
 
 } // namespace troupe::tools::chaos

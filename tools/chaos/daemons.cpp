@@ -65,7 +65,7 @@ void simulated_run::daemons_waiting(std::vector<std::string>& out) const {
     if (!set || number("observedGeneration") < api::int_at(*set, {"metadata", "generation"}) ||
         number("desiredNumberScheduled") != nodes || number("updatedNumberScheduled") != nodes ||
         number("numberAvailable") != nodes)
-      out.push_back(fmt::format("daemon set {} wants {} pods on {} nodes, {} of them updated, {} available",
+      out.push_back(fmt::format("DaemonSet {} has {} desired pods on {} nodes ({} updated, {} available)",
                                 daemons_name(n), number("desiredNumberScheduled"), nodes,
                                 number("updatedNumberScheduled"), number("numberAvailable")));
   }

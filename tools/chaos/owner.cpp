@@ -159,8 +159,8 @@ std::string simulated_run::voters_waiting() const {
   const auto there = std::count_if(owner_.voters.begin(), owner_.voters.end(),
                                    [&](auto id) { return std::binary_search(masters.begin(), masters.end(), id); });
   if (owner_.voters.size() == right && static_cast<std::size_t>(there) == right) return {};
-  return fmt::format("the voters of the store are {}, and {} of {} are right", fmt::join(owner_.voters, " "), right,
-                     fmt::join(masters, " "));
+  return fmt::format("the store's voters are {}, but {} of the nodes {} should be voters",
+                     fmt::join(owner_.voters, " "), right, fmt::join(masters, " "));
 }
 
 } // namespace troupe::tools::chaos

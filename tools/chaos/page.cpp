@@ -88,7 +88,7 @@ private:
       if (static_cast<double>(at) < from_) continue;
       auto where = x(static_cast<double>(at));
       body_ += fmt::format(
-          "<line class=\"leader\" x1=\"{0:.1f}\" y1=\"{1:.1f}\" x2=\"{0:.1f}\" y2=\"{2:.1f}\"><title>{3} leads "
+          "<line class=\"leader\" x1=\"{0:.1f}\" y1=\"{1:.1f}\" x2=\"{0:.1f}\" y2=\"{2:.1f}\"><title>{3} is the leader "
           "at {4} ms</title></line>",
           where, y_, y_ + bar, escaped(who), at);
       label(where + 2, y_ + bar - 3, who);
@@ -96,7 +96,7 @@ private:
     y_ += bar + 8;
   }
   void availability() {
-    label(4, y_ + bar - 3, "writes taken");
+    label(4, y_ + bar - 3, "availability");
     rectangle("up", from_, static_cast<double>(run_.end_ms), y_, bar, "");
     for (auto& g : run_.gaps)
       rectangle("gap", static_cast<double>(g.from_ms), static_cast<double>(g.to_ms), y_, bar,
@@ -174,7 +174,7 @@ std::string listed(std::string_view title, const std::vector<std::string>& lines
 std::string details(const report& r) {
   auto out = fmt::format("<h2>Seed {}</h2>\n", r.seed);
   if (!r.violation.empty()) out += fmt::format("<p class=\"violated\">{}</p>\n", escaped(r.violation));
-  out += listed("Not proven:", r.unproven);
+  out += listed("Inconclusive:", r.unproven);
   out += drawing(r).text();
   out += "<details><summary>faults</summary><ol>\n";
   for (auto& line : r.timeline) out += fmt::format("<li>{}</li>\n", escaped(line));

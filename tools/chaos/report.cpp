@@ -8,7 +8,7 @@ namespace {
 /// What the verdict does not speak of.
 std::string left_open(const report& r) {
   std::string out;
-  for (auto& line : r.unproven) out += "  not proven: " + line + "\n";
+  for (auto& line : r.unproven) out += "  inconclusive: " + line + "\n";
   for (auto& line : r.skipped) out += "  skipped: " + line + "\n";
   return out;
 }
@@ -23,7 +23,8 @@ std::string text_of_live(const report& r, const std::string& scenario) {
     out += "  " + line + "\n";
   out += left_open(r);
   if (!r.waited.empty())
-    out += fmt::format("  converged after {:.1f} s; until then {}\n", static_cast<double>(r.rest_ms) / 1'000, r.waited);
+    out +=
+        fmt::format("  converged after {:.1f} s; last pending: {}\n", static_cast<double>(r.rest_ms) / 1'000, r.waited);
   return r.violation.empty() ? out : out + "  " + r.violation + "\n";
 }
 

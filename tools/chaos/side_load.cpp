@@ -58,7 +58,7 @@ void simulated_run::follow(std::size_t number) {
     const bool removed = e.type == actors::watch_cache::event_type::removed;
     auto wrong = watchers_[number].record.told(e.revision, std::string(e.after->name()),
                                                removed ? nullptr : &e.after->body());
-    if (!wrong.empty()) hold("watches", fmt::format("watch {} of config maps: {}", number, wrong));
+    if (!wrong.empty()) hold("watches", fmt::format("watch {} of ConfigMaps: {}", number, wrong));
     ++report_.watched;
   };
   w.listener = listener;

@@ -125,14 +125,14 @@ void simulated_run::read_register(std::size_t number, std::uint32_t key) {
             auto& noted = report_.operations[number_of_call];
             noted.return_ms = now_ms();
             if (!r || !r->ok() || !r->object) {
-              if (r && r->code == 404 && least > 0) hold("writes", fmt::format("{} is gone", register_name(key)));
+              if (r && r->code == 404 && least > 0) hold("writes", fmt::format("{} was lost", register_name(key)));
               return;
             }
             ++report_.reads;
             auto revision = r->object->revision();
             if (revision < least)
-              hold("writes", fmt::format("a read of {} gave revision {} after {} was acknowledged", register_name(key),
-                                         revision, least));
+              hold("writes", fmt::format("a read of {} returned revision {} after {} was acknowledged",
+                                         register_name(key), revision, least));
             newest_[key] = std::max(newest_[key], revision);
             clients_[number].known[key] = revision;
             noted.result = operation::outcome::done;

@@ -43,7 +43,7 @@ public:
   outcome<image_info> pull(const pull_request& wanted) override {
     auto found = cri::pull_image(client_, wanted);
     if (!found) return tl::unexpected(found.error());
-    if (!*found) return tl::unexpected("the runtime has lost " + wanted.image + " again");
+    if (!*found) return tl::unexpected("the runtime does not list " + wanted.image + " after pulling it");
     return **found;
   }
   bool has(const std::string& name) override {

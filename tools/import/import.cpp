@@ -128,11 +128,11 @@ void check(session& s, const candidates& all, candidate& one) {
   if (what.type.kind.empty() || what.type.version.empty()) fail("it has no apiVersion or no kind");
   const auto served = s.type_of(what.type.api_version(), what.type.kind);
   const auto type = served ? served : coming_type(all, what.type);
-  if (!type) fail("this cluster has no type {} in {}", what.type.kind, what.type.api_version());
+  if (!type) fail("this cluster has no kind {} in {}", what.type.kind, what.type.api_version());
   what.type = *type;
   what.ns = type->namespaced ? or_else(what.ns, s.ns()) : "";
   if (type->namespaced) place(what.object, "metadata.namespace") = what.ns;
-  if (!served) return one.remarks.push_back("is not checked before its definition is created");
+  if (!served) return one.remarks.push_back("cannot be validated until its CRD is created");
   one.exists = !what.name.empty() && !s.server().find(what.path()).is_null();
   if (one.exists) return;
   s.server().on_warning = [&](const std::string& text) { one.remarks.push_back(text); };
@@ -140,8 +140,7 @@ void check(session& s, const candidates& all, candidate& one) {
   const auto wanted = what["spec.storageClassName"].text();
   if (what.type.kind == "PersistentVolumeClaim" && !wanted.empty() && !is_coming(all, "StorageClass", "", wanted) &&
       s.server().find(item{builtin("storage.k8s.io/v1", "StorageClass", false), "", wanted}.path()).is_null())
-    one.remarks.push_back(
-        fmt::format("there is no storage class {}: the claim stays pending without a volume", quote(wanted)));
+    one.remarks.push_back(fmt::format("there is no StorageClass {}, so the PVC will stay Pending", quote(wanted)));
 }
 
 void report(const candidates& all, std::size_t left_out) {
@@ -160,7 +159,7 @@ void report(const candidates& all, std::size_t left_out) {
       add("differs", text);
   }
   if (!lines.empty()) print_table("VERDICT\tNAMESPACE\tOBJECT\tREASON\n" + lines + "\n");
-  say("{} to create, {} already here, {} refused, {} left out as the source cluster's own\n",
+  say("{} to create, {} already present, {} refused, {} skipped as managed by the source cluster\n",
       all.size() - refused - existing, existing, refused, left_out);
 }
 

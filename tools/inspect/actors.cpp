@@ -60,7 +60,7 @@ std::string summary(const samples& all, const std::vector<inspection::actor_row>
       busy += r.busy;
     }
     if (n.error.empty())
-      out += fmt::format("{}: {} actors, {:.0f} messages/s, {} wait, {:.0f}% of a core in handlers, {} resident\n",
+      out += fmt::format("{}: {} actors, {:.0f} messages/s, {} queued, {:.0f}% of a core in handlers, {} resident\n",
                          n.name, actors, rate, mail, busy * 100, inspection::short_bytes(n.memory_bytes));
     else
       out += fmt::format("{}: {}\n", n.name, n.error);

@@ -39,7 +39,7 @@ int drain_actor(const inspect_settings& s) {
   auto path = path_of(**cluster, s, "/drain");
   if (!path) return complain(in_words(path.error(), s));
   auto out = make(s.out);
-  if (!out) return complain(fmt::format("make {}: {}", s.out, std::strerror(errno)));
+  if (!out) return complain(fmt::format("cannot create {}: {}", s.out, std::strerror(errno)));
   std::uint64_t lines = 0;
   while (true) {
     auto told = (*cluster)->post(*path, "{}");
@@ -52,7 +52,7 @@ int drain_actor(const inspect_settings& s) {
     if (std::fflush(out.get()) != 0) {
       auto why = std::strerror(errno);
       (void)(*cluster)->post(*path + "&end=true", "{}");
-      return complain(fmt::format("write {}: {}; the actor processes the remaining messages", s.out, why));
+      return complain(fmt::format("cannot write {}: {}; the actor processes the remaining messages", s.out, why));
     }
     if (over || full) {
       if (!over) (void)(*cluster)->post(*path + "&end=true", "{}");

@@ -46,7 +46,7 @@ std::string nobody(const inspect_settings& s, const json::object& told) {
     if (api::string_at(node, {"error"}).empty() && (!receivers || api::int_at(node, {"receivers"}) > 0)) return {};
   }
   auto where = s.node.empty() ? std::string("any node") : s.node;
-  if (s.role.empty()) return fmt::format("no actor {} runs on {}", s.actor, where);
+  if (s.role.empty()) return fmt::format("there is no actor {} on {}", s.actor, where);
   return fmt::format("no actor on {} has the role, name or kind \"{}\": `troupe inspect tree` shows them", where,
                      s.role);
 }
@@ -105,7 +105,7 @@ int show_trace(const inspect_settings& s) {
     else if (s.where.format == "jsonl") print_documents(found.messages, s.where.format);
     else whole.insert(whole.end(), found.messages.begin(), found.messages.end());
     if (s.where.format == "table" && found.dropped + found.unseen > 0)
-      fmt::print("… {} messages dropped over the limit, {} not looked at\n", found.dropped, found.unseen);
+      fmt::print("… {} messages dropped over the limit, {} not examined\n", found.dropped, found.unseen);
     std::fflush(stdout);
     if (last) break;
     std::this_thread::sleep_for(asked_every);
@@ -114,7 +114,7 @@ int show_trace(const inspect_settings& s) {
   (void)(*cluster)->post(path + "&end=true", "{}");
   if (s.where.format == "json" || s.where.format == "yaml") print_documents(whole, s.where.format);
   if (s.where.format != "table" && dropped + unseen > 0)
-    fmt::print(stderr, "{} messages dropped over the limit, {} not looked at\n", dropped, unseen);
+    fmt::print(stderr, "{} messages dropped over the limit, {} not examined\n", dropped, unseen);
   return failed ? 1 : 0;
 }
 

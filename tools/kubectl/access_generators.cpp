@@ -83,7 +83,7 @@ void create_token(session& s) {
 void add_access_generators(commands& to) {
   to.push_back({"create serviceaccount|sa", "NAME", "Create a ServiceAccount", "robot", "@create",
                 [](session& s) { create_generated(s, new_object(s, "v1", "ServiceAccount")); }});
-  to.push_back({"create token", "SERVICE_ACCOUNT", "Print a new token of a service account", "robot --duration=1h",
+  to.push_back({"create token", "SERVICE_ACCOUNT", "Request a token for a ServiceAccount", "robot --duration=1h",
                 "@print audience duration", create_token});
   to.push_back({"create role", "NAME", "Create a Role", "reader --verb=get,list --resource=pods,deployments.apps",
                 "@create verb resource resource-name", [](session& s) { create_role(s, "Role"); }});

@@ -18,8 +18,8 @@ void apply_on_server(session& s, item& what, int attempts = 5) {
     what.object = s.server().ask(request);
   } catch (const failure& why) {
     if (why.code != 409) throw;
-    fail("{}\nOther managers own these fields. Take them over with --force-conflicts, leave them out of the manifest, "
-         "or give them the values that they have.",
+    fail("{}\nOther managers own these fields. Take ownership with --force-conflicts, remove the fields from the "
+         "manifest, or set them to their current values.",
          why.message);
   }
   const auto fields = inherited_fields(what.object, s.flags.text("field-manager", "kubectl"));
@@ -32,7 +32,7 @@ void apply_on_server(session& s, item& what, int attempts = 5) {
     s.server().call({"PATCH", what.path(), go_json(patch), "application/json-patch+json"});
   } catch (const failure& why) {
     if (why.code != 409 || attempts == 1)
-      return remark("Warning: fields of the earlier client-side apply are not taken over: {}\n", why.message);
+      return remark("Warning: failed to migrate the fields of an earlier client-side apply: {}\n", why.message);
     what.object = parse_json(request.body);
     return apply_on_server(s, what, attempts - 1);
   }
@@ -236,16 +236,17 @@ std::string apply_item(session& s, item& what) {
 }
 
 void add_apply(commands& to) {
-  to.push_back({"apply", "", "Make objects as files have them; with --force by deleting those that cannot change",
+  to.push_back({"apply", "",
+                "Create or update objects from manifests. --force recreates objects that cannot be updated",
                 "-f web.yaml\n-f manifests/ -R --prune -l app=shop\n--server-side -f web.yaml",
                 "@write @files @removal all force force-conflicts prune prune-allowlist selector server-side "
                 "subresource validate",
                 run_apply});
-  to.push_back({"apply view-last-applied", "TYPE [NAME...] | TYPE/NAME...", "Show what was last applied",
+  to.push_back({"apply view-last-applied", "TYPE [NAME...] | TYPE/NAME...", "Show the last applied configuration",
                 "deploy/web\ndeploy/web -o json", "@files all selector output#plain", view_last_applied});
-  to.push_back({"diff", "", "Show what apply would change; exit status 1 if there is something, 2 on errors",
-                "-f web.yaml", "@files field-manager force-conflicts selector server-side show-managed-fields",
-                run_diff});
+  to.push_back(
+      {"diff", "", "Show what apply would change. The exit status is 1 if there are differences and 2 on errors",
+       "-f web.yaml", "@files field-manager force-conflicts selector server-side show-managed-fields", run_diff});
 }
 
 } // namespace troupe::tools::kubectl

@@ -86,12 +86,12 @@ void who_am_i(session& s) {
 } // namespace
 
 void add_auth(commands& to) {
-  to.push_back({"auth", "COMMAND", "Ask about identity and rights", "can-i delete pods", ""});
+  to.push_back({"auth", "COMMAND", "Check your identity and permissions", "can-i delete pods", ""});
   to.push_back({"auth can-i", "VERB TYPE[/NAME] | VERB /PATH",
-                "Tell whether something is allowed; exit status 1 if not",
+                "Check whether an action is allowed. The exit status is 1 if it is not",
                 "create deployments\nget pods --subresource=log --as=jo\n--list",
                 "all-namespaces list no-headers quiet subresource", can_i});
-  to.push_back({"auth whoami", "", "Tell whom the server takes you for", "-o yaml", "@print", who_am_i});
+  to.push_back({"auth whoami", "", "Show your username and groups", "-o yaml", "@print", who_am_i});
 }
 
 } // namespace troupe::tools::kubectl

@@ -153,7 +153,7 @@ void run_autoscale(session& s) {
 
 void add_change(commands& to) {
   constexpr auto of_maps = "@change all-namespaces field-selector list overwrite resource-version";
-  to.push_back({"patch", "TYPE NAME | TYPE/NAME", "Change fields of an object",
+  to.push_back({"patch", "TYPE NAME | TYPE/NAME", "Update fields of an object with a patch",
                 "deploy web -p '{\"spec\":{\"paused\":true}}'\n"
                 "cm settings --type=json -p '[{\"op\":\"remove\",\"path\":\"/data/old\"}]'\nsvc web --type=merge "
                 "--patch-file=ports.yaml",
@@ -164,7 +164,7 @@ void add_change(commands& to) {
   to.push_back({"annotate", "TYPE NAME KEY=VALUE... KEY-...", "Set or remove annotations",
                 "deploy web owner='the shop team'\ndeploy web owner-", of_maps,
                 [](session& s) { change_metadata(s, "annotation"); }});
-  to.push_back({"scale", "TYPE NAME... | TYPE/NAME...", "Set the number of pods of a workload",
+  to.push_back({"scale", "TYPE NAME... | TYPE/NAME...", "Set the number of replicas of a workload",
                 "deploy/web --replicas=3\nsts db --current-replicas=1 --replicas=2",
                 "@print @files all current-replicas dry-run replicas resource-version selector timeout", run_scale});
   to.push_back({"autoscale", "TYPE NAME | TYPE/NAME", "Create a HorizontalPodAutoscaler for a workload",

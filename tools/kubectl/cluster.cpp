@@ -73,14 +73,14 @@ void cluster_info(session& s) {
 } // namespace
 
 void add_cluster(commands& to, std::function<json::value()> version) {
-  to.push_back({"version", "", "Print the versions of client and server", "--client\n-o json", "client output#plain",
+  to.push_back({"version", "", "Print the client and server versions", "--client\n-o json", "client output#plain",
                 [version = std::move(version)](session& s) { print_version(s, version()); }});
-  to.push_back({"api-resources", "", "List the types that the server has",
+  to.push_back({"api-resources", "", "List the resource types that the server supports",
                 "-o wide\n--namespaced=false --sort-by=name -o name",
                 "api-group categories namespaced no-headers output#plain sort-by verbs", api_resources});
   to.push_back(
       {"cluster-info", "", "Print the addresses of the API server and the cluster's services", " ", "", cluster_info});
-  to.push_back({"api-versions", "", "List the server's groups and versions", " ", "", api_versions});
+  to.push_back({"api-versions", "", "List the API versions that the server supports", " ", "", api_versions});
 }
 
 } // namespace troupe::tools::kubectl

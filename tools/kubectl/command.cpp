@@ -34,7 +34,7 @@ std::string help_of(const commands& known, const command& which, std::string_vie
   for (const auto& line : split(which.examples, '\n'))
     out += "  " + trim(name + " " + line) + "\n";
   if (!which.flags.empty()) out += "\nFlags:\n" + flag_help(flags_named(which.flags));
-  return out + "\n`troupe kubectl options` lists the flags of all commands.\n";
+  return out + "\n`troupe kubectl options` lists the flags that apply to all commands.\n";
 }
 
 arguments read_line(const command& chosen, const words& line, std::string_view program) {
@@ -46,7 +46,8 @@ arguments read_line(const command& chosen, const words& line, std::string_view p
   } catch (const failure& why) {
     const bool kustomize = has(why.message, "--kustomize") || has(why.message, "flag: 'k'");
     fail("{}\nSee '{} --help' for usage.",
-         kustomize ? "this client has no Kustomize; pipe the output of `kustomize build` into -f -" : why.message,
+         kustomize ? "this client does not support Kustomize; pipe the output of `kustomize build` into -f -"
+                   : why.message,
          trim(fmt::format("{} {}", program, chosen.full_name())));
   }
 }
@@ -72,7 +73,7 @@ commands standard_commands(std::function<json::value()> version) {
                          add_explain, add_auth,    add_config,       add_completion})
     add(out);
   add_cluster(out, std::move(version));
-  out.push_back({"options", "", "List the flags of all commands", " ", "",
+  out.push_back({"options", "", "List the flags that apply to all commands", " ", "",
                  [](session&) { write_out(flag_help(flags_named("@global"))); }});
   return out;
 }
@@ -127,7 +128,8 @@ int run_command(const commands& known, const command& chosen, const words& line,
     if (s->flags.on("local") && s->dry() == dry_run::server)
       fail("cannot specify --local and --dry-run=server - did you mean --dry-run=client?");
     chosen.run(*s);
-    if (s->flags.on("warnings-as-errors") && s->server().warned()) fail("the server has warned");
+    if (s->flags.on("warnings-as-errors") && s->server().warned())
+      fail("the server returned warnings, and --warnings-as-errors is set");
   } catch (const failure& why) {
     last.push_back(why);
   } catch (const std::exception& why) { // Of files, or of an answer in a form that no API server has.

@@ -118,7 +118,7 @@ void complete(const commands& known, words line, const std::string& last_resort)
 }
 
 void add_completion(commands& to) {
-  to.push_back({"completion", "bash | zsh | fish", "Print the script that completes `kubectl` in a shell",
+  to.push_back({"completion", "bash | zsh | fish", "Print a shell completion script for kubectl",
                 "bash > /etc/bash_completion.d/kubectl\nfish | source", "", [](session& s) {
                   const auto shell = join(s.flags.operands, " ");
                   if (!contains({"bash", "zsh", "fish"}, shell))

@@ -18,7 +18,7 @@ json::value merged_config(session& s, bool resolve = false) {
 /// The file that has what is looked for; else the first that is there, or the last.
 config_file file_with(session& s, const std::function<bool(view)>& wanted) {
   const auto files = read_configs(s.flags, s.last_resort);
-  if (files.empty()) fail("no kubeconfig is named");
+  if (files.empty()) fail("no kubeconfig is specified: set KUBECONFIG or use --kubeconfig");
   auto found = std::find_if(files.begin(), files.end(), [&](auto& each) { return wanted(each.content); });
   if (found == files.end())
     found = std::find_if(files.begin(), files.end(), [](auto& each) { return path_exists(each.path); });
@@ -208,7 +208,7 @@ void change_property(session& s, bool sets) {
     set_current(s, sets ? operands[1] : "");
   } else {
     if (!contains({"clusters", "users", "contexts"}, section) || name.empty() || (sets && !is_field))
-      fail("unable to parse {}: it is current-context, or as clusters.NAME.server", operands[0]);
+      fail("unable to parse {}: use current-context, or a path such as clusters.NAME.server", operands[0]);
     auto file = file_with_entry(s, section, name);
     if (!sets && !view(file.content)[section].item_with("name", name)) fail("current map key `{}` is invalid", name);
     auto& entry = entry_in(file, section, name);
@@ -245,7 +245,7 @@ void rename_context(session& s) {
 void add_config(commands& to) {
   to.push_back(
       {"config", "COMMAND", "Show and change kubeconfigs", "get-contexts\nset-context --current --namespace=shop", ""});
-  to.push_back({"config view", "", "Show the kubeconfigs as one", "--minify\n--raw -o json",
+  to.push_back({"config view", "", "Show the merged kubeconfig", "--minify\n--raw -o json",
                 "@print flatten minify raw#config", view_config});
   to.push_back({"config current-context", "", "Print the current context", " ", "",
                 [](session& s) { say("{}\n", current_context(s)); }});
@@ -253,7 +253,7 @@ void add_config(commands& to) {
       {"config get-contexts", "[NAME...]", "List contexts", "-o name", "no-headers output#plain", get_contexts});
   to.push_back({"config get-clusters", "", "List clusters", " ", "", [](session& s) { list_names(s, "clusters"); }});
   to.push_back({"config get-users", "", "List users", " ", "", [](session& s) { list_names(s, "users"); }});
-  to.push_back({"config use-context|use", "NAME", "Choose the current context", "staging", "", use_context});
+  to.push_back({"config use-context|use", "NAME", "Set the current context", "staging", "", use_context});
   to.push_back({"config set-context", "NAME | --current", "Add or change a context",
                 "staging --cluster=test --user=me --namespace=shop", "current", [](session& s) {
                   set_entry(s, "context", {"cluster", "user", "namespace"});
@@ -269,10 +269,10 @@ void add_config(commands& to) {
                 "embed-certs exec-api-version exec-arg exec-command exec-env", [](session& s) {
                   set_entry(s, "user", {"client-certificate", "client-key", "token", "username", "password"});
                 }});
-  to.push_back({"config set", "PROPERTY VALUE", "Set one value", "contexts.staging.namespace shop", "",
+  to.push_back({"config set", "PROPERTY VALUE", "Set a value in the kubeconfig", "contexts.staging.namespace shop", "",
                 [](session& s) { change_property(s, true); }});
-  to.push_back({"config unset", "PROPERTY", "Remove one value or entry", "current-context\nusers.me", "",
-                [](session& s) { change_property(s, false); }});
+  to.push_back({"config unset", "PROPERTY", "Remove a value or an entry from the kubeconfig",
+                "current-context\nusers.me", "", [](session& s) { change_property(s, false); }});
   to.push_back({"config rename-context", "OLD NEW", "Rename a context", "default staging", "", rename_context});
   to.push_back({"config delete-context", "NAME", "Remove a context", "staging", "",
                 [](session& s) { delete_entry(s, "context"); }});

@@ -120,7 +120,7 @@ void run_copy(session& s) {
     const scratch_folder folder("kubectl-cp-");
     return net::process::fd(::open((folder.path + "/archive").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   }();
-  if (!spool) fail("cannot make a temporary file");
+  if (!spool) fail("cannot create a temporary file");
   if (from.pod.empty()) return copy_in(s, pod, from.file, to.file, spool.number());
   const path source = tidied(from.file);
   const auto name = or_else(source.filename(), ".");
@@ -136,7 +136,8 @@ void run_copy(session& s) {
 } // namespace
 
 void add_copy(commands& to) {
-  to.push_back({"cp", "SOURCE DESTINATION", "Copy files and folders to or from a container that has tar",
+  to.push_back({"cp", "SOURCE DESTINATION",
+                "Copy files and directories to or from a container. The container must have tar",
                 "site/ web-1:/srv\nshop/web-1:/var/log/app.log app.log -c main", "container no-preserve", run_copy});
 }
 

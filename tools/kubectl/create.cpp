@@ -11,7 +11,7 @@ bool sent_raw(session& s, const std::string& method) {
   if (!s.flags.given("raw")) return false;
   const auto files = s.flags.all("filename");
   if (files.size() != 1) s.misuse("--raw can only use a single local file or stdin");
-  if (s.dry() != dry_run::none || s.flags.given("output")) s.misuse("--raw goes with neither --dry-run nor --output");
+  if (s.dry() != dry_run::none || s.flags.given("output")) s.misuse("--raw cannot be used with --dry-run or --output");
   write_out(
       s.server().call({method, s.flags.text("raw"), files[0] == "-" ? read_all(STDIN_FILENO) : read_file(files[0])}));
   return true;
@@ -134,10 +134,10 @@ json::value overridden(session& s, json::value object) {
 }
 
 void add_create(commands& to) {
-  to.push_back({"create", "", "Create objects from files, or one of a kind from flags",
+  to.push_back({"create", "", "Create objects from manifests or with a subcommand",
                 "-f web.yaml\n-f - --dry-run=server\ndeployment web --image=nginx", "@create @files raw selector",
                 run_create});
-  to.push_back({"replace", "", "Replace objects by those of files; with --force by deleting them first",
+  to.push_back({"replace", "", "Replace objects from manifests. --force deletes and recreates them",
                 "-f web.yaml\n--force -f pod.yaml", "@create @files @removal force raw subresource", run_replace});
 }
 

@@ -136,7 +136,7 @@ void run_debug(session& s) {
 
 void add_debug(commands& to) {
   to.push_back(
-      {"debug", "POD | node/NAME [-- COMMAND...]", "Add a container with tools to a pod, a copy of it, or a node",
+      {"debug", "POD | node/NAME [-- COMMAND...]", "Run a debug container in a pod, in a copy of a pod, or on a node",
        "web-1 -it --image=busybox --target=main\nweb-1 -it --copy-to=trial -c main -- sh\nnode/host1 -it "
        "--image=busybox",
        "arguments-only attach container copy-to env image image-pull-policy profile quiet replace same-node set-image "

@@ -27,7 +27,7 @@ void check_delete_flags(session& s) {
 void run_delete(session& s) {
   check_delete_flags(s);
   if (s.flags.given("raw")) {
-    if (s.dry() != dry_run::none || !s.flags.operands.empty()) fail("--raw goes with neither --dry-run nor arguments");
+    if (s.dry() != dry_run::none || !s.flags.operands.empty()) fail("--raw cannot be used with --dry-run or arguments");
     return write_out(s.server().call({"DELETE", s.flags.text("raw")}));
   }
   const bool selects = s.flags.on("all") || s.flags.given("selector") || s.flags.given("field-selector");
@@ -92,7 +92,7 @@ void tell_deleted(session& s, const item& what) {
 
 void add_delete(commands& to) {
   to.push_back({"delete", "TYPE [NAME...] | TYPE/NAME...",
-                "Delete objects; with --force without waiting for their node",
+                "Delete objects. --force does not wait for the node to confirm that pods have stopped",
                 "pod web-1\n-f web.yaml\npods -l app=web -o name\ndeploy web --cascade=orphan",
                 "@files @removal all all-namespaces dry-run field-selector force ignore-not-found now output#plain raw "
                 "selector wait",

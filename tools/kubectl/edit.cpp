@@ -56,7 +56,8 @@ void run_edit(session& s) {
   const auto file = folder.path + "/objects." + format;
   std::optional<failure> refusal;
   for (;;) {
-    std::string head = "# Save to send your changes; an empty file cancels. What the server refuses is shown here.\n";
+    std::string head =
+        "# Save this file to apply your changes, or empty it to cancel. Errors from the server are shown here.\n";
     for (const auto& line : split(refusal ? refusal->told() : "", '\n'))
       head += trim("# " + line) + "\n";
     const auto edited = in_editor(file, (format == "yaml" || refusal ? head : "") + text);
@@ -78,7 +79,7 @@ void run_edit(session& s) {
 } // namespace
 
 void add_edit(commands& to) {
-  to.push_back({"edit", "TYPE [NAME...] | TYPE/NAME...", "Change objects in the editor of $KUBE_EDITOR or $EDITOR",
+  to.push_back({"edit", "TYPE [NAME...] | TYPE/NAME...", "Edit objects with $KUBE_EDITOR or $EDITOR",
                 "deploy/web\nconfigmap settings -o json",
                 "@files field-manager output#plain save-config subresource validate", run_edit});
 }

@@ -76,7 +76,7 @@ void run_events(session& s) {
 } // namespace
 
 void add_events(commands& to) {
-  to.push_back({"events", "", "List events, the newest last", "--for=pod/web-1 --watch\n-A --types=Warning",
+  to.push_back({"events", "", "List events, oldest first", "--for=pod/web-1 --watch\n-A --types=Warning",
                 "@print all-namespaces chunk-size for no-headers types watch", run_events});
 }
 

@@ -87,12 +87,12 @@ void pump_input(websocket::session& link, remote_state& state, const remote_proc
     if (can_close)
       link.send(websocket::opcode::binary, websocket::encode_channel_close(input_channel));
     else if (!what.terminal)
-      write_err("Warning: this server cannot tell the container that its input has ended\n");
+      write_err("Warning: this server does not support closing the container's standard input\n");
   }
 }
 
 void judge_status(const remote_state& state) {
-  if (state.output_lost) fail("the output of the container cannot be written");
+  if (state.output_lost) fail("cannot write the container's output");
   if (state.status.empty() && !state.in_order) fail("the connection to the container was lost");
   if (state.status.empty()) return;
   const auto status = parse_json(state.status);
@@ -144,7 +144,8 @@ void run_remote(session& s, const item& pod, const remote_process& what) {
   const auto nonce = random_bytes(16);
   auto answer =
       s.server().upgrade("GET", path, websocket::request_fields(nonce, {websocket::v5_name, websocket::v4_name}));
-  if (!websocket::accepted(nonce, answer.response.fields)) fail("the server's answer is not that of a WebSocket");
+  if (!websocket::accepted(nonce, answer.response.fields))
+    fail("the server's response is not a valid WebSocket handshake");
   const auto masks = [] {
     websocket::mask out;
     std::memcpy(out.data(), random_bytes(out.size()).data(), out.size());
@@ -209,7 +210,7 @@ void attach_when_started(session& s, item& pod, const std::string& container) {
 void add_exec(commands& to) {
   to.push_back({"exec", "POD | TYPE/NAME -- COMMAND...", "Run a command in a container",
                 "web-1 -- date\n-it deploy/web -c main -- sh", "@terminal container", run_exec});
-  to.push_back({"attach", "POD | TYPE/NAME", "Attach to the process of a container", "web-1\n-it web-1 -c shell",
+  to.push_back({"attach", "POD | TYPE/NAME", "Attach to a running container", "web-1\n-it web-1 -c shell",
                 "@terminal container", run_attach});
 }
 

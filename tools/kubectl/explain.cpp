@@ -149,8 +149,8 @@ void run_explain(session& s) {
 } // namespace
 
 void add_explain(commands& to) {
-  to.push_back({"explain", "TYPE[.FIELD...]", "Describe the fields of a type", "pods\ndeploy.spec.strategy --recursive",
-                "api-version recursive#fields", run_explain});
+  to.push_back({"explain", "TYPE[.FIELD...]", "Describe the fields of a resource type",
+                "pods\ndeploy.spec.strategy --recursive", "api-version recursive#fields", run_explain});
 }
 
 } // namespace troupe::tools::kubectl

@@ -23,7 +23,7 @@ entries data_of_flags(session& s, std::string_view kind) {
   const auto add = [&](const std::string& key, std::string value) {
     if (key.empty() ||
         key.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") != key.npos)
-      fail("{} is not a valid key name for a {}: it may have letters, digits, '-', '_' and '.'", quote(key), kind);
+      fail("{} is not a valid key name for a {}: use only letters, digits, '-', '_' and '.'", quote(key), kind);
     if (!out.emplace(key, std::move(value)).second)
       fail("cannot add key {}, another key by that name already exists in Data for {} {}", quote(key), kind,
            quote(s.flags.operands[0]));
@@ -245,7 +245,7 @@ void create_budget(session& s) {
   place(made, least ? "spec.minAvailable" : "spec.maxUnavailable") =
       number_or_name(s.flags.text(least ? "min-available" : "max-unavailable"));
   const auto selector = required(s, "selector");
-  if (has(selector, "!")) fail("the selector of a budget is made of key=value here");
+  if (has(selector, "!")) fail("--selector supports only key=value pairs for a PodDisruptionBudget");
   place(made, "spec.selector.matchLabels") = map_of(split(replaced(selector, "==", "="), ','), "selector");
   for (const auto* count : {"disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"})
     object_place(made, "status")[count] = 0;
@@ -274,7 +274,7 @@ void add_secrets_and_services(commands& to) {
       {"create secret generic", "NAME", "Create a Secret from files or values",
        "login --from-literal=user=me --from-file=key=id_ed25519", "@create from-file from-literal from-env-file type",
        [](session& s) { create_secret(s, s.flags.text("type"), [&] { return data_of_flags(s, "Secret"); }); }});
-  to.push_back({"create secret tls", "NAME", "Create a Secret with a certificate and its key",
+  to.push_back({"create secret tls", "NAME", "Create a TLS Secret from a certificate and its key",
                 "shop --cert=tls.crt --key=tls.key", "@create cert key", [](session& s) {
                   create_secret(s, "kubernetes.io/tls", [&] {
                     const auto certificate = read_file(required(s, "cert")), key = read_file(required(s, "key"));
@@ -289,13 +289,13 @@ void add_secrets_and_services(commands& to) {
                   create_secret(s, "kubernetes.io/dockerconfigjson", [&] { return registry_login(s); });
                 }});
   to.push_back({"create service|svc", "COMMAND", "Create a Service", "clusterip web --tcp=80:8080", ""});
-  to.push_back({"create service clusterip", "NAME", "Create a Service inside the cluster", "web --tcp=80:8080",
+  to.push_back({"create service clusterip", "NAME", "Create a ClusterIP Service", "web --tcp=80:8080",
                 "@create tcp clusterip", [](session& s) { create_service(s, "ClusterIP"); }});
-  to.push_back({"create service nodeport", "NAME", "Create a Service on a port of each node", "web --tcp=80:8080",
+  to.push_back({"create service nodeport", "NAME", "Create a NodePort Service", "web --tcp=80:8080",
                 "@create tcp node-port", [](session& s) { create_service(s, "NodePort"); }});
-  to.push_back({"create service loadbalancer", "NAME", "Create a Service behind a load balancer", "web --tcp=80:8080",
+  to.push_back({"create service loadbalancer", "NAME", "Create a LoadBalancer Service", "web --tcp=80:8080",
                 "@create tcp", [](session& s) { create_service(s, "LoadBalancer"); }});
-  to.push_back({"create service externalname", "NAME", "Create a Service that is another DNS name",
+  to.push_back({"create service externalname", "NAME", "Create an ExternalName Service",
                 "db --external-name=db.example", "@create tcp external-name",
                 [](session& s) { create_service(s, "ExternalName"); }});
 }

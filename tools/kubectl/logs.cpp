@@ -101,7 +101,7 @@ void run_logs(session& s) {
   if (s.flags.duration("since") < 0ms) fail("--since must be greater than 0");
   const auto sources = log_sources(s);
   if (s.flags.on("follow") && sources.size() > 1) {
-    if (s.flags.on("ignore-errors")) fail("--ignore-errors is not supported while several logs are followed");
+    if (s.flags.on("ignore-errors")) fail("--ignore-errors is not supported when following several logs");
     if (const auto most = s.flags.integer("max-log-requests", 5); std::ssize(sources) > most)
       fail("you are attempting to follow {} log streams, but maximum allowed concurrency is {}, use --max-log-requests "
            "to "
@@ -123,7 +123,7 @@ void run_logs(session& s) {
 
 void add_logs(commands& to) {
   to.push_back(
-      {"logs", "POD | TYPE/NAME [CONTAINER]", "Print the log of a container",
+      {"logs", "POD | TYPE/NAME [CONTAINER]", "Print the logs of a container",
        "web-1\ndeploy/web --follow --tail=20\n-l app=web --all-containers --prefix\nweb-1 --previous",
        "all-containers all-pods container follow ignore-errors limit-bytes max-log-requests pod-running-timeout prefix "
        "previous selector since since-time tail timestamps",

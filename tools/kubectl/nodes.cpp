@@ -190,16 +190,17 @@ void run_taint(session& s) {
 } // namespace
 
 void add_nodes(commands& to) {
-  to.push_back({"cordon", "NODE...", "Keep new pods off a node", "host2", "dry-run selector",
+  to.push_back({"cordon", "NODE...", "Mark a node as unschedulable", "host2", "dry-run selector",
                 [](session& s) { cordon(s, true); }});
-  to.push_back({"uncordon", "NODE...", "Open a node for new pods", "host2", "dry-run selector",
+  to.push_back({"uncordon", "NODE...", "Mark a node as schedulable", "host2", "dry-run selector",
                 [](session& s) { cordon(s, false); }});
-  to.push_back({"drain", "NODE...", "Cordon a node and evict its pods; with --force also those without a controller",
+  to.push_back({"drain", "NODE...",
+                "Cordon a node and evict its pods. --force also evicts pods that have no controller",
                 "host2 --ignore-daemonsets --timeout=5m",
                 "chunk-size delete-emptydir-data disable-eviction dry-run force grace-period ignore-daemonsets "
                 "pod-selector selector timeout",
                 run_drain});
-  to.push_back({"taint", "nodes NAME KEY[=VALUE]:EFFECT... KEY[:EFFECT]-...", "Set or remove taints of nodes",
+  to.push_back({"taint", "nodes NAME KEY[=VALUE]:EFFECT... KEY[:EFFECT]-...", "Set or remove node taints",
                 "nodes host2 gpu=yes:NoSchedule\nnodes host2 gpu-", "@write all overwrite selector", run_taint});
 }
 

@@ -216,20 +216,19 @@ void steer_rollout(session& s, const std::string& verb) {
 
 void add_rollout(commands& to) {
   constexpr auto named = "TYPE NAME | TYPE/NAME", steering = "@print @files field-manager selector";
-  to.push_back(
-      {"rollout", "COMMAND", "Follow and steer the rollout of a workload", "status deploy/web\nundo deploy/web", ""});
-  to.push_back({"rollout status", named, "Wait for a rollout and show how it goes",
+  to.push_back({"rollout", "COMMAND", "Manage the rollout of a workload", "status deploy/web\nundo deploy/web", ""});
+  to.push_back({"rollout status", named, "Wait for a rollout and show its progress",
                 "deploy/web --timeout=2m\nds/agent --watch=false", "@files revision selector timeout watch",
                 rollout_status});
-  to.push_back({"rollout history", named, "List the revisions, or show one", "deploy/web\ndeploy/web --revision=2",
-                "@print @files revision selector", rollout_history});
-  to.push_back({"rollout undo", named, "Go back to an earlier revision", "deploy/web\nsts/db --to-revision=1",
+  to.push_back({"rollout history", named, "List the revisions of a workload, or show one revision",
+                "deploy/web\ndeploy/web --revision=2", "@print @files revision selector", rollout_history});
+  to.push_back({"rollout undo", named, "Roll back to an earlier revision", "deploy/web\nsts/db --to-revision=1",
                 "@print @files dry-run selector to-revision", rollout_undo});
-  to.push_back({"rollout pause", named, "Keep changes from being rolled out", "deploy/web", steering,
+  to.push_back({"rollout pause", named, "Pause a rollout", "deploy/web", steering,
                 [](session& s) { steer_rollout(s, "pause"); }});
-  to.push_back({"rollout resume", named, "Let a paused rollout go on", "deploy/web", steering,
+  to.push_back({"rollout resume", named, "Resume a paused rollout", "deploy/web", steering,
                 [](session& s) { steer_rollout(s, "resume"); }});
-  to.push_back({"rollout restart", named, "Replace all pods", "deploy/web", steering,
+  to.push_back({"rollout restart", named, "Restart the pods of a workload", "deploy/web", steering,
                 [](session& s) { steer_rollout(s, "restart"); }});
 }
 

@@ -178,13 +178,13 @@ std::string pod_spec_path(const item& what) {
 }
 
 void add_set(commands& to) {
-  to.push_back({"set", "COMMAND", "Change a part of a workload", "image deploy/web main=nginx:1.27", ""});
+  to.push_back({"set", "COMMAND", "Change specific fields of objects", "image deploy/web main=nginx:1.27", ""});
   to.push_back({"set image", "TYPE/NAME CONTAINER=IMAGE...", "Change the images of containers",
                 "deploy/web main=nginx:1.27\nds --all '*=busybox'", "@change", set_image});
-  to.push_back({"set env", "TYPE/NAME NAME=VALUE... NAME-...", "Change or list the variables of containers",
+  to.push_back({"set env", "TYPE/NAME NAME=VALUE... NAME-...", "Change or list the environment variables of containers",
                 "deploy/web MODE=fast OLD-\ndeploy/web --from=secret/login\ndeploy/web --list",
                 "@change containers env from keys list overwrite prefix#env", set_env});
-  to.push_back({"set resources", "TYPE/NAME", "Change the requests and limits of containers",
+  to.push_back({"set resources", "TYPE/NAME", "Change the resource requests and limits of containers",
                 "deploy/web --requests=cpu=100m --limits=memory=256Mi", "@change containers limits requests",
                 set_resources});
   to.push_back({"set serviceaccount|sa", "TYPE/NAME ACCOUNT", "Change the service account of pods", "deploy/web robot",

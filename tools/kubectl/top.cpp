@@ -98,10 +98,11 @@ void top_pods(session& s) {
 } // namespace
 
 void add_top(commands& to) {
-  to.push_back({"top", "COMMAND", "Show the use of CPU and memory", "nodes\npods", ""});
-  to.push_back({"top node|nodes|no", "[NAME]", "Show what nodes use", "--sort-by=cpu",
+  to.push_back({"top", "COMMAND", "Show CPU and memory usage", "nodes\npods", ""});
+  to.push_back({"top node|nodes|no", "[NAME]", "Show the CPU and memory usage of nodes", "--sort-by=cpu",
                 "no-headers selector show-capacity sort-by", top_nodes});
-  to.push_back({"top pod|pods|po", "[NAME]", "Show what pods use", "-A --sort-by=memory\nweb-1 --containers",
+  to.push_back({"top pod|pods|po", "[NAME]", "Show the CPU and memory usage of pods",
+                "-A --sort-by=memory\nweb-1 --containers",
                 "all-namespaces containers#top field-selector no-headers selector sort-by sum", top_pods});
 }
 

@@ -90,7 +90,7 @@ void run_wait(session& s) {
 
 void add_wait(commands& to) {
   to.push_back({"wait", "TYPE [NAME...] | TYPE/NAME...",
-                "Wait until objects meet a condition, for 30 s unless told otherwise",
+                "Wait until objects meet a condition. The default timeout is 30s",
                 "pod/web-1 --for=condition=Ready\npod/web-1 --for=jsonpath='{.status.phase}'=Running\n"
                 "pods -l app=web --for=delete --timeout=1m\nsecret/login --for=create",
                 "@print @files all all-namespaces field-selector for selector timeout", run_wait});

@@ -29,10 +29,10 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME troupe)
 set(CPACK_PACKAGE_VERSION ${PROJECT_VERSION})
 set(CPACK_PACKAGE_CONTACT "The authors of Troupe <troupe@localhost>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Kubernetes-compatible cluster in one program")
-set(CPACK_PACKAGE_DESCRIPTION "kubectl, client libraries and manifests of Kubernetes work with it unchanged. API server,
-store, scheduler, controllers and the node that runs the containers are one
-program: a whole cluster on one machine, or the same on many that join.")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Kubernetes-compatible cluster in one binary")
+set(CPACK_PACKAGE_DESCRIPTION "Troupe works with kubectl, client libraries and manifests unchanged. The API server,
+store, scheduler, controllers and container runtime are one binary. A cluster
+can run on one machine or on many.")
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR})
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_INSTALL_CMAKE_PROJECTS "${CMAKE_BINARY_DIR};troupe;troupe;/")

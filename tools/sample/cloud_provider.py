@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""A cloud provider for Troupe whose cloud is two files, and as unreliable as it is told to be.
+"""A sample cloud provider for Troupe that keeps its state in two files and can inject failures.
 
     cloud_provider.py --instances instances.json --state state.json [--trouble 0.4]
 
-instances.json has, by the name of each node, {"zone": …, "address": …, "shutdown": false}; an instance that is taken
-out of it is gone. state.json shows what the cloud has. docs/reference/cloud-providers.md describes the protocol.
+instances.json maps each node name to {"zone": …, "address": …, "shutdown": false}. Remove an entry to delete
+its instance. state.json lists the cloud's resources. docs/reference/cloud-providers.md describes the protocol.
 """
 
 import argparse
@@ -73,12 +73,12 @@ class Cloud:
         self.revisions = {key: seen for key, seen in self.revisions.items() if now - seen[1] < 300}
         newest, _ = self.revisions.get(request["id"], (0, now))
         if request.get("revision", newest) < newest:
-            raise CloudError(409, "a later request has overtaken this one")
+            raise CloudError(409, "a newer request has superseded this one")
         self.revisions[request["id"]] = request.get("revision", newest), now
 
     def halfway(self) -> None:
         if self.fails_halfway:
-            raise CloudError(500, "the cloud has failed halfway")
+            raise CloudError(500, "the operation failed before it completed")
 
     def ensure_load_balancer(self, request: Document) -> Document:
         self.refuse_overtaken(request)
@@ -89,7 +89,7 @@ class Cloud:
             taken = {each["ip"] for each in self.addresses.values()}
             free = next((str(ip) for ip in ADDRESSES.hosts() if str(ip) not in taken), None)
             if not free:
-                raise CloudError(503, "the cloud has no address left")
+                raise CloudError(503, "no free address is available")
             self.addresses[key] = {"ip": free, "namespace": metadata["namespace"], "name": metadata["name"]}
             self.created.append(key)
         self.halfway()
@@ -183,7 +183,7 @@ class Server(ThreadingHTTPServer):
             finally:
                 self.cloud.show()
         if trouble == "answer lost":
-            raise CloudError(502, "the answer got lost")
+            raise CloudError(502, "the response was lost")
         return answer
 
 
@@ -221,11 +221,11 @@ def main() -> None:
     parser.add_argument("--state", type=pathlib.Path, required=True)
     parser.add_argument("--address", default="127.0.0.1")
     parser.add_argument("--port", type=int, default=8443)
-    parser.add_argument("--certificate", help="with --key: speak HTTPS")
+    parser.add_argument("--certificate", help="certificate file; with --key, serve HTTPS")
     parser.add_argument("--key")
-    parser.add_argument("--token-file", type=pathlib.Path, help="with the bearer token that requests must have")
-    parser.add_argument("--timeout", type=float, default=5, help="seconds that the controller is to wait for an answer")
-    parser.add_argument("--trouble", type=float, default=0, help="share of the requests that go wrong, from 0 to 1")
+    parser.add_argument("--token-file", type=pathlib.Path, help="file with the required bearer token")
+    parser.add_argument("--timeout", type=float, default=5, help="request timeout for the controller, in seconds")
+    parser.add_argument("--trouble", type=float, default=0, help="fraction of requests that fail, from 0 to 1")
     parser.add_argument("--seed", type=int, default=1)
     with Server(parser.parse_args()) as server:
         print(f"listening on port {server.server_port}", flush=True)

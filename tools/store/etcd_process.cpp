@@ -118,7 +118,8 @@ tl::expected<std::unique_ptr<etcd_process>, std::string> etcd_process::start(con
   if (!tls) return tl::make_unexpected(tls.error());
   std::error_code error;
   fs::create_directories(s.data_dir, error);
-  if (error) return tl::make_unexpected(fmt::format("create the data directory {}: {}", s.data_dir, error.message()));
+  if (error)
+    return tl::make_unexpected(fmt::format("cannot create the data directory {}: {}", s.data_dir, error.message()));
   auto config = config_of(s);
   auto files = actors::store::open_shard(config);
   if (!files) return tl::make_unexpected(fmt::format("open {}: {}", s.data_dir, files.error().text()));

@@ -10,9 +10,11 @@
 namespace troupe::tools::store {
 
 tl::expected<endpoint, std::string> parse_endpoint(const std::string& text) {
-  auto wrong = [&](const char* why) { return tl::make_unexpected(fmt::format("listen on '{}': {}", text, why)); };
+  auto wrong = [&](const char* why) {
+    return tl::make_unexpected(fmt::format("cannot listen on '{}': {}", text, why));
+  };
   auto colon = text.rfind(':');
-  if (colon == std::string::npos) return wrong("HOST:PORT is wanted");
+  if (colon == std::string::npos) return wrong("expected HOST:PORT");
   endpoint out;
   out.host = text.substr(0, colon);
   if (out.host.starts_with('[') && out.host.ends_with(']')) out.host = out.host.substr(1, out.host.size() - 2);

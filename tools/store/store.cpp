@@ -14,7 +14,7 @@ CLI::App* declare_serve(CLI::App& parent, const std::shared_ptr<serve_settings>&
   serve->add_option("--listen", s->listen, "HOST:PORT to listen on. Port 0 selects a free port")->capture_default_str();
   serve->add_option("--name", s->name, "Display name of the member")->capture_default_str();
   serve->add_option("--cert", s->certificate,
-                    "Server certificate chain, in PEM format. Required to listen on other addresses than loopback");
+                    "Server certificate chain, in PEM format. Required to listen on non-loopback addresses");
   serve->add_option("--key", s->key, "Private key of the server certificate, in PEM format");
   serve->add_option("--client-ca", s->client_ca,
                     "Require client certificates that are signed by these CAs, in PEM format");

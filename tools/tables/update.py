@@ -96,8 +96,8 @@ def write_types(types: dict[str, Table]) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--types", type=Path, required=True, help="folder with the modules api, apimachinery and their like")
-    parser.add_argument("--discovery", type=Path, help="folder with the release's discovery documents")
+    parser.add_argument("--types", type=Path, required=True, help="directory with the Go modules, such as api and apimachinery")
+    parser.add_argument("--discovery", type=Path, help="directory with the release's discovery documents")
     parser.add_argument("--write", action="store_true", help="write the tables")
     options = parser.parse_args()
     old: dict[str, Table] = {}

@@ -19,7 +19,7 @@ void await_actor_exits() {
     spdlog::warn("troupe: shutdown waits for actor={} id={} mail={}", a.name, a.id, a.mailbox_depth);
   if (all_exit_within(std::chrono::seconds(20))) return;
   // systemd cannot restart a process that hangs, and the store is safe without a clean shutdown.
-  spdlog::error("troupe: shutdown gives up");
+  spdlog::error("troupe: shutdown timed out");
   spdlog::shutdown();
   std::_Exit(1);
 }

@@ -83,8 +83,8 @@ std::string metrics_text(const net::http::server& server) {
     sums[3] += r.busy_ns;
   }
   constexpr std::array<std::array<std::string_view, 3>, 4> families{
-      {{"troupe_actors", "gauge", "Living actors."},
-       {"troupe_actor_mailbox_messages", "gauge", "Messages that wait."},
+      {{"troupe_actors", "gauge", "Running actors."},
+       {"troupe_actor_mailbox_messages", "gauge", "Messages queued in mailboxes."},
        {"troupe_actor_messages_total", "counter", "Messages handled by running actors."},
        {"troupe_actor_busy_nanoseconds_total", "counter", "Time that running actors spent in message handlers."}}};
   for (std::size_t i = 0; i < families.size(); ++i) {

@@ -37,7 +37,7 @@ std::string cluster_answer::message() const {
   auto document = parsed(body);
   auto text = api::string_at(document, {"message"});
   constexpr std::size_t shown_max = 200;
-  return text.empty() ? fmt::format("answer {}: {}", code, body.substr(0, shown_max)) : std::string(text);
+  return text.empty() ? fmt::format("status {}: {}", code, body.substr(0, shown_max)) : std::string(text);
 }
 
 tl::expected<cluster_answer, std::string> ask_cluster(const policies::joining::address& at, const trust& how,
@@ -89,7 +89,7 @@ tl::expected<cluster_face, face_error> look_at(const policies::joining::address&
   auto hash = net::certificates::public_key_hash(out.authority_pem);
   if (!hash || *hash != ca_hash)
     return tl::make_unexpected(
-        face_error{true, "it belongs to another cluster than the join string: its CA has a different key"});
+        face_error{true, "it belongs to a different cluster: its CA does not match the join string"});
   return out;
 }
 

@@ -104,7 +104,7 @@ void dashboard_proxy::open_socket(const net::http::request& r, const net::http::
     return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
   };
   if (!path.starts_with('/') || !is_plain(path) || !is_plain(accept))
-    return refuse_browser(to, 400, "A stream needs a path, and neither it nor `accept` may have spaces.\n");
+    return refuse_browser(to, 400, "A stream requires a path. The path and `accept` must not contain spaces.\n");
   net::http::request inner;
   inner.method = "GET";
   inner.path = path;
@@ -122,7 +122,7 @@ void dashboard_proxy::pass_on(net::http::request r, const net::http::responder& 
     if (*writer) writer->write(std::string(data));
   };
   back.on_end = [writer, to](std::optional<net::http::client_error> error) {
-    if (!*writer) return refuse_browser(to, 502, error ? error->message + "\n" : "no answer\n");
+    if (!*writer) return refuse_browser(to, 502, error ? error->message + "\n" : "no response\n");
     error ? writer->abort() : writer->finish();
   };
   auto cancel = server_->stream(as_user(std::move(r)), std::move(back));

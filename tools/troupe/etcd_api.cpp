@@ -38,7 +38,7 @@ std::string etcd_refusal(const cluster_config& config) {
   if (config.etcd_listen.empty()) return {};
   if (auto where = store::parse_endpoint(config.etcd_listen); !where) return "--etcd-listen: " + where.error();
   if (config.control_plane) return {};
-  return "--etcd-listen: only control-plane nodes have the store; use the flag on one of them";
+  return "--etcd-listen: only control-plane nodes run the store; use the flag on one of them";
 }
 
 tl::expected<std::unique_ptr<net::etcd::server>, std::string>

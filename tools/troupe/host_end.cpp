@@ -13,7 +13,7 @@ bool host_is_stopping() {
 }
 
 int end_with_host(cluster_process& cluster) {
-  fmt::print(stderr, "troupe: stopping with the host; containers end, too\n");
+  fmt::print(stderr, "troupe: the host is shutting down; stopping containers too\n");
   auto config = cluster.config();
   cluster.stop();
   if (actors::cluster::runs_containers(config)) actors::cluster::end_containers(config);

@@ -33,7 +33,7 @@ int late_network::start_again() const {
     argv.push_back(w.data());
   argv.push_back(nullptr);
   ::execv("/proc/self/exe", argv.data());
-  return complain(fmt::format("start again with an address: {}", std::strerror(errno)));
+  return complain(fmt::format("cannot restart after the host got an IP address: {}", std::strerror(errno)));
 }
 
 std::vector<std::string> arguments_to_start_again(std::string_view command_line) {

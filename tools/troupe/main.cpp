@@ -63,9 +63,9 @@ std::vector<part> declare_parts(CLI::App& app, CLI::App& node_command) {
   parts.push_back(inspect::declare(app));
   parts.push_back(declare_dashboard(app));
   // These two read their lines themselves; they are here for the help and the manual.
-  app.add_subcommand("kubectl", "Work with the objects of a cluster, as kubectl does")
+  app.add_subcommand("kubectl", "Manage cluster objects with the built-in kubectl")
       ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");
-  app.add_subcommand("import", "Bring manifests, or the objects of another cluster, into this one")
+  app.add_subcommand("import", "Import manifests, or the objects of another cluster")
       ->footer("Examples:\n  troupe import -f manifests/ --check\n  troupe import --help");
   parts.push_back(declare_references(app));
   auto run_store = store::declare(app);

@@ -108,8 +108,9 @@ std::function<std::optional<int>()> declare_node_members(CLI::App& node) {
   node.require_subcommand(0, 1);
   auto* listing = node.add_subcommand("list", "List the nodes of the cluster");
   declare_choice(*listing, s->where);
-  listing->footer("STATUS shows whether a node responds now. For a silent worker, it shows the last heartbeat.\n\n"
-                  "Examples:\n  troupe node list\n  troupe node list -o json");
+  listing->footer(
+      "STATUS shows whether a node responds now. For an unresponsive worker, it shows the last heartbeat.\n\n"
+      "Examples:\n  troupe node list\n  troupe node list -o json");
   auto* removing = node.add_subcommand("remove", "Remove nodes from the cluster permanently");
   removing->add_option("name", s->names, "Names of the nodes, as shown by 'troupe node list'")->required();
   declare_choice(*removing, s->where);

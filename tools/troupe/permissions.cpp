@@ -23,7 +23,7 @@ tl::expected<void, std::string> close_to_others(const fs::path& path) {
   const auto mode = file->status().st_mode & 07777;
   if ((mode & (others | group_writes)) == 0) return {};
   if (auto done = file->set_mode(mode & ~(others | group_writes)); !done)
-    return tl::make_unexpected(fmt::format("restrict the permissions of {}: {}", path.string(), done.error()));
+    return tl::make_unexpected(fmt::format("cannot restrict the permissions of {}: {}", path.string(), done.error()));
   return {};
 }
 
@@ -41,7 +41,7 @@ tl::expected<void, std::string> close_directories(const actors::cluster::cluster
     auto name = it->path().filename().string();
     if (std::find(open_names.begin(), open_names.end(), name) == open_names.end()) note(close_to_others(it->path()));
   }
-  if (error) note(tl::make_unexpected(fmt::format("read {}: {}", config.data_dir, error.message())));
+  if (error) note(tl::make_unexpected(fmt::format("cannot read {}: {}", config.data_dir, error.message())));
   if (!config.run_dir.empty()) note(close_to_others(config.run_dir));
   return out;
 }

@@ -164,7 +164,8 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
     reporter.look(progress.waited, progress.missing, to, cluster.config().data_dir);
     // The boot must continue, because the node may be waiting for a service that starts after this one.
-    if (!progress.missing.empty() && patience::is_over(progress.waited)) manager.ready("waits for " + progress.missing);
+    if (!progress.missing.empty() && patience::is_over(progress.waited))
+      manager.ready("waiting for " + progress.missing);
     if (to.listens()) continue;
     s.ready_fd = -1;
     if (ready && network.came()) {

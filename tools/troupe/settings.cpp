@@ -159,7 +159,7 @@ void declare_listener_flags(CLI::App& app, start_settings& s) {
   group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
   group
       .add("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
-           "Timeout for a connection to a silent node; increase it on lossy networks")
+           "Timeout for a connection to an unresponsive node; increase it on lossy networks")
       ->check(CLI::Range(1'500, 60'000))
       ->capture_default_str();
   group.add("--ingress-http-port", "PORT", c.ingress_http_port, "HTTP port for Ingresses; 0 disables it")

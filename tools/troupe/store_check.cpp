@@ -102,7 +102,7 @@ int check(const cluster_choice& where) {
     if (where.json()) fmt::print("{}", where.text_of(*found));
     else print(*found);
     if (what == verdict::same) return 0;
-    return complain(what == verdict::different ? "the members do not have the same content"
+    return complain(what == verdict::different ? "the members do not have the same data"
                                                : "not every member could be compared");
   }
 }

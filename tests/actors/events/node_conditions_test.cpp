@@ -43,7 +43,7 @@ TEST_F(node_conditions_test, a_condition_appears_with_the_first_failure_and_turn
   pass(20s);
   EXPECT_EQ(log.calls.size(), 1u);
   condition.clear();
-  EXPECT_EQ(written(), "False the component works again");
+  EXPECT_EQ(written(), "False the component has recovered");
   pass(6s);
   EXPECT_GT(log.calls.size(), 2u) << "the patch is repeated until the Node shows it";
 }

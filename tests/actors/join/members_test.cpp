@@ -42,7 +42,7 @@ TEST_F(members_test, who_lost_the_answer_gets_it_again_as_the_same_node) {
   EXPECT_EQ(joined(r).node, joined(r).node);
   auto other = as_nobody("POST", "join", joining::encode(request(once, "host3", certificates::key::make_ec().value())));
   EXPECT_EQ(other.code, 401);
-  EXPECT_NE(message(other).find("used up"), std::string::npos) << other.body;
+  EXPECT_NE(message(other).find("no uses left"), std::string::npos) << other.body;
 }
 
 TEST_F(members_test, nodes_that_join_at_once_are_different) {

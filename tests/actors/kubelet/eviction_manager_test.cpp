@@ -67,7 +67,7 @@ TEST_F(eviction_manager_test, a_full_disk_costs_unused_images_before_pods) {
   advance(10s);
   EXPECT_EQ(node_condition("DiskPressure"), "True");
   EXPECT_TRUE(saw_event("EvictionThresholdMet: Attempting to reclaim ephemeral-storage: nodefs.available is 50Mi, and "
-                        "--eviction-hard asks for 100Mi"));
+                        "--eviction-hard requires 100Mi"));
   EXPECT_EQ(phase(), "Running") << "first it looks for images";
   advance(10s);
   EXPECT_EQ(phase(), "Failed");

@@ -108,7 +108,7 @@ TEST_F(mounter_test, a_server_that_is_gone_holds_up_nobody) {
   auto waiting = other->request(plugin, seconds(60), kubelet::publish_atom::value, use(share_spec));
   EXPECT_EQ(release(), "") << "the pod ends meanwhile";
   waiting.receive([](const std::string&) { ADD_FAILURE(); }, [](caf::error&) {});
-  EXPECT_NE(publish(share_spec).find("mount failed: no answer in time\nMounting command: mount"), std::string::npos);
+  EXPECT_NE(publish(share_spec).find("mount failed: timed out\nMounting command: mount"), std::string::npos);
   program("mount", "for at; do :; done; echo \"1 1 0:9 / $at rw - nfs s rw\" >> " + table());
   publish(share_spec);
   program("stat", "sleep 1000");

@@ -15,14 +15,14 @@ TEST(audit_policy_file, tells_the_field_and_what_is_wrong_with_it) {
                                                     "\"RequestResponse\"");
   EXPECT_EQ(error_of("rules:\n- level: None\n- users: [a]\n"), "line 5, column 3: rules[1].level: Required value");
   EXPECT_EQ(error_of("rules:\n- level: None\n  user: [a]\n"),
-            "line 5, column 3: rules[0].user: Forbidden: there is no such field");
+            "line 5, column 3: rules[0].user: Forbidden: unknown field");
   EXPECT_EQ(error_of("rules:\n- level: None\n  verbs: get\n"),
             "line 5, column 3: rules[0].verbs: Invalid value: \"get\": must be a list");
   EXPECT_EQ(
       error_of("rules:\n- level: None\n  omitStages: [Done]\n"),
       "line 5, column 16: rules[0].omitStages[0]: Unsupported value: \"Done\": supported values: \"RequestReceived\", "
       "\"ResponseStarted\", \"ResponseComplete\", \"Panic\"");
-  EXPECT_EQ(error_of("rules: []\n"), "line 3, column 1: rules: Required value: a policy has at least one rule");
+  EXPECT_EQ(error_of("rules: []\n"), "line 3, column 1: rules: Required value: a policy must have at least one rule");
 }
 
 TEST(audit_policy_file, has_the_rules_of_kubernetes) {

@@ -50,12 +50,11 @@ TEST(issuer_configuration, refuses_rules_that_cannot_mean_what_they_say) {
 
 TEST(issuer_configuration, names_the_field_that_is_wrong) {
   EXPECT_EQ(complaint(good), "");
-  EXPECT_THAT(complaint(good + ", claimValidationRule: []"),
-              HasSubstr("jwt[0].claimValidationRule: there is no such field"));
+  EXPECT_THAT(complaint(good + ", claimValidationRule: []"), HasSubstr("jwt[0].claimValidationRule: unknown field"));
   EXPECT_THAT(complaint(good + ", userValidationRules: [{}]"), HasSubstr("an expression is required"));
   EXPECT_THAT(complaint("claimMappings: {username: {claim: sub}}"), HasSubstr("username.prefix: is required"));
   EXPECT_THAT(complaint("claimMappings: {username: {expression: '1 +'}}"), HasSubstr("compilation failed"));
-  EXPECT_THAT(complaint("claimMappings: {username: {expression: 1}}"), HasSubstr("must be of the type string"));
+  EXPECT_THAT(complaint("claimMappings: {username: {expression: 1}}"), HasSubstr("must be of type string"));
   EXPECT_THAT(issuer_of({"http://a", "b"}, "").error(), HasSubstr("https://"));
 }
 

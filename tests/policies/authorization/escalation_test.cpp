@@ -112,8 +112,8 @@ TEST_F(escalation, a_rule_that_stands_for_millions_is_refused_before_it_is_looke
   std::string many;
   for (int i = 0; i < 3000; ++i) many += (i ? ",'x" : "'x") + std::to_string(i) + "'";
   EXPECT_EQ(refusal("roles", role("'name':'x'", many, many)),
-            "the rules stand for 9000000 single permissions, and at most 20000 can be checked against those that the "
-            "user holds");
+            "the rules expand to 9000000 individual permissions, but at most 20000 can be checked against the "
+            "user's permissions");
 }
 
 TEST_F(escalation, masters_may_give_everything) {

@@ -18,7 +18,7 @@ TEST(autoscaled, sizes_follow_the_load) {
   EXPECT_EQ(resized("below-0", 6, 2), "");
   EXPECT_EQ(resized("within-0", 4, 4), "");
   EXPECT_EQ(resized("above-0", 4, 3),
-            "the autoscaler of above-0 changed its size from 4 to 3, though its load is above the target");
+            "the autoscaler of above-0 scaled it from 4 to 3, though its load is above the target");
   EXPECT_NE(resized("below-0", 4, 5), "");
   EXPECT_NE(resized("within-0", 4, 5), "");
   EXPECT_NE(resized("above-0", 4, 7), "") << "more than the autoscaler may have";

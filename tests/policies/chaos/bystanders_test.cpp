@@ -16,8 +16,8 @@ TEST(handwritten_record, only_its_status_may_change) {
   auto later = parse(R"({"metadata":{"name":"a","resourceVersion":"6"},"subsets":[],"status":{"x":1}})");
   EXPECT_EQ(r.changed(key, &later), "");
   auto other = parse(R"({"metadata":{"name":"a","resourceVersion":"7"}})");
-  EXPECT_NE(r.changed(key, &other).find("is changed"), std::string::npos);
-  EXPECT_EQ(r.changed(key, nullptr), key + " was written by hand, and is gone");
+  EXPECT_NE(r.changed(key, &other).find("was changed"), std::string::npos);
+  EXPECT_EQ(r.changed(key, nullptr), key + " was created by a user and was deleted unexpectedly");
   EXPECT_EQ(r.changed("/registry/endpoints/default/b", nullptr), "");
 }
 

@@ -27,11 +27,12 @@ TEST(store_history, members_that_tell_the_same_in_order_are_right) {
 TEST(store_history, a_gap_a_repetition_and_another_story_are_noticed) {
   store_history h;
   EXPECT_EQ(h.told(1, put(2, "a", "x")), "");
-  EXPECT_EQ(h.told(1, put(4, "a", "y")), "member 1 told revision 4 after revision 2: a gap");
-  EXPECT_EQ(h.told(1, put(1, "a", "y")), "member 1 told revision 1 after revision 2");
+  EXPECT_EQ(h.told(1, put(4, "a", "y")), "member 1 reported revision 4 after revision 2: a gap");
+  EXPECT_EQ(h.told(1, put(1, "a", "y")), "member 1 reported revision 1 after revision 2");
   EXPECT_EQ(h.told(2, put(2, "a", "z")),
-            "member 2 told revision 2 of a where another one told revision 2 of a, with another value");
-  EXPECT_EQ(h.told(3, put(3, "a", "z")), "member 3 told revision 3 of a where another one told revision 2 of a");
+            "member 2 reported revision 2 of a where another member reported revision 2 of a, with a different value");
+  EXPECT_EQ(h.told(3, put(3, "a", "z")),
+            "member 3 reported revision 3 of a where another member reported revision 2 of a");
 }
 
 TEST(store_history, a_member_may_have_compacted_what_another_one_told) {
@@ -42,7 +43,7 @@ TEST(store_history, a_member_may_have_compacted_what_another_one_told) {
   EXPECT_EQ(h.told(2, put(4, "a", "4")), "");
   EXPECT_EQ(h.skipped(2, 2), "") << "it knows more";
   EXPECT_EQ(h.told_by(2), 4);
-  EXPECT_EQ(h.skipped(2, 9), "member 2 has compacted revision 9, and nobody told more than 4");
+  EXPECT_EQ(h.skipped(2, 9), "member 2 has compacted revision 9, but the highest reported revision is 4");
 }
 
 TEST(write_ledger, what_was_acknowledged_is_there_and_what_was_refused_is_not) {
@@ -58,15 +59,15 @@ TEST(write_ledger, what_was_acknowledged_is_there_and_what_was_refused_is_not) {
   EXPECT_EQ(lost.verify(h), "the write of four that was acknowledged at revision 4 of a is lost");
   write_ledger other;
   other.acknowledged("a", 3, "one");
-  EXPECT_EQ(other.verify(h), "revision 3 of a is not what was acknowledged: one is not in it");
+  EXPECT_EQ(other.verify(h), "revision 3 of a differs from the acknowledged write: it does not contain one");
   write_ledger conditional;
   conditional.acknowledged("a", 3, "two", 2);
   EXPECT_EQ(conditional.verify(h), "");
   conditional.acknowledged("a", 3, "two", 1);
-  EXPECT_EQ(conditional.verify(h), "two was to be written on condition that a is at revision 1, and it was at 2");
+  EXPECT_EQ(conditional.verify(h), "the write of two required a to be at revision 1, but it was at 2");
   write_ledger refused;
   refused.refused("a", "two");
-  EXPECT_EQ(refused.verify(h), "the write of two to a was refused and is there, at revision 3");
+  EXPECT_EQ(refused.verify(h), "the write of two to a was rejected, but is stored at revision 3");
 }
 
 TEST(write_ledger, a_refused_write_is_found_in_whatever_value_of_its_key_has_it) {
@@ -90,7 +91,7 @@ TEST(leader_record, a_term_has_one_leader) {
   EXPECT_EQ(r.leads(1, 1), "");
   EXPECT_EQ(r.leads(1, 1), "");
   EXPECT_EQ(r.leads(2, 3), "");
-  EXPECT_EQ(r.leads(1, 2), "members 1 and 2 both led in term 1");
+  EXPECT_EQ(r.leads(1, 2), "members 1 and 2 were both leaders in term 1");
 }
 
 TEST(binding_record, a_pod_is_bound_once) {
@@ -103,7 +104,7 @@ TEST(binding_record, a_pod_is_bound_once) {
   EXPECT_EQ(r.bound(), 1u);
   EXPECT_EQ(r.changed("p", &moved), "p was bound to n and then to m");
   EXPECT_EQ(r.changed("p", &fresh), "p was bound to n and then to none");
-  EXPECT_EQ(r.changed("p", &other), "p became another pod while it was there");
+  EXPECT_EQ(r.changed("p", &other), "p was replaced by another pod without being deleted");
   EXPECT_EQ(r.changed("p", nullptr), "");
   EXPECT_EQ(r.changed("p", &other), "") << "a new pod may take the name";
 }

@@ -11,7 +11,7 @@ TEST(identity_record, a_name_runs_once_at_a_time) {
   EXPECT_EQ(r.started(5, "default/db-1", "b"), "");
   r.ended(4, "default/db-0", "a");
   EXPECT_EQ(r.started(5, "default/db-0", "c"),
-            "pod default/db-0 was started on node 5 while another one of that name ran on node 4");
+            "pod default/db-0 was started on node 5 while another pod with that name was running on node 4");
   r.ended(5, "default/db-0", "c");
   r.ended(4, "default/db-0", "a");
   EXPECT_EQ(r.started(5, "default/db-0", "d"), "");

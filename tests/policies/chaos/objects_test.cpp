@@ -21,7 +21,7 @@ TEST(owner_record, an_orphan_may_be_adopted_and_an_owned_pod_may_not) {
   auto orphan = pod("1", ""), first = pod("1", "a"), taken = pod("1", "b"), fresh = pod("2", "b");
   EXPECT_EQ(r.changed("/p", &orphan), "");
   EXPECT_EQ(r.changed("/p", &first), "");
-  EXPECT_EQ(r.changed("/p", &taken), "/p of controller a was taken by b");
+  EXPECT_EQ(r.changed("/p", &taken), "/p was owned by controller a, but was adopted by b");
   EXPECT_EQ(r.changed("/p", &orphan), "");
   EXPECT_EQ(r.changed("/p", nullptr), "");
   EXPECT_EQ(r.changed("/p", &first), "");
@@ -48,7 +48,7 @@ TEST(surge_record, replica_sets_together_stay_below_size_and_surge) {
   EXPECT_EQ(r.replica_set_changed("/new", &none), "");
   EXPECT_EQ(r.replica_set_changed("/new", &one), "") << "a quarter of four";
   EXPECT_EQ(r.replica_set_changed("/new", &two),
-            "the replica sets of deployment web ask for 6 pods where at most 5 are allowed");
+            "the ReplicaSets of Deployment web request 6 pods, but at most 5 are allowed");
 }
 
 TEST(surge_record, what_a_controller_may_not_have_seen_yet_counts) {
@@ -87,7 +87,7 @@ TEST(size_record, a_replica_set_that_stands_still_is_found) {
   EXPECT_EQ(r.pod_changed("/c", &c, 4'000), "") << "each step counts";
   EXPECT_EQ(r.replica_set_changed("/set", &one, 20'000), "") << "it had what it wanted";
   EXPECT_EQ(r.pod_changed("/c", &ending, 25'000),
-            "/set had 3 pods and wanted 1, and nothing happened for 5000 ms");
+            "/set had 3 pods instead of 1 and made no progress for 5000 ms");
   r.steady_since(28'000);
   EXPECT_EQ(r.pod_changed("/b", nullptr, 30'000), "") << "what is broken takes time";
   EXPECT_EQ(r.replica_set_changed("/set", nullptr, 90'000), "");

@@ -41,27 +41,27 @@ TEST_F(watch_records, what_is_left_out_twice_changed_or_in_the_wrong_order_is_fo
   w.listed(0);
   EXPECT_EQ(tell(1, "a", "1"), "");
   EXPECT_EQ(tell(4, "b", "3"), "");
-  EXPECT_EQ(tell(3, "a", "2"), "revision 3 was told after 4");
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 3 of ns/a was not told");
+  EXPECT_EQ(tell(3, "a", "2"), "revision 3 was delivered after 4");
+  EXPECT_EQ(w.verify(h, "/c/"), "revision 3 of ns/a was not delivered");
   w = {};
   w.listed(3);
   EXPECT_EQ(tell(4, "b", "4"), "");
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 4 of ns/b was told as something else");
+  EXPECT_EQ(w.verify(h, "/c/"), "revision 4 of ns/b was delivered with different content");
   w = {};
   w.listed(3);
   EXPECT_EQ(tell(4, "b", "3"), "");
   EXPECT_EQ(tell(4, "b", "3"), "");
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 4 was told, which is none");
+  EXPECT_EQ(w.verify(h, "/c/"), "revision 4 was delivered, but does not exist");
 }
 
 TEST_F(watch_records, a_list_does_not_hide_what_was_wrong_before_and_silence_is_wrong) {
   w.listed(0);
   EXPECT_EQ(tell(3, "a", "2"), "");
   w.listed(5);
-  EXPECT_EQ(w.verify(h, "/c/"), "revision 1 of ns/a was not told");
+  EXPECT_EQ(w.verify(h, "/c/"), "revision 1 of ns/a was not delivered");
   w = {};
   w.listed(4);
-  EXPECT_EQ(w.verify(h, "/c/"), "nothing was told after revision 4, and there is revision 5");
+  EXPECT_EQ(w.verify(h, "/c/"), "nothing was delivered after revision 4, but revision 5 exists");
 }
 
 } // namespace

@@ -15,7 +15,7 @@ seen_peer peer(std::uint64_t id, bool up, std::string error = {}) {
 
 TEST(awaited, the_first_of_three_names_both_others) {
   EXPECT_EQ(awaited_nodes(1, {1, 2, 3}, {peer(2, false), peer(3, false, "Connection refused")}),
-            "a majority of the control plane: 1 of 3 voters is here, 2 are needed; missing: b (10.0.0.2:6440), "
+            "a majority of the control plane: 1 of 3 voters is reachable, 2 are needed; missing: b (10.0.0.2:6440), "
             "c (10.0.0.3:6440: Connection refused)");
 }
 
@@ -32,8 +32,9 @@ TEST(awaited, with_a_majority_it_waits_for_nobody) {
 }
 
 TEST(awaited, one_that_has_no_vote_does_not_count) {
-  EXPECT_NE(awaited_nodes(4, {1, 2, 3}, {peer(1, true), peer(2, false), peer(3, false)}).find("1 of 3 voters is here"),
-            std::string::npos);
+  EXPECT_NE(
+      awaited_nodes(4, {1, 2, 3}, {peer(1, true), peer(2, false), peer(3, false)}).find("1 of 3 voters is reachable"),
+      std::string::npos);
 }
 
 TEST(awaited, a_voter_that_no_list_of_nodes_has_is_named_by_its_id) {
@@ -45,7 +46,7 @@ TEST(awaited, a_worker_waits_for_any_control_plane_node) {
   other_worker.control_plane = false;
   EXPECT_EQ(awaited_nodes(4, {}, {peer(1, true), peer(2, false), other_worker}), "");
   EXPECT_EQ(awaited_nodes(4, {}, {peer(1, false, "Connection refused"), other_worker}),
-            "a control-plane node, one is needed; missing: a (10.0.0.1:6440: Connection refused)");
+            "at least one control-plane node; missing: a (10.0.0.1:6440: Connection refused)");
   EXPECT_NE(awaited_nodes(4, {}, {}), "");
 }
 

@@ -17,26 +17,30 @@ TEST(quorum, says_what_is_missing_and_what_to_do) {
        2,
        2,
        false,
-       "2 of 3 voters can be reached, 2 must be, so the store stops when one more is lost. Start troupe on b again, or "
+       "2 of 3 voters are reachable, and quorum requires 2, so the store stops when one more is lost. Start troupe on "
+       "b again, or "
        "remove it with 'troupe node remove b'"},
       {{{"a"}, {"b", 7}, {"c", 9}},
        2,
        1,
        true,
-       "1 of 3 voters can be reached, 2 must be: nothing can be written until b or c is back. Start troupe there. Only "
+       "1 of 3 voters are reachable, and quorum requires 2: nothing can be written until b or c is back. Start troupe "
+       "there. Only "
        "if they are permanently lost: run 'troupe down' on a and then 'troupe store recover', which makes it the only "
        "voter"},
       {{{"a"}, {"b", 7}},
        2,
        1,
        true,
-       "1 of 2 voters can be reached, 2 must be: nothing can be written until b is back. Start troupe there. Only if "
+       "1 of 2 voters are reachable, and quorum requires 2: nothing can be written until b is back. Start troupe "
+       "there. Only if "
        "it is permanently lost: run 'troupe down' on a and then 'troupe store recover', which makes it the only voter"},
       {{{"a"}, {"b"}, {"c", 1}, {"d"}, {"e"}},
        3,
        4,
        false,
-       "4 of 5 voters can be reached, 3 must be. Start troupe on c again, or remove it with 'troupe node remove c'"},
+       "4 of 5 voters are reachable, and quorum requires 3. Start troupe on c again, or remove it with 'troupe node "
+       "remove c'"},
   };
   for (auto& c : cases) {
     auto q = count_quorum(c.voters, "a");

@@ -40,11 +40,11 @@ TEST(shard_map_json, with_a_volatile_shard_is_nothing_for_older_programs) {
     std::string part, instead, why;
   };
   for (auto& r : std::vector<row>{
-         {R"("format":2)", R"("format":1)", "members that this program does not know"},
-         {R"("lives":{"1":1)", R"("lives":{"one":1)", "a life in a volatile group has no number"},
-         {R"("lives":{"1":1)", R"("lives":{"1":-1)", "a life in a volatile group has no number"},
+         {R"("format":2)", R"("format":1)", "fields that this version does not support"},
+         {R"("lives":{"1":1)", R"("lives":{"one":1)", "has an invalid incarnation number"},
+         {R"("lives":{"1":1)", R"("lives":{"1":-1)", "has an invalid incarnation number"},
          {R"("voters":[[)", R"("voters":[[],[)", "has no voters"},
-         {R"("waiting":[)", R"("waiting":["x",)", "who is in it"},
+         {R"("waiting":[)", R"("waiting":["x",)", "does not list its members"},
          {R"("reserved":)", R"("reserved":-)", "has no number reserved"},
        }) {
     auto bad = text;
@@ -62,14 +62,14 @@ TEST(shard_map_json, refuses_what_it_does_not_know) {
   };
   const std::string head = R"({"format":1,"changes":1,"shards":[{"id":0,"founder":0}],)";
   for (auto& r : std::vector<row>{
-         {"", "no JSON"},
+         {"", "invalid JSON"},
          {"[]", "not an object"},
-         {R"({"format":4})", "format 4 is not known to this program"},
+         {R"({"format":4})", "format 4 is not supported by this version"},
          {R"({"format":1})", "has no changes"},
-         {head + R"("types":{},"moves":[],"more":1})", "members that this program does not know"},
+         {head + R"("types":{},"moves":[],"more":1})", "fields that this version does not support"},
          {head + R"("types":{"pods":{"shard":3,"since":1,"until":1,"moves":1}},"moves":[]})",
-          "shard that is not there"},
-         {head + R"("types":{},"moves":[{"type":"pods","from":0,"to":1,"phase":"begun","fence":0}]})", "not there"},
+          "shard that does not exist"},
+         {head + R"("types":{},"moves":[{"type":"pods","from":0,"to":1,"phase":"begun","fence":0}]})", "do not exist"},
          {R"({"format":1,"changes":1,"shards":[],"types":{},"moves":[]})", "no shards"},
          {R"({"format":1,"changes":1,"shards":[{"id":1,"founder":0}],"types":{},"moves":[]})",
           "out of order"},

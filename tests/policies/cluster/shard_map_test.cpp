@@ -86,9 +86,9 @@ TEST(shard_map, lets_into_a_volatile_shard_what_may_be_lost) {
   EXPECT_TRUE(with_move(map, "events", 2));
   EXPECT_EQ(with_move(map, "leases.coordination.k8s.io", 2).error(),
             "leader election depends on leases: if a volatile shard loses them, two leaders can be active for a few "
-            "seconds; '--allow-loss' accepts that");
+            "seconds; use --allow-loss to accept this risk");
   EXPECT_EQ(with_move(map, "pods", 2).error(), "a volatile shard can lose all of its data, and pods are not recreated "
-                                               "automatically; '--allow-loss' accepts that");
+                                               "automatically; use --allow-loss to accept this risk");
   EXPECT_TRUE(with_move(map, "pods", 2, loss::accepted));
   EXPECT_FALSE(with_move(map, "services", 2, loss::accepted));
   EXPECT_TRUE(with_move(map, "pods", 1)) << "the other one is on disks";

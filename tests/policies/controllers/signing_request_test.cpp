@@ -79,11 +79,11 @@ TEST_F(signing_request, each_signer_gives_what_it_is_for) {
            {{"system:node:a", {"system:nodes"}, {"1.node.troupe.internal"}},
             serving,
             out,
-            "names of the cluster's own nodes are only given to who joins it"},
+            "certificates for the cluster's own node names are issued only when a node joins"},
            {{"x", {"troupe:control-plane"}, {}},
             client,
             "'client auth'",
-            "names of the cluster's own nodes are only given to who joins it"},
+            "certificates for the cluster's own node names are issued only when a node joins"},
        }) {
     wish = c.wish;
     ask(c.signer, c.usages);

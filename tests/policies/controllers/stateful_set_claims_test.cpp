@@ -107,7 +107,8 @@ TEST(stateful_set_claims, a_pod_waits_for_a_claim_that_goes) {
   EXPECT_EQ(obstacle_of({kept, 0, nullptr}, held(0, {})).reason, "");
   EXPECT_EQ(obstacle_of({kept, 0, nullptr}, of_old_pod).reason, "") << "it is there to be used again";
   EXPECT_FALSE(obstacle_of({gone, 0, nullptr}, of_old_pod).warn);
-  EXPECT_EQ(obstacle_of({gone, 0, nullptr}, of_old_pod).reason, "pvc data-web-0 goes with the pod that had it");
+  EXPECT_EQ(obstacle_of({gone, 0, nullptr}, of_old_pod).reason,
+            "pvc data-web-0 is being deleted with its previous pod");
   EXPECT_EQ(obstacle_of({kept, 0, nullptr}, deleted).reason, "pvc data-web-0 is being deleted");
 }
 

@@ -41,7 +41,7 @@ TEST(missing, defaults_and_what_works_are_no_wishes) {
 TEST(missing, a_thing_is_told_once_at_its_first_place) {
   EXPECT_THAT(told("Pod", R"({"spec": {"volumes": [{"name": "a", "emptyDir": {}}, {"name": "b", "cephfs": {}},
     {"name": "c", "cephfs": {}}]}})"),
-              ElementsAre(StartsWith("spec.volumes[1]: no such volume can be mounted")));
+              ElementsAre(StartsWith("spec.volumes[1]: this volume type cannot be mounted")));
 }
 
 TEST(missing, what_was_there_before_is_not_told_again) {

@@ -18,9 +18,8 @@ TEST_F(allocator_test, gives_free_devices_of_the_node) {
   all.change(claims_type, nullptr, holder_of("other", "a"));
   EXPECT_EQ(given({claim_for(exactly("r", ",'count':2"))}), "r=b r=c");
   EXPECT_EQ(given({claim_for(exactly("r", ",'count':3"))}),
-            "claim c, request r: a device of the class any that matches is in use");
-  EXPECT_EQ(given({claim_for(exactly("r", selecting("false")))}),
-            "claim c, request r: no device of the class any matches");
+            "claim c, request r: a matching device of class any is in use");
+  EXPECT_EQ(given({claim_for(exactly("r", selecting("false")))}), "claim c, request r: no device of class any matches");
 }
 
 TEST_F(allocator_test, an_earlier_request_gives_way_to_a_later_one) {
@@ -67,7 +66,7 @@ TEST_F(allocator_test, a_hopeless_search_ends) {
   for (int i = 0; i < 30; ++i)
     requests += "," + exactly("r" + std::to_string(i));
   offer(slice("many", devices, "'allNodes':true", "'name':'q','generation':1,'resourceSliceCount':1"));
-  EXPECT_EQ(given({claim_for(requests)}), "the search for devices was given up as too long");
+  EXPECT_EQ(given({claim_for(requests)}), "the search for devices took too long and was stopped");
   EXPECT_LT(spent, search_work_max + 1000);
 }
 

@@ -52,7 +52,7 @@ TEST(why, an_object_that_asks_for_what_nobody_does) {
   const std::string with_volume = R"("spec": {"volumes": [{"name": "v", "cephfs": {}}]})";
   check({
     {"running", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "Ready", "status": "True"}]}})",
-     {"NotSupported"}, "spec.volumes[0]: no such volume"},
+     {"NotSupported"}, "spec.volumes[0]: this volume type cannot be mounted"},
     {"what blocks it comes last", R"({"kind": "Pod", )" + with_volume + R"(, "status": {"conditions": [{"type": "PodScheduled",
       "status": "False", "reason": "Unschedulable", "message": "no room"}]}})", {"NotSupported", "Unschedulable"}, "no room"},
   });
@@ -80,7 +80,7 @@ TEST(why, a_pod_says_what_its_scheduler_its_node_and_its_containers_say) {
        R"({"kind": "ResourceClaim", "spec": {"devices": {"requests": [{"name": "r",
       "exactly": {"deviceClassName": "gpus"}}]}}})",
        {"NotAllocated"},
-       "of the class gpus"},
+       "of class gpus"},
       {"nobody has looked", R"({"kind": "Pod", "status": {}})", {"NotScheduled"}},
       {"an image that is not there",
        R"({"kind": "Pod", "spec": {"nodeName": "n"}, "status": {"containerStatuses": [
@@ -248,7 +248,7 @@ TEST(why, a_job_says_how_far_it_is_and_who_is_missing) {
       {.name = "nobody works on jobs",
        .object = fresh,
        .codes = {"NoController"},
-       .says = "of the kind Job",
+       .says = "for the kind Job",
        .controlled = false},
       {.name = "not processed", .object = fresh, .codes = {"NotStarted"}, .controlled = true},
       {"under way",
@@ -270,7 +270,7 @@ TEST(why, a_service_says_why_it_has_no_endpoints) {
   const std::string web = R"({"kind": "Service", "spec": {"selector": {"app": "web"}}})";
   const std::string ready = R"([{"kind": "Pod", "status": {"conditions": [{"type": "Ready", "status": "True"}]}}])";
   check({
-    {"no pods", web, {"NoEndpoints"}, "no pod of its namespace has the labels app=web"},
+    {"no pods", web, {"NoEndpoints"}, "no pod in its namespace has the labels app=web"},
     {"pods that are not ready", web, {"NoEndpoints"}, "none of the 1 pods", "[]", R"([{"kind": "Pod"}])"},
     {"as wished", web, {}, "", "[]", ready},
     {"written by nobody", R"({"kind": "Service", "spec": {}})", {"NoEndpoints"}, "no selector"},

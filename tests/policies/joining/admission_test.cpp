@@ -68,7 +68,10 @@ TEST(admission, refusals_say_what_to_do) {
   };
   const refusal cases[] = {
       {"an expired token", [](world& w) { w.token.expires = now; }, 401, {"expired", "troupe token create"}},
-      {"a token that is used up", [](world& w) { w.token.uses_left = 0; }, 401, {"used", "troupe token create"}},
+      {"a token that is used up",
+       [](world& w) { w.token.uses_left = 0; },
+       401,
+       {"no uses left", "troupe token create"}},
       {"a role that the token does not give",
        [](world& w) { w.token.control_plane = false, w.request.control_plane = true; },
        403,

@@ -28,7 +28,7 @@ TEST(credential_provider, programs_are_asked_about_their_images) {
 TEST(credential_provider, mistakes_are_told) {
   auto why = [](const char* text) { return parse_credential_providers(api::json::parse(text).as_object()).error(); };
   EXPECT_EQ(why("{}"), "at least 1 item in plugins is required");
-  EXPECT_EQ(why(R"({"providers":[{"name":"../x"}]})"), "provider name \"../x\" is not the name of a program");
+  EXPECT_EQ(why(R"({"providers":[{"name":"../x"}]})"), "provider name \"../x\" is not a valid executable name");
   EXPECT_EQ(why(R"({"providers":[{"name":"x"}]})"), "provider x has no matchImages");
   for (auto* text : {"", "{}", R"({"kind":"CredentialProviderResponse"})"})
     EXPECT_FALSE(parse_provider_answer({.name = "x"}, "a", text)) << text;

@@ -36,10 +36,10 @@ TEST(pressure, thresholds_are_written_as_for_a_kubelet) {
   EXPECT_EQ((*all)[0].what, signal::memory) << "memory is dealt with first";
   EXPECT_TRUE(parse_thresholds("none")->empty());
   for (auto [text, why] : {std::pair{"memory.available", "has no \"<\""},
-                           {"cpu.available<1", "is none of"},
-                           {"memory.available<5 %", "is no percentage"},
-                           {"nodefs.available<101%", "is no percentage"},
-                           {"memory.available<lots", "is no amount"},
+                           {"cpu.available<1", "is not one of"},
+                           {"memory.available<5 %", "is not a percentage"},
+                           {"nodefs.available<101%", "is not a percentage"},
+                           {"memory.available<lots", "is not a quantity"},
                            {"memory.available<100Mi,", ""}}) {
     auto read = parse_thresholds(text);
     if (*why == 0)

@@ -129,7 +129,7 @@ TEST_F(write_test, who_reads_warnings_gets_them) {
     ASSERT_EQ(notes.warnings.size(), advise ? 2u : 0u);
     if (!advise) continue;
     EXPECT_TRUE(notes.warnings[0].starts_with("spec.template.spec.containers[0].resources.requests[memory]: fract"));
-    EXPECT_TRUE(notes.warnings[1].starts_with("spec.template.spec.volumes[0]: no such volume"));
+    EXPECT_TRUE(notes.warnings[1].starts_with("spec.template.spec.volumes[0]: this volume type"));
   }
 }
 

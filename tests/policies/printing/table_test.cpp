@@ -24,7 +24,7 @@ TEST(table, of_a_list) {
             R"({"resourceVersion":"7","continue":"token","remainingItemCount":3})");
   EXPECT_EQ(
       json::serialize(out.at("columnDefinitions").at(0)),
-      R"({"name":"Name","type":"string","format":"name","description":"Name of the object, unique among its like.",)"
+      R"({"name":"Name","type":"string","format":"name","description":"Name of the object.",)"
       R"("priority":0})");
   EXPECT_EQ(
       json::serialize(out.at("rows")),

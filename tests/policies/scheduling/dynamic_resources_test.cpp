@@ -26,7 +26,7 @@ TEST_F(dynamic_resources_test, a_pod_goes_where_its_best_alternative_is) {
     {"name":"two","deviceClassName":"any","count":2},{"name":"one","deviceClassName":"any"}]}]}})");
   offer("a1", "[]");
   EXPECT_EQ(place(user), "0/3 nodes are available: 3 cannot allocate all claims (claim c, request r/one: no device of "
-                         "the class any matches).");
+                         "class any matches).");
   offer("a1", R"([{"name":"x"}])");
   EXPECT_EQ(place(user), "a1");
   offer("a2", R"([{"name":"x"},{"name":"y"}])");

@@ -28,7 +28,7 @@ TEST(host_mount, says_what_was_tried) {
             "mount.nfs: Connection refused");
   EXPECT_EQ(mount_problem(tried, {-1, false, "exec: \"mount\": executable file not found in $PATH"}),
             "mount failed: exec: \"mount\": executable file not found in $PATH");
-  EXPECT_EQ(mount_problem(tried, {137, true, ""}).substr(0, 32), "mount failed: no answer in time\n");
+  EXPECT_EQ(mount_problem(tried, {137, true, ""}).substr(0, 24), "mount failed: timed out\n");
 }
 
 TEST(host_mount, a_raw_disk_of_the_node_needs_none) {

@@ -91,7 +91,7 @@ std::vector<known_bug> known_bugs() {
               for (std::uint64_t node : {1, 2, 3})
                 s.schedule.push_back(on(2'000, 5'000, fault_kind::slow_actor, node, 0, 400, "observer"));
             }),
-       1, "told revision"},
+       1, "reported revision"},
       {"stale_read", bug::stale_read, stormy({{fault_kind::pause, 1}}, 2'000, 6'000), 1, "a read"},
       {"forgotten_finalizer", bug::forgotten_finalizer,
        with(stormy(crash), [](scenario& s) { s.load.guards.every_ms = 3'000; }), 1, "finalizer"},
@@ -111,9 +111,9 @@ std::vector<known_bug> known_bugs() {
       {"late_resume", bug::late_resume,
        with(stormy(crash), [](scenario& s) { s.load.watches = {.clients = 6, .every_ms = 1'000}; }), 1, ""},
       {"foreign_adoption", bug::foreign_adoption, with(stormy(crash), [](scenario& s) { s.load.strangers.pods = 2; }),
-       1, "taken"},
+       1, "was adopted by"},
       {"foreign_endpoints", bug::foreign_endpoints,
-       with(stormy(crash), [](scenario& s) { s.load.handwritten.sets = 1; }), 1, "by hand"},
+       with(stormy(crash), [](scenario& s) { s.load.handwritten.sets = 1; }), 1, "created by a user"},
       {"unbraked_eviction", bug::unbraked_eviction,
        with(stormy(crash),
             [](scenario& s) {
@@ -125,7 +125,7 @@ std::vector<known_bug> known_bugs() {
               s.schedule.push_back(on(10'000, 400'000, fault_kind::split));
               s.schedule.back().side = {4, 5, 6};
             }),
-       1, "nobody wanted"},
+       1, "unexpectedly"},
       {"reused_snapshot", bug::reused_snapshot, stormy(crash), 1, ""},
       {"ignored_membership", bug::ignored_membership, with(stormy(power, 6'000, 12'000), busy), 1, "voters"},
   };

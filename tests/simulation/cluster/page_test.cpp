@@ -23,9 +23,9 @@ TEST(page_of, shows_faults_gaps_leaders_and_the_violation_and_needs_nothing_else
   policies::chaos::scenario s;
   s.name = "mixed";
   auto page = page_of(s, {run(1, ""), run(2, "at 5 ms: a < b")});
-  for (auto part :
-       {"1 of 2 seeds passed", "at 5 ms: a &lt; b", "cut &lt;master1&gt; &amp; worker4", "master3 leads at 4200 ms",
-        "no write was acknowledged for 2200 ms", "second 1: 2 writes", "<polyline class=\"slowest\""})
+  for (auto part : {"1 of 2 seeds passed", "at 5 ms: a &lt; b", "cut &lt;master1&gt; &amp; worker4",
+                    "master3 is the leader at 4200 ms", "no write was acknowledged for 2200 ms", "second 1: 2 writes",
+                    "<polyline class=\"slowest\""})
     EXPECT_NE(page.find(part), std::string::npos) << part;
   for (auto foreign : {"<script", "http://", "https://", "src="})
     EXPECT_EQ(page.find(foreign), std::string::npos) << foreign;

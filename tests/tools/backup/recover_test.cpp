@@ -113,7 +113,7 @@ TEST(recover, refuses_what_lacks_a_shard_and_what_is_no_node) {
   EXPECT_NE(done.error().find("no replica of shard 1"), std::string::npos) << done.error();
   std::ostringstream out, err;
   EXPECT_NE(recover({dir / "nowhere", true}, out, err), 0);
-  EXPECT_NE(err.str().find("there is no node in"), std::string::npos) << err.str();
+  EXPECT_NE(err.str().find("is not a node's data directory"), std::string::npos) << err.str();
 }
 
 } // namespace

@@ -145,7 +145,8 @@ TEST_F(restore_cluster_test, the_directory_of_a_node_keeps_what_it_has_but_its_s
   identity.settings.id = "another";
   write("foreign", identity);
   EXPECT_EQ(restore({.file = dir / "foreign", .data_dir = dir / "d", .replace = true}), 1);
-  EXPECT_NE(err.str().find("belongs to another cluster (the-cluster, the backup is of another)"), std::string::npos);
+  EXPECT_NE(err.str().find("belongs to another cluster (the-cluster, but the backup is from another)"),
+            std::string::npos);
   EXPECT_TRUE(content(dir / "d/store").ends_with(" 55")) << "nothing of it was touched";
 }
 

@@ -96,7 +96,7 @@ TEST_F(snapshot_test, its_state_is_shown_for_people_and_for_programs) {
   ASSERT_EQ(save({.file = dir / "s", .endpoint = source->endpoint()}), 0);
   std::ostringstream table, yaml;
   EXPECT_EQ(show_snapshot({.file = dir / "s"}, table, err), 0);
-  EXPECT_TRUE(table.str().starts_with("A store alone, taken ")) << table.str();
+  EXPECT_TRUE(table.str().starts_with("Standalone store, taken ")) << table.str();
   EXPECT_NE(table.str().find("SHARD  REVISION  KEYS"), std::string::npos) << table.str();
   EXPECT_EQ(show_snapshot({.file = dir / "s", .format = "yaml"}, yaml, err), 0);
   EXPECT_NE(yaml.str().find("totalKey: 2\n"), std::string::npos) << yaml.str();

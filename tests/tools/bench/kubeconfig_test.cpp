@@ -80,10 +80,10 @@ TEST(kubeconfig, says_what_is_wrong) {
   };
   for (const auto& c : std::vector<test_case>{
            {"plugin", config, "its user needs a credential plugin; use --token or a client certificate"},
-           {"lost", config, "cluster \"nowhere\" is not there"},
-           {"missing", config, "context \"missing\" is not there"},
+           {"lost", config, "cluster \"nowhere\" not found"},
+           {"missing", config, "context \"missing\" not found"},
            {"spoiled", config, "certificate-authority-data is not base64"},
-           {"", "- a list", "it is not a mapping"},
+           {"", "- a list", "it is not a YAML mapping"},
            {"", "kind: Config", "it has no current-context"}}) {
     const auto got = parse(c.context, c.text);
     ASSERT_FALSE(got) << c.context;

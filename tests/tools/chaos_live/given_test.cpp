@@ -27,7 +27,7 @@ TEST(live_given, the_first_of_each_role_stand_for_the_scenarios_nodes) {
   EXPECT_EQ(names(*chosen), "acb");
   EXPECT_EQ(chosen->at(1).api_port, 6444);
   EXPECT_EQ(choose_nodes(nodes, faults, {.control_plane = 3, .workers = 1}).error(),
-            "the scenario has 3 control-plane nodes and 1 workers, the cluster 2 and 1");
+            "the scenario has 3 control-plane nodes and 1 workers, but the cluster has 2 and 1");
   EXPECT_EQ(choose_nodes(nodes, faults, {.control_plane = 1, .workers = 2}).error(),
             "d: it was started without --allow-chaos");
 }

@@ -36,15 +36,15 @@ TEST(live_rest, names_what_waits_and_for_whom) {
       {.name = "a controller has not seen a deployment's change",
        .seen = {{"deployments", objects({R"({"metadata":{"name":"d","generation":3},"spec":{"replicas":1},"status":
                 {"observedGeneration":2,"replicas":1,"updatedReplicas":1,"availableReplicas":1}})"})}},
-       .waits = "deployment d waits for its controller: generation 2 of 3 was seen"},
+       .waits = "Deployment d is waiting for its controller: observed generation 2 of 3"},
       {.name = "a rollout is not at its end",
        .seen = {{"deployments", objects({R"({"metadata":{"name":"d","generation":1},"spec":{"replicas":2},"status":
                 {"observedGeneration":1,"replicas":3,"updatedReplicas":1,"availableReplicas":2}})"})}},
-       .waits = "deployment d wants 2 pods and has 3, 1 of them updated, 2 available"},
+       .waits = "Deployment d needs 2 pods and has 3 (1 updated, 2 available)"},
       {.name = "pods are not available",
        .seen = {{"deployments", objects({R"({"metadata":{"name":"d","generation":1},"spec":{},"status":
                 {"observedGeneration":1,"replicas":1,"updatedReplicas":1}})"})}},
-       .waits = "deployment d wants 1 pods and has 1, 1 of them updated, 0 available"},
+       .waits = "Deployment d needs 1 pods and has 1 (1 updated, 0 available)"},
       {.name = "nobody has placed a pod",
        .seen = {{"pods", objects({R"({"metadata":{"name":"p"},"spec":{},"status":{"phase":"Pending"}})"})}},
        .waits = "pod p waits for the scheduler"},
@@ -63,7 +63,7 @@ TEST(live_rest, names_what_waits_and_for_whom) {
       {.name = "an object is not released",
        .seen = {{"configmaps", objects({R"({"metadata":{"name":"a"}})", R"({"metadata":{"name":"b",
                 "deletionTimestamp":"2024-01-01T00:00:00Z","finalizers":["x/y"]}})"})}},
-       .waits = "config map b waits for its finalizers"},
+       .waits = "ConfigMap b waits for its finalizers"},
       {.name = "a namespace is still there",
        .seen = {{"namespaces", objects({R"({"metadata":{"name":"default"}})", R"({"metadata":{"name":"churn-3"}})"})}},
        .waits = "namespace churn-3 has not been deleted"},

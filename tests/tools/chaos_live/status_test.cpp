@@ -22,7 +22,7 @@ TEST(live_status, is_a_table_with_a_line_for_each_fault) {
 }
 
 TEST(live_status, says_that_there_is_nothing) {
-  EXPECT_EQ(table_of({}), "no live run is on this machine\n");
+  EXPECT_EQ(table_of({}), "no live runs found on this machine\n");
   EXPECT_EQ(api::json::serialize(document_of({})), R"({"runs":[]})");
 }
 

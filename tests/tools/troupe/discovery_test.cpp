@@ -81,7 +81,7 @@ TEST_F(discovery_test, who_forges_answers_lures_nobody_and_is_counted) {
   alone.limit = 200ms;
   auto nobody = discover(keys, alone);
   ASSERT_FALSE(nobody.has_value());
-  EXPECT_THAT(nobody.error(), HasSubstr("another secret"));
+  EXPECT_THAT(nobody.error(), HasSubstr("different secret"));
   cluster('a', {"10.0.0.1:6443"}, keys);
   auto found = discover(keys, how);
   ASSERT_TRUE(found.has_value()) << found.error();
@@ -95,7 +95,7 @@ TEST_F(discovery_test, an_answer_that_was_overheard_earlier_does_not_count) {
   how.limit = 200ms;
   auto found = discover(keys, how);
   ASSERT_FALSE(found.has_value());
-  EXPECT_THAT(found.error(), HasSubstr("for other queries"));
+  EXPECT_THAT(found.error(), HasSubstr("stale or malformed"));
 }
 
 TEST_F(discovery_test, two_clusters_with_one_secret_are_told_and_none_is_taken) {

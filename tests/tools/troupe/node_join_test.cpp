@@ -65,7 +65,7 @@ TEST(node_join, a_cluster_with_another_ca_does_not_see_the_secret) {
   const machine m;
   const auto got = m.join(other.string_for(ours));
   ASSERT_FALSE(got.has_value());
-  EXPECT_NE(got.error().find("another cluster"), std::string::npos) << got.error();
+  EXPECT_NE(got.error().find("different cluster"), std::string::npos) << got.error();
   EXPECT_TRUE(other.seen("/troupe/v1/join").empty());
 }
 

@@ -116,7 +116,8 @@ TEST_F(settings_test, what_is_wrong_in_a_file_is_told_with_its_place) {
   EXPECT_EQ(said("runtime: hollow\nruntime: embedded\n"),
             "line 2, column 1: key \"runtime\" already set in map; keep one of the two");
   EXPECT_TRUE(said("\nlog-level: loud\n").starts_with("line 2, column 1: --log-level: ")) << said("log-level: loud\n");
-  EXPECT_TRUE(said("runtime: hollow\n\tlog-level: info\n").starts_with("line 2, column 1: a tab indents this line;"));
+  EXPECT_TRUE(
+      said("runtime: hollow\n\tlog-level: info\n").starts_with("line 2, column 1: this line is indented with a tab;"));
   EXPECT_EQ(said("runtime\n"), "line 1, column 1: expected a YAML mapping; write lines such as \"api-port: 6443\"");
 }
 

@@ -49,7 +49,7 @@ std::vector<std::string> containers_off(const std::vector<json::object>& pods,
       if (std::none_of(running.begin(), running.end(), [&, id = id](auto& r) {
             return r.id == id && r.instance == instance_of(node) && r.pod_uid == api::string_at(p, {"metadata", "uid"});
           }))
-        out.push_back(fmt::format("container {} of pod {} does not run on {}", called, name, node));
+        out.push_back(fmt::format("container {} of pod {} is not running on {}", called, name, node));
     }
   }
   for (auto& [node, instance] : instances)

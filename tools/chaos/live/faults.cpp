@@ -66,7 +66,7 @@ tl::expected<measures, std::string> measures_of(const fault& f, std::string_view
     case fault_kind::split:
     case fault_kind::loss: out.cuts = true; return out;
     case fault_kind::slow:
-      if (!can.netem) return tl::make_unexpected("the kernel has no netem");
+      if (!can.netem) return tl::make_unexpected("the kernel does not support netem");
       for (std::uint64_t n = 1; n <= hosts; ++n) {
         auto tc = [&](std::string verb) { return words{"tc", "-n", bridge, "qdisc", verb, "dev", port_of(n), "root"}; };
         auto& on = out.begin.emplace_back(tc("replace"));
@@ -90,7 +90,7 @@ tl::expected<measures, std::string> measures_of(const fault& f, std::string_view
     case fault_kind::bit_rot:
       return tl::make_unexpected("damage to a real disk cannot be undone");
   }
-  return tl::make_unexpected("it is not known");
+  return tl::make_unexpected("the fault is unknown");
 }
 
 std::string rules_of(const std::vector<fault>& active, std::uint64_t hosts) {

@@ -63,7 +63,7 @@ done live_run::make_room() {
   request post{"POST", "/api/v1/namespaces", json::serialize(made)};
   for (auto n = 0; n < tries_max && ask(any_server(), post).code != 409; ++n) servers_->wait(pause);
   if (!ask_until({.path = load_path + "/serviceaccounts/default"}, 200))
-    return failure("the namespace " + load_namespace + " gets no service account");
+    return failure("the namespace " + load_namespace + " has no default service account");
   return {};
 }
 
@@ -71,7 +71,8 @@ done live_run::clear_room() {
   // A cluster of our own is new, and ends with the run.
   if (hosts_) return {};
   static_cast<void>(ask(any_server(), {"DELETE", load_path, {}}));
-  if (!ask_until({.path = load_path}, 404)) return failure("the namespace " + load_namespace + " does not go");
+  if (!ask_until({.path = load_path}, 404))
+    return failure("the namespace " + load_namespace + " was not deleted in time");
   return {};
 }
 

@@ -58,7 +58,7 @@ std::string said_by(int from) {
 tl::expected<first_process, std::string> first_process::boot(const std::string& network, const std::string& name,
                                                              const std::string& folder) {
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return failure(fmt::format("make a pipe: {}", std::strerror(errno)));
+  if (::pipe2(ends, O_CLOEXEC) != 0) return failure(fmt::format("cannot create a pipe: {}", std::strerror(errno)));
   process::fd reading(ends[0]), writing(ends[1]);
   process::fd there(::open(("/run/netns/" + network).c_str(), O_RDONLY | O_CLOEXEC));
   tl::expected<process::child, std::string> made = failure("");
@@ -75,12 +75,12 @@ tl::expected<first_process, std::string> first_process::boot(const std::string& 
     what.new_session = true;
     made = process::start(what);
   }).join();
-  if (!made) return failure(fmt::format("boot {}: {}", name, made.error()));
+  if (!made) return failure(fmt::format("cannot boot {}: {}", name, made.error()));
   first_process out;
   out.process_ = std::move(*made);
   writing.reset();
   auto said = said_by(reading.number());
-  if (!said.ends_with(ready_line)) return failure(fmt::format("boot {}: {}", name, said));
+  if (!said.ends_with(ready_line)) return failure(fmt::format("cannot boot {}: {}", name, said));
   return out;
 }
 
@@ -116,14 +116,14 @@ bool first_process::inside(const std::function<void()>& what) const {
 }
 
 tl::expected<process::child, std::string> first_process::start(const process::launch& what) const {
-  tl::expected<process::child, std::string> out = failure("the host does not run");
+  tl::expected<process::child, std::string> out = failure("the host is not running");
   static_cast<void>(inside([&] { out = process::start(what); }));
   return out;
 }
 
 process::outcome first_process::run(const process::command& what) const {
   process::outcome out;
-  out.err = "the host does not run";
+  out.err = "the host is not running";
   static_cast<void>(inside([&] { out = process::run(what); }));
   return out;
 }

@@ -40,7 +40,7 @@ tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& n
                     static_cast<std::uint16_t>(api::int_at(*o, {"apiPort"}))});
     }
   if (masters.size() < wanted.control_plane || workers.size() < wanted.workers)
-    return failure(fmt::format("the scenario has {} control-plane nodes and {} workers, the cluster {} and {}",
+    return failure(fmt::format("the scenario has {} control-plane nodes and {} workers, but the cluster has {} and {}",
                                wanted.control_plane, wanted.workers, masters.size(), workers.size()));
   masters.insert(masters.end(), workers.begin(), workers.end());
   for (auto& n : masters)

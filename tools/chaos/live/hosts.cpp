@@ -64,7 +64,7 @@ done keep_program(const std::string& file) {
   auto own = std::filesystem::read_symlink("/proc/self/exe", error);
   if (!error) std::filesystem::create_hard_link(own, file, error);
   if (error) std::filesystem::copy_file("/proc/self/exe", file, error);
-  if (error) return failure(fmt::format("copy the program to {}: {}", file, error.message()));
+  if (error) return failure(fmt::format("cannot copy the binary to {}: {}", file, error.message()));
   return {};
 }
 
@@ -81,7 +81,8 @@ done carry_out(const words& argv) {
 tl::expected<std::unique_ptr<hosts>, std::string> hosts::make(const policies::chaos::shape& shape, bool small_disks) {
   if (::geteuid() != 0) return failure("the live engine creates namespaces, which requires root");
   for (const char* program : {"ip", "nft", "tc", "mount"})
-    if (process::find_program(program).empty()) return failure(fmt::format("the program {} is not installed", program));
+    if (process::find_program(program).empty())
+      return failure(fmt::format("the required command {} is not installed", program));
   std::unique_ptr<hosts> out(new hosts(shape, small_disks));
   if (auto ok = out->prepare(); !ok) return failure(ok.error());
   return out;
@@ -120,7 +121,7 @@ std::string hosts::data(std::uint64_t node) const { return fmt::format("{}/{}/da
 
 done hosts::start_keeper() {
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return failure("make a pipe for the keeper");
+  if (::pipe2(ends, O_CLOEXEC) != 0) return failure("cannot create a pipe for the cleanup process");
   process::fd reading(ends[0]);
   lifeline_.reset(ends[1]);
   process::launch what;
@@ -129,7 +130,7 @@ done hosts::start_keeper() {
   what.files = {{reading.number(), 0}};
   what.new_session = true;
   auto made = process::start(what);
-  if (!made) return failure("start the keeper: " + made.error());
+  if (!made) return failure("cannot start the cleanup process: " + made.error());
   keeper_ = std::move(*made);
   return {};
 }
@@ -182,7 +183,8 @@ done hosts::boot(std::uint64_t node) {
   if (!made) return failure(made.error());
   h.first = std::move(*made);
   auto created = h.first.run({.argv = create_bystanders_command(bystander_directory(node)), .env = {path_variable()}});
-  if (!created.ok()) return failure(fmt::format("create the bystanders on {}: {}", name(node), created.err));
+  if (!created.ok())
+    return failure(fmt::format("cannot create the canary resources on {}: {}", name(node), created.err));
   return {};
 }
 
@@ -195,9 +197,9 @@ void hosts::check_bystanders_of(std::uint64_t node) {
   if (!harm_.empty() || !host_process.running()) return;
   auto got = host_process.run({.argv = check_bystanders_command(bystander_directory(node)), .env = {path_variable()}});
   if (!got.ok())
-    harm_ = fmt::format("the bystanders on {} cannot be checked: {}", name(node), got.err);
+    harm_ = fmt::format("the canary resources on {} cannot be checked: {}", name(node), got.err);
   else if (!got.out.empty())
-    harm_ = fmt::format("bystanders on {} were harmed: {}", name(node), got.out);
+    harm_ = fmt::format("canary resources on {}, which Troupe must not touch, were changed: {}", name(node), got.out);
 }
 
 const std::string& hosts::harm_to_bystanders() {
@@ -220,7 +222,7 @@ done hosts::start(std::uint64_t node, const words& arguments) {
   what.files = {{log.number(), 1}, {log.number(), 2}};
   what.new_session = true;
   auto made = h.first.start(what);
-  if (!made) return failure(fmt::format("start {}: {}", name(node), made.error()));
+  if (!made) return failure(fmt::format("cannot start {}: {}", name(node), made.error()));
   h.child = std::move(*made);
   if (h.paused > 0) signal(node, SIGSTOP);
   return {};
@@ -331,7 +333,7 @@ void hosts::end(const policies::chaos::fault& f, const std::string& text) {
 done hosts::kill_container(const policies::chaos::fault& f) const {
   auto all = actors::runtime::living_containers();
   std::erase_if(all, [own = instance(f.node)](auto& c) { return c.instance != own; });
-  if (all.empty()) return failure("no container runs there");
+  if (all.empty()) return failure("no container is running on the node");
   auto& chosen = all[f.at_ms % all.size()];
   if (!actors::runtime::kill_first_process(chosen)) return failure("it has already exited");
   return {};

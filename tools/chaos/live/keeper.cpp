@@ -66,7 +66,7 @@ void remove_groups(const std::string& folder, std::vector<std::string>& wrong) {
       std::this_thread::sleep_for(look_again);
       stay = groups.remove(root);
     }
-    for (auto& group : stay) wrong.push_back(fmt::format("the control group {} stays", group));
+    for (auto& group : stay) wrong.push_back(fmt::format("the cgroup {} could not be removed", group));
   }
 }
 
@@ -88,7 +88,7 @@ tl::expected<void, std::string> write_state(const run_state& s) {
   out << text_of(s);
   out.close();
   if (!out || ::rename(fresh.c_str(), file.c_str()) != 0)
-    return failure(fmt::format("write {}: {}", file, std::strerror(errno)));
+    return failure(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
   return {};
 }
 
@@ -104,7 +104,7 @@ tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
   std::size_t ended = 0;
   for (auto& name : s.namespaces)
     if (files::exists("/run/netns/" + name) && !end_processes(name, ended))
-      wrong.push_back(fmt::format("processes in {} do not end", name));
+      wrong.push_back(fmt::format("processes in {} did not exit", name));
   if (ended > 0) done.push_back(fmt::format("{} processes", ended));
   remove_groups(s.folder, wrong);
   for (auto& mount : s.mounts) {
@@ -122,7 +122,7 @@ tl::expected<std::vector<std::string>, std::string> clear(const run_state& s) {
   std::error_code error;
   if (files::exists(s.folder, error)) {
     if (auto removed = net::owned::directory(s.folder).remove_self(); !removed) wrong.push_back(removed.error());
-    else done.push_back("the folder " + s.folder);
+    else done.push_back("the directory " + s.folder);
   }
   if (!wrong.empty()) return failure(fmt::format("{}", fmt::join(wrong, "; ")));
   files::remove(state_file(s.id), error);
@@ -165,13 +165,13 @@ int heal(const std::string& format) {
       status = 1;
       continue;
     }
-    if (!as_document) fmt::print("run {} is removed: {}\n", state->id, fmt::join(*gone, ", "));
+    if (!as_document) fmt::print("run {} was cleaned up; removed: {}\n", state->id, fmt::join(*gone, ", "));
     api::json::array what;
     for (auto& one : *gone) what.emplace_back(one);
     healed.push_back({{"run", state->id}, {"removed", std::move(what)}});
   }
   if (as_document) fmt::print("{}", document_text(api::json::object{{"healed", std::move(healed)}}, format));
-  else if (healed.empty() && status == 0) fmt::print("nothing is left to heal\n");
+  else if (healed.empty() && status == 0) fmt::print("nothing to clean up\n");
   return status;
 }
 

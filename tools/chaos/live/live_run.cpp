@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::uint64_t restart_ms = 5'000, look_every_ms = 500;
 constexpr std::uint64_t order_ms_min = 1'000; ///< for a node to hear of a fault, however short
-constexpr const char* unseen = "nobody has looked";
+constexpr const char* unseen = "not checked yet";
 constexpr std::uint16_t api_port = 6443;
 /// What no production code does on purpose, whatever its disk says.
 constexpr int crashes[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT};
@@ -88,7 +88,7 @@ void live_run::supervise() {
     if (fresh && !hosts_->disk_is_full(node))
       for (int number : crashes)
         if (hosts_->ended(node) == 128 + number)
-          violated(fmt::format("the process of {} crashed with signal {}: {}", hosts_->name(node), number,
+          violated(fmt::format("the process on {} crashed with signal {}: {}", hosts_->name(node), number,
                                hosts_->last_words(node)));
     // What a fault has killed is back as soon as that ends.
     if (hosts_->ended(node) != 128 + SIGKILL && now_ms() < at->second + restart_ms) continue;

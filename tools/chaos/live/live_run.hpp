@@ -168,7 +168,7 @@ private:
   std::int64_t first_revision_ = 0, last_revision_ = 0; ///< between these lies all that is verified
   /// What the cluster looks like as of the last look: lists by type, or who did not answer.
   listed_objects seen_;
-  std::string look_failed_ = "nobody has looked";
+  std::string look_failed_ = "not checked yet";
   std::uint64_t looks_ = 0; ///< under way
 };
 

@@ -58,7 +58,7 @@ void live_run::prepare_load() {
     at(report_.begin_ms + load.rollouts.every_ms * (n + 1) / load.rollouts.deployments, [this, n] { roll(n); });
   }
   if (load.namespaces.every_ms > 0) at(report_.begin_ms + load.namespaces.every_ms, [this] { churn(1); });
-  if (load.watches.clients > 0) skip("the load watches: each API server is watched anyway, in every run");
+  if (load.watches.clients > 0) skip("the watch load: a live run always watches every API server");
   for (auto name : {"members", "leaks"})
     if (policies::chaos::checks(scenario_, name))
       skip(fmt::format("the check {}: it needs access to the store's internals", name));
@@ -100,13 +100,13 @@ void live_run::read_register(std::size_t number, std::uint32_t key) {
     auto& noted = report_.operations[call];
     noted.return_ms = now_ms();
     if (!r.ok()) {
-      if (r.code == 404 && least > 0) hold("writes", fmt::format("{} is gone", register_name(key)));
+      if (r.code == 404 && least > 0) hold("writes", fmt::format("{} was lost", register_name(key)));
       return;
     }
     ++report_.reads;
     auto revision = revision_of(r.body);
     if (revision < least)
-      hold("writes", fmt::format("a read of {} gave revision {} after {} was acknowledged", register_name(key),
+      hold("writes", fmt::format("a read of {} returned revision {} after {} was acknowledged", register_name(key),
                                  revision, least));
     newest_[key] = std::max(newest_[key], revision);
     clients_[number].known[key] = revision;

@@ -22,7 +22,7 @@ void live_run::recover() {
   if (past_) return;
   past_ = next_gap();
   if (!past_) return;
-  auto who = fmt::format("the past of {}", watched_types[past_->type].name);
+  auto who = fmt::format("the replay of {}", watched_types[past_->type].name);
   past_->span = records_[past_->type].begin(std::move(who), past_->next);
   list_past();
 }

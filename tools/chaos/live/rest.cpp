@@ -23,11 +23,11 @@ std::string deployment_waits(const json::object& d) {
   auto wanted = api::int_at(d, {"spec", "replicas"}, 1), generation = api::int_at(d, {"metadata", "generation"});
   auto number = [&](std::string_view field) { return api::int_at(d, {"status", field}); };
   if (number("observedGeneration") < generation)
-    return fmt::format("deployment {} waits for its controller: generation {} of {} was seen", name_of(d),
+    return fmt::format("Deployment {} is waiting for its controller: observed generation {} of {}", name_of(d),
                        number("observedGeneration"), generation);
   if (number("replicas") == wanted && number("updatedReplicas") == wanted && number("availableReplicas") == wanted)
     return {};
-  return fmt::format("deployment {} wants {} pods and has {}, {} of them updated, {} available", name_of(d), wanted,
+  return fmt::format("Deployment {} needs {} pods and has {} ({} updated, {} available)", name_of(d), wanted,
                      number("replicas"), number("updatedReplicas"), number("availableReplicas"));
 }
 
@@ -64,7 +64,7 @@ std::vector<std::string> waits_of(const std::vector<std::string>& names, const l
   for (auto& p : of("pods")) add(pod_waits(p));
   for (auto& m : of("configmaps"))
     if (!api::string_at(m, {"metadata", "deletionTimestamp"}).empty())
-      add(fmt::format("config map {} waits for its finalizers", name_of(m)));
+      add(fmt::format("ConfigMap {} waits for its finalizers", name_of(m)));
   for (auto& n : of("namespaces"))
     if (name_of(n).starts_with("churn-")) add(fmt::format("namespace {} has not been deleted", name_of(n)));
   return all;

@@ -60,7 +60,7 @@ void live_run::look_at_services() {
         pages_->call(page, {.path = "/index.html", .limit = answer_limit}, [=, this](const reply& r) {
           --looks_;
           if (r.ok()) return;
-          look_failed_ = fmt::format("the service {} does not answer at {}", app_name(n), nodes_[node].name);
+          look_failed_ = fmt::format("the Service {} does not respond at {}", app_name(n), nodes_[node].name);
         });
       }
     }

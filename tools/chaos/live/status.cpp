@@ -22,7 +22,7 @@ std::size_t hosts_in(const run_state& s) { return s.namespaces.empty() ? 0 : s.n
 } // namespace
 
 std::string table_of(const std::vector<known_run>& all) {
-  if (all.empty()) return "no live run is on this machine\n";
+  if (all.empty()) return "no live runs found on this machine\n";
   constexpr const char* row = "{:<16}  {:<7}  {:>8}  {:>5}  {}\n";
   auto out = fmt::format(fmt::runtime(row), "RUN", "STATE", "HARNESS", "HOSTS", "FAULTS UNDER WAY");
   for (auto& r : all) {

@@ -37,7 +37,8 @@ void live_run::look() {
       --looks_;
       auto* items = api::array_at(r.body, {"items"});
       if (!r.ok() || !items) {
-        look_failed_ = fmt::format("the API server of {} does not answer for {}", nodes_[server].name, what);
+        look_failed_ =
+            fmt::format("the API server of {} does not respond to requests for {}", nodes_[server].name, what);
         return;
       }
       auto& all = seen_[what];
@@ -115,7 +116,7 @@ void live_run::catch_up() {
   });
   auto told = [this] { return last_revision_ > 0 && all_watched(last_revision_); };
   if (!go_on(told, catch_up_ms) && !interrupted())
-    hold("watches", fmt::format("not all watches of config maps reach revision {}", last_revision_));
+    hold("watches", fmt::format("not all ConfigMap watches reached revision {}", last_revision_));
   static_cast<void>(go_on([this] { return !past_ && !next_gap(); }, catch_up_ms));
 }
 

@@ -12,19 +12,21 @@ std::size_t watch_record::begin(std::string who, revision from) {
 std::string watch_record::told(std::size_t number, const policies::chaos::change& c, std::uint64_t now_ms) {
   auto& s = spans_[number];
   if (c.at <= s.upto)
-    return fmt::format("{} told revision {} of {} after revision {}", s.who, c.at, c.key, s.upto);
+    return fmt::format("{} delivered revision {} of {} after revision {}", s.who, c.at, c.key, s.upto);
   s.upto = c.at;
   s.told.emplace_back(c.at, c.key);
   auto [at, fresh] = all_.try_emplace({c.at, c.key}, entry{c, now_ms});
   auto& known = at->second.what.value;
   if (!fresh && (bool(known) != bool(c.value) || (known && *known != *c.value)))
-    return fmt::format("{} told another state of {} at revision {} than a server before", s.who, c.key, c.at);
+    return fmt::format("{} delivered a state of {} at revision {} that differs from an earlier server's", s.who, c.key,
+                       c.at);
   return {};
 }
 
 std::string watch_record::reached(std::size_t number, revision upto) {
   auto& s = spans_[number];
-  if (upto < s.upto) return fmt::format("{} told a bookmark at revision {} after revision {}", s.who, upto, s.upto);
+  if (upto < s.upto)
+    return fmt::format("{} delivered a bookmark at revision {} after revision {}", s.who, upto, s.upto);
   s.upto = upto;
   return {};
 }
@@ -35,7 +37,7 @@ std::string watch_record::verify() const {
     for (auto& [key, e] : all_) {
       if (key.first <= s.from || key.first > s.upto) continue;
       if (at == s.told.end() || *at != key)
-        return fmt::format("{}, from revision {}, did not tell revision {} of {}", s.who, s.from, key.first,
+        return fmt::format("{}, started at revision {}, did not deliver revision {} of {}", s.who, s.from, key.first,
                            key.second);
       ++at;
     }

@@ -1,5 +1,5 @@
 name: autoscaling
-description: Sizes that people change come back to what the load wants, while clocks jump and nodes fail.
+description: Autoscalers undo manual scaling to match the load while clocks jump and nodes fail.
 cluster: {controlPlane: 3, workers: 5}
 run: 3m
 converge: 5m

@@ -1,5 +1,5 @@
 name: calm
-description: Nothing breaks; what fails here fails always.
+description: No faults are injected, so a failure in this baseline does not depend on faults.
 cluster: {controlPlane: 3, workers: 5}
 run: 30s
 workload:

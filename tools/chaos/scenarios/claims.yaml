@@ -1,5 +1,5 @@
 name: claims
-description: Stateful sets with claims change, lose pods and claims while nodes and controllers die; each claim has one volume.
+description: StatefulSets with PVCs change and lose pods and PVCs while nodes and controllers fail. Each PVC must have exactly one volume.
 cluster: {controlPlane: 3, workers: 4}
 run: 90s
 workload:

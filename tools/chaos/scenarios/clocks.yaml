@@ -1,5 +1,5 @@
 name: clocks
-description: Wall clocks jump by up to a minute, forwards and back, while processes stand still.
+description: Wall clocks jump forward and backward by up to a minute while processes are paused.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: containers
-description: Containers are killed, and the processes and hosts that run them; services answer again, and nothing runs that nobody wants.
+description: Containers, node processes and hosts are killed. Services must recover, and no orphaned container may remain.
 cluster: {controlPlane: 3, workers: 2, runtime: embedded}
 run: 60s
 ready: 3m

@@ -1,5 +1,5 @@
 name: cut-off
-description: Most workers are cut off for ten minutes, then all of them, while controllers change hands; what ran runs on.
+description: Most workers are partitioned for ten minutes, then all of them, while controllers fail over. Running pods must keep running.
 cluster: {controlPlane: 3, workers: 4}
 run: 19m
 workload:

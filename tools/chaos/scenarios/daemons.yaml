@@ -1,5 +1,5 @@
 name: daemons
-description: Daemon sets change while nodes crash, go dark and are cut off; in the end each node has its pod.
+description: DaemonSets change while nodes crash, lose power and are partitioned. In the end, each node must have its pod.
 cluster: {controlPlane: 3, workers: 5}
 run: 90s
 workload:

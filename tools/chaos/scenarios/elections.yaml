@@ -1,5 +1,5 @@
 name: elections
-description: One election after another; whoever leads loses the others, its power or its time.
+description: Elections repeat because each leader is partitioned, loses power or is paused.
 cluster: {controlPlane: 5, workers: 1}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: failing-disks
-description: Disks are full, fail to sync and give back damaged data; the processes that use them end and are started again.
+description: Disks fill up, fail to sync and return corrupt data. The affected processes exit and are restarted.
 cluster: {controlPlane: 3, workers: 2}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: finalizers
-description: Objects with finalizers are deleted and released while the control plane fails.
+description: Objects with finalizers are deleted and finalized while the control plane fails.
 cluster: {controlPlane: 3, workers: 2}
 run: 40s
 workload:

@@ -1,5 +1,5 @@
 name: flapping
-description: Workers lose the control plane and find it again, over and over, for shorter and longer than it is patient.
+description: Workers repeatedly lose their connection to the control plane, for both less and more than the node grace period.
 cluster: {controlPlane: 3, workers: 5}
 run: 90s
 workload:

@@ -1,5 +1,5 @@
 name: identities
-description: Stateful sets change and lose pods while their nodes go away; no identity runs twice.
+description: StatefulSets change and lose pods while their nodes fail. No two pods with the same identity may run at once.
 cluster: {controlPlane: 3, workers: 4}
 run: 90s
 workload:

@@ -1,5 +1,5 @@
 name: job-burst
-description: Many short jobs at once while nodes and controllers die; each pod counts once.
+description: Many short Jobs run at once while nodes and controllers fail. Each pod must be counted exactly once.
 cluster: {controlPlane: 3, workers: 4}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: leader-lost
-description: The first node of the control plane, which leads at the start, goes dark three times in a row.
+description: Each control-plane node fails in turn, starting with the initial leader.
 cluster: {controlPlane: 3, workers: 3}
 run: 60s
 workload:

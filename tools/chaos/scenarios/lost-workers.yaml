@@ -1,5 +1,5 @@
 name: lost-workers
-description: Two workers are away until their pods are given up and made elsewhere, and come back.
+description: Two workers are offline until their pods are evicted and recreated on other nodes, and then they return.
 cluster: {controlPlane: 3, workers: 4}
 run: 10m
 workload:

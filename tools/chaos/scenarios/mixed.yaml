@@ -1,5 +1,5 @@
 name: mixed
-description: Everything at once but broken disks, which the scenario failing-disks has.
+description: Many kinds of faults are combined. Disk failures are covered by the failing-disks scenario.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

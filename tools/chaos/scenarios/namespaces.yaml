@@ -1,5 +1,5 @@
 name: namespaces
-description: Namespaces with objects in them come and go while everything breaks.
+description: Namespaces with objects are created and deleted under many kinds of faults.
 cluster: {controlPlane: 3, workers: 3}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: ordinary-day
-description: A quiet cluster, in which something breaks now and then.
+description: A cluster with a light load has occasional faults.
 cluster: {controlPlane: 3, workers: 5}
 run: 5m
 workload:

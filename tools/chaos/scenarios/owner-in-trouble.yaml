@@ -1,5 +1,5 @@
 name: owner-in-trouble
-description: The owner changes the control plane while its nodes crash, stand still and lose each other.
+description: An administrator changes the control plane while its nodes crash, pause and are partitioned.
 cluster: {controlPlane: 3, workers: 1}
 run: 2m
 workload:

@@ -1,5 +1,5 @@
 name: owner
-description: Control-plane nodes join, are taken out, die for good and are replaced, in any order, the leader first or last.
+description: Control-plane nodes, including the leader, join, are removed, fail permanently and are replaced, in any order.
 cluster: {controlPlane: 1, workers: 1}
 run: 2m
 workload:

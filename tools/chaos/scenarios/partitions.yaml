@@ -1,5 +1,5 @@
 name: partitions
-description: The network between nodes is cut, one-way and in groups, while clients read and write.
+description: The network is partitioned, in one direction and into groups, while clients read and write.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

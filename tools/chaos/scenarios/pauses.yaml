@@ -1,5 +1,5 @@
 name: pauses
-description: Processes stand still and go on without knowing it; the network is slow; clocks are wrong.
+description: Processes are paused and resumed without notice, the network is slow, and clocks are skewed.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: power
-description: Hosts lose their power at any moment, several at once, and come back.
+description: Hosts lose power at random times, several at once, and restart.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

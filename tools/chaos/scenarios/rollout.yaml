@@ -1,5 +1,5 @@
 name: rollout
-description: Deployments change while single processes are killed.
+description: Deployments roll out while individual processes are killed.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: scale
-description: Deployments grow and shrink, image and size at once, while workers come and go.
+description: Deployments change their replica count and image at the same time while workers fail and return.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: single
-description: One node of the control plane, whose process, power and disk fail; nothing that was acknowledged is lost.
+description: The process, power and disk of the only control-plane node fail. No acknowledged write may be lost.
 cluster: {controlPlane: 1, workers: 2}
 run: 40s
 workload:

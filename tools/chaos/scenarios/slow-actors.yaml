@@ -1,5 +1,5 @@
 name: slow-actors
-description: Single actors need up to half a second for a message, as if their work had grown or a core were taken.
+description: Individual actors take up to half a second per message, as if they were overloaded or short of CPU.
 cluster: {controlPlane: 3, workers: 5}
 run: 60s
 workload:

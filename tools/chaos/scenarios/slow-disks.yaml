@@ -1,5 +1,5 @@
 name: slow-disks
-description: The disks of the control plane are slow, one by one and all at once.
+description: The disks of the control-plane nodes are slow, one at a time and all at once.
 cluster: {controlPlane: 3, workers: 2}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: small-cluster
-description: Everything at once on three and two hosts, and containers are killed, too; long live runs are made of it.
+description: Many kinds of faults, including killed containers, hit three control-plane nodes and two workers. Use it for long live runs.
 cluster: {controlPlane: 3, workers: 2}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: snapshots
-description: Members are away until the log has forgotten what they missed, and get the state itself.
+description: Members are offline until the log entries that they missed are compacted, and then catch up from a snapshot.
 cluster: {controlPlane: 3, workers: 1}
 run: 60s
 workload:

@@ -1,5 +1,5 @@
 name: strangers
-description: Controllers work beside pods and objects that belong to others, while they change hands.
+description: Controllers fail over and must not touch pods and objects that they do not own.
 cluster: {controlPlane: 3, workers: 3}
 run: 40s
 workload:

@@ -1,5 +1,5 @@
 name: types
-description: Custom resource definitions come and go, and their objects are written, while nodes fail; no object outlives its type.
+description: CRDs are created and deleted and their objects are written while nodes fail. No object may outlive its CRD.
 cluster: {controlPlane: 3, workers: 1}
 run: 45s
 workload:

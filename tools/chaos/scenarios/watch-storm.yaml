@@ -1,5 +1,5 @@
 name: watch-storm
-description: Many watches through the API servers, which move from server to server, while these are killed.
+description: Many watches move between API servers while the servers are killed.
 cluster: {controlPlane: 3, workers: 2}
 run: 40s
 workload:

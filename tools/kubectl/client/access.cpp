@@ -105,7 +105,7 @@ void complete_from_pod(chosen_context& context) {
 server_access access_of(const chosen_context& context) {
   const view cluster = context.cluster, user = context.user;
   server_access out{cluster["server"].text(), cluster["tls-server-name"].text()};
-  if (out.url.empty()) fail("no cluster is configured: set KUBECONFIG, or name one with --kubeconfig or --server");
+  if (out.url.empty()) fail("no cluster is configured: set KUBECONFIG, or use --kubeconfig or --server");
   if (cluster["proxy-url"] != "") fail("the cluster has a proxy-url, which this client does not support");
   if (!has(out.url, "://")) out.url = "https://" + out.url;
   out.tls.verify = !cluster["insecure-skip-tls-verify"].truth();

@@ -96,7 +96,7 @@ void connection::close() {
 http::client_request connection::prepared(const api_request& what) const {
   http::client_request out{what.method, prefix_ + what.path, access_.fields, nullptr, patience_};
   if (!what.path.starts_with('/') || what.path.find_first_of(" \r\n") != std::string::npos)
-    fail("{} is not the path of a URL", quote(what.path));
+    fail("{} is not a valid URL path", quote(what.path));
   out.fields.add("Accept", what.accept);
   out.fields.add("User-Agent", "kubectl/troupe"); // The server makes the name of the field manager of it.
   if (!what.body.empty()) out.fields.add("Content-Type", what.content_type);

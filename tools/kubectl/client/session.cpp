@@ -44,7 +44,8 @@ connection& session::server() {
   if (server_) return *server_;
   const auto limit = flags.text("request-timeout", "0");
   const auto patience = parse_duration(parse_integer(limit) ? limit + "s" : limit);
-  if (!patience) fail("invalid timeout value {}: it is a number of seconds, or has a unit (1s, 2m, 3h)", quote(limit));
+  if (!patience)
+    fail("invalid timeout value {}: use a number of seconds, or a number with a unit (1s, 2m, 3h)", quote(limit));
   server_ = std::make_unique<connection>([this] { return access_of(context()); }, *patience);
   return *server_;
 }

@@ -15,7 +15,7 @@ bench::endpoint endpoint_of(session& s) {
   if (!out) throw failure(out.error());
   for (const auto [name, value] : access.fields) {
     if (!value.starts_with("Bearer ") || name != "Authorization")
-      fail("{} works with certificates and tokens, not with impersonation or passwords", s.command);
+      fail("{} supports only certificates and tokens, not impersonation or passwords", s.command);
     out->token = cut(value, " ").second;
   }
   out->server_name = access.server_name;
@@ -49,10 +49,10 @@ std::optional<int> run_if_called(const std::vector<std::string>& program_and_arg
   const auto own_config = local_data_dir() + "/kubeconfig";
   if (name == "import") return run_command({}, importing::import_command(), line, own_config, "troupe");
   auto known = standard_commands([] { return parse_json(version_document()); });
-  known.push_back({"why", "TYPE/NAME", "Tell what blocks an object: a pending pod, a stuck deletion, a rollout",
+  known.push_back({"why", "TYPE/NAME", "Explain why a pod is pending, a deletion is stuck or a rollout does not finish",
                    "pod/web-1\ndeploy web -o json", "output#plain",
                    [](session& s) { inspect_object(s, inspect::show_why); }});
-  known.push_back({"follow", "TYPE/NAME", "Show the way of an object through the cluster, with times",
+  known.push_back({"follow", "TYPE/NAME", "Show a timeline of an object's path through the components",
                    "pod/web-1\ndeploy/web -o jsonl", "output#plain",
                    [](session& s) { inspect_object(s, inspect::show_follow); }});
   return run(known, line, own_config, by_name ? "kubectl" : "troupe kubectl");
