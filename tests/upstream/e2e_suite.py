@@ -1,0 +1,93 @@
+"""Kubernetes' e2e suite. Each spec runs in its own process, so it has its own timeout and log."""
+
+import contextlib
+import os
+import re
+from collections.abc import Iterator
+
+from fleet import API_PORT, Fleet
+from real_images import run
+
+from . import images
+from .results import FAILED, PASSED, SKIPPED, TIMED_OUT, Result
+from .suite import RunTest, Suite, check_nodes, digest, progress, run_logged
+
+# These images are optional. Without them, the specs that match are skipped instead of waiting for a timeout.
+SPECS_OF_IMAGE = dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer")
+
+
+def parse_spec_list(output: str) -> list[str]:
+    return sorted(set(re.findall(r"^ {4}\S+:\d+: (.+)$", output, re.M)))
+
+
+def focus(name: str) -> str:
+    """A Go regular expression for exactly this spec. Ginkgo matches it against the suite's name and the spec's name."""
+    return "^Kubernetes e2e suite " + re.sub(r"[\\.+*?()|\[\]{}^$]", r"\\\g<0>", name) + "$"
+
+
+def parse_output(output: str, status: int | None) -> tuple[str, str]:
+    """The state of a spec and the reason for it. A pass needs both Ginkgo's summary and the exit status 0."""
+
+    def first(markers: str) -> str:
+        # The line that starts with a bullet only has the duration, and "in [It]" only has the location.
+        found = re.search(rf"^ *\[(?:{markers})\] (?!in \[)(.*(?:\n.+){{0,2}})", output, re.M)
+        return " ".join(found[1].split())[:300] if found else ""
+
+    if status is None:
+        return TIMED_OUT, first("FAILED|PANICKED") or "the spec did not finish within --timeout"
+    summary = re.findall(r"^(?:SUCCESS|FAIL)!.* -- (\d+) Passed \| (\d+) Failed", output, re.M)
+    if status != 0 or not summary or int(summary[-1][1]):
+        return FAILED, first("FAILED|PANICKED|TIMEDOUT|INTERRUPTED") or f"exit status {status}: {' '.join(output.split())[-200:]}"
+    if int(summary[-1][0]):
+        return PASSED, ""
+    if re.search(r"^Will run 0 of", output, re.M):
+        return FAILED, "the binary selected no spec with this name"
+    return SKIPPED, first("SKIPPED")
+
+
+class E2eSuite(Suite):
+    def tests(self) -> list[str]:
+        return parse_spec_list(run(self.options.e2e_test, "--list-tests"))
+
+    def inputs(self) -> dict[str, str]:
+        return {"e2e.test": digest(self.options.e2e_test)}
+
+    def is_default(self, name: str) -> bool:
+        return "[Conformance]" in name
+
+    def is_serial(self, name: str) -> bool:
+        return "[Serial]" in name or "[Disruptive]" in name
+
+    @contextlib.contextmanager
+    def start(self) -> Iterator[RunTest]:
+        sources = images.sources_in(self.options.images)
+        with self.three_hosts("embedded") as fleet:
+            progress("Loading images")
+            loaded = images.load(fleet, sources)
+            images.serve_mirror(fleet, sources, loaded)
+            missing = set(SPECS_OF_IMAGE) - {images.short_name(name) for name in loaded}
+            yield lambda name: self.run_spec(fleet, missing, name)
+
+    def run_spec(self, fleet: Fleet, missing_images: set[str], name: str) -> Result:
+        for image in sorted(missing_images):
+            if re.search(SPECS_OF_IMAGE[image], name):
+                return Result(name, SKIPPED, f"--images has no {image} image")
+        command = fleet.hosts.outside.beside(
+            self.options.e2e_test,
+            f"--kubeconfig={fleet.kubeconfig}",
+            f"--host=https://{fleet.hosts[0].address}:{API_PORT}",
+            f"--kubectl-path={self.options.kubectl}",
+            "--provider=skeleton",
+            "--disable-log-dump",
+            "--ginkgo.no-color",
+            "--ginkgo.v",
+            "--ginkgo.silence-skips",
+            f"--ginkgo.timeout={self.options.timeout + 3600}s",
+            f"--ginkgo.focus={focus(name)}",
+        )
+        # Most of the CPU time of a short spec would go to garbage collection while the binary lists its specs.
+        env = {"PATH": f"{self.options.kubectl.parent}:{os.environ['PATH']}", "HOME": fleet.hosts.home, "GOGC": "400"}
+        log = self.log_path(name)
+        status = run_logged(command, log, self.options.timeout, env)
+        check_nodes(fleet)
+        return Result(name, *parse_output(log.read_text(errors="replace"), status), log=str(log))
