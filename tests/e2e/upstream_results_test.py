@@ -32,7 +32,7 @@ def ginkgo(body, passed, failed, selected=1):
 
 def test_ginkgo_output():
     failure = "  [FAILED] in [It] - a.go:1 @ 10:00\n• [FAILED] [1.0 seconds]\n\n  [FAILED] wrong log:\n      got nothing"
-    skip = "  [SKIPPED] in [It] - a.go:1 @ 10:00\nS [SKIPPED] [0.1 seconds]\n\n  [SKIPPED] needs 4 nodes"
+    skip = "  [SKIPPED] in [It] - a.go:1 @ 10:00\nS [SKIPPED] [0.1 seconds]\n\n  [SKIPPED] needs 4 nodes\n  In [It] at: a.go:1"
     for output, status, wanted in [
         (ginkgo("", 1, 0), 0, ("passed", "")),
         (ginkgo(failure, 0, 1), 1, ("failed", "wrong log: got nothing")),

@@ -40,8 +40,8 @@ def parse_output(name: str, output: str, status: int | None) -> tuple[str, str]:
         return TIMED_OUT, "the function did not finish within --timeout"
     if status == 0 and f"cmd_driver: {name} passed" in output:
         return PASSED, ""
-    # The suite starts with a canary that fails on purpose, so only the text after it is relevant.
-    text = re.sub(r"\x1b(\[[0-9;]*m|\(B)", "", output.rpartition("Recording: ")[2])
+    # The suite starts with a canary that fails on purpose, so only the text between it and the cleanup is relevant.
+    text = re.sub(r"\x1b(\[[0-9;]*m|\(B)", "", output.rpartition("Recording: ")[2].partition("+++ exit code")[0])
     found = re.search(r"^.*FAIL!.*(\n.*){0,4}|^!!! .*(\n.*){0,2}", text, re.M)
     return FAILED, " ".join((found[0] if found else text[-300:]).split())[:300]
 

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import tempfile
 from collections.abc import Iterator
 
 from fleet import API_PORT, Fleet
@@ -29,8 +30,8 @@ def parse_output(output: str, status: int | None) -> tuple[str, str]:
     """The state of a spec and the reason for it. A pass needs both Ginkgo's summary and the exit status 0."""
 
     def first(markers: str) -> str:
-        # The line that starts with a bullet only has the duration, and "in [It]" only has the location.
-        found = re.search(rf"^ *\[(?:{markers})\] (?!in \[)(.*(?:\n.+){{0,2}})", output, re.M)
+        # Ginkgo prints the location before the message, as "in [It]", and after it, as "In [It]".
+        found = re.search(rf"^ *\[(?:{markers})\] (?!in \[)(.*(?:\n(?! *In \[).+){{0,2}})", output, re.M)
         return " ".join(found[1].split())[:300] if found else ""
 
     if status is None:
@@ -47,10 +48,12 @@ def parse_output(output: str, status: int | None) -> tuple[str, str]:
 
 class E2eSuite(Suite):
     def tests(self) -> list[str]:
-        return parse_spec_list(run(self.options.e2e_test, "--list-tests"))
+        with tempfile.TemporaryDirectory() as directory:  # The binary leaves temporary files behind.
+            return parse_spec_list(run("env", f"TMPDIR={directory}", self.options.e2e_test, "--list-tests"))
 
     def inputs(self) -> dict[str, str]:
-        return {"e2e.test": digest(self.options.e2e_test)}
+        files = (source / "index.json" if source.is_dir() else source for source in images.sources_in(self.options.images))
+        return {"e2e.test": digest(self.options.e2e_test), "set of images": " ".join(map(digest, files))}
 
     def is_default(self, name: str) -> bool:
         return "[Conformance]" in name
@@ -81,12 +84,15 @@ class E2eSuite(Suite):
             "--disable-log-dump",
             "--ginkgo.no-color",
             "--ginkgo.v",
-            "--ginkgo.silence-skips",
             f"--ginkgo.timeout={self.options.timeout + 3600}s",
             f"--ginkgo.focus={focus(name)}",
         )
-        # Most of the CPU time of a short spec would go to garbage collection while the binary lists its specs.
-        env = {"PATH": f"{self.options.kubectl.parent}:{os.environ['PATH']}", "HOME": fleet.hosts.home, "GOGC": "400"}
+        env = {
+            "PATH": f"{self.options.kubectl.parent}:{os.environ['PATH']}",
+            "HOME": fleet.hosts.home,
+            "TMPDIR": fleet.hosts.home,
+            "GOGC": "400",  # Each process first builds thousands of specs, which needs fewer collections with a larger heap.
+        }
         log = self.log_path(name)
         status = run_logged(command, log, self.options.timeout, env)
         check_nodes(fleet)

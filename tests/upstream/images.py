@@ -40,6 +40,15 @@ AGNHOST_FILES = {
     # The image volume specs recognize the mounted image by the name of its distribution.
     "etc/os-release": 'NAME="Stand-in for Alpine Linux"\n',
 }
+# Specs compare the error messages of busybox's shell. Other specs pass it variables with dashes in their names, which
+# busybox 1.35 drops. The busybox image therefore uses bash only if there are such variables.
+BUSYBOX_SHELL = """#!/bin/bash
+mapfile -d '' variables </proc/$$/environ
+for variable in "${variables[@]}"; do
+  [[ $variable =~ ^[A-Za-z_][A-Za-z0-9_]*= ]] || exec -a /bin/sh /bin/bash "$@"
+done
+exec -a /bin/sh /bin/busybox "$@"
+"""
 MIRROR_PORT = 5000
 
 
@@ -77,7 +86,7 @@ def unpack_debian(work: pathlib.Path, root: pathlib.Path) -> None:
     programs = root / "usr/bin"
     for name in (name for names in PROGRAMS.values() for name in names):
         install(next(path for path in unpacked.glob(f"**/*bin/{name}") if not path.is_symlink()), programs / name)
-    # The shell of Debian's busybox drops variables with dashes in their names, and prefers its applets to the programs above.
+    # The shell of Debian's busybox would prefer its applets to the programs above.
     links = dict.fromkeys(run(programs / "busybox", "--list").split(), "busybox") | {"sh": "bash", "nc": "nc.openbsd"}
     for name, target in links.items():
         if not (programs / name).exists():
@@ -122,44 +131,47 @@ class Layout:
 
 def add_images(layout: Layout, options: argparse.Namespace) -> None:
     work, data = layout.work, options.source / "test/images"
-    layout.add("busybox", "empty", [], ["sh"], "--config.env=PATH=/usr/local/bin:/usr/bin:/bin")
-    layout.add("glibc-dns-testing", "busybox", [], ["sh"])
-    layout.add("nginx", "busybox", [], ["nginx"])
-    layout.add("nonroot", "busybox", [], ["sh"], "--config.user=1234")
-    layout.add("pause", "busybox", ["/bin/sh", "-c", "trap 'exit 0' TERM INT; sleep 2147483647 & wait"], [])
+    layout.add("base", "empty", [], ["sh"], "--config.env=PATH=/usr/local/bin:/usr/bin:/bin")
+    write_files(work / "busybox", {"usr/bin/sh": BUSYBOX_SHELL})
+    (work / "busybox/usr/bin/sh").chmod(0o755)
+    layout.add("busybox", "base", [], ["sh"])
+    layout.add("glibc-dns-testing", "base", [], ["sh"])
+    layout.add("nginx", "base", [], ["nginx"])
+    layout.add("nonroot", "base", [], ["sh"], "--config.user=1234")
+    layout.add("pause", "base", ["/bin/sh", "-c", "trap 'exit 0' TERM INT; sleep 2147483647 & wait"], [])
     shutil.copytree(data / "agnhost/porter", work / "agnhost", ignore=lambda _, names: [n for n in names if "localhost" not in n])
     install(options.agnhost, work / "agnhost/agnhost")
     (work / "agnhost/agnhost-2").symlink_to("agnhost")
     (work / "agnhost/uploads").mkdir()
     write_files(work / "agnhost", AGNHOST_FILES)
-    layout.add("agnhost", "busybox", ["/agnhost"], ["pause"])
+    layout.add("agnhost", "base", ["/agnhost"], ["pause"])
     for name in ("kitten", "nautilus"):
         for file in (data / name / "html").iterdir():
             install(file, work / name / file.name, 0o644)
         layout.add(name, "agnhost", [], ["test-webserver"])
-    install(work / "busybox/usr/bin/bash", work / "nonewprivs/setuid-bash", 0o4755)
-    layout.add("nonewprivs", "busybox", [], ["/setuid-bash", "-p", "-c", "echo Effective uid: $EUID"])
+    install(work / "base/usr/bin/bash", work / "nonewprivs/setuid-bash", 0o4755)
+    layout.add("nonewprivs", "base", [], ["/setuid-bash", "-p", "-c", "echo Effective uid: $EUID"])
     if options.etcd:
         install(options.etcd, work / "etcd/usr/local/bin/etcd")
-        layout.add("etcd", "busybox", [], ["etcd"])
+        layout.add("etcd", "base", [], ["etcd"])
     if options.sample_apiserver:
         install(options.sample_apiserver, work / "sample-apiserver/sample-apiserver")
         # The spec grants only the permissions that version 1.29 needs, and this plugin is newer.
         plugin = "MutatingAdmissionPolicy"
         flags = [f"--disable-admission-plugins={plugin}"] if plugin in run(options.sample_apiserver, "--help") else []
-        layout.add("sample-apiserver", "busybox", ["/sample-apiserver", *flags], [])
+        layout.add("sample-apiserver", "base", ["/sample-apiserver", *flags], [])
 
 
 def assemble(options: argparse.Namespace) -> dict[str, list[str]]:
     """Writes an OCI layout to the new directory `options.images`."""
     if options.images.exists():
         raise Failure(f"{options.images} exists; remove it or pass another --images")
-    wanted = sorted(set(run(options.e2e_test, "--list-images").split()))
     options.images.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=options.images.parent) as directory:
         work = pathlib.Path(directory)
+        wanted = sorted(set(run("env", f"TMPDIR={work}", options.e2e_test, "--list-images").split()))
         progress("Downloading and unpacking Debian packages")
-        unpack_debian(work, work / "busybox")
+        unpack_debian(work, work / "base")
         progress("Assembling images")
         layout = Layout(work / "layout", work)
         add_images(layout, options)
