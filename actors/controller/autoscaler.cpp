@@ -138,23 +138,32 @@ void autoscaler_state::read_pods(const look_ptr& l) {
   });
 }
 
+/// Metrics that need no request are handled in the loop. A call for each of them would overflow the stack.
 void autoscaler_state::ask_adapters(const look_ptr& l) {
+  if (!api) return end(l->key);
   auto* metrics = api::array_at(l->autoscaler->spec(), {"metrics"});
-  if (!metrics || l->answers.size() == metrics->size()) return read_metrics(l);
-  auto& metric = (*metrics)[l->answers.size()];
-  auto take = [=, this](controllers::adapter_answer answer) {
-    l->answers.push_back(std::move(answer));
-    ask_adapters(l);
-  };
-  if (!controllers::needs_adapter(metric)) return take(nullptr);
-  auto question = controllers::question_for(metric, l->key.ns, selector_of(*l->scale), *env->types());
-  if (!question) return take(tl::unexpected(question.error()));
-  auto wanted = *apiserver::list(who(), {question->group, question->version, question->resource}, question->ns);
-  if (!question->name.empty()) wanted.what = apiserver::verb::get;
-  wanted.name = question->name;
-  wanted.subresource = question->metric;
-  wanted.query = question->query;
-  ask(share(std::move(wanted)), [=](auto& r) { take(r.map([](auto& reply) { return reply->object.pointer(); })); });
+  while (metrics && l->answers.size() < metrics->size()) {
+    auto& metric = (*metrics)[l->answers.size()];
+    if (!controllers::needs_adapter(metric)) {
+      l->answers.emplace_back(nullptr);
+      continue;
+    }
+    auto question = controllers::question_for(metric, l->key.ns, selector_of(*l->scale), *env->types());
+    if (!question) {
+      l->answers.emplace_back(tl::unexpected(question.error()));
+      continue;
+    }
+    auto wanted = *apiserver::list(who(), {question->group, question->version, question->resource}, question->ns);
+    if (!question->name.empty()) wanted.what = apiserver::verb::get;
+    wanted.name = question->name;
+    wanted.subresource = question->metric;
+    wanted.query = question->query;
+    return ask(share(std::move(wanted)), [=, this](auto& r) {
+      l->answers.push_back(r.map([](auto& reply) { return reply->object.pointer(); }));
+      ask_adapters(l);
+    });
+  }
+  read_metrics(l);
 }
 
 void autoscaler_state::read_metrics(const look_ptr& l) {

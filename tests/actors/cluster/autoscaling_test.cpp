@@ -72,5 +72,20 @@ TEST(autoscaling, replicas_follow_what_pods_use) {
   c.stop();
 }
 
+TEST(autoscaling, a_long_list_of_metrics_does_not_overflow_the_stack) {
+  autoscaled c;
+  c.start(1);
+  ASSERT_EQ(c.call(apiserver::create(apiserver::admin(), scaled_type, loaded_deployment())).code, 201);
+  c.pass(10s);
+  auto body = autoscaler();
+  const auto metric = json::parse(
+      R"({"type":"Pods","pods":{"metric":{"name":"m"},"target":{"type":"AverageValue","averageValue":"1"}}})");
+  api::set_at(body, {"spec", "metrics"}, json::array(12'000, metric));
+  ASSERT_EQ(c.call(apiserver::create(apiserver::admin(), autoscaler_type, std::move(body))).code, 201);
+  c.pass(2s);
+  EXPECT_EQ(c.condition("ScalingActive"), "FailedGetPodsMetric");
+  c.stop();
+}
+
 } // namespace
 } // namespace troupe::actors::cluster
