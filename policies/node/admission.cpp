@@ -1,4 +1,5 @@
 #include "policies/node/admission.hpp"
+#include "policies/node/pod_network.hpp"
 #include "policies/node/pod_record.hpp"
 #include "policies/node/sysctl.hpp"
 #include <algorithm>
@@ -12,6 +13,24 @@ std::string profile_text(const api::json::object& profile) {
   auto type = api::string_at(profile, {"type"});
   if (type == "Localhost") return fmt::format("localhost/{}", api::string_at(profile, {"localhostProfile"}));
   return type == "RuntimeDefault" ? "runtime/default" : "unconfined";
+}
+
+/// Each host port is three iptables rules, and every new connection to the node is compared with them.
+constexpr std::size_t host_ports_max = 1'000;
+
+std::string host_port_error(const api::object& pod, const node_abilities& node) {
+  const auto ports = host_ports(pod);
+  if (ports.size() > host_ports_max)
+    return fmt::format("the pod has {} host ports, and the limit is {}; use hostNetwork instead", ports.size(),
+                       host_ports_max);
+  for (auto& port : ports) {
+    const bool tcp = port.proto == oci::protocol::tcp;
+    auto& taken = tcp ? node.own_tcp_ports : node.own_udp_ports;
+    if (port.proto != oci::protocol::sctp && std::ranges::find(taken, port.host_port) != taken.end())
+      return fmt::format("hostPort {}/{} is in use by the cluster itself; choose another port", port.host_port,
+                         tcp ? "TCP" : "UDP");
+  }
+  return {};
 }
 
 } // namespace
@@ -41,6 +60,7 @@ std::optional<refusal> refuse(const api::object& pod, const node_abilities& node
 }
 
 std::string sandbox_complaint(const api::object& pod, const node_abilities& node) {
+  if (auto error = host_port_error(pod, node); !error.empty()) return error;
   if (node.user_namespaces || api::bool_at(pod.spec(), {"hostUsers"}, true)) return {};
   return "can't set `spec.hostUsers: false`, runtime does not support user namespaces";
 }

@@ -12,6 +12,8 @@ struct node_abilities {
   std::vector<std::string> unsafe_sysctls; ///< patterns of those that pods may set beside the safe ones
   bool app_armor = true;                   ///< the kernel enforces AppArmor profiles
   bool user_namespaces = true;             ///< the runtime can give a pod users of its own
+  /// The ports on which the node itself listens. A `hostPort` would take their traffic.
+  std::vector<std::uint16_t> own_tcp_ports{}, own_udp_ports{};
 };
 
 /// Why a node does not take a pod: the reason and message of its status and event.

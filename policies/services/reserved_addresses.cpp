@@ -1,4 +1,5 @@
 #include "policies/services/reserved_addresses.hpp"
+#include <algorithm>
 #include <charconv>
 
 namespace troupe::policies::services {
@@ -14,8 +15,8 @@ std::set<std::uint16_t> ingress_ports_of(const api::object& node) {
 }
 
 std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
-  constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh = 22, vxlan = 8472, discovery = 6442;
-  if (!tcp && (port == vxlan || port == discovery)) return "is in use by the cluster itself";
+  constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh = 22;
+  if (!tcp && std::ranges::count(cluster_udp_ports, port) > 0) return "is in use by the cluster itself";
   if (port >= node_ports_first && port <= node_ports_last) return "is reserved for node ports";
   if (tcp && port == ssh) return "is reserved for SSH";
   return {};

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/services/address_span.hpp"
+#include <array>
 #include <map>
 #include <set>
 
@@ -9,6 +10,9 @@ namespace troupe::policies::services {
 /// A Node has this annotation while it serves Ingresses. The value is a comma-separated list of the ports.
 inline constexpr std::string_view ingress_ports_annotation = "troupe.dev/ingress-ports";
 [[nodiscard]] std::set<std::uint16_t> ingress_ports_of(const api::object& node);
+
+/// VXLAN and LAN discovery.
+inline constexpr std::array<std::uint16_t, 2> cluster_udp_ports{8472, 6442};
 
 /// Why a Service cannot have this port on a node address, such as "is reserved for SSH", or empty. Covers the
 /// ports that are the same in every cluster.

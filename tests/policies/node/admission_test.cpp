@@ -50,5 +50,24 @@ TEST(admission, the_profile_of_a_container_goes_before_that_of_its_pod) {
   EXPECT_EQ(profile(R"({"appArmorProfile":{"type":"RuntimeDefault"}})"), "runtime/default");
 }
 
+TEST(admission, host_ports_cannot_take_the_ports_of_the_node) {
+  node_abilities node;
+  node.own_tcp_ports = {0, 6443};
+  node.own_udp_ports = {8472};
+  const auto error = [&](const std::string& ports, std::string_view list = "containers") {
+    return sandbox_complaint(*make_pod(fmt::format(R"({{"{}":[{{"name":"app","ports":[{}]}}]}})", list, ports)), node);
+  };
+  EXPECT_EQ(error(R"({"hostPort":6443})"), "hostPort 6443/TCP is in use by the cluster itself; choose another port");
+  EXPECT_NE(error(R"({"hostPort":6443,"hostIP":"127.0.0.1"})", "initContainers"), "");
+  EXPECT_NE(error(R"({"hostPort":8472,"protocol":"UDP"})"), "");
+  EXPECT_EQ(error(R"({"hostPort":6443,"protocol":"UDP"},{"hostPort":8472},{"containerPort":6443})"), "");
+  std::string many = R"({"hostPort":1})";
+  for (int port = 2; port <= 1000; ++port)
+    many += fmt::format(R"(,{{"hostPort":{}}})", port);
+  EXPECT_EQ(error(many), "");
+  EXPECT_EQ(error(many + R"(,{"hostPort":1001})"),
+            "the pod has 1001 host ports, and the limit is 1000; use hostNetwork instead");
+}
+
 } // namespace
 } // namespace troupe::policies::node
