@@ -40,6 +40,7 @@ struct enforcer_state {
   void changed(const informer::update& u);
   void settle();
   void write();
+  void report_limited();
   void check();
   void answered(bool was_write, bool there);
   void failed(const caf::error& e);
@@ -52,6 +53,7 @@ struct enforcer_state {
   kernel_actor kernel; ///< null while there is no table
   model::planner plan;
   std::set<model::input> synced;
+  std::set<api::object_key> limited; ///< as last reported
   bool known = false;    ///< the kernel holds what was taken from the plan
   bool dirty = false;    ///< the plan may have something new
   bool asking = false;   ///< the kernel actor has a request: the next one waits
@@ -107,10 +109,23 @@ template <class... Ts> void enforcer_state::ask_kernel(bool is_write, Ts&&... xs
       .then([this, is_write](bool there) { answered(is_write, there); }, [this](caf::error& e) { failed(e); });
 }
 
+void enforcer_state::report_limited() {
+  std::size_t reported = 0;
+  for (auto& key : plan.limited())
+    if (!limited.contains(key) && ++reported <= warned_max)
+      events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name,
+                     *plan.objects(model::input::policies).find(key), true, "TooManyRules",
+                     fmt::format("some rules allow no traffic on node {}, because the policies of the namespace have "
+                                 "too many rules, selectors or selected pods; combine or remove rules",
+                                 config.node_name));
+  limited = plan.limited();
+}
+
 /// The first job also removes a table that an earlier process has left.
 void enforcer_state::write() {
   armed = dirty = false;
   auto change = std::make_shared<const model::change>(plan.take(!known));
+  report_limited();
   if (change->empty()) return;
   if (!kernel) {
     kernel = config.make_kernel(*self);

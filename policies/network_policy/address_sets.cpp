@@ -1,5 +1,4 @@
 #include "policies/network_policy/address_sets.hpp"
-#include "policies/network_policy/peer.hpp"
 
 namespace troupe::policies::network_policy {
 
@@ -20,12 +19,20 @@ bool covers(const pod_selection& selection, std::string_view ns, const api::obje
 
 } // namespace
 
+const std::vector<std::uint16_t>& address_sets::ports_in(const entry& set, const api::object& pod) {
+  static const std::vector<std::uint16_t> any{0}, none;
+  if (!set.what.port) return any;
+  auto [known, fresh] = named_ports_.try_emplace(&pod);
+  if (fresh) known->second = named_ports_of(pod);
+  const auto found = known->second.find({set.what.port->name, set.what.port->transport});
+  return found == known->second.end() ? none : found->second;
+}
+
 void address_sets::count(entry& set, const api::object& pod, int by) {
   ++comparisons_;
   auto address = set.what.of.pods.matches(pod.labels()) ? address_of(pod) : std::nullopt;
   if (!address) return;
-  auto& named = set.what.port;
-  for (auto port : named ? ports_named(pod, named->name, named->transport) : std::vector<std::uint16_t>{0}) {
+  for (auto port : ports_in(set, pod)) {
     const element one{*address, port};
     auto& holders = set.pods[one];
     set.touched.try_emplace(one, holders > 0);
@@ -46,6 +53,7 @@ void address_sets::put_pod(bool own, const api::object_key& key, const api::obje
     if (before) count(set, *before, -1);
     if (pod) count(set, *pod, 1);
   }
+  named_ports_.erase(before.get());
   pod ? table.put(pod) : table.erase(key);
 }
 
@@ -60,13 +68,8 @@ void address_sets::put_namespace(const api::object_key& key, const api::object_p
   ns ? namespaces_.put(ns) : namespaces_.erase(key);
 }
 
-set_id address_sets::use(const set_definition& what) {
-  auto [at, fresh] = sets_.try_emplace(definition_text(what));
-  auto& set = at->second;
-  set.used = true;
-  if (!fresh) return set.id;
-  set.id = ++last_id_;
-  set.what = what;
+void address_sets::fill(entry& set) {
+  auto& what = set.what;
   if (!what.of.ns.empty()) {
     count_namespace(set, what.of.ns, 1);
   } else if (what.of.namespaces.selects_everything()) {
@@ -76,7 +79,26 @@ set_id address_sets::use(const set_definition& what) {
     for (auto& ns : namespaces_)
       if (covers(what.of, ns->name(), ns)) count_namespace(set, ns->name(), 1);
   }
+}
+
+set_id address_sets::use(const set_definition& what, std::size_t* size) {
+  auto [at, fresh] = sets_.try_emplace(definition_text(what));
+  auto& set = at->second;
+  set.used = true;
+  if (fresh) {
+    set.id = ++last_id_;
+    set.what = what;
+    fill(set);
+  }
+  if (size) *size = set.pods.size();
   return set.id;
+}
+
+std::size_t address_sets::elements() const noexcept {
+  std::size_t out = 0;
+  for (auto& [text, set] : sets_)
+    out += set.pods.size();
+  return out;
 }
 
 std::map<set_id, set_kind> address_sets::keep_used() {

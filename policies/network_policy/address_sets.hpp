@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/network_policy/peer.hpp"
 #include "policies/network_policy/policy.hpp"
 
 namespace troupe::policies::network_policy {
@@ -19,8 +20,10 @@ public:
   void put_own_pod(const api::object_key& key, const api::object_ptr& pod);
   void put_namespace(const api::object_key& key, const api::object_ptr& ns);
 
-  /// The number of the set; a new one is filled.
-  [[nodiscard]] set_id use(const set_definition& what);
+  /// The number of the set; a new one is filled. `size` receives its number of elements.
+  [[nodiscard]] set_id use(const set_definition& what, std::size_t* size = nullptr);
+  /// The number of elements in all sets.
+  [[nodiscard]] std::size_t elements() const noexcept;
   /// Forgets the sets that nobody has used since the last call, and tells the others.
   [[nodiscard]] std::map<set_id, set_kind> keep_used();
   /// Adds the elements that came and went since the last call, or all that there are.
@@ -41,11 +44,15 @@ private:
     std::map<element, bool> touched{}; ///< since `take`, with whether it was in the set then
   };
   void put_pod(bool own, const api::object_key& key, const api::object_ptr& pod);
+  void fill(entry& set);
+  [[nodiscard]] const std::vector<std::uint16_t>& ports_in(const entry& set, const api::object& pod);
   void count(entry& set, const api::object& pod, int by);
   void count_namespace(entry& set, std::string_view ns, int by);
 
   api::object_table peers_, own_pods_, namespaces_;
   std::map<std::string, entry> sets_; ///< by their definition as a text
+  /// Read when a set first needs them, so that the ports of a pod are not searched again for every set.
+  std::map<const api::object*, port_numbers> named_ports_;
   set_id last_id_ = 0;
   std::uint64_t comparisons_ = 0;
 };

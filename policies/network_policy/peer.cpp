@@ -27,14 +27,12 @@ std::optional<ipv4> address_of(const api::object& pod) {
   return services::parse_ipv4(api::string_at(pod.status(), {"podIP"}));
 }
 
-std::vector<std::uint16_t> ports_named(const api::object& pod, std::string_view name, protocol transport) {
-  std::vector<std::uint16_t> out;
-  for (auto* port : all_named_ports(pod)) {
-    auto number = api::int_at(*port, {"containerPort"});
-    if (api::string_at(*port, {"name"}) == name && protocol_of(api::string_at(*port, {"protocol"})) == transport &&
-        number > 0 && number < 65536)
-      out.push_back(static_cast<std::uint16_t>(number));
-  }
+port_numbers named_ports_of(const api::object& pod) {
+  port_numbers out;
+  for (auto* port : all_named_ports(pod))
+    if (auto number = api::int_at(*port, {"containerPort"}); number > 0 && number < 65536)
+      out[{api::string_at(*port, {"name"}), protocol_of(api::string_at(*port, {"protocol"}))}].push_back(
+          static_cast<std::uint16_t>(number));
   return out;
 }
 

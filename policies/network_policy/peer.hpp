@@ -11,8 +11,9 @@ inline const api::group_resource policies_type{"networking.k8s.io", "networkpoli
 /// Nothing for a pod that has no address of its own: not yet, not any more, or only that of its host.
 [[nodiscard]] std::optional<ipv4> address_of(const api::object& pod);
 
-/// The numbers that the pod's containers and sidecars give to this name.
-[[nodiscard]] std::vector<std::uint16_t> ports_named(const api::object& pod, std::string_view name, protocol transport);
+/// The numbers that the pod's containers and sidecars give to port names. The names point into the pod.
+using port_numbers = std::map<std::pair<std::string_view, protocol>, std::vector<std::uint16_t>>;
+[[nodiscard]] port_numbers named_ports_of(const api::object& pod);
 
 /// What other nodes may know of a pod: name, labels, address and named ports, each where a pod has it. Nothing for a
 /// pod without an address.

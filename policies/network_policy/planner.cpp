@@ -1,5 +1,6 @@
 #include "policies/network_policy/planner.hpp"
 #include "policies/network_policy/peer.hpp"
+#include <utility>
 
 namespace troupe::policies::network_policy {
 
@@ -54,23 +55,86 @@ void planner::put_policy(const api::object_key& key, const api::object_ptr& obje
       id = ++last_chain_;
 }
 
-chain planner::chain_of(const std::vector<policy_rule>& rules, direction way) {
-  chain out{way, {}};
-  for (auto& each : rules) {
-    std::vector<rule> peers(each.any_peer ? 1 : 0);
-    for (auto& selection : each.pods)
-      peers.push_back({.peers = sets_.use({selection})});
-    if (!each.addresses.empty()) peers.push_back({.addresses = each.addresses});
-    for (auto& peer : peers) {
-      if (each.any_port) out.rules.push_back(peer);
-      for (auto& [transport, ports] : each.ports)
-        out.rules.push_back({peer.peers, peer.addresses, transport, ports, 0});
-      // A name is that of the destination's port, whichever the direction.
-      for (auto& port : each.named_ports)
-        out.rules.push_back({peer.peers, peer.addresses, port.transport, {}, sets_.use({{}, port, way == inbound})});
+/// Writes the rules of one namespace until they reach a limit.
+class planner::namespace_writer {
+public:
+  namespace_writer(address_sets& sets, const namespace_limits& limits) : sets_(sets), limits_(limits) {}
+
+  /// A jump needs no set, so only the limit on rules applies.
+  bool add_jump() { return ++rules_ <= limits_.rules; }
+
+  /// Returns false if rules were omitted.
+  bool add_rules(chain& to, const std::vector<policy_rule>& rules) {
+    for (auto& each : rules) {
+      if (each.any_peer && !add_ports(to, each, {})) return false;
+      for (auto& selection : each.pods)
+        if (full() || !add_ports(to, each, {.peers = use({selection})})) return false;
+      if (!each.addresses.empty() && !add_ports(to, each, {.addresses = each.addresses})) return false;
+    }
+    return true;
+  }
+
+private:
+  [[nodiscard]] bool full() const {
+    return rules_ >= limits_.rules || used_.size() + lists_ > limits_.sets || elements_ >= limits_.elements;
+  }
+
+  set_id use(const set_definition& what) {
+    std::size_t size = 0;
+    const auto id = sets_.use(what, &size);
+    if (used_.insert(id).second) unpaid_elements_ += size;
+    return id;
+  }
+
+  bool add_ports(chain& to, const policy_rule& from, const rule& peer) {
+    if (from.any_port && !add(to, peer)) return false;
+    for (auto& [transport, ports] : from.ports)
+      if (!add(to, {peer.peers, peer.addresses, transport, ports, 0})) return false;
+    // A name is that of the destination's port, whichever the direction.
+    for (auto& port : from.named_ports)
+      if (full() || !add(to, {peer.peers, peer.addresses, port.transport, {}, use({{}, port, to.way == inbound})}))
+        return false;
+    return true;
+  }
+
+  /// Elements count only after their first rule is written, so that one set of any size always fits.
+  bool add(chain& to, rule one) {
+    for (auto size : {one.addresses.size(), one.ports.size()})
+      if (size > 1) {
+        ++lists_;
+        unpaid_elements_ += size;
+      }
+    if (full()) return false;
+    ++rules_;
+    elements_ += std::exchange(unpaid_elements_, 0);
+    to.rules.push_back(std::move(one));
+    return true;
+  }
+
+  address_sets& sets_;
+  const namespace_limits& limits_;
+  std::set<set_id> used_;
+  std::size_t rules_ = 0, lists_ = 0, elements_ = 0, unpaid_elements_ = 0;
+};
+
+void planner::add_pod(layout& out, ipv4 address, const api::object& pod, namespace_writer& writer) {
+  auto& chains = out.pods[address];
+  auto at = policies_.lower_bound({std::string(pod.ns()), ""});
+  for (; at != policies_.end() && at->first.ns == pod.ns(); ++at) {
+    auto& [meaning, ids] = at->second;
+    if (!meaning.pods.matches(pod.labels())) continue;
+    for (auto way : directions) {
+      if (!meaning.rules[way]) continue;
+      // A pod always gets its first chain, because that isolates it.
+      if (!chains[way].empty() && !writer.add_jump()) {
+        limited_.insert(at->first);
+        continue;
+      }
+      chains[way].push_back(ids[way]);
+      auto [entry, fresh] = out.chains.try_emplace(ids[way], chain{way, {}});
+      if (fresh && !writer.add_rules(entry->second, *meaning.rules[way])) limited_.insert(at->first);
     }
   }
-  return out;
 }
 
 layout planner::lay_out() {
@@ -83,27 +147,21 @@ layout planner::lay_out() {
     for (auto& pod : sets_.own_pods())
       if (auto address = address_of(*pod))
         if (auto& holder = holders[*address]; !holder || took_over(*pod, *holder)) holder = pod;
-  for (auto& [address, pod] : holders) {
-    auto& chains = out.pods[address];
-    auto at = policies_.lower_bound({std::string(pod->ns()), ""});
-    for (; at != policies_.end() && at->first.ns == pod->ns(); ++at) {
-      auto& [meaning, ids] = at->second;
-      if (!meaning.pods.matches(pod->labels())) continue;
-      for (auto way : directions) {
-        if (!meaning.rules[way]) continue;
-        chains[way].push_back(ids[way]);
-        if (!out.chains.contains(ids[way])) out.chains[ids[way]] = chain_of(*meaning.rules[way], way);
-      }
-    }
-  }
+  limited_.clear();
+  std::map<std::string_view, namespace_writer> writers;
+  for (auto& [address, pod] : holders)
+    add_pod(out, address, *pod, writers.try_emplace(pod->ns(), sets_, limits_).first->second);
   out.sets = sets_.keep_used();
+  elements_laid_out_ = sets_.elements();
   return out;
 }
 
 change planner::take(bool anew) {
   change out;
   if (!anew) out.before = taken_;
-  if (stale_) {
+  // Sets grow and shrink with the cluster's pods, so a namespace may have crossed its limit.
+  const auto elements = sets_.elements(), drift = limits_.elements / 10;
+  if (stale_ || elements > elements_laid_out_ + drift || elements + drift < elements_laid_out_) {
     auto next = lay_out();
     if (!taken_ || next != *taken_) taken_ = std::make_shared<const layout>(std::move(next));
     stale_ = false;

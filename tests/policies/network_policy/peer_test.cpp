@@ -16,9 +16,8 @@ TEST(peer, has_nothing_but_labels_address_and_named_ports) {
   EXPECT_EQ(peer->encoded()->find("private"), std::string::npos) << *peer->encoded();
   EXPECT_EQ(peer->labels(), whole->labels());
   EXPECT_EQ(address_of(*peer), ip("10.0.0.1"));
-  EXPECT_EQ(ports_named(*peer, "dns", protocol::udp), std::vector<std::uint16_t>{53});
-  EXPECT_EQ(ports_named(*peer, "side", protocol::tcp), std::vector<std::uint16_t>{3});
-  EXPECT_TRUE(ports_named(*peer, "dns", protocol::tcp).empty());
+  const port_numbers expected{{{"dns", protocol::udp}, {53}}, {{"side", protocol::tcp}, {3}}};
+  EXPECT_EQ(named_ports_of(*peer), expected);
 }
 
 TEST(peer, a_pod_without_an_address_of_its_own_is_none) {

@@ -151,6 +151,60 @@ TEST_F(planner_test, a_change_among_ten_thousand_pods_costs_what_changed) {
   EXPECT_EQ(cost(), "0 0 false");
 }
 
+/// A policy with `count` rules; "#" in the rule stands for its number.
+api::object_ptr policy_with_rules(int count, std::string_view rule, std::string_view name = "p") {
+  std::string rules;
+  for (int i = 1; i <= count; ++i)
+    rules += (i == 1 ? "" : ",") + std::string(rule).replace(rule.find('#'), 1, std::to_string(i));
+  return policy_object(R"({"ingress": [)" + rules + "]}", name);
+}
+
+constexpr std::string_view distinct_selector = R"({"from": [{"namespaceSelector": {},
+  "podSelector": {"matchExpressions": [{"key": "k#", "operator": "DoesNotExist"}]}}], "ports": [{"port": 8080}]})";
+
+TEST(planner_limits, a_namespace_above_a_limit_stays_isolated_and_others_keep_their_rules) {
+  for (std::string_view rule : {distinct_selector, std::string_view(R"({"ports": [{"port": "n#"}]})"),
+                                std::string_view(R"({"ports": [{"port": #}, {"port": 9000}]})"),
+                                std::string_view(R"({"ports": [{"port": #}]})")}) {
+    filtering_node node;
+    node.plan = planner({.rules = 40, .sets = 10});
+    node.put_own(pod("shop", "db", "db", db));
+    node.put_own(pod("lab", "web", "web", web));
+    for (auto* name : {"p", "q"})
+      node.put(input::policies, policy_with_rules(50, rule, name));
+    node.put(input::policies, policy_object(R"({"ingress": [{"from": [{"namespaceSelector": {}}]}]})", "p", "lab"));
+    node.write();
+    std::size_t rules = 0;
+    for (auto& [id, written] : node.table->chains)
+      rules += written.rules.size();
+    EXPECT_EQ(rules, 1u + (rule.ends_with("#}]}") ? 40u : 10u)) << rule;
+    EXPECT_LE(node.table->sets.size(), 12u) << rule;
+    EXPECT_EQ(node.plan.limited(), (std::set<api::object_key>{{"shop", "p"}, {"shop", "q"}})) << rule;
+    EXPECT_FALSE(node.allows(inbound, db, web, 50)) << rule;
+    EXPECT_TRUE(node.allows(inbound, web, db)) << rule;
+  }
+}
+
+TEST(planner_limits, selectors_times_pods_follows_the_number_of_pods) {
+  filtering_node node;
+  node.plan = planner({.elements = 100});
+  node.put_own(pod("shop", "db", "db", db));
+  node.put(input::policies, policy_with_rules(20, distinct_selector));
+  node.write();
+  EXPECT_EQ(node.table->sets.size(), 20u);
+  for (int i = 0; i < 199; ++i)
+    node.put(input::peers, pod("lab", std::to_string(i), "web", fmt::format("10.1.0.{}", i)));
+  node.write();
+  EXPECT_EQ(node.table->sets.size(), 1u);
+  EXPECT_EQ(node.plan.limited().size(), 1u);
+  EXPECT_TRUE(node.allows(inbound, db, "10.1.0.198"));
+  for (int i = 0; i < 199; ++i)
+    node.plan.put(input::peers, {"lab", std::to_string(i)}, nullptr);
+  node.write();
+  EXPECT_EQ(node.table->sets.size(), 20u);
+  EXPECT_TRUE(node.plan.limited().empty());
+}
+
 TEST_F(planner_test, many_changes_end_where_a_fresh_start_does) {
   const std::string specs[] = {
       R"({"ingress": [{"from": [{"namespaceSelector": {"matchLabels": {"team": "red"}}}]}]})",
