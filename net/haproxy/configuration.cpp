@@ -2,6 +2,7 @@
 #include "net/certificates/digest.hpp"
 #include "net/haproxy/frontends.hpp"
 #include <fmt/format.h>
+#include <span>
 #include <utility>
 
 namespace troupe::net::haproxy {
@@ -98,15 +99,22 @@ struct certificate_list {
   [[nodiscard]] std::string text() const { return first + " !*\n" + rest; }
 };
 
+/// HAProxy builds a TLS context for each line, so the hosts of a certificate share lines. A line may have 64 KiB.
 certificate_list certificates_of_routes(const routing_table& table, configuration& to) {
+  constexpr std::size_t hosts_per_line = 200;
+  std::map<std::string, std::vector<std::string_view>> hosts_of;
+  for (auto& [host, name] : table.tls_hosts)
+    if (host.empty() || routes::is_host(host)) hosts_of[name].push_back(host);
   certificate_list out;
-  for (auto& [host, name] : table.tls_hosts) {
-    auto file = host.empty() || routes::is_host(host) ? add_certificate(table, name, to) : std::string();
+  for (auto& [name, hosts] : hosts_of) {
+    const auto file = add_certificate(table, name, to);
     if (file.empty()) continue;
-    if (host.empty())
-      out.first = file;
-    else
-      out.rest += fmt::format("{} {}\n", file, host);
+    if (std::erase(hosts, "") > 0) out.first = file;
+    for (std::span rest(hosts); !rest.empty();) {
+      const auto line = rest.first(std::min(rest.size(), hosts_per_line));
+      out.rest += fmt::format("{} {}\n", file, fmt::join(line, " "));
+      rest = rest.subspan(line.size());
+    }
   }
   return out;
 }

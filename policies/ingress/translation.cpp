@@ -9,6 +9,9 @@ namespace {
 
 using http_routes::path_match;
 
+/// HAProxy's start time grows with the square of the number of backends, and all Ingresses wait for it.
+constexpr std::size_t ingress_backends_max = 1'000;
+
 const api::json::array& entries_at(const api::json::object& root, api::path where) {
   static const api::json::array none;
   auto* found = api::array_at(root, where);
@@ -42,6 +45,7 @@ private:
   service_lookup lookup_;
   const decoder& decode_;
   std::map<http_routes::match, api::object_key> owners_;
+  std::map<api::object_key, std::size_t> backends_added_; ///< by Ingress
 };
 
 /// A backend that cannot be found has no endpoints: its requests must not get to another route.
@@ -64,6 +68,13 @@ std::string translator::backend_name(const api::object& ingress, const api::json
   auto number = api::int_at(*wanted, {"port", "number"});
   auto port_text = port_name.empty() ? std::to_string(number) : std::string(port_name);
   auto name = key.text() + ':' + port_text;
+  if (!out.table.backends.contains(name) && ++backends_added_[ingress.key()] > ingress_backends_max) {
+    complain(ingress, "TooManyBackends",
+             fmt::format("the Ingress names more than {} Service ports, so further paths get the status 503; split it",
+                         ingress_backends_max));
+    out.table.backends[""];
+    return {};
+  }
   auto [entry, fresh] = out.table.backends.try_emplace(name);
   out.services.insert(key);
   auto service = services_.find(key);

@@ -1,4 +1,5 @@
 #include "net/haproxy/configuration.hpp"
+#include <algorithm>
 #include <gtest/gtest.h>
 
 namespace troupe::net::haproxy {
@@ -52,6 +53,18 @@ TEST(configuration, all_but_endpoints_needs_a_new_process) {
   table.certificates["c"] = {"2", "2"};
   EXPECT_TRUE(differs());
   EXPECT_NE(configure({.http_port = 81}, table).digest, last);
+}
+
+TEST(configuration, the_hosts_of_a_certificate_share_lines) {
+  routing_table table;
+  table.certificates["c"] = {"1", "1"};
+  table.tls_hosts[""] = "c";
+  for (int i = 0; i < 450; ++i)
+    table.tls_hosts["h" + std::to_string(i) + ".example"] = "c";
+  const auto list = configure({}, table).files.at("certificates.list");
+  EXPECT_EQ(std::ranges::count(list, '\n'), 1 + 3);
+  EXPECT_EQ(std::ranges::count(list, ' '), 1 + 450);
+  EXPECT_FALSE(list.starts_with(fallback_certificate_file));
 }
 
 } // namespace

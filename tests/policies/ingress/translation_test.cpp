@@ -114,5 +114,18 @@ TEST(translation, the_endpoints_of_one_ingress_are_bounded) {
   EXPECT_EQ(reasons_of(t), "i:TooManyEndpoints ");
 }
 
+TEST(translation, the_backends_of_one_ingress_are_bounded) {
+  std::string paths = R"({"path": "/first", "backend": )" + to_service("web") + "}";
+  for (int i = 0; i < 1500; ++i)
+    paths += R"(,{"path": "/)" + std::to_string(i) + R"(", "backend": )" + to_service("s" + std::to_string(i)) + "}";
+  auto t = translated({made_in(2020, "a/big", R"("rules": [{"http": {"paths": [)" + paths + "]}}]"),
+                       made_in(2021, "a/small", one_rule("/x", to_service("web", R"("name": "http")")))});
+  EXPECT_EQ(t.table.routes.size(), 1502u);
+  EXPECT_EQ(t.table.backends.size(), 1002u);
+  EXPECT_EQ(t.table.routes.at({"", "/1499", path_match::text}), "");
+  EXPECT_EQ(t.table.backends.at("a/web:http").endpoints.size(), 1u);
+  EXPECT_TRUE(reasons_of(t).ends_with("big:TooManyBackends "));
+}
+
 } // namespace
 } // namespace troupe::policies::ingress
