@@ -59,9 +59,10 @@ json::object endpoint(const api::object& service, const backend& b, json::array 
   return out;
 }
 
-std::map<group_key, endpoints> wanted_endpoints(const endpoint_slices_view& view, const api::object& service) {
+std::map<group_key, endpoints> wanted_endpoints(const endpoint_slices_view& view, const api::object& service,
+                                                std::size_t& omitted) {
   std::map<group_key, endpoints> out;
-  auto backends = service_backends(service, view.pods, terminating::included);
+  auto backends = service_backends(service, view.pods, terminating::included, &omitted);
   for (auto& family : families(service)) {
     std::map<const std::vector<backend_port>*, endpoints*> groups;
     for (auto& b : backends) {
@@ -110,7 +111,13 @@ public:
   slices_turn(const endpoint_slices_view& view, api::object_ptr service) : view_(view), service_(std::move(service)) {}
 
   plan run() {
-    auto wanted = wanted_endpoints(view_, *service_);
+    std::size_t omitted = 0;
+    auto wanted = wanted_endpoints(view_, *service_, omitted);
+    if (omitted > 0)
+      out_.events.push_back({service_, true, "TooManyPortVariants",
+                             fmt::format("{} pods get no traffic, because the Service has many ports and its pods give "
+                                         "different numbers to the named ones; use the same numbers in all pods",
+                                         omitted)});
     auto current = current_slices();
     // A service without pods still has one empty slice for each family, so that readers know that it was looked at.
     for (auto& family : families(*service_))

@@ -1,8 +1,10 @@
 #include "policies/controllers/service_backends.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/controllers/pods.hpp"
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace troupe::policies::controllers {
 
@@ -10,75 +12,66 @@ namespace {
 
 using api::array_at, api::bool_at, api::find, api::int_at, api::object_at, api::string_at;
 
-std::int64_t named_port(const json::array& containers, std::string_view name, std::string_view protocol) {
-  for (auto& container : containers) {
-    auto* ports = array_at(container, {"ports"});
-    if (!ports) continue;
-    for (auto& p : *ports)
-      if (string_at(p, {"name"}) == name && string_at(p, {"protocol"}, "TCP") == protocol)
-        return int_at(p, {"containerPort"});
-  }
-  return 0;
-}
-
-std::vector<backend_port> ports_at(const api::object& service, const api::object& pod) {
-  std::vector<backend_port> out;
-  if (auto* ports = array_at(service.spec(), {"ports"}))
-    for (auto& p : *ports) {
-      auto number = port_at_pod(p, pod);
-      if (number == 0) continue;
-      out.push_back({std::string(string_at(p, {"name"})), number, std::string(string_at(p, {"protocol"}, "TCP")),
-                     std::string(string_at(p, {"appProtocol"}))});
-    }
-  std::ranges::sort(out);
-  return out;
-}
-
-/// Computes the ports of a Service once for all pods that declare the same named ports.
+/// Computes the ports of a Service once for all pods that give the same numbers to its named target ports.
 class shared_ports {
 public:
   using list = std::shared_ptr<const std::vector<backend_port>>;
 
-  list of(const api::object& service, const api::object& pod) {
-    std::vector<declared_port> declared;
-    for (auto member : {"containers", "initContainers"})
-      if (auto* containers = array_at(pod.spec(), {member}))
-        for (auto& container : *containers)
-          if (auto* ports = array_at(container, {"ports"}))
-            for (auto& p : *ports)
-              if (auto name = string_at(p, {"name"}); !name.empty())
-                declared.emplace_back(name, string_at(p, {"protocol"}, "TCP"), int_at(p, {"containerPort"}));
-    auto& known = by_declared_[std::move(declared)];
-    if (known) return known;
-    auto [distinct, fresh] = by_value_.try_emplace(ports_at(service, pod));
-    if (fresh) distinct->second = std::make_shared<const std::vector<backend_port>>(distinct->first);
-    return known = distinct->second;
+  explicit shared_ports(const api::object& service) : service_ports_(api::list_at(service.spec(), {"ports"})) {
+    for (auto& port : service_ports_)
+      if (auto target = target_of(port); !target.first.empty()) targets_.insert(target);
+  }
+
+  /// Null if another list would exceed `service_port_lists_max`.
+  list of(const api::object& pod) {
+    auto declared = declared_by(pod);
+    if (auto known = lists_.find(declared); known != lists_.end()) return known->second;
+    if (!lists_.empty() && (lists_.size() + 1) * service_ports_.size() > service_port_lists_max) return nullptr;
+    auto ports = std::make_shared<const std::vector<backend_port>>(resolve(declared));
+    return lists_[std::move(declared)] = std::move(ports);
   }
 
 private:
-  using declared_port = std::tuple<std::string_view, std::string_view, std::int64_t>;
-  std::map<std::vector<declared_port>, list> by_declared_;
-  std::map<std::vector<backend_port>, list> by_value_;
+  using name_and_protocol = std::pair<std::string_view, std::string_view>;
+  using numbers = std::map<name_and_protocol, std::int64_t>;
+
+  static name_and_protocol target_of(const json::value& service_port) {
+    return {string_at(service_port, {"targetPort"}), string_at(service_port, {"protocol"}, "TCP")};
+  }
+
+  numbers declared_by(const api::object& pod) const {
+    numbers out;
+    if (targets_.empty()) return out;
+    for (auto member : {"containers", "initContainers"})
+      for (auto& container : api::list_at(pod.spec(), {member}))
+        for (auto& port : api::list_at(container, {"ports"})) {
+          const name_and_protocol key{string_at(port, {"name"}), string_at(port, {"protocol"}, "TCP")};
+          if (targets_.contains(key)) out.emplace(key, int_at(port, {"containerPort"}));
+        }
+    return out;
+  }
+
+  std::vector<backend_port> resolve(const numbers& declared) const {
+    std::vector<backend_port> out;
+    for (auto& port : service_ports_) {
+      const auto target = target_of(port);
+      auto number = int_at(port, {"targetPort"});
+      if (auto found = declared.find(target); found != declared.end()) number = found->second;
+      if (number == 0 && target.first.empty()) number = int_at(port, {"port"});
+      if (number == 0) continue;
+      out.push_back({std::string(string_at(port, {"name"})), number, std::string(target.second),
+                     std::string(string_at(port, {"appProtocol"}))});
+    }
+    std::ranges::sort(out);
+    return out;
+  }
+
+  const json::array& service_ports_;
+  std::set<name_and_protocol> targets_;
+  std::map<numbers, list> lists_;
 };
 
 } // namespace
-
-std::int64_t port_at_pod(const json::value& service_port, const api::object& pod) {
-  auto* target = find(service_port, {"targetPort"});
-  if (!target || target->is_null()) return int_at(service_port, {"port"});
-  auto* name = target->if_string();
-  if (!name) {
-    auto number = int_at(service_port, {"targetPort"});
-    return number == 0 ? int_at(service_port, {"port"}) : number;
-  }
-  auto protocol = string_at(service_port, {"protocol"}, "TCP");
-  for (auto member : {"containers", "initContainers"}) {
-    auto* containers = array_at(pod.spec(), {member});
-    auto number = containers ? named_port(*containers, *name, protocol) : 0;
-    if (number != 0) return number;
-  }
-  return 0;
-}
 
 bool has_backends(const api::object& service) noexcept {
   auto* selector = object_at(service.spec(), {"selector"});
@@ -93,19 +86,23 @@ json::object endpoint_labels(const api::object& service) {
 }
 
 std::vector<backend> service_backends(const api::object& service, const api::object_table& pods,
-                                      terminating pods_that_leave) {
+                                      terminating pods_that_leave, std::size_t* omitted) {
   std::vector<backend> out;
   if (!has_backends(service)) return out;
   auto selector = api::label_selector::from_map(*object_at(service.spec(), {"selector"}));
   bool publish_all = bool_at(service.spec(), {"publishNotReadyAddresses"});
   bool with_leaving = publish_all || pods_that_leave == terminating::included;
-  shared_ports ports;
+  shared_ports ports(service);
   for_each_in(pods, std::string(service.ns()), [&](const api::object_ptr& pod) {
     if (pod_ip(*pod).empty() || is_finished(*pod) || (pod->deleting() && !with_leaving)) return;
     if (!selector.matches(pod->labels())) return;
     backend b;
     b.pod = pod;
-    b.ports = ports.of(service, *pod);
+    b.ports = ports.of(*pod);
+    if (!b.ports) {
+      if (omitted) ++*omitted;
+      return;
+    }
     b.terminating = pod->deleting();
     b.serving = is_ready(*pod);
     b.ready = publish_all || (b.serving && !b.terminating);

@@ -12,6 +12,10 @@ namespace json = boost::json;
 constexpr std::string_view headless_label = "service.kubernetes.io/headless";
 constexpr std::string_view trigger_annotation = "endpoints.kubernetes.io/last-change-trigger-time";
 
+/// Pods that give different numbers to a named target port each need their own list of the Service's ports, and their
+/// own EndpointSlice. This limits the total length of those lists.
+constexpr std::size_t service_port_lists_max = 100'000;
+
 /// One port of a service as one pod serves it.
 struct backend_port {
   std::string name;
@@ -40,9 +44,10 @@ struct backend {
 
 /// The pods that a service selects, in order of name: those with an address that have not finished. Pods that are going
 /// away are in only with `terminating::included` or where the service publishes pods that are not ready.
+/// `omitted` counts the pods that are left out because of `service_port_lists_max`.
 enum class terminating { excluded, included };
 [[nodiscard]] std::vector<backend> service_backends(const api::object& service, const api::object_table& pods,
-                                                    terminating pods_that_leave);
+                                                    terminating pods_that_leave, std::size_t* omitted = nullptr);
 
 /// The pod's address, and all its addresses.
 [[nodiscard]] std::string_view pod_ip(const api::object& pod) noexcept;
@@ -50,9 +55,5 @@ enum class terminating { excluded, included };
 
 /// The `targetRef` of an endpoint.
 [[nodiscard]] json::object target_reference(const api::object& pod);
-
-/// Number of a service port at a pod: the number itself, or that of the container port of that name and protocol;
-/// 0 where the pod has none.
-[[nodiscard]] std::int64_t port_at_pod(const json::value& service_port, const api::object& pod);
 
 } // namespace troupe::policies::controllers

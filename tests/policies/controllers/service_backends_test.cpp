@@ -22,7 +22,33 @@ TEST(service_backends, ports_are_found_at_the_pod) {
     {"{'port':80,'targetPort':'dns','protocol':'TCP'}", 0},
     {"{'port':80,'targetPort':'nope'}", 0},
   };
-  for (auto& c : cases) EXPECT_EQ(port_at_pod(json::value(document(c.port)), *pod()), c.number) << c.port;
+  api::object_table pods;
+  pods.put(pod());
+  for (auto& c : cases) {
+    auto service = object("{'metadata':{'namespace':'n'},'spec':{'selector':{'a':'b'},'ports':[" + c.port + "]}}");
+    auto ports = service_backends(*service, pods, terminating::excluded).at(0).ports;
+    EXPECT_EQ(ports->empty() ? 0 : ports->front().port, c.number) << c.port;
+  }
+}
+
+TEST(service_backends, ports_times_pods_with_different_numbers_is_limited) {
+  api::object_table pods;
+  for (int i = 1; i <= 30; ++i) {
+    auto body = editable(*pod());
+    api::set_at(body, {"metadata", "name"}, json::value("p" + std::to_string(i)));
+    body["spec"].at("containers").at(0).at("ports").at(0).at("containerPort") = i;
+    pods.put(api::object::make(std::move(body)));
+  }
+  const auto omitted_with = [&](const std::string& port) {
+    auto body = document("{'metadata':{'namespace':'n'},'spec':{'selector':{'a':'b'}}}");
+    api::set_at(body, {"spec", "ports"}, json::array(5'000, json::value(document(port))));
+    std::size_t omitted = 0;
+    const auto backends = service_backends(*api::object::make(body), pods, terminating::excluded, &omitted);
+    EXPECT_EQ(backends.size() + omitted, 30u);
+    return omitted;
+  };
+  EXPECT_EQ(omitted_with("{'port':53,'targetPort':'dns','protocol':'UDP'}"), 0u);
+  EXPECT_EQ(omitted_with("{'port':80,'targetPort':'web'}"), 10u);
 }
 
 TEST(service_backends, pods_that_leave_are_in_only_when_asked_for) {
