@@ -127,7 +127,10 @@ answer<repository::reply> repository::send_guessing_scheme(server& at, curl::req
 
 answer<std::string> repository::read_whole(reply from) {
   auto body = from.link->read_all(document_limit, document_timeout);
-  if (!body) return refuse(kind::unreachable, fmt::format("failed to read {}: {}", from.url, body.error().message));
+  if (!body)
+    return tl::unexpected(failure{kind::unreachable,
+                                  fmt::format("failed to read {}: {}", from.url, body.error().message), 0,
+                                  body.error().what});
   give_back(std::move(from));
   return std::move(*body);
 }
@@ -302,28 +305,36 @@ answer<std::string> repository::resolve(const std::string& tag) {
   return oci::is_digest(digest) ? digest : std::string();
 }
 
+/// Starts again if the connection closes within the body.
+answer<document> repository::fetch_document(const query& q) {
+  constexpr int attempts_max = 4;
+  for (int attempt = 1;; ++attempt) {
+    auto got = ask_any(q);
+    if (!got) return tl::unexpected(got.error());
+    std::string media_type(got->head.fields.find("content-type"));
+    auto text = read_whole(std::move(*got));
+    if (text) {
+      auto digest = digest_of(*text);
+      return document{std::move(*text), std::move(digest), std::move(media_type)};
+    }
+    if (text.error().cause != curl::error::kind::closed || attempt == attempts_max) return tl::unexpected(text.error());
+  }
+}
+
 answer<document> repository::manifest(const std::string& name) {
   const bool exact = oci::is_digest(name);
-  auto got = ask_any({exact ? need::pull : need::resolve, "GET", "/manifests/" + name, {{"Accept", manifest_types}}});
-  if (!got) return tl::unexpected(got.error());
-  document out;
-  out.media_type = got->head.fields.find("content-type");
-  auto text = read_whole(std::move(*got));
-  if (!text) return tl::unexpected(text.error());
-  out.text = std::move(*text);
-  out.digest = digest_of(out.text);
-  if (exact && out.digest != name)
-    return refuse(kind::other, fmt::format("the digest of the manifest is {}, not {}", out.digest, name));
+  auto out =
+      fetch_document({exact ? need::pull : need::resolve, "GET", "/manifests/" + name, {{"Accept", manifest_types}}});
+  if (out && exact && out->digest != name)
+    return refuse(kind::other, fmt::format("the digest of the manifest is {}, not {}", out->digest, name));
   return out;
 }
 
 answer<std::string> repository::blob(const std::string& digest) {
-  auto got = ask_any({need::pull, "GET", "/blobs/" + digest, {{"Accept", blob_types}}});
+  auto got = fetch_document({need::pull, "GET", "/blobs/" + digest, {{"Accept", blob_types}}});
   if (!got) return tl::unexpected(got.error());
-  auto text = read_whole(std::move(*got));
-  if (text && digest_of(*text) != digest)
-    return refuse(kind::other, fmt::format("the digest of {} does not match its content", digest));
-  return text;
+  if (got->digest != digest) return refuse(kind::other, fmt::format("the digest of {} is wrong", digest));
+  return std::move(got->text);
 }
 
 answer<repository::reply> repository::open_blob(const std::string& digest, std::uint64_t from) {

@@ -75,6 +75,7 @@ private:
     http::headers fields;
     bool retry = true;
   };
+  answer<document> fetch_document(const query& q);
   answer<reply> ask_any(const query& q);
   answer<reply> ask_with_retries(server& at, const query& q, bool last_host);
   answer<reply> ask(server& at, const query& q);

@@ -39,6 +39,14 @@ TEST_F(blob_test, a_download_goes_on_where_it_was_cut) {
   EXPECT_EQ(origin.field("range"), "bytes=900000-");
 }
 
+TEST_F(blob_test, a_document_that_was_cut_is_fetched_again_a_few_times) {
+  origin.behave({.cut_after = 100, .cuts = 3});
+  EXPECT_TRUE(from.blob(digest) == content);
+  origin.behave({.cut_after = 100, .cuts = 100});
+  EXPECT_FALSE(from.blob(digest));
+  EXPECT_EQ(origin.count("/blobs/"), 4u + 4u);
+}
+
 TEST_F(blob_test, servers_without_ranges_are_read_from_the_start) {
   origin.behave({.cut_after = 300'000, .cuts = 1, .ignores_ranges = true});
   EXPECT_TRUE(read() == content);
