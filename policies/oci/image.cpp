@@ -2,6 +2,7 @@
 #include "policies/api/json.hpp"
 #include "policies/oci/layer.hpp"
 #include "policies/oci/reference.hpp"
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
 #include <algorithm>
 
@@ -24,6 +25,16 @@ std::vector<std::string> strings_at(const json::value& root, api::path where) {
     for (auto& v : *list)
       if (v.is_string()) out.emplace_back(v.as_string());
   return out;
+}
+
+/// Go matches JSON keys in any case, and the last match wins. Images from Nix and from scripts rely on that.
+const json::value& member_in_any_case(const json::value& parent, std::string_view name) {
+  static const json::value none;
+  const json::value* found = &none;
+  if (auto* members = parent.if_object())
+    for (auto& member : *members)
+      if (boost::iequals(member.key(), name, std::locale::classic())) found = &member.value();
+  return *found;
 }
 
 tl::expected<descriptor, std::string> read_descriptor(const json::value& v) {
@@ -87,13 +98,14 @@ tl::expected<config_document, std::string> parse_config(std::string_view text) {
   for (auto& d : out.diff_ids)
     if (!is_digest(d)) return tl::unexpected("the image configuration has an invalid layer digest: \"" + d + "\"");
   auto& run = out.run;
-  run.entrypoint = strings_at(*doc, {"config", "Entrypoint"});
-  run.cmd = strings_at(*doc, {"config", "Cmd"});
-  run.env = strings_at(*doc, {"config", "Env"});
-  run.working_dir = api::string_at(*doc, {"config", "WorkingDir"});
-  run.user = api::string_at(*doc, {"config", "User"});
-  run.stop_signal = api::string_at(*doc, {"config", "StopSignal"});
-  if (auto* volumes = api::object_at(*doc, {"config", "Volumes"}))
+  auto& config = member_in_any_case(*doc, "config");
+  run.entrypoint = strings_at(member_in_any_case(config, "Entrypoint"), {});
+  run.cmd = strings_at(member_in_any_case(config, "Cmd"), {});
+  run.env = strings_at(member_in_any_case(config, "Env"), {});
+  run.working_dir = api::string_at(member_in_any_case(config, "WorkingDir"), {});
+  run.user = api::string_at(member_in_any_case(config, "User"), {});
+  run.stop_signal = api::string_at(member_in_any_case(config, "StopSignal"), {});
+  if (auto* volumes = member_in_any_case(config, "Volumes").if_object())
     for (auto& [path, unused] : *volumes) run.volumes.emplace_back(path);
   return out;
 }

@@ -37,6 +37,17 @@ TEST(image, documents_are_read) {
   EXPECT_EQ(config->diff_ids, std::vector<std::string>{a});
 }
 
+TEST(image, keys_of_the_configuration_match_in_any_case) {
+  auto config = parse_config(
+      R"({"Config":{"Cmd":["old"],"cmd":["sh"],"entrypoint":["init"],"USER":"55","workingdir":"/w","volumes":{"/v":{}}}})");
+  ASSERT_TRUE(config) << config.error();
+  EXPECT_EQ(config->run.cmd, std::vector<std::string>{"sh"});
+  EXPECT_EQ(config->run.entrypoint, std::vector<std::string>{"init"});
+  EXPECT_EQ(config->run.user, "55");
+  EXPECT_EQ(config->run.working_dir, "/w");
+  EXPECT_EQ(config->run.volumes, std::vector<std::string>{"/v"});
+}
+
 TEST(image, dockers_archive_lists_its_images) {
   auto saved = parse_saved(R"([{"Config":"c.json","RepoTags":["busybox:1.35"],"Layers":["x/layer.tar"]}])");
   ASSERT_TRUE(saved) << saved.error();
