@@ -18,13 +18,13 @@ namespace {
 
 constexpr std::size_t datagram_max = 4096;
 
-/// Some servers cut a long response in the middle of a record, and so does a full receive buffer. The header and the
-/// question are enough to send the client to TCP.
+/// Some servers cut a long response in the middle of a record, with or without the TC flag, and so does a full
+/// receive buffer. The header and the question are enough to send the client to TCP.
 std::optional<message> decode_datagram(std::span<std::uint8_t> datagram) {
-  constexpr std::size_t header_size = 12, record_counts = 6;
+  constexpr std::size_t header_size = 12, record_counts = 6, smallest_limit = 512;
   constexpr std::uint8_t truncated = 0x02;
   if (auto whole = decode(datagram)) return whole;
-  if (datagram.size() < header_size || (!(datagram[2] & truncated) && datagram.size() < datagram_max)) return {};
+  if (datagram.size() < header_size || (!(datagram[2] & truncated) && datagram.size() < smallest_limit)) return {};
   datagram[2] |= truncated;
   std::ranges::fill(datagram.subspan(record_counts, header_size - record_counts), std::uint8_t{0});
   return decode(datagram);

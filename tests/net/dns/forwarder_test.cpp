@@ -164,6 +164,18 @@ TEST_F(failover_test, a_response_cut_within_a_record_is_passed_on_as_truncated) 
   EXPECT_TRUE(ask(f, "a.test").value().truncated);
 }
 
+TEST_F(failover_test, a_response_cut_without_the_flag_is_passed_on_as_truncated) {
+  put_first([](const message& asked) {
+    auto out = reply_to(asked);
+    out.answers.assign(100, {"a.test", type::a, 1, 60, a_data(5)});
+    auto bytes = encode(out);
+    bytes.resize(512);
+    return bytes;
+  });
+  forwarder f(context, config, 1);
+  EXPECT_TRUE(ask(f, "a.test").value().truncated);
+}
+
 TEST_F(failover_test, a_server_without_edns_is_asked_again_without_it) {
   put_first([](const message& asked) {
     auto out = reply_to(asked, asked.udp_size ? rcode::format_error : rcode::name_error);
