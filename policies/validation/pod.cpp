@@ -6,6 +6,7 @@
 #include "policies/validation/template.hpp"
 #include "policies/validation/validate.hpp"
 #include <charconv>
+#include <fmt/format.h>
 
 namespace troupe::policies::validation {
 
@@ -37,6 +38,22 @@ void check_container_count(report& out, const field_path& at, const json::object
   for (auto list : {"initContainers", "containers", "ephemeralContainers"})
     count += api::list_at(spec, {list}).size();
   if (count > containers_max) out.too_many(at, count, containers_max);
+}
+
+/// Kubernetes has no such limits. Each of these can be a mount on the host, which slows down every pod's start.
+void check_mount_count(report& out, const json::object& spec) {
+  constexpr std::size_t mounts_max = 1000;
+  if (const auto count = api::list_at(spec, {"volumes"}).size(); count > mounts_max)
+    out.too_many(spec_at / "volumes", count, mounts_max);
+  std::size_t sub_paths = 0;
+  for (auto list : {"initContainers", "containers"})
+    for (auto& container : api::list_at(spec, {list}))
+      for (auto& mount : api::list_at(container, {"volumeMounts"}))
+        if (!api::string_at(mount, {"subPath"}).empty() || !api::string_at(mount, {"subPathExpr"}).empty()) ++sub_paths;
+  if (sub_paths > mounts_max)
+    out.forbidden(spec_at / "containers", fmt::format("{} volume mounts have a subPath, and the limit is {}; mount "
+                                                      "whole volumes instead",
+                                                      sub_paths, mounts_max));
 }
 
 bool padded(std::string_view text) {
@@ -82,7 +99,10 @@ void check_pod(report& out, const json::object& body) {
 }
 
 void check_pod_create(report& out, const json::object& body) {
-  if (auto* spec = api::object_at(body, {"spec"})) check_container_count(out, spec_at / "containers", *spec);
+  if (auto* spec = api::object_at(body, {"spec"})) {
+    check_container_count(out, spec_at / "containers", *spec);
+    check_mount_count(out, *spec);
+  }
   if (auto* containers = api::array_at(body, {"spec", "ephemeralContainers"}); containers && !containers->empty())
     out.forbidden(spec_at / "ephemeralContainers", "cannot be set on create");
   auto* gates = api::array_at(body, {"spec", "schedulingGates"});

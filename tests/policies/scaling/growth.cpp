@@ -124,6 +124,8 @@ std::string sample_text(std::string_view kind) {
   if (kind == "Service")
     return spec(
         R"("selector":{"a":"a"},"clusterIP":"10.96.0.5","clusterIPs":["10.96.0.5"],"ports":[{"name":"n0","port":1}])");
+  if (kind == "Ingress")
+    return spec(R"("defaultBackend":{"service":{"name":"a","port":{"number":1}}},"tls":[{"secretName":"n0"}])");
   if (kind == "Endpoints") return R"({"subsets":[{"addresses":[{"ip":"10.2.0.1"}],"ports":[{"name":"n0","port":1}]}]})";
   if (kind == "EndpointSlice")
     return R"({"addressType":"IPv4","endpoints":[{"addresses":["10.2.0.1"]}],"ports":[{"name":"n0","port":1}]})";

@@ -49,6 +49,29 @@ TEST(multiplication, a_pod_has_at_most_a_thousand_containers) {
   EXPECT_EQ(errors.front().message(), "Too many: 1001: must have at most 1000 items");
 }
 
+TEST(multiplication, a_pod_has_at_most_a_thousand_volumes_and_sub_paths) {
+  json::array volumes, mounts;
+  const auto errors = [&] {
+    auto body = sample_of(pod_type());
+    api::set_at(body, {"spec", "volumes"}, volumes);
+    body["spec"].at("containers").at(0).as_object()["volumeMounts"] = mounts;
+    auto& kind = kinds::of(pod_type().gvk);
+    kind.defaults(body);
+    return validation::validate_create(kind.valid, validation::scope::namespaced, body);
+  };
+  for (int i = 0; i <= 1000; ++i) {
+    if (i == 1000) {
+      EXPECT_TRUE(errors().empty());
+    }
+    volumes.push_back({{"name", fmt::format("v{}", i)}, {"emptyDir", json::object()}});
+    mounts.push_back({{"name", "v0"}, {"mountPath", fmt::format("/{}", i)}, {"subPath", "a"}});
+  }
+  const auto found = errors();
+  ASSERT_EQ(found.size(), 2U);
+  EXPECT_EQ(found[0].field, "spec.volumes");
+  EXPECT_THAT(found[1].message(), HasSubstr("1001 volume mounts have a subPath"));
+}
+
 TEST(multiplication, defaults_of_a_limit_range_times_containers_have_a_limit) {
   struct one_range final : admission::lookup {
     api::object_ptr range;

@@ -2,8 +2,12 @@
 //
 // By default a seeded sample of the lists is measured. TROUPE_SEED selects another sample, TROUPE_LISTS selects all
 // lists whose name matches a POSIX extended regular expression, and TROUPE_ITEMS sets the largest number of items.
+#include "net/haproxy/configuration.hpp"
+#include "policies/gateway/served_gateway.hpp"
+#include "tests/policies/custom_resources/definitions.hpp"
+#include "tests/policies/gateway/world.hpp"
 #include "tests/policies/scaling/growth.hpp"
-#include "tests/policies/scaling/stages.hpp"
+#include "tests/policies/scaling/stopwatch.hpp"
 #include <algorithm>
 #include <cstdlib>
 #include <dlfcn.h>
@@ -113,6 +117,8 @@ TEST_F(list_scaling, generated_objects_reach_the_last_stage) {
                              {"EndpointSlice.endpoints", "dns"},
                              {"Endpoints.subsets", "endpoint mirroring"},
                              {"NetworkPolicy.spec.ingress", "network policy"},
+                             {"Ingress.spec.rules", "haproxy"},
+                             {"Ingress.spec.tls.hosts", "haproxy"},
                              {"Deployment.spec.template.spec.tolerations", "controller"},
                              {"StatefulSet.metadata.ownerReferences", "garbage collector"},
                              {"CronJob.metadata.finalizers", "controller"}}) {
@@ -146,6 +152,60 @@ TEST_F(list_scaling, lists_that_refer_to_each_other) {
                                {"Pod.spec.containers", "Pod.status.containerStatuses"},
                                {"Pod.spec.readinessGates", "Pod.status.conditions"}})
     expect_linear(cost_of_handling, {site_named(first), site_named(second)});
+}
+
+TEST_F(list_scaling, ingresses) {
+  expect_linear(cost_of_handling, {site_named("Ingress.spec.tls.hosts")});
+}
+
+TEST_F(list_scaling, lists_of_custom_resources) {
+  const std::string item = "{type: object, required: [name], properties: {name: {type: string, maxLength: 9}, size: "
+                           "{type: integer, default: 1}}";
+  for (const auto& list : {"x-kubernetes-list-type: set, items: " + item + ", x-kubernetes-map-type: atomic}",
+                           "x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [name], items: " + item +
+                               ", x-kubernetes-validations: [{rule: 'self.size >= oldSelf.size'}]}"}) {
+    const auto type = custom_resources::backups_with("{type: object, properties: {list: {type: array, " + list + "}}}");
+    const auto cost = [&](std::size_t count) {
+      auto body = custom_resources::backup("{list: []}");
+      body["metadata"] = {{"name", "a"}, {"namespace", "a"}};
+      for (std::size_t i = 0; i < count; ++i)
+        body["spec"].at("list").as_array().push_back(json::object{{"name", fmt::format("n{}", i)}});
+      return cost_of_custom_resource(type, body);
+    };
+    EXPECT_TRUE(cost(3).contains("apply")) << list;
+    EXPECT_THAT(confirmed_superlinear(cost), testing::IsEmpty()) << list;
+  }
+}
+
+/// The CRDs keep each list of a route short, so the number of routes is what grows.
+struct many_routes final : gateway::gateway_world {
+  void TestBody() override {}
+
+  costs measure(std::size_t count) {
+    put_gateway(http);
+    settle();
+    for (std::size_t i = 0; i < count; ++i)
+      put_route(fmt::format("a/r{}", i),
+                fmt::format(R"("hostnames":["h{}.test"],"rules":[{{"backendRefs":[{{"name":"web","port":80}}]}}])", i));
+    stopwatch watch;
+    const auto resolved = resolve();
+    watch.lap("resolve");
+    watch.lap("statuses", gateway::reconcile(resolved, now));
+    const auto copy = api::object::make(gateway::served_copy(resolved, resolved.gateways.at({"a", "g"})).value());
+    watch.lap("copy for nodes");
+    ingress::translation out;
+    const api::object_table slices;
+    gateway::translate(*copy, {tables[gateway::services_type], slices, nullptr, {}}, out);
+    watch.lap("translate");
+    watch.lap("haproxy", net::haproxy::configure({}, out.table));
+    EXPECT_EQ(out.table.frontends.at(30080).listeners.at(0).rules.size(), count);
+    return watch.laps;
+  }
+};
+
+TEST_F(list_scaling, routes_of_a_gateway) {
+  EXPECT_THAT(confirmed_superlinear([](std::size_t count) { return many_routes().measure(count / 2); }),
+              testing::IsEmpty());
 }
 
 } // namespace

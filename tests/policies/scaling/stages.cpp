@@ -1,4 +1,5 @@
 #include "tests/policies/scaling/stages.hpp"
+#include "net/haproxy/configuration.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/controllers/cron_job.hpp"
 #include "policies/controllers/daemon_set.hpp"
@@ -15,7 +16,9 @@
 #include "policies/controllers/resource_quota.hpp"
 #include "policies/controllers/role_aggregation.hpp"
 #include "policies/controllers/stateful_set.hpp"
-#include "policies/network_policy/policy.hpp"
+#include "policies/ingress/served.hpp"
+#include "policies/ingress/translation.hpp"
+#include "policies/network_policy/planner.hpp"
 #include "policies/node/admission.hpp"
 #include "policies/node/container_config.hpp"
 #include "policies/node/pod_plan.hpp"
@@ -32,35 +35,14 @@
 #include "policies/services/dns_index.hpp"
 #include "policies/services/routes.hpp"
 #include "tests/policies/scaling/growth.hpp"
+#include "tests/policies/scaling/stopwatch.hpp"
 #include <algorithm>
-#include <ctime>
 
 namespace troupe::policies::scaling {
 
 namespace {
 
 const api::time_point start_of_year = *api::parse_time("2026-01-01T00:00:00Z");
-
-/// Charges the CPU time since the previous lap to a stage.
-class stopwatch {
-public:
-  costs laps;
-
-  /// The arguments are the results of the stage, which are not needed.
-  void lap(const std::string& stage, const auto&...) {
-    laps[stage] += cpu_time() - last_;
-    skip();
-  }
-  void skip() { last_ = cpu_time(); }
-
-private:
-  static std::chrono::nanoseconds cpu_time() {
-    timespec now{};
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-    return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
-  }
-  std::chrono::nanoseconds last_ = cpu_time();
-};
 
 /// A namespace that gives every admission plugin work and rejects nothing.
 struct busy_namespace final : admission::lookup {
@@ -217,6 +199,29 @@ void run_service_handlers(stopwatch& watch, const api::object_ptr& object) {
                                                  object->key(), start_of_year));
 }
 
+void run_network_policy(stopwatch& watch, const api::object_ptr& object) {
+  const auto pod = sample_object("", "pods");
+  network_policy::planner plan;
+  plan.put(network_policy::input::own_pods, pod->key(), pod);
+  plan.put(network_policy::input::peers, pod->key(), pod);
+  plan.put(network_policy::input::policies, object->key(), object);
+  watch.lap("network policy", plan.take(true));
+}
+
+void run_ingress(stopwatch& watch, const api::object_ptr& object) {
+  const auto secret =
+      api::object::parse(R"({"metadata":{"namespace":"a","name":"n0"},"data":{"tls.crt":"YQ==","tls.key":"YQ=="}})");
+  auto body = object->body();
+  api::erase_at(body, {"spec", "ingressClassName"});
+  const auto copy = ingress::served_copy(*api::object::make(std::move(body)),
+                                         table_with(api::object::make(ingress::own_class(true))), table_with(secret));
+  const auto translated =
+      ingress::translate(table_with(api::object::make(copy.value())), table_with(sample_object("", "services")), {},
+                         [](std::string_view text) { return std::string(text); });
+  watch.lap("ingress");
+  watch.lap("haproxy", net::haproxy::configure({}, translated.table));
+}
+
 void run_consumers(stopwatch& watch, const schema::descriptor& type, const api::object_ptr& object) {
   const auto kind = object->kind();
   watch.skip();
@@ -230,7 +235,8 @@ void run_consumers(stopwatch& watch, const schema::descriptor& type, const api::
   watch.lap("garbage collector", controllers::plan_garbage({graph, absent}, object->uid()));
   run_workload_controller(object);
   watch.lap("controller");
-  if (kind == "NetworkPolicy") watch.lap("network policy", network_policy::read_policy(*object));
+  if (kind == "NetworkPolicy") run_network_policy(watch, object);
+  if (kind == "Ingress") run_ingress(watch, object);
   if (kind == "Pod" || kind == "Service" || kind.starts_with("Endpoint")) run_service_handlers(watch, object);
   scheduling::node_info host("a");
   if (kind == "Node") host.set_object(object);
@@ -263,6 +269,21 @@ costs cost_of_handling(const schema::descriptor& type, const json::object& body)
     if (subresource == "status" && sent.contains("status")) accepted = accepted && valid;
   }
   if (accepted) run_consumers(watch, type, object);
+  return watch.laps;
+}
+
+costs cost_of_custom_resource(const schema::descriptor& type, const json::object& body) {
+  stopwatch watch;
+  auto stored = type.custom->conform(body).value().body;
+  watch.lap("pruning and defaults");
+  if (!write_object(watch, type, "", stored, nullptr)) return watch.laps;
+  managed_fields::track({"creator", "", start_of_year}, type, nullptr, stored);
+  watch.lap("managed fields");
+  auto changed = with_reversed_lists(stored);
+  write_object(watch, type, "", changed, api::object::make(stored, 1).get());
+  const auto reversed = json::serialize(with_reversed_lists(body));
+  watch.skip();
+  watch.lap("apply", pipeline::apply_configuration({{"applier", "", start_of_year}, reversed, "", true}, type, &stored));
   return watch.laps;
 }
 

@@ -11,8 +11,11 @@ namespace troupe::policies::scaling {
 using costs = std::map<std::string, std::chrono::nanoseconds>;
 
 /// Defaults, admission, validation and warnings of a create and of updates. An accepted object then goes through its
-/// controllers, the scheduler, the kubelet, the proxy and DNS.
+/// controllers, the scheduler, the kubelet, the proxies, network policies and DNS.
 [[nodiscard]] costs cost_of_handling(const schema::descriptor& type, const api::json::object& body);
+
+/// Pruning, defaults, validation, managed fields and server-side apply of a custom resource.
+[[nodiscard]] costs cost_of_custom_resource(const schema::descriptor& type, const api::json::object& body);
 
 /// Decoding, managed fields, every kind of patch, and server-side apply.
 [[nodiscard]] costs cost_of_merging(const schema::descriptor& type, const api::json::object& body);
