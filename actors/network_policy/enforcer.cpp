@@ -54,11 +54,11 @@ struct enforcer_state {
   model::planner plan;
   std::set<model::input> synced;
   std::set<api::object_key> limited; ///< as last reported
-  bool known = false;    ///< the kernel holds what was taken from the plan
-  bool dirty = false;    ///< the plan may have something new
-  bool asking = false;   ///< the kernel actor has a request: the next one waits
-  bool armed = false;    ///< a timer for `write` runs
-  bool watching = false; ///< one for `check` does
+  bool known = false;                ///< the kernel holds what was taken from the plan
+  bool dirty = false;                ///< the plan may have something new
+  bool asking = false;               ///< the kernel actor has a request: the next one waits
+  bool armed = false;                ///< a timer for `write` runs
+  bool watching = false;             ///< one for `check` does
   caf::timespan retry_after{0};
 };
 

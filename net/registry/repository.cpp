@@ -128,9 +128,8 @@ answer<repository::reply> repository::send_guessing_scheme(server& at, curl::req
 answer<std::string> repository::read_whole(reply from) {
   auto body = from.link->read_all(document_limit, document_timeout);
   if (!body)
-    return tl::unexpected(failure{kind::unreachable,
-                                  fmt::format("failed to read {}: {}", from.url, body.error().message), 0,
-                                  body.error().what});
+    return tl::unexpected(failure{
+        kind::unreachable, fmt::format("failed to read {}: {}", from.url, body.error().message), 0, body.error().what});
   give_back(std::move(from));
   return std::move(*body);
 }

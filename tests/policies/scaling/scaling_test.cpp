@@ -154,9 +154,7 @@ TEST_F(list_scaling, lists_that_refer_to_each_other) {
     expect_linear(cost_of_handling, {site_named(first), site_named(second)});
 }
 
-TEST_F(list_scaling, ingresses) {
-  expect_linear(cost_of_handling, {site_named("Ingress.spec.tls.hosts")});
-}
+TEST_F(list_scaling, ingresses) { expect_linear(cost_of_handling, {site_named("Ingress.spec.tls.hosts")}); }
 
 TEST_F(list_scaling, lists_of_custom_resources) {
   const std::string item = "{type: object, required: [name], properties: {name: {type: string, maxLength: 9}, size: "

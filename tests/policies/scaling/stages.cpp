@@ -283,7 +283,8 @@ costs cost_of_custom_resource(const schema::descriptor& type, const json::object
   write_object(watch, type, "", changed, api::object::make(stored, 1).get());
   const auto reversed = json::serialize(with_reversed_lists(body));
   watch.skip();
-  watch.lap("apply", pipeline::apply_configuration({{"applier", "", start_of_year}, reversed, "", true}, type, &stored));
+  watch.lap("apply",
+            pipeline::apply_configuration({{"applier", "", start_of_year}, reversed, "", true}, type, &stored));
   return watch.laps;
 }
 
