@@ -103,7 +103,13 @@ void kubelet_state::pods_changed(const informer::update& all) {
       forget(uid); // One update may tell several changes of a pod.
       if (now_there) fresh.push_back(now_there);
     } else if (now_there) {
-      if (now_there->revision() <= found->second.pod->revision()) continue;
+      if (now_there->revision() < found->second.pod->revision()) {
+        // A backup was restored. The actor accepts only newer versions, so a new one must adopt the containers.
+        found->second.pod = now_there;
+        found->second.gone = false;
+        self->send_exit(found->second.actor, make_error(errc::unavailable, "the pod was reverted to an older version"));
+      }
+      if (now_there->revision() == found->second.pod->revision()) continue;
       found->second.pod = now_there;
       caf::anon_send(found->second.actor, changed_atom::value, now_there);
     } else if (!found->second.gone) {

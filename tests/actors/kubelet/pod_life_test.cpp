@@ -25,6 +25,21 @@ TEST_F(pod_life, a_pod_becomes_running_and_ready_with_one_status_write) {
                                                 "Created: Container created", "Started: Container started"}));
 }
 
+TEST_F(pod_life, the_status_is_reported_again_after_a_restore_of_an_older_version) {
+  start();
+  create_pod();
+  const auto running = pod();
+  auto pending = running->body();
+  pending["status"] = api::json::object{{"phase", "Pending"}};
+  const auto restored = api::object::make(std::move(pending), running->revision() - 1);
+  cluster.objects["pods/" + running->key().text()] = restored;
+  cluster.tell("pods", running, restored);
+  advance(3s);
+  EXPECT_EQ(phase(), "Running");
+  EXPECT_EQ(condition("Ready"), "True");
+  EXPECT_EQ(api::string_at(status_of(), {"containerID"}), "troupe://c2") << "the container was not restarted";
+}
+
 TEST_F(pod_life, a_status_write_that_fails_is_repeated) {
   start();
   cluster.fail_next = 4;
