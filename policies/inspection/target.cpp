@@ -16,9 +16,14 @@ std::string small(std::string_view text) {
   return out;
 }
 
-bool called(const schema::descriptor& type, const std::string& name) {
-  return name == type.resource.resource || name == type.resource.text() || name == type.singular ||
-         name == small(type.gvk.kind) ||
+/// Accepts NAME, NAME.GROUP and NAME.VERSION.GROUP, as kubectl does.
+bool called(const schema::descriptor& type, std::string_view text) {
+  const auto name = text.substr(0, text.find('.'));
+  if (name.size() < text.size()) {
+    const auto group = text.substr(name.size() + 1);
+    if (group != type.gvk.group && group != type.gvk.version + "." + type.gvk.group) return false;
+  }
+  return name == type.resource.resource || name == type.singular || name == small(type.gvk.kind) ||
          std::find(type.short_names.begin(), type.short_names.end(), name) != type.short_names.end();
 }
 

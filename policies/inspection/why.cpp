@@ -132,7 +132,7 @@ bool container(witness& w, const json::value& c) {
     auto text = api::string_at(c, {"state", "waiting", "message"});
     auto last = api::object_at(c, {"lastState", "terminated"});
     auto before = last ? "; it exited with " + ending(*last) : std::string();
-    w.say(code, fmt::format("container {}: {}{}", name, text.empty() ? "waits" : text, before));
+    w.say(code, fmt::format("container {}: {}{}", name, text.empty() ? "waiting to start" : text, before));
     return true;
   }
   auto* ended = api::object_at(c, {"state", "terminated"});
@@ -156,7 +156,8 @@ void pod(witness& w) {
     }
     if (waits) w.say_warning();
     else if (!looked_at)
-      w.say("NotScheduled", "no scheduler has processed it yet");
+      w.say("NotScheduled", fmt::format("its scheduler, {}, has not processed it yet",
+                                        api::string_at(o, {"spec", "schedulerName"}, "default-scheduler")));
     return;
   }
   auto node = api::string_at(o, {"spec", "nodeName"});
@@ -174,6 +175,16 @@ void pod(witness& w) {
   if (!told && !w.say_condition("Initialized", "False")) w.say_condition("ContainersReady", "False");
   if (has(o, "ContainersReady", "True")) w.say_condition("Ready", "False");
   w.say_warning();
+}
+
+void named_target_port(witness& w, std::string_view name, std::string_view protocol) {
+  if (name.empty() || w.e.children.empty()) return;
+  for (auto& selected : w.e.children)
+    for (auto* list : {"containers", "initContainers"})
+      for (auto& c : dra::list_at(selected, {"spec", list}))
+        for (auto& port : dra::list_at(c, {"ports"}))
+          if (api::string_at(port, {"name"}) == name && api::string_at(port, {"protocol"}, "TCP") == protocol) return;
+  w.say("NoTargetPort", fmt::format("none of the pods that it selects has a {} port named {}", protocol, name));
 }
 
 void service(witness& w) {
@@ -197,6 +208,9 @@ void service(witness& w) {
              std::none_of(w.e.children.begin(), w.e.children.end(), [](auto& p) { return has(p, "Ready", "True"); })) {
     w.say("NoEndpoints", fmt::format("none of the {} pods that it selects is ready", w.e.children.size()));
   }
+  if (selector && !selector->empty())
+    for (auto& port : dra::list_at(o, {"spec", "ports"}))
+      named_target_port(w, api::string_at(port, {"targetPort"}), api::string_at(port, {"protocol"}, "TCP"));
   auto* addresses = api::array_at(o, {"status", "loadBalancer", "ingress"});
   if (type == "LoadBalancer" && (!addresses || addresses->empty()))
     w.say("NoAddress", "no load balancer has assigned it an address");

@@ -11,14 +11,15 @@ TEST(target, a_type_has_many_names) {
     EXPECT_EQ(found->type->gvk.kind, "Pod") << text;
     EXPECT_EQ(found->name, "a");
   }
-  for (auto* text : {"deploy/web", "deployment/web", "deployments.apps/web"})
+  for (auto* text : {"deploy/web", "deployment/web", "deployments.apps/web", "deployment.apps/web",
+                     "deploy.v1.apps/web"})
     EXPECT_EQ(find_target(text)->type->gvk.kind, "Deployment") << text;
   EXPECT_EQ(find_target("pvc/data")->type->gvk.kind, "PersistentVolumeClaim");
 }
 
 TEST(target, what_names_no_object_is_refused_with_a_sentence) {
   EXPECT_EQ(find_target("web").error(), "\"web\" is not an object reference: use TYPE/NAME, such as pod/web-1");
-  for (auto* text : {"", "/", "pod/", "/web"}) EXPECT_FALSE(find_target(text)) << text;
+  for (auto* text : {"", "/", "pod/", "/web", "deployment.batch/web"}) EXPECT_FALSE(find_target(text)) << text;
   EXPECT_EQ(find_target("unicorn/a").error(), "the server doesn't have a resource type \"unicorn\"");
 }
 

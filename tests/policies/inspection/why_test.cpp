@@ -192,6 +192,21 @@ TEST(why, a_deletion_says_who_has_not_let_go) {
   });
 }
 
+TEST(why, names_a_missing_scheduler_and_a_missing_target_port) {
+  const std::string service = R"({"kind": "Service", "spec": {"selector": {"a": "b"}, "ports": [{"targetPort": 80},
+    {"targetPort": "http"}]}})";
+  const auto pods = [](const std::string& port) {
+    return R"([{"kind": "Pod", "spec": {"containers": [{"ports": [)" + port +
+           R"(]}]}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}])";
+  };
+  check({
+      {"scheduler", R"({"kind": "Pod", "spec": {"schedulerName": "volcano"}})", {"NotScheduled"}, "volcano"},
+      {"declared", service, {}, "", "[]", pods(R"({"name": "http"})")},
+      {"other name", service, {"NoTargetPort"}, "TCP port named http", "[]", pods(R"({"name": "web"})")},
+      {"other protocol", service, {"NoTargetPort"}, "http", "[]", pods(R"({"name": "http", "protocol": "UDP"})")},
+  });
+}
+
 TEST(why, workloads_say_what_their_controllers_say) {
   check({
     {"as wished", R"({"kind": "Deployment", "metadata": {"generation": 2}, "spec": {"replicas": 2}, "status":
