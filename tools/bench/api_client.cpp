@@ -4,7 +4,10 @@
 #include "net/tls/context.hpp"
 #include "tools/options/text_file.hpp"
 #include <cstdlib>
+#include <filesystem>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sstream>
 
 namespace troupe::tools::bench {
 
@@ -22,13 +25,20 @@ tl::expected<void, std::string> read_into(std::string& to, const std::string& pa
   return {};
 }
 
-std::string default_kubeconfig() {
-  if (const auto* named = std::getenv("KUBECONFIG"); named != nullptr && *named != '\0') {
-    const std::string list = named;
-    return list.substr(0, list.find(':'));
+/// $KUBECONFIG is a list, and kubectl skips its missing files. If all are missing, the first is returned for the error.
+std::vector<std::string> default_kubeconfigs() {
+  const auto* named = std::getenv("KUBECONFIG");
+  std::istringstream list(named == nullptr ? "" : named);
+  std::vector<std::string> out;
+  std::string first;
+  std::error_code error;
+  for (std::string path; std::getline(list, path, ':');) {
+    if (first.empty()) first = path;
+    if (std::filesystem::exists(path, error)) out.push_back(path);
   }
   const auto* home = std::getenv("HOME");
-  return std::string(home == nullptr ? "" : home) + "/.kube/config";
+  if (out.empty()) out.push_back(first.empty() ? std::string(home == nullptr ? "" : home) + "/.kube/config" : first);
+  return out;
 }
 
 std::string in_words(const api_error& why, const endpoint& to) {
@@ -43,13 +53,16 @@ std::string in_words(const api_error& why, const endpoint& to) {
 
 tl::expected<endpoint, std::string> resolve(const server_options& from) {
   if (from.server.empty()) {
-    const auto file = from.kubeconfig.empty() ? default_kubeconfig() : from.kubeconfig;
-    const auto text = read_bytes(file);
-    if (!text) return failure("cannot read " + text.error() + "; select a cluster with --kubeconfig or --server");
-    const auto slash = file.rfind('/');
-    auto out =
-        parse_kubeconfig(*text, from.context, slash == std::string::npos ? "." : file.substr(0, slash), read_pem);
-    if (!out) return failure(fmt::format("kubeconfig {}: {}", file, out.error()));
+    const auto paths = from.kubeconfig.empty() ? default_kubeconfigs() : std::vector{from.kubeconfig};
+    std::vector<kubeconfig_source> files;
+    for (const auto& path : paths) {
+      auto text = read_bytes(path);
+      if (!text) return failure("cannot read " + text.error() + "; select a cluster with --kubeconfig or --server");
+      const auto slash = path.rfind('/');
+      files.push_back({std::move(*text), slash == std::string::npos ? "." : path.substr(0, slash)});
+    }
+    auto out = parse_kubeconfigs(files, from.context, read_pem);
+    if (!out) return failure(fmt::format("kubeconfig {}: {}", fmt::join(paths, ":"), out.error()));
     if (!from.token.empty()) out->token = from.token;
     return out;
   }

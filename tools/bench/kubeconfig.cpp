@@ -18,13 +18,24 @@ std::string scalar(const json::object& from, const std::string& name) {
   return std::string(api::string_at(from, {name}));
 }
 
-/// The member `inner` of the entry of `list` with that name.
-tl::expected<const json::object*, std::string> named(const json::object& root, const char* list, const char* inner,
-                                                     const std::string& name) {
-  if (const auto* entries = api::array_at(root, {list}))
-    for (const auto& each : *entries)
-      if (const auto* entry = each.if_object(); entry && scalar(*entry, "name") == name)
-        if (const auto* found = api::object_at(*entry, {inner})) return found;
+struct parsed_kubeconfig {
+  json::object root;
+  std::string folder;
+};
+
+struct kubeconfig_entry {
+  const json::object& value;
+  const std::string& folder;
+};
+
+/// The member `inner` of the first entry of `list` with that name.
+tl::expected<kubeconfig_entry, std::string> named(const std::vector<parsed_kubeconfig>& files, const char* list,
+                                                  const char* inner, const std::string& name) {
+  for (const auto& file : files)
+    if (const auto* entries = api::array_at(file.root, {list}))
+      for (const auto& each : *entries)
+        if (const auto* entry = each.if_object(); entry && scalar(*entry, "name") == name)
+          if (const auto* found = api::object_at(*entry, {inner})) return kubeconfig_entry{*found, file.folder};
   return failure(fmt::format("{} \"{}\" not found", inner, name));
 }
 
@@ -67,24 +78,26 @@ tl::expected<void, std::string> fill_user(endpoint& to, const json::object& user
   return {};
 }
 
-tl::expected<endpoint, std::string> read_config(const json::object& root, std::string context, const source& from) {
-  if (context.empty()) context = scalar(root, "current-context");
+tl::expected<endpoint, std::string> read_config(const std::vector<parsed_kubeconfig>& files, std::string context,
+                                                const file_reader& read) {
+  for (const auto& file : files)
+    if (context.empty()) context = scalar(file.root, "current-context");
   if (context.empty()) return failure("it has no current-context");
-  const auto where = named(root, "contexts", "context", context);
+  const auto where = named(files, "contexts", "context", context);
   if (!where) return failure(where.error());
-  const auto cluster = named(root, "clusters", "cluster", scalar(**where, "cluster"));
+  const auto cluster = named(files, "clusters", "cluster", scalar(where->value, "cluster"));
   if (!cluster) return failure(cluster.error());
-  auto out = parse_server(scalar(**cluster, "server"));
+  auto out = parse_server(scalar(cluster->value, "server"));
   if (!out) return out;
-  out->server_name = scalar(**cluster, "tls-server-name");
-  out->verify = !policies::documents::read_truth(scalar(**cluster, "insecure-skip-tls-verify")).value_or(false);
-  auto ca = from.credential(**cluster, "certificate-authority");
+  out->server_name = scalar(cluster->value, "tls-server-name");
+  out->verify = !policies::documents::read_truth(scalar(cluster->value, "insecure-skip-tls-verify")).value_or(false);
+  auto ca = source{cluster->folder, read}.credential(cluster->value, "certificate-authority");
   if (!ca) return failure(ca.error());
   out->ca_pem = std::move(*ca);
-  if (const auto name = scalar(**where, "user"); !name.empty()) {
-    const auto user = named(root, "users", "user", name);
+  if (const auto name = scalar(where->value, "user"); !name.empty()) {
+    const auto user = named(files, "users", "user", name);
     if (!user) return failure(user.error());
-    if (auto ok = fill_user(*out, **user, from); !ok) return failure(ok.error());
+    if (auto ok = fill_user(*out, user->value, {user->folder, read}); !ok) return failure(ok.error());
   }
   return out;
 }
@@ -112,10 +125,21 @@ tl::expected<endpoint, std::string> parse_server(std::string_view url) {
 
 tl::expected<endpoint, std::string> parse_kubeconfig(const std::string& text, const std::string& context,
                                                      const std::string& folder, const file_reader& read) {
-  const auto document = policies::documents::document::read(text, {.as_written = true, .lenient = true});
-  if (!document) return failure(document.error().text());
-  const auto* root = document->value().if_object();
-  return root ? read_config(*root, context, {folder, read}) : failure("it is not a YAML mapping");
+  return parse_kubeconfigs({{text, folder}}, context, read);
+}
+
+tl::expected<endpoint, std::string> parse_kubeconfigs(const std::vector<kubeconfig_source>& files,
+                                                      const std::string& context, const file_reader& read) {
+  std::vector<parsed_kubeconfig> parsed;
+  for (const auto& file : files) {
+    const auto document = policies::documents::document::read(file.text, {.as_written = true, .lenient = true});
+    if (!document) return failure(document.error().text());
+    if (document->value().is_null() && files.size() > 1) continue;
+    const auto* root = document->value().if_object();
+    if (!root) return failure("it is not a YAML mapping");
+    parsed.push_back({*root, file.folder});
+  }
+  return read_config(parsed, context, read);
 }
 
 } // namespace troupe::tools::bench

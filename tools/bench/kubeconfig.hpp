@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
 
 namespace troupe::tools::bench {
 
@@ -34,5 +35,14 @@ using file_reader = std::function<tl::expected<std::string, std::string>(const s
 /// that need a program or a provider (exec, auth-provider) are refused; the error is a sentence that names the part.
 [[nodiscard]] tl::expected<endpoint, std::string> parse_kubeconfig(const std::string& text, const std::string& context,
                                                                    const std::string& folder, const file_reader& read);
+
+struct kubeconfig_source {
+  std::string text;
+  std::string folder; ///< The base of relative file names.
+};
+
+/// The same for the files that $KUBECONFIG lists. As in kubectl, the first file that defines a name wins.
+[[nodiscard]] tl::expected<endpoint, std::string>
+parse_kubeconfigs(const std::vector<kubeconfig_source>& files, const std::string& context, const file_reader& read);
 
 } // namespace troupe::tools::bench

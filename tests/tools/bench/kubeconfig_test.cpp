@@ -44,7 +44,19 @@ auto parse(const std::string& context, const std::string& text = config) {
   return parse_kubeconfig(text, context, "/home/.kube", read);
 }
 
+auto parse_list(const std::vector<kubeconfig_source>& files) { return parse_kubeconfigs(files, "", read); }
+
 } // namespace
+
+TEST(kubeconfig, merges_a_list_in_which_the_first_definition_wins) {
+  const std::string first = "current-context: mixed\n"
+                            "contexts: [{name: mixed, context: {cluster: there, user: admin}}]\n"
+                            "users: [{name: admin, user: {token: first}}]";
+  const auto got = parse_list({{"", "/empty"}, {first, "/first"}, {config, "/home/.kube"}});
+  ASSERT_TRUE(got) << got.error();
+  EXPECT_EQ(got->token, "first");
+  EXPECT_EQ(got->ca_pem, "CA-FILE") << "a path is relative to the file that contains it";
+}
 
 TEST(kubeconfig, takes_the_current_context_with_embedded_and_named_files) {
   const auto got = parse("");
