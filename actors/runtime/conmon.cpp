@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <charconv>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
@@ -17,12 +18,21 @@ namespace {
 
 constexpr std::chrono::seconds create_limit{60};
 
-std::vector<std::string> arguments(const conmon_launch& w) {
+/// conmon cuts its log path at the first colon, so it reaches such a directory through a link in the bundle.
+tl::expected<std::string, std::string> log_path_for_conmon(const conmon_launch& w) {
+  if (w.log_path.find(':') == std::string::npos) return w.log_path;
+  const std::filesystem::path log = w.log_path;
+  const auto link = w.bundle + "/logs";
+  if (::symlink(log.parent_path().c_str(), link.c_str()) != 0 && errno != EEXIST) return files::failure("symlink");
+  return link + "/" + log.filename().string();
+}
+
+std::vector<std::string> arguments(const conmon_launch& w, const std::string& log_path) {
   std::vector<std::string> out{
     "conmon", "--api-version", "1", "-c", w.id, "-u", w.id, "-n", w.name, "-b", w.bundle, "-r",
     net::process::find_program(w.program), "--runtime-arg=--root", "--runtime-arg=" + w.state, "-p", w.bundle + "/pid",
     "-P", w.bundle + "/conmon.pid", "--exit-dir", w.exit_dir, "--full-attach", "--no-sync-log", "--log-level", "error",
-    "-l", w.log_path.empty() ? "none" : "k8s-file:" + w.log_path};
+    "-l", log_path.empty() ? "none" : "k8s-file:" + log_path};
   if (w.tty) out.emplace_back("-t");
   if (w.in) out.emplace_back("-i");
   if (w.in && !w.in_once) out.emplace_back("--leave-stdin-open");
@@ -56,11 +66,13 @@ tl::expected<std::uint32_t, std::string> read_answer(int n) {
 } // namespace
 
 tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what) {
+  const auto log_path = log_path_for_conmon(what);
+  if (!log_path) return tl::unexpected(log_path.error());
   int pipes[2];
   if (::pipe2(pipes, O_CLOEXEC) != 0) return files::failure("pipe");
   net::process::fd in(pipes[0]), out(pipes[1]);
   constexpr int sync_target = 3;
-  auto started = net::process::start({.argv = arguments(what),
+  auto started = net::process::start({.argv = arguments(what, *log_path),
                                       .env = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                                               fmt::format("_OCI_SYNCPIPE={}", sync_target)},
                                       .files = {{out.number(), sync_target}},

@@ -12,6 +12,7 @@
 #include <memory>
 #include <sched.h>
 #include <sys/stat.h>
+#include <system_error>
 #include <utility>
 
 namespace troupe::actors::runtime {
@@ -150,7 +151,9 @@ outcome write_entry(archive* from, archive* to, archive_entry* entry) {
     std::size_t n = 0;
     la_int64_t offset = 0;
     while ((r = archive_read_data_block(from, &block, &n, &offset)) == ARCHIVE_OK)
-      if (archive_write_data_block(to, block, n, offset) < ARCHIVE_WARN) return tl::unexpected(text_of(to));
+      // libarchive reports a failed write, such as on a full disk, only as a warning.
+      if (archive_write_data_block(to, block, n, offset) < ARCHIVE_OK)
+        return tl::unexpected(fmt::format("{}: {}", text_of(to), std::generic_category().message(archive_errno(to))));
     if (r != ARCHIVE_EOF) return tl::unexpected(text_of(from));
   }
   if (archive_write_finish_entry(to) < ARCHIVE_WARN) return tl::unexpected(text_of(to));

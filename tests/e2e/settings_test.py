@@ -139,3 +139,36 @@ def test_down_and_reset_keep_the_data_of_a_claim(k):
         expect_equal(nodes.of("b", "node", "reset").returncode, 0)
         expect_equal(nodes.of("b", "down", "--purge").returncode, 0)
         expect(not os.path.exists(nodes.data("b")), "a purge also deletes a directory that was reset")
+
+
+def test_a_shared_data_directory_with_an_unusual_path(k):
+    with k.folder() as folder, Nodes(k, folder) as nodes:
+        disk = pathlib.Path(folder, "big disk:1")
+        os.symlink(disk, nodes.data("a"))
+        rejected(nodes.start("a", "up"), "which does not exist")
+        for name in ("photos", "store-front"):
+            (disk / name).mkdir(parents=True)
+            (disk / name).chmod(0o755)
+        up = ["up", "--detach", "--node-name", "a", "--api-port", "0", "--link-port", "0", "--api-address", "127.0.0.2"]
+        rejected(nodes.of("a", *up, "--kubeconfig=~/.kube/config"), "use an absolute path")
+        rejected(nodes.of("a", *up, "--kubeconfig", f"{folder}/x:{folder}/y"), "is a list of files")
+        expect_in("big\\ disk:1/kubeconfig", nodes.of("a", *up).stdout)
+        listed = dict(os.environ, KUBECONFIG=f"{folder}/missing:{nodes.data('a')}/kubeconfig")
+        expect_in("control-plane", run_command([nodes.troupe, "node", "list"], env=listed).stdout)
+
+        nodes.of("a", "image", "load", cluster.sample_image(os.path.dirname(k.cluster.dir)))
+        kubectl(k, nodes, "create", "-f", "-", stdin=json.dumps(pod("talker", "echo hello; sleep 600")))
+        wait_for("the log", lambda: [f.read_text()[-6:] for f in disk.glob("logs/pods/*/*/0.log")] == ["hello\n"])
+        expect_not_in("overlaps", nodes.of("a", *up).stderr)
+
+        expect_in("--roles control-plane,worker", nodes.of("a", "node", "reset").stdout)
+        expect_in("photos, store-front", nodes.of("a", "down", "--purge").stderr)
+        expect_equal({f.name: f.stat().st_mode & 0o777 for f in disk.iterdir()}, {"photos": 0o755, "store-front": 0o755})
+
+
+def test_an_image_load_reports_a_full_disk(k):
+    with k.folder() as folder:
+        script = 'mount -t tmpfs -o size=64k tmpfs "$2" && "$1" image load --data-dir "$2" "$3"'
+        image = cluster.sample_image(os.path.dirname(k.cluster.dir))
+        done = run_command(["unshare", "--mount", "sh", "-c", script, "sh", k.cluster.troupe, folder, image])
+        rejected(done, "No space left on device")

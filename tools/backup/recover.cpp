@@ -7,6 +7,7 @@
 #include "storage/raft/encoding.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/backup/stopped_store.hpp"
+#include "tools/options/shell_word.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
@@ -186,11 +187,12 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
     return fail(err, "nothing was changed: add --yes if the other control-plane nodes are permanently lost");
   }
   fmt::print(out, "{} is the only voter of the store now, as of revision {}\n\n  troupe {} --data-dir {}\n",
-             node->node_name, found->revision, node->founder ? "up" : "node", s.data_dir);
+             node->node_name, found->revision, node->founder ? "up" : "node", shell_word(s.data_dir));
   if (!others.empty())
     fmt::print(out,
                "\nNo longer members: {}\nOn each of them, run 'troupe node reset', which keeps its volumes, and then "
-               "'troupe node --join TOKEN'.\n",
+               "the join command that it prints.\n"
+               "Create the token with 'troupe token create --roles control-plane,worker'.\n",
                others);
   return 0;
 }

@@ -4,6 +4,7 @@
 #include "tools/backup/restore_cluster.hpp"
 #include "tools/backup/restore_directory.hpp"
 #include "tools/backup/snapshot.hpp"
+#include "tools/options/shell_word.hpp"
 #include <charconv>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
@@ -30,11 +31,12 @@ int restore_store(const snapshot_settings& s, const storage::backup::summary& fo
 void tell(const restored_cluster& r, const storage::backup::summary& found, std::ostream& out) {
   fmt::print(out, "Cluster restored into {} as of {}: {} keys in {} shard{}\n\n  troupe {} --data-dir {}\n",
              r.node.data_dir, when(found.head.taken_seconds), found.keys, r.shards, r.shards == 1 ? "" : "s",
-             r.node.founder ? "up" : "node", r.node.data_dir);
+             r.node.founder ? "up" : "node", shell_word(r.node.data_dir));
   if (!r.put_aside.empty()) fmt::print(out, "\nThe previous store was moved to {}\n", r.put_aside);
   if (auto& former = r.members.former; !former.empty())
     fmt::print(out, "\nNo longer members, because their data differs from the backup: {}\nOn each of them, run "
-                    "'troupe node reset', which keeps its volumes, and then 'troupe node --join TOKEN'.\n",
+                    "'troupe node reset', which keeps its volumes, and then the join command that it prints.\n"
+                    "Create the token with 'troupe token create --roles control-plane,worker'.\n",
                fmt::join(former, ", "));
 }
 

@@ -50,12 +50,15 @@ serve_api(const actors::cluster::cluster_config& config, const pki& keys,
   c.describe_error = describe_error;
   c.knows = [entry](const net::http::request& head) { return entry->knows(head); };
   c.after_burst = actors::apiserver::entrance::end_burst;
-  return net::http::server::start(std::move(c), [entry](net::http::request r, net::http::responder to) {
+  auto server = net::http::server::start(std::move(c), [entry](net::http::request r, net::http::responder to) {
     if (dashboard::serve(r, to)) return;
     dashboard::take_socket_token(r);
     entry->accept(std::make_shared<actors::apiserver::http_exchange>(
         actors::apiserver::http_exchange{std::move(r), std::move(to)}));
   });
+  if (!server && server.error().ends_with("Address already in use"))
+    return tl::make_unexpected(server.error() + "; choose another port with --api-port");
+  return server;
 }
 
 std::string metrics_text(const net::http::server& server) {

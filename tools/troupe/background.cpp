@@ -1,4 +1,5 @@
 #include "tools/troupe/background.hpp"
+#include "tools/options/shell_word.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
@@ -111,8 +112,8 @@ void patience::look(std::chrono::steady_clock::duration waited, const std::strin
   }
   if (!is_over(waited) || !to.listens()) return;
   to.later(fmt::format("the node is running but not ready: it is waiting for {0}\nIt keeps trying in the background. "
-                       "Its log is {1}/troupe.log\nStop it with: troupe down --data-dir {1}",
-                       missing, data_dir));
+                       "Its log is {1}/troupe.log\nStop it with: troupe down --data-dir {2}",
+                       missing, data_dir, shell_word(data_dir)));
 }
 
 } // namespace troupe::tools

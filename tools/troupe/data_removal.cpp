@@ -38,10 +38,25 @@ tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
 bool is_membership_state(const std::string& name) {
   constexpr std::string_view names[] = {"store", "pki",  "roster.json", "removed.json",   "restoring",
                                         "pods",  "logs", "kubeconfig",  "kubeconfig.path"};
-  return name.starts_with("store-") || std::ranges::find(names, name) != std::end(names);
+  return (name.starts_with("store-") && is_troupe_entry(name)) || std::ranges::find(names, name) != std::end(names);
 }
 
 } // namespace
+
+bool is_troupe_entry(const std::string& name) {
+  constexpr std::string_view directories[] = {
+      "certs.d", "device-plugins",   "dra",  "images",    "layers",  "logs",  "pki",
+      "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes"};
+  constexpr std::string_view files[] = {"cluster.json", "config.json", "image-access.json", "kubeconfig", "lock",
+                                        "removed.json", reset_marker,  "roster.json",       "troupe.log"};
+  // Temporary and rotated files add a suffix, as in cluster.json.new and troupe.log.1.
+  const auto is_version_of = [&](std::string_view file) { return (name + '.').starts_with(std::string(file) + '.'); };
+  const auto is_numbered = [&](std::string_view prefix) {
+    return name.starts_with(prefix) && name.find_first_of("0123456789") == prefix.size();
+  };
+  return std::ranges::find(directories, name) != std::end(directories) || std::ranges::any_of(files, is_version_of) ||
+         is_numbered("store-") || is_numbered("replaced-");
+}
 
 bool is_data_dir(const std::string& data_dir) {
   std::error_code error;
@@ -61,10 +76,18 @@ std::string list_volume_data(const std::string& data_dir) {
   return out;
 }
 
-tl::expected<void, std::string> purge_data_dir(const std::string& data_dir) {
+tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::string& data_dir, bool keep_directory) {
+  std::set<std::string> kept;
   // The files that identify a data directory are deleted last.
-  return delete_data_entries(data_dir, [](auto& name) { return name != "cluster.json" && name != reset_marker; })
-      .and_then([&] { return delete_data_path(data_dir); });
+  auto deleted = delete_data_entries(data_dir, [&](const std::string& name) {
+    if (is_troupe_entry(name)) return name != "cluster.json" && name != reset_marker;
+    kept.insert(name);
+    return false;
+  });
+  if (deleted) deleted = delete_data_entries(data_dir, is_troupe_entry);
+  if (deleted && kept.empty() && !keep_directory) deleted = delete_data_path(data_dir);
+  if (!deleted) return tl::make_unexpected(deleted.error());
+  return kept;
 }
 
 tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config) {

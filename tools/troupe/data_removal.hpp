@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/config.hpp"
+#include <set>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -10,14 +11,19 @@ namespace troupe::tools {
 /// PersistentVolumes are bound to that name.
 inline constexpr const char* reset_marker = "reset-node-name";
 
+/// Whether Troupe uses this name in a data directory. Other entries belong to the user and are never changed.
+[[nodiscard]] bool is_troupe_entry(const std::string& name);
+
 /// Whether a node was ever started in the directory. A mistyped path must not be emptied.
 [[nodiscard]] bool is_data_dir(const std::string& data_dir);
 
 /// One line with the path and size of each local PersistentVolume; empty if there are none.
 [[nodiscard]] std::string list_volume_data(const std::string& data_dir);
 
-/// Deletes the whole directory. After a failure, the call can be repeated.
-[[nodiscard]] tl::expected<void, std::string> purge_data_dir(const std::string& data_dir);
+/// Deletes Troupe's entries, and then the directory if it is empty. Returns the names of the entries that remain.
+/// After a failure, the call can be repeated.
+[[nodiscard]] tl::expected<std::set<std::string>, std::string> purge_data_dir(const std::string& data_dir,
+                                                                              bool keep_directory);
 
 /// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
 [[nodiscard]] tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config);

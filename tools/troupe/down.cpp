@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <iostream>
 #include <unistd.h>
 
@@ -65,7 +66,7 @@ std::vector<std::string> tear_down(const cluster_config& config, const down_sett
 }
 
 void print_down_result(const down_settings& s, const std::string& folder, bool was_running,
-                       const std::vector<std::string>& left) {
+                       const std::vector<std::string>& left, const std::string& rejoin) {
   if (is_document(s.format)) {
     json::object document{{"dataDir", folder},
                           {"wasRunning", was_running},
@@ -74,10 +75,22 @@ void print_down_result(const down_settings& s, const std::string& folder, bool w
     fmt::print("{}", document_text(document, s.format));
   } else if (s.deletes == deletion::membership) {
     fmt::print("The node was reset. Its volumes and images were kept.\n"
-               "Join a cluster with: troupe node --join TOKEN --data-dir {}\n", folder);
+               "Join a cluster with: {}\n", rejoin);
   } else {
     fmt::print("Stopped{}.\n", s.deletes == deletion::everything ? " and removed" : "");
   }
+}
+
+tl::expected<void, std::string> purge_and_report(const down_settings& s, const std::string& folder) {
+  std::error_code error;
+  // The next start would fail on a link whose target is gone.
+  const auto as_given = s.data_dir.substr(0, s.data_dir.find_last_not_of('/') + 1);
+  const auto kept = purge_data_dir(folder, std::filesystem::is_symlink(as_given, error));
+  if (!kept) return tl::make_unexpected(kept.error());
+  if (!kept->empty())
+    fmt::print(stderr, "troupe: kept these entries of {}, because Troupe did not create them: {}\n", folder,
+               fmt::join(*kept, ", "));
+  return {};
 }
 
 std::string folder_of(const std::string& data_dir) {
@@ -129,11 +142,12 @@ int run_down(const down_settings& s) {
         return item.starts_with(folder + "/pods") || item.starts_with(folder + "/plugins");
       }))
     return complain("pod volumes are still mounted, so nothing was deleted; unmount them and try again");
+  const auto rejoin = rejoin_command(folder); // A reset deletes the file that has the roles.
   tl::expected<void, std::string> deleted;
-  if (s.deletes == deletion::everything) deleted = purge_data_dir(folder);
+  if (s.deletes == deletion::everything) deleted = purge_and_report(s, folder);
   if (s.deletes == deletion::membership && config) deleted = reset_data_dir(*config);
   if (!deleted) return complain(deleted.error());
-  print_down_result(s, folder, pid.has_value(), left);
+  print_down_result(s, folder, pid.has_value(), left, rejoin);
   return left.empty() ? 0 : 1;
 }
 

@@ -36,7 +36,9 @@ std::vector<policies::network::used_network> host_networks() {
 void warn_about_overlaps(const actors::cluster::cluster_config& config) {
   // With another runtime, a CNI plugin may have created the routes to pods.
   if (!config.worker || config.runtime != actors::cluster::runtime_kind::embedded) return;
-  const auto used = host_networks();
+  auto used = host_networks();
+  // The node itself adds the cluster DNS address to the loopback interface, where it stays during a restart.
+  std::erase_if(used, [&](auto& each) { return policies::network::to_text(each.cidr) == config.dns_address + "/32"; });
   for (const auto& text : {config.cluster_cidr, config.service_cidr}) {
     const auto cidr = policies::network::parse_subnet(text);
     const auto other = std::ranges::find_if(used, [&](auto& each) { return cidr && cidr->overlaps(each.cidr); });

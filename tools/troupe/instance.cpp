@@ -3,6 +3,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
 #include "policies/joining/admission.hpp"
+#include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_removal.hpp"
 #include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/machine.hpp"
@@ -216,6 +217,10 @@ tl::expected<void, std::string> apply_restart_flags(cluster_config& c, const clu
 
 tl::expected<void, std::string> make_data_dir(cluster_config& c) {
   std::error_code error;
+  // The target is not created, because it may be on a disk that is not mounted yet.
+  if (const auto target = fs::read_symlink(c.data_dir, error); !error && !fs::exists(c.data_dir, error))
+    return tl::make_unexpected(fmt::format("the data directory {} is a link to {}, which does not exist; create or "
+                                           "mount it", c.data_dir, target.string()));
   (void)net::owned::make_directories(c.data_dir, 0755);
   fs::create_directories(c.data_dir, error); // This call reports why the path is not a directory.
   if (error)
@@ -314,8 +319,9 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
     close(fd);
     auto pid = running_in(data_dir);
     return tl::make_unexpected(
-        fmt::format("a cluster is running in {} (process {}); stop it with 'troupe down --data-dir {}'", data_dir,
-                    pid ? std::to_string(*pid) : "unknown", data_dir));
+        fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
+                    "SIGTERM and wait for the process to exit; to also stop the pods, run 'troupe down --data-dir {}'",
+                    data_dir, pid ? std::to_string(*pid) : "unknown", shell_word(data_dir)));
   }
   auto text = std::to_string(getpid()) + "\n";
   // Overwriting keeps the file's block, which a full disk would not give back.

@@ -41,6 +41,10 @@ std::string host_address() {
   return out;
 }
 
+std::string local_address(const std::string& listen_address) {
+  return listen_address.empty() || listen_address == "0.0.0.0" || listen_address == "::" ? "127.0.0.1" : listen_address;
+}
+
 bool port_is_free(const std::string& address, std::uint16_t port) {
   int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return true; // Whoever listens says what is wrong.

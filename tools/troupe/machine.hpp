@@ -11,6 +11,8 @@ namespace troupe::tools {
 inline constexpr const char* no_address = "127.0.0.1";
 /// The IPv4 address of the first interface that is up and leads somewhere; `no_address` if there is none.
 [[nodiscard]] std::string host_address();
+/// The address at which this host reaches its own server that listens on `listen_address`.
+[[nodiscard]] std::string local_address(const std::string& listen_address);
 /// Whether a program could listen on this TCP port now.
 [[nodiscard]] bool port_is_free(const std::string& address, std::uint16_t port);
 /// Raises the soft limit of open files to the hard limit, but not above the limit of the systemd unit.

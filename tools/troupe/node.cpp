@@ -90,6 +90,14 @@ tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
   return config;
 }
 
+void warn_about_ignored_roles(const start_settings& s, const cluster_config& config) {
+  // The default is "worker", so only a request for the control plane is known to be explicit.
+  const auto roles = roles_in(s.roles);
+  if (!roles || !roles->control_plane || (config.control_plane && roles->worker == config.worker)) return;
+  fmt::print(stderr, "troupe: warning: --roles is ignored, because roles are fixed when a node joins; to change them, "
+                     "run 'troupe node remove {}' and 'troupe node reset', and join again\n", config.node_name);
+}
+
 } // namespace
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
@@ -103,7 +111,10 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto config = member && s.detach ? load_instance(s.cluster.data_dir) : member ? return_to(s) : join_now(s);
   forget_variable("TROUPE_JOIN");
   if (!config) return turned_away(s, config.error());
-  if (s.ready_fd < 0) warn_about_overlaps(*config);
+  if (s.ready_fd < 0) {
+    warn_about_overlaps(*config);
+    warn_about_ignored_roles(s, *config);
+  }
   if (s.detach) return detach(config->data_dir, arguments);
   set_up_logging(s);
   return run_member(s, *config, began);

@@ -3,6 +3,7 @@
 #include "policies/cluster/identity.hpp"
 #include "policies/joining/messages.hpp"
 #include "tools/troupe/cluster_client.hpp"
+#include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/version.hpp"
@@ -26,7 +27,7 @@ constexpr std::string_view join_again = "run 'troupe token create' on a control-
 /// API servers of others; with `own` that of this process first.
 std::vector<joining::address> servers(const cluster_config& c, bool own) {
   std::vector<joining::address> out;
-  if (own && c.control_plane) out.push_back({"127.0.0.1", c.api_port});
+  if (own && c.control_plane) out.push_back({local_address(c.api_address), c.api_port});
   auto text = certificates::load(fs::path(c.data_dir) / "roster.json");
   auto nodes = text ? policies::cluster::decode_nodes(*text) : tl::make_unexpected(std::string());
   if (nodes)

@@ -1,5 +1,6 @@
 #include "tools/troupe/permissions.hpp"
 #include "net/owned/directory.hpp"
+#include "tools/troupe/data_removal.hpp"
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -39,7 +40,8 @@ tl::expected<void, std::string> close_directories(const actors::cluster::cluster
   std::error_code error;
   for (fs::directory_iterator it(config.data_dir, error), end; !error && it != end; it.increment(error)) {
     auto name = it->path().filename().string();
-    if (std::find(open_names.begin(), open_names.end(), name) == open_names.end()) note(close_to_others(it->path()));
+    if (is_troupe_entry(name) && std::find(open_names.begin(), open_names.end(), name) == open_names.end())
+      note(close_to_others(it->path()));
   }
   if (error) note(tl::make_unexpected(fmt::format("cannot read {}: {}", config.data_dir, error.message())));
   if (!config.run_dir.empty()) note(close_to_others(config.run_dir));

@@ -2,6 +2,7 @@
 #include "net/certificates/files.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
+#include "tools/options/shell_word.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/down.hpp"
 #include "tools/troupe/instance.hpp"
@@ -22,10 +23,17 @@ std::filesystem::path file_in(const std::string& data_dir) { return std::filesys
 
 } // namespace
 
+std::string rejoin_command(const std::string& data_dir) {
+  std::string roles;
+  if (const auto node = load_instance(data_dir); node && node->control_plane)
+    roles = node->worker ? " --roles control-plane,worker" : " --roles control-plane";
+  return fmt::format("troupe node --join TOKEN{} --data-dir {}", roles, shell_word(data_dir));
+}
+
 std::string removed_text(const std::string& data_dir) {
-  return fmt::format("this node was removed from the cluster; to join it again, run 'troupe node reset --data-dir {0}' "
-                     "and then 'troupe node --join TOKEN --data-dir {0}'",
-                     data_dir);
+  return fmt::format("this node was removed from the cluster; to join it again, run 'troupe node reset --data-dir {}' "
+                     "and then '{}'",
+                     shell_word(data_dir), rejoin_command(data_dir));
 }
 
 void note_removal(const std::string& data_dir) {

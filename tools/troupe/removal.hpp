@@ -10,6 +10,9 @@
 /// `<data-dir>/removed.json`, for `troupe status` and for the next start.
 namespace troupe::tools {
 
+/// The command that joins the node in `data_dir` again with the roles that it has now.
+[[nodiscard]] std::string rejoin_command(const std::string& data_dir);
+
 /// What happened and what to do, for the user.
 [[nodiscard]] std::string removed_text(const std::string& data_dir);
 

@@ -2,6 +2,7 @@
 #include "actors/kubelet/machine.hpp"
 #include "policies/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include "tools/options/shell_word.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
@@ -9,6 +10,7 @@
 #include "tools/troupe/host_end.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/late_network.hpp"
+#include "tools/troupe/machine.hpp"
 #include "tools/troupe/permissions.hpp"
 #include "tools/troupe/process.hpp"
 #include "tools/troupe/removal.hpp"
@@ -16,6 +18,7 @@
 #include "tools/troupe/service_manager.hpp"
 #include <atomic>
 #include <csignal>
+#include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
@@ -27,28 +30,44 @@ namespace {
 
 using actors::cluster::cluster_config;
 
+std::string local_api_url(const cluster_config& c) {
+  const auto host = local_address(c.api_address);
+  return fmt::format("https://{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", c.api_port);
+}
+
+/// Catches shell syntax that would otherwise create a directory with an odd name. Existing paths are always accepted.
+std::string path_flag_error(const start_settings& s) {
+  std::error_code error;
+  for (const auto& [flag, path] : {std::pair{"--data-dir", s.cluster.data_dir}, {"--kubeconfig", s.kubeconfig}})
+    if (path.starts_with('~') && !std::filesystem::exists(path, error))
+      return fmt::format("{}: the ~ in {} was not expanded by a shell; use an absolute path", flag, path);
+  if (s.kubeconfig.find(":/") != std::string::npos && !std::filesystem::exists(s.kubeconfig, error))
+    return fmt::format("--kubeconfig: {} is a list of files; choose one of them", s.kubeconfig);
+  return {};
+}
+
 std::string ready_text(const cluster_config& c, const std::string& kubeconfig, const merged_context& context,
                        double seconds) {
   auto headline = c.founder ? fmt::format("Cluster ready in {:.2f} s", seconds)
                             : fmt::format("Node {} ready in {:.2f} s", c.node_name, seconds);
-  auto stop = fmt::format("Stop it with: troupe down --data-dir {}", c.data_dir);
+  auto stop = fmt::format("Stop it with: troupe down --data-dir {}", shell_word(c.data_dir));
   if (!c.control_plane) return fmt::format("{}\n\n{}", headline, stop);
   std::string etcd;
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
-                       "list\n", c.etcd_url, c.data_dir + "/pki");
-  return fmt::format("{}: https://127.0.0.1:{}\n\n  export KUBECONFIG={}\n  kubectl{} get nodes\n{}\n"
+                       "list\n", c.etcd_url, shell_word(c.data_dir + "/pki"));
+  return fmt::format("{}: {}\n\n  export KUBECONFIG={}\n  kubectl{} get nodes\n{}\n"
                      "If kubectl is not installed, use 'troupe kubectl'.\n{}",
-                     headline, c.api_port, kubeconfig, context.is_current ? "" : " --context " + context.name, etcd,
-                     stop);
+                     headline, local_api_url(c), shell_word(kubeconfig),
+                     context.is_current ? "" : " --context " + context.name, etcd, stop);
 }
 
 tl::expected<merged_context, std::string> publish_admin_access(const cluster_config& c, const start_settings& s,
                                                                const pki& keys) {
   if (!c.control_plane) return merged_context{};
   return write_kubeconfigs(c.data_dir, s.kubeconfig,
-                           {c.cluster_id, fmt::format("https://127.0.0.1:{}", c.api_port), keys.authority_pem,
-                            keys.admin.certificate_pem, keys.admin.key.private_pem()});
+                           {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem,
+                            keys.admin.key.private_pem()});
 }
 
 sigset_t block_signals() {
@@ -191,6 +210,7 @@ std::string start_error(const start_settings& s) {
   const auto& c = s.cluster;
   if (!c.credential_providers_dir.empty() && c.credential_providers_file.empty())
     return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
+  if (auto error = path_flag_error(s); !error.empty()) return error;
   if (s.runtime == "hollow") return {};
   if (geteuid() != 0)
     return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";

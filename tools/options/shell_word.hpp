@@ -1,0 +1,19 @@
+#pragma once
+#include <string>
+#include <string_view>
+
+namespace troupe::tools {
+
+/// Escapes a path for a command that the user will paste into a shell. It uses backslashes, because messages put
+/// quotes around whole commands.
+[[nodiscard]] inline std::string shell_word(std::string_view text) {
+  constexpr std::string_view special = " \t\\'\"`$&|;<>()[]{}*?!#~";
+  std::string out;
+  for (const char c : text) {
+    if (special.find(c) != std::string_view::npos) out += '\\';
+    out += c;
+  }
+  return out;
+}
+
+} // namespace troupe::tools
