@@ -29,6 +29,8 @@ client_session::client_session(connection& link, std::shared_ptr<session_owner> 
 
 void client_session::opened() {
   opened_ = true;
+  // The request that needed this connection may have been cancelled, or sent on another one.
+  link_.set_deadline(link_.io().now() + config_.idle_timeout);
   owner_->free(*this);
 }
 

@@ -1,6 +1,7 @@
 #include "net/http/client.hpp"
 #include "tests/net/http/loopback.hpp"
 #include <fmt/format.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <thread>
 #include <tuple>
@@ -55,6 +56,23 @@ struct world {
     return client::make(io, config);
   }
 };
+
+TEST(client, closes_an_idle_connection_that_never_carried_a_request) {
+  const auto [listener, port] = listen_on_loopback();
+  world w;
+  client_config config;
+  config.host = "127.0.0.1";
+  config.port = port;
+  config.idle_timeout = std::chrono::milliseconds(20);
+  const auto subject = client::make(w.io, config);
+  ASSERT_TRUE(w.io->post([subject] { subject->stream({}, {})(); })); // Cancels it before the connection is open.
+  pollfd peer{::accept(listener, nullptr, nullptr), POLLIN, 0};
+  char byte = 0;
+  EXPECT_EQ(::poll(&peer, 1, 20'000), 1);
+  EXPECT_EQ(::recv(peer.fd, &byte, 1, MSG_DONTWAIT), 0);
+  ::close(peer.fd);
+  ::close(listener);
+}
 
 TEST(client, reads_every_way_to_end_a_body) {
   const std::pair<const char*, const char*> cases[] = {
