@@ -15,6 +15,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <fmt/format.h>
+#include <future>
 #include <spdlog/spdlog.h>
 #include <thread>
 
@@ -113,11 +114,8 @@ runtime::backend::recovered cri_backend::recover() {
   return out;
 }
 
-std::vector<runtime::condition> cri_backend::conditions() {
-  auto why = complaint(config_.endpoint);
-  if (why.empty()) return {};
-  return {{"NoRuntime", std::move(why), true}};
-}
+/// This runs on the actor's thread and must not block. The kubelet notices an unreachable runtime when it lists images.
+std::vector<runtime::condition> cri_backend::conditions() { return {}; }
 
 runtime::backend::outcome cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
@@ -315,7 +313,7 @@ void cri_backend::look_again() {
 
 void cri_backend::end_everything() {
   auto found = recover();
-  std::vector<std::thread> ending;
+  std::vector<std::future<void>> ending;
   for (auto& c : found.containers) {
     if (c.status.state != runtime::container_state::running) continue;
     v1::StopContainerRequest r;
@@ -323,10 +321,11 @@ void cri_backend::end_everything() {
     auto& notes = c.status.config.annotations;
     auto said = notes.find(oci::grace_annotation);
     r.set_timeout(said == notes.end() ? 30 : std::strtoll(said->second.c_str(), nullptr, 10));
-    ending.emplace_back([this, r] { (void)client_.call(r); });
+    // If no thread can be created, the call is deferred to `wait`.
+    ending.push_back(std::async(std::launch::async | std::launch::deferred, [this, r] { (void)client_.call(r); }));
   }
   for (auto& one : ending)
-    one.join();
+    one.wait();
 }
 
 std::vector<std::string> cri_backend::purge_everything() {
@@ -334,7 +333,7 @@ std::vector<std::string> cri_backend::purge_everything() {
   auto note = [&](const outcome& done) {
     if (!done) left.push_back(done.error());
   };
-  if (auto problems = conditions(); problems.empty()) {
+  if (auto problem = complaint(config_.endpoint); problem.empty()) {
     auto found = recover();
     for (auto& c : found.containers)
       note(remove_container(c));
@@ -345,7 +344,7 @@ std::vector<std::string> cri_backend::purge_everything() {
     r.set_verbose(true);
     if (auto status = client_.call(r)) remove_network_file(network_directory(status->info()), network_);
   } else {
-    left.push_back("the pods of this node: " + problems.front().message);
+    left.push_back("the pods of this node: " + problem);
   }
   for (auto& stay : network_.remove())
     left.push_back(stay);

@@ -3,6 +3,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/devices/answers.hpp"
 #include "actors/runtime/files.hpp"
+#include "net/asio/guard.hpp"
 #include "policies/node/pod_record.hpp"
 #include "policies/node/resources.hpp"
 #include <caf/send.hpp>
@@ -102,11 +103,13 @@ void manager_state::open(const arrival& a) {
   p = {.number = ++numbers, .options = a.options, .client = std::make_shared<net::devices::client>(a.socket)};
   spdlog::info("devices: registered resource={}", a.resource);
   p.listener = std::thread([client = p.client, number = p.number, me = caf::actor_cast<caf::actor_addr>(self)] {
-    (void)client->watch([&](const auto& list) {
-      if (auto to = caf::actor_cast<caf::actor>(me))
-        caf::anon_send(to, changed_atom::value, number, share(list_of(list)));
+    auto send = [&](auto... content) {
+      if (auto to = caf::actor_cast<caf::actor>(me)) caf::anon_send(to, std::move(content)...);
+    };
+    net::guarded("devices", [&] {
+      (void)client->watch([&](const auto& list) { send(changed_atom::value, number, share(list_of(list))); });
     });
-    if (auto to = caf::actor_cast<caf::actor>(me)) caf::anon_send(to, close_atom::value, number);
+    net::guarded("devices", [&] { send(close_atom::value, number); });
   });
 }
 

@@ -1,5 +1,6 @@
 #include "actors/kubelet/grpc_fetch.hpp"
 #include "actors/kubelet/check_connection.hpp"
+#include "net/asio/guard.hpp"
 #include "policies/api/release.hpp"
 #include "policies/node/back_off.hpp"
 #include <algorithm>
@@ -95,8 +96,9 @@ struct health_call {
     nghttp2_session_callbacks_new(&made);
     std::unique_ptr<nghttp2_session_callbacks, decltype(&nghttp2_session_callbacks_del)> callbacks(
         made, &nghttp2_session_callbacks_del);
-    nghttp2_session_callbacks_set_on_header_callback(made, field);
-    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(made, data);
+    constexpr int failure = NGHTTP2_ERR_CALLBACK_FAILURE;
+    nghttp2_session_callbacks_set_on_header_callback(made, &net::c_callback<&field, failure>);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(made, &net::c_callback<&data, failure>);
     nghttp2_session_callbacks_set_on_stream_close_callback(made, closed);
     nghttp2_session* raw = nullptr;
     nghttp2_session_client_new(&raw, made, this);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
+#include <future>
 #include <numeric>
 #include <thread>
 
@@ -174,12 +175,12 @@ private:
         if (!done && error.empty()) error = done.error();
       }
     };
-    std::vector<std::thread> others;
+    std::vector<std::future<void>> others; // Unlike threads, these can be destroyed by an exception.
     for (std::size_t i = 1; i < std::min(order.size(), layers_at_once); ++i)
-      others.emplace_back(work);
+      others.push_back(std::async(std::launch::async, work));
     work();
-    for (auto& t : others)
-      t.join();
+    for (auto& other : others)
+      other.get();
     if (!error.empty()) return tl::unexpected(error);
     return {};
   }

@@ -1,4 +1,5 @@
 #include "net/cri/client.hpp"
+#include "net/asio/guard.hpp"
 #include "net/cri/runtime.grpc.pb.h"
 #include <grpc/support/log.h>
 #include <grpcpp/create_channel.h>
@@ -136,7 +137,7 @@ void start(const Request& request, milliseconds limit, std::function<void(answer
   one->request = request;
   if (limit > milliseconds::zero()) one->context.set_deadline(std::chrono::system_clock::now() + limit);
   verb(*one, [one, done = std::move(done)](const grpc::Status& s) {
-    done(s.ok() ? answer<Response>(std::move(one->response)) : tl::unexpected(of(s)));
+    guarded("cri", [&] { done(s.ok() ? answer<Response>(std::move(one->response)) : tl::unexpected(of(s))); });
   });
 }
 

@@ -1,4 +1,5 @@
 #include "net/devices/client.hpp"
+#include "net/asio/guard.hpp"
 #include "net/devices/dra_client.hpp"
 #include "net/devices/plugin.grpc.pb.h"
 #include "net/process/fd.hpp"
@@ -92,7 +93,7 @@ std::string client::watch(const std::function<void(const v1beta1::ListAndWatchRe
   auto stream = stub_->calls.ListAndWatch(&stub_->watching, v1beta1::Empty{});
   v1beta1::ListAndWatchResponse next;
   while (stream->Read(&next))
-    tell(next);
+    guarded("devices", [&] { tell(next); });
   return text_of(stream->Finish());
 }
 

@@ -1,4 +1,5 @@
 #include "net/devices/door.hpp"
+#include "net/asio/guard.hpp"
 #include "net/process/fd.hpp"
 #include "net/rpc/server.hpp"
 #include <cerrno>
@@ -65,7 +66,7 @@ struct door::impl final : rpc::service {
     for (;;) {
       int n = ::accept4(listener.number(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
       if (n >= 0)
-        server->adopt(n);
+        guarded("devices", [&] { server->adopt(n); });
       else if (errno != EINTR && errno != ECONNABORTED)
         return;
     }

@@ -1,4 +1,5 @@
 #include "net/logind/shutdown_delay.hpp"
+#include "net/asio/guard.hpp"
 #include <array>
 #include <atomic>
 #include <csignal>
@@ -116,8 +117,10 @@ struct shutdown_delay::parts {
       if (code < 0) return; // The service is gone, and with it whoever would ask.
       if (std::exchange(stays_up, false)) {
         release();
-        lock = inhibit(bus.get()).value_or(-1);
-        told(false);
+        guarded("logind", [this] {
+          lock = inhibit(bus.get()).value_or(-1);
+          told(false);
+        });
       }
       if (code > 0) continue;
       std::array<pollfd, 2> wait{pollfd{sd_bus_get_fd(bus.get()), static_cast<short>(sd_bus_get_events(bus.get())), 0},
@@ -155,7 +158,7 @@ tl::expected<std::unique_ptr<shutdown_delay>, std::string> shutdown_delay::begin
     int down = 0;
     if (sd_bus_message_read(m, "b", &down) < 0) return 0;
     if (down != 0)
-      all.told(true);
+      guarded("logind", [&] { all.told(true); });
     else
       all.stays_up = true;
     return 0;

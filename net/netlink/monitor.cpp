@@ -1,4 +1,5 @@
 #include "net/netlink/monitor.hpp"
+#include "net/asio/guard.hpp"
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -50,7 +51,7 @@ void monitor::run() {
     if (wait[0].revents == 0) continue;
     // An overrun (ENOBUFS) is word of changes as well.
     while (::recv(socket_, buffer.data(), buffer.size(), 0) > 0) {}
-    changed_();
+    guarded("netlink", changed_);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "net/cri/client.hpp"
 #include "net/cri/runtime.grpc.pb.h"
 #include <filesystem>
+#include <future>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
@@ -36,6 +37,15 @@ TEST(cri_client, reaches_a_runtime_that_starts_later_and_tells_silence_from_a_re
   auto refused = late.call(v1::ListContainersRequest{});
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().is(code::unimplemented)) << refused.error().status;
+  for (int call = 0; call < 2; ++call) {
+    auto called = std::make_shared<std::promise<void>>();
+    auto finished = called->get_future();
+    late.begin(v1::StopContainerRequest{}, [called](const answer<v1::StopContainerResponse>&) {
+      called->set_value();
+      throw std::runtime_error("an exception must not reach the thread of gRPC");
+    });
+    EXPECT_EQ(finished.wait_for(std::chrono::seconds(60)), std::future_status::ready);
+  }
   server->Shutdown();
   std::filesystem::remove(path);
 }

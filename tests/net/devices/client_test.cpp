@@ -30,6 +30,7 @@ TEST(device_client, a_plugin_registers_lists_and_allocates) {
     for (auto& d : list.devices())
       healthy += d.health() == "Healthy";
     c.stop();
+    throw std::runtime_error("an exception must not leave the thread that watches");
   });
   EXPECT_EQ(healthy, 1);
   v1beta1::AllocateRequest ask;

@@ -152,6 +152,19 @@ TEST_F(shutdown_delay_test, a_shutdown_waits_until_it_is_released_and_so_does_th
   EXPECT_TRUE(may_go_down(10s));
 }
 
+TEST_F(shutdown_delay_test, signals_still_arrive_after_the_callback_throws) {
+  told heard;
+  auto delay = shutdown_delay::begin({30s, settings()}, [&](bool down) {
+    heard(down);
+    throw std::runtime_error("injected");
+  });
+  ASSERT_TRUE(delay) << delay.error();
+  for (bool down : {true, false, true}) {
+    announce = down ? 1 : 0;
+    ASSERT_TRUE(heard.ends_with(down));
+  }
+}
+
 TEST_F(shutdown_delay_test, an_administrators_longer_limit_stays) {
   limit_us = 90'000'000;
   ASSERT_TRUE(shutdown_delay::begin({30s, settings()}, [](bool) {}));

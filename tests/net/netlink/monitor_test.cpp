@@ -47,6 +47,20 @@ TEST(monitor, tells_of_changes_until_it_ends) {
   });
 }
 
+TEST(monitor, continues_after_its_callback_throws) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root: creates a network namespace";
+  in_new_network([] {
+    bell b;
+    auto m = monitor::start([&] {
+      b.ring();
+      throw std::runtime_error("injected");
+    });
+    ASSERT_TRUE(m) << m.error();
+    EXPECT_TRUE(b.rings_after([] { (void)make_bridge("br", 1, 1500); }));
+    EXPECT_TRUE(b.rings_after([] { (void)remove_link("br"); }));
+  });
+}
+
 TEST(monitor, ends_where_nothing_happens) {
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(monitor::start([] {}));
 }
