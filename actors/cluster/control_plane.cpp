@@ -106,8 +106,10 @@ std::vector<child_spec> data_path(const cluster_config& c, const control_plane_p
                      parent->send(p.directory, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(shard));
                    return caf::actor_cast<caf::actor>(shard);
                  },
-                 // A disk that failed is not better at the next try, and a second writer must not open the same files.
-                 .restart = {.rule = policies::supervision::restart_rule::on_failure, .failures_max = 1}});
+                 // Only a new process can recover from a disk failure. After an exception, the store reloads its state.
+                 .restart = {.rule = policies::supervision::restart_rule::on_failure,
+                             .failures_max = 1,
+                             .survives_exceptions = true}});
   out.push_back({.name = "shards", .make = [p](caf::event_based_actor* parent) {
                    shards::shards_config config;
                    config.store = p.store;

@@ -170,7 +170,12 @@ engine::result<void> shard_files::write_log(std::span<const storage::log::record
                                             const std::function<std::chrono::nanoseconds()>& now) {
   bool counts = syncs && std::any_of(records.begin(), records.end(), [](auto& r) { return r.must_sync; });
   auto begun = counts ? now() : std::chrono::nanoseconds{};
-  auto done = log->write(records);
+  engine::result<void> done;
+  try {
+    done = log->write(records);
+  } catch (const std::exception& e) { // As after a failed sync, it is unknown what reached the disk.
+    done = engine::failure(engine::error{engine::errc::io, e.what()});
+  }
   if (!done) log_failed_ = true;
   if (!counts) return done;
   policies::inspection::sync_sample s;

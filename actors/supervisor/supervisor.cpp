@@ -20,6 +20,7 @@ using kill_atom = caf::atom_constant<caf::atom("kill")>;
 supervision::exit_kind kind_of(const caf::error& reason) {
   if (!reason) return supervision::exit_kind::normal;
   if (reason == caf::exit_reason::user_shutdown) return supervision::exit_kind::shutdown;
+  if (code_of(reason) == errc::unhandled_exception) return supervision::exit_kind::thrown;
   return supervision::exit_kind::failure;
 }
 

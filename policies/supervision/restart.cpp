@@ -9,7 +9,7 @@ namespace {
 bool wanted(restart_rule rule, exit_kind kind) {
   // A child that was asked to stop must stay away, whatever its rule: somebody takes the tree down.
   if (kind == exit_kind::shutdown || rule == restart_rule::never) return false;
-  return rule == restart_rule::always || kind == exit_kind::failure;
+  return rule == restart_rule::always || kind != exit_kind::normal;
 }
 
 duration delay_after(const restart_config& config, int failures) {
@@ -25,7 +25,8 @@ restart_decision decide(const restart_config& config, const restart_history& his
   if (!wanted(config.rule, kind)) return out;
   if (now - history.started >= config.healthy_after) out.history.failures = 0;
   ++out.history.failures;
-  if (config.failures_max > 0 && out.history.failures > config.failures_max) {
+  const bool limited = config.failures_max > 0 && !(config.survives_exceptions && kind == exit_kind::thrown);
+  if (limited && out.history.failures > config.failures_max) {
     out.verdict = config.escalates ? restart_verdict::escalate : restart_verdict::give_up;
     out.reason = fmt::format("failed {} times without running healthy for {} s", out.history.failures,
                              std::chrono::duration_cast<std::chrono::seconds>(config.healthy_after).count());

@@ -20,7 +20,8 @@ enum class restart_rule : std::uint8_t {
 enum class exit_kind : std::uint8_t {
   normal,   ///< it finished
   shutdown, ///< somebody asked it to
-  failure,  ///< an error or an exception
+  failure,  ///< it reported an error, or was killed
+  thrown,   ///< one of its handlers threw an exception
 };
 
 struct restart_config {
@@ -33,6 +34,8 @@ struct restart_config {
   int failures_max = 0;
   /// After `failures_max`: the supervisor itself fails, so that its parent decides; otherwise the child stays away.
   bool escalates = true;
+  /// `failures_max` does not apply to an exception: the child is always restarted after one.
+  bool survives_exceptions = false;
 };
 
 /// What a supervisor keeps for each child. `failures` counts those since the last healthy period.

@@ -19,6 +19,7 @@ class ailing_log final : public storage::log::raft_log {
 public:
   explicit ailing_log(std::unique_ptr<raft_log> below) : below_(std::move(below)) {}
   storage::engine::result<void> write(std::span<const storage::log::record> records) override {
+    if (throws) throw std::bad_alloc();
     if (auto ok = below_->write(records); !ok) return ok;
     return storage::engine::failure(storage::engine::error{errc::io, "sync"});
   }
@@ -35,6 +36,8 @@ public:
     return below_->read(low, high, bytes);
   }
   raft::snapshot_meta snapshot() const override { return below_->snapshot(); }
+
+  bool throws = false;
 
 private:
   std::unique_ptr<raft_log> below_;
@@ -113,6 +116,15 @@ TEST_F(shard_files_test, after_a_failed_sync_a_received_state_waits_for_the_rest
   auto files = open_shard(config);
   ASSERT_TRUE(files.has_value()) << files.error().text();
   EXPECT_EQ((*files)->state->applied_index(), 250U);
+}
+
+TEST_F(shard_files_test, an_exception_during_a_write_counts_as_a_failed_write) {
+  auto files = *open_shard(config);
+  auto log = std::make_unique<ailing_log>(std::move(files->log));
+  log->throws = true;
+  files->log = std::move(log);
+  EXPECT_FALSE(files->write_log({}, [] { return std::chrono::nanoseconds{}; }).has_value());
+  EXPECT_TRUE(files->log_failed());
 }
 
 TEST_F(shard_files_test, half_of_a_directory_is_refused) {

@@ -173,6 +173,24 @@ TEST_F(supervisor_test, who_gives_a_child_up_leaves_nobody_behind) {
   EXPECT_EQ(code_of(why), errc::unavailable);
 }
 
+TEST_F(supervisor_test, a_child_that_survives_exceptions_is_given_up_only_after_an_error) {
+  auto store = spec("store");
+  store.restart.failures_max = 1;
+  store.restart.survives_exceptions = true;
+  start({store});
+  caf::error why;
+  top->attach_functor([&](const caf::error& e) { why = e; });
+  for (std::size_t n = 0; n < 5; ++n) {
+    break_down(n);
+    pass(2s);
+    ASSERT_EQ(made.size(), n + 2);
+  }
+  EXPECT_FALSE(why);
+  caf::anon_send(made.back(), caf::exit_msg{{}, make_error(errc::storage_failed, "sync")});
+  run();
+  EXPECT_EQ(code_of(why), errc::unavailable);
+}
+
 TEST_F(supervisor_test, a_child_that_waits_for_its_own_restart_is_not_made_before_one_that_it_needs) {
   start({spec("a"), spec("b")}, restart_scope::rest);
   break_down(1);
