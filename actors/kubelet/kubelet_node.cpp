@@ -16,6 +16,33 @@ const resource_path nodes{"", "v1", "nodes"};
 const resource_path leases{"coordination.k8s.io", "v1", "leases"};
 /// As a kubelet waits between attempts to register (kubernetes, kubelet_node_status.go).
 constexpr std::chrono::milliseconds first_pause{100}, longest_pause{7000};
+
+rules::node_health runtime_down(const caf::error& e) { return {.problem = "container runtime is down: " + text_of(e)}; }
+
+/// Finds out whether the host has everything that the runtime needs to start containers.
+void check_runtime(kubelet_state& k, const std::function<void(rules::node_health)>& then) {
+  auto& config = k.ctx->config;
+  if (!config.disk) return then({}); // A hollow node needs nothing from its host.
+  k.self->request(config.runtime.pods, config.runtime_timeout, runtime::version_atom::value)
+      .then(
+          [then](const shared<runtime::version>& found) {
+            std::string problem;
+            for (auto& c : found->conditions)
+              if (c.fatal) problem += (problem.empty() ? "container runtime is not ready: " : "; ") + c.message;
+            then({.problem = std::move(problem)});
+          },
+          [then](caf::error& e) { then(runtime_down(e)); });
+}
+
+std::vector<rules::node_image> node_images_of(const std::vector<runtime::image_info>& images) {
+  std::vector<rules::node_image> list;
+  for (auto& i : images) {
+    rules::node_image image{i.digests, i.size_bytes};
+    image.names.insert(image.names.end(), i.tags.begin(), i.tags.end());
+    list.push_back(std::move(image));
+  }
+  return list;
+}
 } // namespace
 
 void kubelet_state::retry_later() {
@@ -28,30 +55,31 @@ void kubelet_state::retry_later() {
 void kubelet_state::register_node() {
   if (registering || !api) return;
   registering = true;
-  auto& facts = ctx->config.facts;
-  auto who = apiserver::node(facts.name);
+  auto who = apiserver::node(ctx->config.facts.name);
   auto failed = [this](std::string_view why) {
     registering = false;
     spdlog::warn("kubelet: registration_failed node={} why=\"{}\"", ctx->config.facts.name, why);
     retry_later();
   };
-  self->request(api, ctx->config.call_timeout, call_atom::value,
-                apiserver::create(who, nodes, rules::node_object(facts, {}, ctx->env->now())))
-    .then(
-      [this, failed, who](const shared<apiserver::reply>& reply) {
-        if (reply->ok()) return registered(reply->object);
-        if (reply->code != 409) return failed(reply->message());
-        // It is there from before: read it, and bring its labels up to date.
-        self->request(api, ctx->config.call_timeout, call_atom::value,
-                      apiserver::get(who, nodes, {"", ctx->config.facts.name}))
-          .then(
+  auto created = [this, failed, who](const shared<apiserver::reply>& reply) {
+    if (reply->ok()) return registered(reply->object);
+    if (reply->code != 409) return failed(reply->message());
+    // The Node already exists: read it, and update its labels.
+    self->request(api, ctx->config.call_timeout, call_atom::value,
+                  apiserver::get(who, nodes, {"", ctx->config.facts.name}))
+        .then(
             [this, failed](const shared<apiserver::reply>& found) {
               if (!found->ok()) return failed(found->message());
               registered(found->object);
             },
             [failed](caf::error& e) { failed(text_of(e)); });
-      },
-      [failed](caf::error& e) { failed(text_of(e)); });
+  };
+  // A Node that is created as Ready would get pods before its first status update.
+  check_runtime(*this, [this, created, failed, who, server = api](const rules::node_health& health) {
+    self->request(server, ctx->config.call_timeout, call_atom::value,
+                  apiserver::create(who, nodes, rules::node_object(ctx->config.facts, health, ctx->env->now())))
+        .then(created, [failed](caf::error& e) { failed(text_of(e)); });
+  });
 }
 
 void kubelet_state::registered(const object_handle& object) {
@@ -129,22 +157,11 @@ void kubelet_state::judge_node() {
     auto every = std::chrono::duration_cast<api::duration>(ctx->config.status_report);
     if (rules::node_status_due(reported, status, reported_at, now, every)) write_node_status(std::move(status));
   };
-  self->request(ctx->config.runtime.images, ctx->config.runtime_timeout, list_atom::value)
-    .then(
-      [judge](const shared<std::vector<runtime::image_info>>& images) {
-        std::vector<rules::node_image> list;
-        for (auto& i : *images) {
-          rules::node_image image{i.digests, i.size_bytes};
-          image.names.insert(image.names.end(), i.tags.begin(), i.tags.end());
-          list.push_back(std::move(image));
-        }
-        judge({}, std::move(list));
-      },
-      [judge](caf::error& e) {
-        rules::node_health sick;
-        sick.problem = "container runtime is down: " + text_of(e);
-        judge(sick, {});
-      });
+  check_runtime(*this, [this, judge](const rules::node_health& health) {
+    self->request(ctx->config.runtime.images, ctx->config.runtime_timeout, list_atom::value)
+        .then([=](const shared<std::vector<runtime::image_info>>& images) { judge(health, node_images_of(*images)); },
+              [judge](caf::error& e) { judge(runtime_down(e), {}); });
+  });
 }
 
 void kubelet_state::write_node_status(api::json::object status) {

@@ -97,8 +97,8 @@ fake_pods::behavior_type pods_behavior(stateful<fake_state, fake_pods::base>* se
         return share(std::move(all));
       },
       [d](watch_atom, const caf::actor& who) { d->watchers.push_back(who); },
-      [](runtime::version_atom) {
-        return share(runtime::version{"fake", "1", {}});
+      [d](runtime::version_atom) {
+        return share(runtime::version{"fake", "1", d->conditions});
       },
       [](write_atom, const std::string&) {},
       [d](runtime::create_atom, const sandbox_id& sandbox,

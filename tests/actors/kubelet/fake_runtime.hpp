@@ -28,6 +28,7 @@ struct fake_runtime {
   std::set<std::string> stubborn;                 ///< containers that only die by KILL when their grace is over
   std::vector<std::string> log;                   ///< verbs in order: "run web", "create web/app/0", …
   std::vector<caf::actor> watchers;
+  std::vector<runtime::condition> conditions;
   int ids = 0;
   runtime::session_request last_session;
 

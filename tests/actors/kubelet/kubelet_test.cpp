@@ -33,6 +33,25 @@ TEST_F(agent_test, the_node_registers_and_reports_itself_ready) {
   EXPECT_EQ(api::int_at(lease->spec(), {"leaseDurationSeconds"}), 40);
 }
 
+TEST_F(agent_test, the_node_is_not_ready_while_its_runtime_cannot_start_containers) {
+  auto ready = [this]() -> std::string {
+    for (auto& c : *api::array_at(cluster.objects.at("nodes/n1")->status(), {"conditions"}))
+      if (api::string_at(c, {"type"}) == "Ready")
+        return std::string(api::string_at(c, {"status"})) + ": " + std::string(api::string_at(c, {"message"}));
+    return {};
+  };
+  const runtime::condition warning{"FewFiles", "few files", false}, no_runc{"MissingProgram", "no runc", true};
+  rt.conditions = {warning, no_runc, {"MissingProgram", "no conmon", true}};
+  start();
+  EXPECT_EQ(ready(), "False: container runtime is not ready: no runc; no conmon");
+  rt.conditions = {warning};
+  advance(10s);
+  EXPECT_EQ(ready(), "True: kubelet is posting ready status");
+  rt.conditions = {no_runc};
+  advance(10s);
+  EXPECT_EQ(ready(), "False: container runtime is not ready: no runc");
+}
+
 TEST_F(agent_test, the_lease_is_renewed_every_ten_seconds_and_the_status_only_when_it_is_due) {
   start();
   auto renewals = cluster.count(apiserver::verb::patch, "leases");
