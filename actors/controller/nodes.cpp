@@ -123,6 +123,7 @@ struct node_controller {
   }
 
   void tell_zones() {
+    std::erase_if(told, [this](auto& each) { return !watch.zones.contains(each.first); });
     for (auto& [name, zone] : watch.zones) {
       auto& state = told[name];
       if (std::exchange(state, zone.state) == zone.state) continue;

@@ -138,14 +138,30 @@ void outbound_state::start(std::uint64_t id) {
 
 tl::expected<net::tls::context, std::string> outbound_state::tls_for(const routing::destination& to) {
   auto key = trust_of(to);
-  if (auto found = contexts.find(key); found != contexts.end()) return found->second;
+  schedule_sweep();
+  if (auto found = contexts.find(key); found != contexts.end()) {
+    found->second.used = self->clock().now();
+    return found->second.context;
+  }
   net::tls::client_options options{.ca_pem = to.authorities, .verify = !to.unverified};
   options.certificate_pem = to.as_front_proxy ? config.front_proxy_certificate : to.certificate;
   options.key_pem = to.as_front_proxy ? config.front_proxy_key : to.key;
   auto made = net::tls::context::client(options);
   if (contexts.size() >= contexts_max) contexts.clear();
-  if (made) contexts.emplace(std::move(key), *made);
+  if (made) contexts.emplace(std::move(key), cached_context{*made, self->clock().now()});
   return made;
+}
+
+void outbound_state::schedule_sweep() {
+  if (!std::exchange(sweep_scheduled, true)) self->delayed_send(self, unused_for, tick_atom::value);
+}
+
+void outbound_state::sweep() {
+  sweep_scheduled = false;
+  const auto oldest = self->clock().now() - unused_for;
+  std::erase_if(clients, [&](auto& each) { return each.second.client.use_count() == 1 && each.second.used <= oldest; });
+  std::erase_if(contexts, [&](auto& each) { return each.second.used <= oldest; });
+  if (!clients.empty() || !contexts.empty()) schedule_sweep();
 }
 
 /// Only API services stream or upgrade, and they are always Services.
@@ -180,12 +196,9 @@ void outbound_state::send(job& j, const routing::service_end& end, const std::st
     return;
   }
   if (!io) io = http::loop::start("outbound");
-  const auto now = self->clock().now();
-  std::erase_if(clients,
-                [&](auto& each) { return each.second.client.use_count() == 1 && now - each.second.used > unused_for; });
   auto& pool = clients[fmt::format("{} {} {} {}", end.host, end.port, server_name, trust_of(j.what.to))];
   if (!pool.client) pool.client = http::client::make(io, {end.host, end.port, *tls, server_name, connections_max});
-  pool.used = now;
+  pool.used = self->clock().now();
   if (j.upgraded)
     return pool.client->upgrade(std::move(j.what.request), [back = std::move(j.back), upgraded = j.upgraded](auto got) {
       take_upgrade(std::move(got), back, upgraded);
@@ -234,6 +247,7 @@ caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, d
       [=](cancel_atom, std::uint64_t id) {
         self->state.end(id, {0, "context deadline exceeded"});
       },
+      [=](tick_atom) { self->state.sweep(); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
         if (player)

@@ -37,6 +37,10 @@ struct outbound_state {
     std::shared_ptr<net::http::client> client;
     std::chrono::steady_clock::time_point used;
   };
+  struct cached_context {
+    net::tls::context context;
+    std::chrono::steady_clock::time_point used;
+  };
 
   void collect(call what, caf::response_promise promise);
   void pass_on(call what, const net::http::responder& to);
@@ -46,6 +50,9 @@ struct outbound_state {
   void send(job& j, const policies::routing::service_end& end, const std::string& server_name);
   void changed(const informer::update& u);
   void end(std::uint64_t id, const answer& with);
+  /// Drops unused clients and TLS contexts, such as those of deleted webhooks. Runs on a timer while there are any.
+  void sweep();
+  void schedule_sweep();
   [[nodiscard]] tl::expected<net::tls::context, std::string> tls_for(const policies::routing::destination& to);
 
   self_pointer self;
@@ -58,8 +65,9 @@ struct outbound_state {
   std::map<std::uint64_t, caf::response_promise> promises;
   std::set<std::uint64_t> waiting; ///< for the tables
   std::uint64_t last_id = 0;
+  bool sweep_scheduled = false;
   std::shared_ptr<net::http::loop> io; ///< has a thread from the first request on
-  std::map<std::string, net::tls::context> contexts;
+  std::map<std::string, cached_context> contexts;
   std::map<std::string, pooled> clients;       ///< for Services
   std::optional<net::curl::client> url_client; ///< for URLs; has a thread from the first request on
 };

@@ -1,4 +1,5 @@
 #include "actors/outbound/outbound.hpp"
+#include "net/http/loop.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::outbound {
@@ -35,6 +36,29 @@ TEST_F(outbound_test, no_service_is_called_missing_before_all_are_known) {
   EXPECT_FALSE(answered());
   self->send(sender, changed_atom::value, share(informer::update{{"discovery.k8s.io", "endpointslices"}, true}));
   EXPECT_EQ(answered().value().reason, "ServiceNotFound");
+  sender = nullptr;
+}
+
+TEST_F(outbound_test, unused_clients_and_tls_contexts_are_dropped_without_another_call) {
+  run();
+  auto& state = static_cast<stateful<outbound_state>*>(caf::actor_cast<caf::abstract_actor*>(sender))->state;
+  state.io = net::http::loop::start("test");
+  auto use = [&](const std::string& name) {
+    EXPECT_TRUE(state.tls_for({.unverified = true}));
+    return (state.clients[name] = {net::http::client::make(state.io, {}), sys.clock().now()}).client;
+  };
+  use("deleted");
+  auto streaming = use("streaming");
+  pass(59s);
+  EXPECT_EQ(state.clients.size(), 2U);
+  EXPECT_EQ(state.contexts.size(), 1U);
+  pass(2s);
+  EXPECT_EQ(state.clients.size(), 1U);
+  EXPECT_TRUE(state.contexts.empty());
+  streaming = nullptr;
+  pass(61s);
+  EXPECT_TRUE(state.clients.empty());
+  EXPECT_FALSE(state.sweep_scheduled);
   sender = nullptr;
 }
 
