@@ -129,6 +129,9 @@ child_spec hollow_node(const cluster_config& c, const node_parts& p, const std::
                  [=] { return hollow_config(c, name, pod_cidr); });
 }
 
+std::string pods_dir_of(const cluster_config& c) { return c.data_dir + "/pods"; }
+std::string logs_dir_of(const cluster_config& c) { return c.data_dir + "/logs/pods"; }
+
 kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p) {
   kubelet::kubelet_config k;
   k.facts = kubelet::machine_facts(c.data_dir);
@@ -148,8 +151,8 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.dns.servers = {c.dns_address};
   k.dns.domain = c.domain;
   k.host_dns = [] { return policies::node::parse_resolv_conf(kubelet::host_resolv_conf()); };
-  k.pods_dir = c.data_dir + "/pods";
-  k.logs_dir = c.data_dir + "/logs/pods";
+  k.pods_dir = pods_dir_of(c);
+  k.logs_dir = logs_dir_of(c);
   k.seccomp_dir = c.data_dir + "/seccomp";
   k.abilities = {k.facts.kernel, policies::node::sysctl_patterns(c.unsafe_sysctls).value_or(std::vector<std::string>{}),
                  runtime::has_app_armor(),
@@ -201,7 +204,8 @@ child_spec real_node(const cluster_config& c, const node_parts& p) {
                     return caf::actor_cast<caf::actor>(helpers->prober = kubelet::spawn_socket_prober(system, *env));
                   }),
                   helper("disk", [=, env = p.env](caf::actor_system& system) {
-                    return caf::actor_cast<caf::actor>(helpers->disk = spawn_blocking(system, *env, kubelet::disk));
+                    helpers->disk = spawn_blocking(system, *env, kubelet::disk, pods_dir_of(c), logs_dir_of(c));
+                    return caf::actor_cast<caf::actor>(helpers->disk);
                   }),
                   helper("volumes", [=, env = p.env](caf::actor_system& system) {
                     helpers->directories =

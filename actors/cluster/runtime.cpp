@@ -5,6 +5,7 @@
 #include "actors/runtime/files.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 namespace troupe::actors::cluster {
 
@@ -46,7 +47,7 @@ void leave_others(const cluster_config& c) {
   for (auto& one : left)
     spdlog::warn("runtime: left_behind what=\"{}\"", one);
   if (embedded)
-    (void)files::remove_tree(endpoint_file(c));
+    ::unlink(endpoint_file(c).c_str());
   else if (auto made = files::make_directories(c.run_dir); made)
     (void)files::write(endpoint_file(c), c.runtime_endpoint);
 }

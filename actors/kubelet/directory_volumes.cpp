@@ -41,34 +41,6 @@ void sync_directory(const std::string& path) {
   if (done != 0) failed("sync", path);
 }
 
-/// There is the whole volume or none, whenever the machine stops.
-void make(const std::string& home, const std::string& volume, std::int64_t bytes) {
-  auto path = place_of(home, volume), fresh = fmt::format("{}/.new-{}", home, volume);
-  std::error_code ignored;
-  if (!fs::is_directory(path, ignored)) {
-    fs::create_directories(home);
-    fs::create_directory(fresh);
-    // Containers see the mount, not the path to it. Every user may write to the volume, as to an emptyDir.
-    const net::owned::directory volumes_home(home);
-    auto done = volumes_home.set_mode(0700).and_then([&] { return volumes_home.set_mode(".new-" + volume, 0777); });
-    if (!done) throw std::runtime_error(done.error());
-    fs::rename(fresh, path);
-    sync_directory(home);
-  }
-  limit_directory(path, bytes);
-}
-
-void remove(const std::string& home, const std::string& volume) {
-  auto path = place_of(home, volume), old = fmt::format("{}/.old-{}", home, volume);
-  std::error_code ignored;
-  remove_tree(old); // Of an attempt that was cut short.
-  remove_tree(fmt::format("{}/.new-{}", home, volume));
-  // Nobody may take half a volume for a whole one.
-  if (fs::is_directory(path, ignored)) fs::rename(path, old);
-  remove_tree(old);
-  if (fs::is_directory(home, ignored)) sync_directory(home);
-}
-
 /// A volume that is a device: a `local` one whose path leads to it.
 std::string publish_device(const api::object& volume) {
   std::string path(api::string_at(volume.spec(), {"local", "path"}));
@@ -105,6 +77,40 @@ caf::error error_of(const std::exception& e) { return make_error(errc::runtime_f
 
 } // namespace
 
+// The rename makes a volume appear complete or not at all, whenever the node crashes.
+void create_directory_volume(const std::string& home, const std::string& volume, std::int64_t bytes) {
+  auto path = place_of(home, volume), fresh = fmt::format("{}/.new-{}", home, volume);
+  std::error_code ignored;
+  if (!fs::is_directory(path, ignored)) {
+    fs::create_directories(home);
+    fs::create_directory(fresh);
+    // Containers see the mount, not the path to it. Every user may write to the volume, as to an emptyDir.
+    const net::owned::directory volumes_home(home);
+    auto done = volumes_home.set_mode(0700).and_then([&] { return volumes_home.set_mode(".new-" + volume, 0777); });
+    if (!done) throw std::runtime_error(done.error());
+    fs::rename(fresh, path);
+  }
+  sync_directory(home); // An earlier attempt may have crashed between the rename and this call.
+  limit_directory(path, bytes);
+}
+
+void delete_directory_volume(const std::string& home, const std::string& volume) {
+  const auto path = place_of(home, volume), old = ".old-" + volume;
+  const net::owned::directory volumes_home(home);
+  auto erase = [&](const std::string& name) {
+    if (auto done = volumes_home.unmount(name).and_then([&] { return volumes_home.remove(name); }); !done)
+      throw std::runtime_error(done.error());
+  };
+  // A crash during an earlier attempt can leave either of these.
+  erase(old);
+  erase(".new-" + volume);
+  // The rename comes first, so that a partly deleted volume is never mounted.
+  std::error_code ignored;
+  if (fs::is_directory(path, ignored)) fs::rename(path, home + "/" + old);
+  erase(old);
+  if (fs::is_directory(home, ignored)) sync_directory(home);
+}
+
 void use_directory(const std::string& path, const volume_use& use) {
   std::error_code ignored;
   if (!fs::exists(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" does not exist", path));
@@ -128,7 +134,7 @@ directory_volumes(stateful<directory_volumes_state, directory_volumes_actor::bas
       [](grow_atom, const shared<volume_use>&) {}, // Its provisioner has done it.
       [home](make_atom, const std::string& volume, std::int64_t bytes) -> caf::result<void> {
         try {
-          make(home, volume, bytes);
+          create_directory_volume(home, volume, bytes);
         } catch (const std::exception& e) {
           return error_of(e);
         }
@@ -136,7 +142,7 @@ directory_volumes(stateful<directory_volumes_state, directory_volumes_actor::bas
       },
       [home](remove_atom, const std::string& volume) -> caf::result<void> {
         try {
-          remove(home, volume);
+          delete_directory_volume(home, volume);
         } catch (const std::exception& e) {
           return error_of(e);
         }

@@ -16,6 +16,10 @@ using directory_volumes_actor = volume_plugin_actor::extend<
 struct directory_volumes_state {
   static inline const char* name = "directory_volumes";
 };
+/// Creates or resizes, and deletes, the volume of that name below `home`. Both throw on failure, and complete an
+/// attempt that a crash interrupted.
+void create_directory_volume(const std::string& home, const std::string& volume, std::int64_t bytes);
+void delete_directory_volume(const std::string& home, const std::string& volume);
 /// Gives the pod's group its part of a directory that is there; throws why it cannot be used.
 void use_directory(const std::string& path, const volume_use& use);
 

@@ -4,6 +4,7 @@
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod_files.hpp"
 #include "actors/runtime/host_logs.hpp"
+#include "net/owned/directory.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <stdexcept>
@@ -72,9 +73,22 @@ std::string first_exceeded(const disk_limits& all) {
   return {};
 }
 
+/// The part of `path` below `root`. Throws if the path is elsewhere.
+std::string_view path_below(const std::string& root, std::string_view path) {
+  if (root.empty() || !path.starts_with(root + "/"))
+    throw std::runtime_error(fmt::format("\"{}\" is not below \"{}\"", path, root));
+  return path.substr(root.size() + 1);
+}
+
+void remove_pod_directory(const net::owned::directory& pods, std::string_view uid) {
+  if (auto done = pods.unmount(uid).and_then([&] { return pods.remove(uid); }); !done)
+    throw std::runtime_error(done.error());
+}
+
 } // namespace
 
-disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self) {
+disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, const std::string& pods_dir,
+                               const std::string& logs_dir) {
   // It keeps nothing, but who is told so knows that no file holds it up.
   tell_state(self, [] { return api::json::object{}; });
   return {
@@ -82,10 +96,10 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self) {
     [](start_atom, const shared<container_order>& order) {
       return guarded<shared<resolved_mounts>>([&] { return make_container(*order); });
     },
-    [](remove_atom, const std::string& directory, const std::string& logs) -> caf::result<void> {
+    [=](remove_atom, const std::string& directory, const std::string& logs) -> caf::result<void> {
       try {
-        remove_tree(directory);
-        if (!logs.empty()) (void)runtime::remove_pod_logs(logs);
+        if (!directory.empty()) remove_pod_directory(net::owned::directory(pods_dir), path_below(pods_dir, directory));
+        if (!logs.empty()) (void)runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs));
       } catch (const std::exception& e) {
         return make_error(errc::runtime_failed, e.what());
       }

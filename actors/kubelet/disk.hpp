@@ -70,8 +70,9 @@ using disk_actor = caf::typed_actor<
 struct disk_state {
   static inline const char* name = "kubelet_disk";
 };
-/// `spawn_blocking(system, *env, disk)`.
-disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self);
+/// Spawn it with `spawn_blocking`. It rejects requests to delete anything that is not below these two directories.
+disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, const std::string& pods_dir,
+                               const std::string& logs_dir);
 
 } // namespace troupe::actors::kubelet
 

@@ -70,11 +70,6 @@ outcome put(const std::string& path, std::string_view content) {
 
 outcome make_directories(const std::string& path, unsigned mode) { return net::owned::make_directories(path, mode); }
 
-outcome remove_tree(const std::string& path) {
-  const auto slash = path.rfind('/');
-  return net::owned::directory(path.substr(0, slash)).remove(path.substr(slash + 1));
-}
-
 std::vector<std::string> names(const std::string& path) {
   std::vector<std::string> out;
   std::error_code ec;

@@ -19,8 +19,6 @@ using outcome = tl::expected<void, std::string>;
 [[nodiscard]] outcome put(const std::string& path, std::string_view content);
 /// What is missing of the path is made with that mode, whatever the umask.
 [[nodiscard]] outcome make_directories(const std::string& path, unsigned mode = 0755);
-/// Removes a tree; fine if it is not there. Does not cross into mounts: they make it fail.
-[[nodiscard]] outcome remove_tree(const std::string& path);
 /// Names in a directory, without "." and "..", sorted; empty if it is not there.
 [[nodiscard]] std::vector<std::string> names(const std::string& path);
 [[nodiscard]] bool exists(const std::string& path);

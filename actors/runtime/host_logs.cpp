@@ -87,20 +87,22 @@ void host_logs::unlink(const policies::oci::container_config& container, const s
 std::vector<std::string> host_logs::remove_all() const {
   std::vector<std::string> errors;
   for (auto& pod : files::names(own_))
-    if (auto done = remove_pod_logs(own_ + "/" + pod); !done) errors.push_back(done.error());
+    if (auto done = remove_pod_logs(own_, pod); !done) errors.push_back(done.error());
   return errors;
 }
 
-files::outcome remove_pod_logs(const std::string& path) {
-  if (const auto pod = host_log_directory(path); !pod.empty()) {
+files::outcome remove_pod_logs(const std::string& logs_dir, std::string_view path) {
+  const auto name = path.substr(0, path.find('/'));
+  const auto pod = host_log_directory(fs::path(logs_dir) / name);
+  if (!pod.empty()) {
+    auto done = net::owned::directory(pod.parent_path()).remove(path);
+    if (!done || path != name) return done;
     const auto links = pod.parent_path().parent_path() / "containers";
     std::error_code ignored;
-    for (auto& name : files::names(links))
-      if (fs::read_symlink(links / name, ignored).parent_path().parent_path() == pod) ::unlink((links / name).c_str());
-    if (auto done = net::owned::directory(pod.parent_path()).remove(pod.filename().native()); !done) return done;
+    for (auto& link : files::names(links))
+      if (fs::read_symlink(links / link, ignored).parent_path().parent_path() == pod) ::unlink((links / link).c_str());
   }
-  const fs::path entry = path;
-  return net::owned::directory(entry.parent_path()).remove(entry.filename().native());
+  return net::owned::directory(logs_dir).remove(path);
 }
 
 } // namespace troupe::actors::runtime

@@ -33,7 +33,8 @@ private:
   std::string own_, host_;
 };
 
-/// Removes a log file or a pod's log directory, given by its path in the data directory, and the links to it.
-[[nodiscard]] files::outcome remove_pod_logs(const std::string& path);
+/// Removes a pod's log directory with the links to it, or one log file. `path` is relative to `logs_dir`, which is
+/// <data_dir>/logs/pods.
+[[nodiscard]] files::outcome remove_pod_logs(const std::string& logs_dir, std::string_view path);
 
 } // namespace troupe::actors::runtime

@@ -81,15 +81,21 @@ def unowned_calls():
     calls = (r"(?<![\w.>])(kill|killpg|tgkill|sigqueue|umount2?|l?chown|chmod|fchmodat|nftw|remove_all)\((?!\))"
              r"|fchownat\((?!.*AT_SYMLINK_NOFOLLOW)|\b(fs|files|filesystem)::permissions\("
              r'|SYS_(kill|tgkill|pidfd_send_signal|umount2)\b|cgroup\.kill|\{"(umount|kill|pkill|chmod|chown)",|"rm", "-')
+    # Each exception permits one call in one file.
     allowed = {
-        "net/owned/": "implements the types",
-        "net/process/": "is below net/owned, and signals only its own unreaped children",
-        "storage/engine/directory.cpp": "cannot include net/, and changes only a store directory that it has verified",
-        "storage/engine/rocksdb_engine.cpp": "cannot include net/, and removes only the directory of a volatile database",
-        "actors/runtime/layer_writer.cpp": "sets the mode of a non-link by descriptor, in a directory that is still private",
-        "actors/mounts/release.cpp": "runs umount with a timeout, because a file server can block the system call",
+        ("net/process/background.cpp", "::kill(-pid_,"): "is below net/owned, and signals the group of its unreaped child",
+        ("net/process/process.cpp", "kill(started->pid,"): "is below net/owned, and signals its unreaped child",
+        ("storage/engine/directory.cpp", "fs::permissions(path,"): "cannot include net/; the directory is a verified store",
+        ("storage/engine/directory.cpp", "fs::remove_all(entry"): "cannot include net/; the store is locked and incomplete",
+        ("storage/engine/rocksdb_engine.cpp", "remove_all(path,"): "cannot include net/; the database is volatile",
+        ("storage/engine/rocksdb_engine.cpp", "remove_all(forgotten_at_end_,"): "cannot include net/; the database is volatile",
+        ("actors/runtime/layer_writer.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
+        ("actors/mounts/release.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
     }
-    return [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith(tuple(allowed))]
+    found = [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith("net/owned/")]
+    permitted = {key: [x for x in found if x.startswith(key[0] + ":") and key[1] in x] for key in allowed}
+    unused = [f"{f} no longer needs its exception for {call}" for (f, call), uses in permitted.items() if not uses]
+    return [x for x in found if not any(x in uses for uses in permitted.values())] + unused
 
 
 pure = ("policies/",)

@@ -1,5 +1,8 @@
 #include "actors/kubelet/pod_files.hpp"
 #include "actors/kubelet/volume_group.hpp"
+#include "net/owned/directory.hpp"
+#include <caf/actor_system_config.hpp>
+#include <caf/scoped_actor.hpp>
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>
@@ -20,7 +23,22 @@ const auto noon = *api::parse_time("2026-11-22T12:00:00Z");
 struct pod_files : ::testing::Test {
   fs::path root = fs::temp_directory_path() / ("troupe-files-" + std::to_string(::getpid()));
   pod_files() { fs::create_directories(root); }
-  ~pod_files() override { remove_tree(root.string()); }
+  ~pod_files() override {
+    const net::owned::directory all(root);
+    EXPECT_TRUE(all.unmount_content() && all.remove_self());
+  }
+  /// Whether a disk actor with these directories accepts the request to delete a pod's directory and logs.
+  static bool removes(const fs::path& pods_dir, const fs::path& logs_dir, const fs::path& pod, const fs::path& logs) {
+    caf::actor_system_config config;
+    caf::actor_system system{config};
+    caf::scoped_actor self{system};
+    const auto files = system.spawn(disk, pods_dir.string(), logs_dir.string());
+    bool done = false;
+    self->request(files, std::chrono::seconds(60), remove_atom::value, pod.string(), logs.string())
+        .receive([&] { done = true; }, [](caf::error&) {});
+    caf::anon_send_exit(files, caf::exit_reason::kill);
+    return done;
+  }
   static std::string read(const fs::path& p) {
     std::ifstream in(p, std::ios::binary);
     return {std::istreambuf_iterator<char>(in), {}};
@@ -168,10 +186,25 @@ TEST_F(pod_files, a_pinned_sub_path_is_unmounted_before_its_pod_is_removed) {
   EXPECT_EQ(read(fs::path(resolved[0].host_path) / "file"), "data");
   m.sub_path = "keep/file";
   for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(read(resolve_mounts({m}, pins + "2")[0].host_path), "data");
-  EXPECT_THROW(remove_tree((root / "pod/").string()), std::runtime_error) << "the path of a pod without a UID";
-  remove_tree((root / "pod").string());
+  EXPECT_TRUE(removes(root, "", root / "pod", ""));
   EXPECT_FALSE(fs::exists(root / "pod"));
   EXPECT_EQ(read(root / "outside/keep/file"), "data") << "nothing is deleted through a mount";
+}
+
+TEST_F(pod_files, the_disk_actor_deletes_only_below_its_own_directories) {
+  const auto pods = root / "pods", logs = root / "logs";
+  const std::vector kept{pods / "a/file", logs / "a/file", root / "pods-2/a/file", root / "other/a/file"};
+  for (auto& file : kept) write_file(file, "data", 0600);
+  fs::create_directory_symlink(root / "other", pods / "link");
+  fs::create_directory_symlink(root / "other", logs / "link");
+  for (auto* path : {"other", "pods-2/a", "pods", "pods/", "pods/../other", "pods/link/a", "logs/a"})
+    EXPECT_FALSE(removes(pods, logs, root / path, "")) << path;
+  for (auto* path : {"other", "logs", "logs/", "logs/../other", "logs/link/a", "pods/a"})
+    removes(pods, logs, "", root / path);
+  EXPECT_FALSE(removes("", "", root / "other", ""));
+  for (auto& file : kept) EXPECT_EQ(read(file), "data") << file;
+  EXPECT_TRUE(removes(pods, logs, pods / "a", logs / "a"));
+  EXPECT_FALSE(fs::exists(pods / "a") || fs::exists(logs / "a"));
 }
 
 } // namespace

@@ -44,7 +44,10 @@ TEST_F(host_logs_test, an_instance_removes_only_its_own_entries) {
   run("b", "db", "3");
   const auto twin = run("b", "web", "4"); // A restored copy of a cluster has pods with the same UIDs.
   EXPECT_EQ(files::read(twin.log_path), "4");
-  EXPECT_TRUE(remove_pod_logs(dir + "/a/logs/pods/shop_job_uid"));
+  EXPECT_FALSE(remove_pod_logs(dir + "/a/logs/pods", "shop_job_uid/../shop_web_uid"));
+  EXPECT_TRUE(remove_pod_logs(dir + "/a/logs/pods", "shop_job_uid/app/0.log"));
+  EXPECT_EQ(files::names(host + "/pods/shop_job_uid/app"), names{});
+  EXPECT_TRUE(remove_pod_logs(dir + "/a/logs/pods", "shop_job_uid"));
   EXPECT_EQ(of("b").remove_all(), names{});
   EXPECT_EQ(files::names(host + "/pods"), names{"shop_web_uid"});
   EXPECT_EQ(files::names(host + "/containers"), names{"web_shop_app-1.log"});

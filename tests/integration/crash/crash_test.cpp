@@ -1,3 +1,5 @@
+#include "actors/kubelet/directory_volumes.hpp"
+#include "actors/runtime/files.hpp"
 #include "actors/runtime/user_map.hpp"
 #include "tests/integration/crash/test_host.hpp"
 #include "tests/integration/crash/test_node.hpp"
@@ -137,6 +139,55 @@ TEST_F(runtime_crash, the_same_holds_for_a_pod_with_a_user_namespace) {
   with_neighbor([&] {
     if (actors::runtime::can_map_users(config.data_dir, config.run_dir + "/users"))
       crash_at_each_step({"victim", 8081, 1 << 20});
+  });
+}
+
+/// These steps are few and fast, so all of them run by default.
+TEST_F(runtime_crash, a_kill_leaves_a_pvc_directory_complete_or_absent_and_a_retry_finishes_the_work) {
+  namespace files = actors::runtime::files;
+  using names = std::vector<std::string>;
+  on_test_host([&] {
+    ::umask(077);
+    const std::string home = "/run/volumes";
+    auto create = [&] { actors::kubelet::create_directory_volume(home, "pvc", 1 << 20); };
+    auto remove = [&] { actors::kubelet::delete_directory_volume(home, "pvc"); };
+    auto mode = [&] {
+      struct stat status {};
+      return ::stat("/run/volumes/pvc", &status) == 0 ? status.st_mode & 07777 : 0;
+    };
+    run_script("cd /run; mkdir -p volumes/other bystander; echo data | tee volumes/other/file >bystander/file");
+    std::size_t step = 0;
+    for (bool finished = false; !finished && !HasFailure();) {
+      SCOPED_TRACE(fmt::format("killed at step {} of the creation", ++step));
+      for (bool wanted : {true, false}) {
+        finished = kill_at_step(step, create).has_value();
+        EXPECT_TRUE(mode() == 0 || mode() == 0777) << mode();
+        if (wanted) {
+          create();
+          EXPECT_EQ(mode(), 0777U);
+          EXPECT_EQ(files::names(home), (names{"other", "pvc"}));
+        }
+        remove();
+        EXPECT_EQ(files::names(home), names{"other"});
+      }
+    }
+    EXPECT_GT(step, 3U);
+    step = 0;
+    for (bool finished = false; !finished && !HasFailure();) {
+      SCOPED_TRACE(fmt::format("killed at step {} of the deletion", ++step));
+      create();
+      run_script("cd /run/volumes/pvc; mkdir -p a/b mount; touch a/b/file file; ln -s ../other link\n"
+                 "mount --bind /run/bystander mount");
+      finished = kill_at_step(step, remove).has_value();
+      if (mode() != 0) {
+        EXPECT_EQ(files::names(home + "/pvc"), (names{"a", "file", "link", "mount"}));
+        EXPECT_TRUE(files::exists(home + "/pvc/a/b/file"));
+      }
+      remove();
+      EXPECT_EQ(files::names(home), names{"other"});
+    }
+    EXPECT_GT(step, 8U);
+    EXPECT_EQ(run_script("cat /run/volumes/other/file /run/bystander/file"), "data\ndata\n");
   });
 }
 

@@ -1,6 +1,8 @@
 #include "tests/integration/crash/test_node.hpp"
+#include "actors/kubelet/directory_volumes.hpp"
 #include "actors/kubelet/pod_files.hpp"
 #include "actors/runtime/files.hpp"
+#include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include <csignal>
 #include <fmt/format.h>
@@ -90,6 +92,10 @@ std::vector<policies::oci::mount_point> test_node::make_volumes(const test_pod& 
   add("secret", volume_kind::content, true, "");
   add("config", volume_kind::content, false, "");
   mounts.back().sub_path = "key";
+  kubelet::create_directory_volume(config_.data_dir + "/volumes", pod.name, 1 << 20);
+  auto& claim = mounts.emplace_back();
+  claim.mount.host_path = config_.data_dir + "/volumes/" + pod.name;
+  claim.mount.container_path = "/claim";
   // The bystander's mount is inside this sub path, so the pin is a recursive bind mount of it.
   auto& host = mounts.emplace_back();
   host.mount.host_path = "/run";
@@ -122,7 +128,7 @@ std::uint32_t test_node::run(const test_pod& pod) {
   c.status.sandbox = sandbox_of(pod)->status.id;
   c.status.config.name = pod.name;
   c.status.config.image = image_of(pod);
-  c.status.config.command = {"sh", "-c", "touch /tmp/started; exec sleep 86400"};
+  c.status.config.command = {"sh", "-c", "touch /claim/data /tmp/started; exec sleep 86400"};
   c.status.config.mounts = std::move(mounts);
   c = must(machine_.make_container(*sandbox_of(pod), c));
   return state_.containers.emplace_back(must(machine_.start_container(c))).status.pid;
@@ -131,7 +137,7 @@ std::uint32_t test_node::run(const test_pod& pod) {
 void test_node::check(const test_pod& pod) {
   auto& id = container_of(pod)->status.id;
   auto& sandbox = sandbox_of(pod)->status;
-  const auto script = "until [ -e /tmp/started ]; do usleep 5000; done; stat -c %a /scratch; "
+  const auto script = "until [ -e /tmp/started ]; do usleep 5000; done; stat -c %a /scratch /claim; "
                       "cat /name /etc/hostname /etc/resolv.conf /secret/key /config; "
                       "ip -o address show eth0 | grep -c ' " +
                       sandbox.ips.at(0) + "/'";
@@ -139,7 +145,7 @@ void test_node::check(const test_pod& pod) {
   const auto done = net::process::run({.argv = machine_.exec_arguments(id, process, false)});
   for (auto& path : {process, process + ".pid"})
     ::unlink(path.c_str());
-  if (done.out != fmt::format("777\n{0}\n{0}\nnameserver 10.96.0.10\nsecretconfig1\n", pod.name))
+  if (done.out != fmt::format("777\n777\n{0}\n{0}\nnameserver 10.96.0.10\nsecretconfig1\n", pod.name))
     throw std::runtime_error("pod " + pod.name + " does not work: " + done.out + done.err);
   const auto lease = fmt::format("{}/troupe-{}/{}", machine_.where().ipam(), config_.instance, sandbox.ips[0]);
   if (runtime::files::read(lease) != sandbox.id + "\r\neth0") throw std::runtime_error("wrong lease " + lease);
@@ -168,7 +174,10 @@ void test_node::remove_sandbox(const test_pod& pod) {
 
 void test_node::remove(const test_pod& pod) {
   remove_sandbox(pod);
-  kubelet::remove_tree(directory_of(pod));
+  const net::owned::directory pods(config_.data_dir + "/pods");
+  must(pods.unmount(pod.name));
+  must(pods.remove(pod.name));
+  kubelet::delete_directory_volume(config_.data_dir + "/volumes", pod.name);
 }
 
 } // namespace troupe::crash

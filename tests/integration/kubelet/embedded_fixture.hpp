@@ -5,6 +5,7 @@
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod_files.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/oci/log_line.hpp"
 #include <caf/send.hpp>
 #include <filesystem>
@@ -77,7 +78,7 @@ struct embedded : runtime::machine_fixture {
     k.seccomp_dir = machine_fixture::directory + "/seccomp";
     configure();
     k.prober = keep(spawn_socket_prober(*system, *env, 1));
-    k.disk = keep(spawn_blocking(*system, *env, disk));
+    k.disk = keep(spawn_blocking(*system, *env, disk, k.pods_dir, k.logs_dir));
     k.sources = keep(system->spawn(sources, dir));
     start();
   }
@@ -92,7 +93,8 @@ struct embedded : runtime::machine_fixture {
       cluster = nullptr;
       dir = nullptr;
       k = {};
-      remove_tree(machine_fixture::directory + "/pods");
+      const net::owned::directory pods(machine_fixture::directory + "/pods");
+      EXPECT_TRUE(pods.unmount_content() && pods.remove_self());
     }
     machine_fixture::TearDown();
   }
