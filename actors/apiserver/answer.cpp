@@ -2,10 +2,10 @@
 #include "actors/apiserver/authenticate.hpp"
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/worker.hpp"
+#include "actors/base/send.hpp"
 #include "policies/custom_resources/custom_version.hpp"
 #include "policies/warnings/warnings.hpp"
 #include <caf/actor_clock.hpp>
-#include <caf/send.hpp>
 
 /// The way of an HTTP request: who sends it, whether it may, when it is its turn.
 namespace troupe::actors::apiserver {
@@ -36,7 +36,7 @@ std::shared_ptr<const std::string> leaving_when_sent(worker_state& w, const std:
                                                      const std::function<void()>& leave) {
   w.after(sending_time_max, leave);
   return {body.get(), [body, worker = w.self->address(), ticket = w.tickets](const std::string*) {
-            if (auto alive = caf::actor_cast<caf::actor>(worker)) caf::anon_send(alive, retry_atom::value, ticket);
+            if (auto alive = caf::actor_cast<caf::actor>(worker)) actors::notify(alive, retry_atom::value, ticket);
           }};
 }
 

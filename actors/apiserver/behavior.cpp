@@ -26,34 +26,6 @@ std::int64_t number(const call& c, const char* name) {
   return out;
 }
 
-/// The calls from other actors that a worker has not answered. If an exception stops the worker, they fail at once
-/// instead of timing out. HTTP requests need no such list: a responder that is dropped answers with 500.
-class pending_calls {
-public:
-  static std::shared_ptr<pending_calls> of(caf::abstract_actor& owner) {
-    auto calls = std::make_shared<pending_calls>();
-    owner.attach_functor([calls](const caf::error& reason) {
-      for (auto& [id, promise] : std::exchange(calls->promises_, {}))
-        if (code_of(reason) == errc::unhandled_exception) promise.deliver(reason);
-    });
-    return calls;
-  }
-
-  std::uint64_t add(const caf::typed_response_promise<shared<reply>>& promise) {
-    promises_.emplace(++last_, promise);
-    return last_;
-  }
-
-  void deliver(std::uint64_t id, shared<reply> result) {
-    if (const auto found = promises_.find(id); found != promises_.end()) found->second.deliver(std::move(result));
-    promises_.erase(id);
-  }
-
-private:
-  std::map<std::uint64_t, caf::typed_response_promise<shared<reply>>> promises_;
-  std::uint64_t last_ = 0;
-};
-
 bool set(const call& c, const char* name) { return policies::pipeline::flag(c.query, name); }
 
 } // namespace
@@ -167,7 +139,6 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
     for (auto& type : *types)
       self->send(directory, watch_atom::value, "informer/" + type.text(), me);
   tell_state(self, [self] { return describe(self->state); });
-  const auto calls = pending_calls::of(*self);
   return {
       [=](call_atom, const shared<call>& what) -> caf::result<shared<reply>> {
         auto& state = self->state;
@@ -177,10 +148,8 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
           return share(std::move(r));
         };
         if (auto ok = state.allow(attributes_of(*what)); !ok) return done(failed(ok.error()));
-        auto promise = self->make_response_promise<shared<reply>>();
-        const auto call_number = calls->add(promise);
-        state.execute(
-            what, [=](reply r) { calls->deliver(call_number, done(std::move(r))); }, false, trail);
+        auto promise = self->make_promise<shared<reply>>();
+        state.execute(what, [=](reply r) { promise.deliver(done(std::move(r))); }, false, trail);
         return promise;
       },
       [=](http_atom, const http_exchange_ptr& x) { self->state.handle(x); },

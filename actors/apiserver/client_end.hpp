@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/render.hpp"
+#include "actors/base/send.hpp"
 #include "net/streams/remote_streams.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -15,7 +16,7 @@ inline constexpr std::string_view node_lost_message = "lost the connection to th
 /// Sends to the actor if it still lives: callbacks of connections must not keep sessions alive.
 template <class... Ts> void tell(const caf::actor_addr& whom, Ts&&... xs) {
   if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(whom))
-    caf::anon_send(caf::actor_cast<caf::actor>(strong), std::forward<Ts>(xs)...);
+    actors::notify(caf::actor_cast<caf::actor>(strong), std::forward<Ts>(xs)...);
 }
 
 /// Ends the session when its client has gone.

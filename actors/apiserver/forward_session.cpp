@@ -1,5 +1,6 @@
 #include "actors/apiserver/stream_session.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -136,7 +137,7 @@ void forward_session_state::open() {
     auto address = actor.address();
     // The last callback drops this handle; until then the actor must be there to take what comes.
     wire::forward_callbacks c;
-    c.on_data = [actor](std::string_view bytes) { caf::anon_send(actor, write_atom::value, std::string(bytes)); };
+    c.on_data = [actor](std::string_view bytes) { actors::notify(actor, write_atom::value, std::string(bytes)); };
     c.on_end = [address] { tell(address, stop_atom::value); };
     c.on_close = [address] { tell(address, exited_atom::value); };
     return c;

@@ -1,6 +1,6 @@
 #include "actors/audit/journal.hpp"
 #include "actors/base/atoms.hpp"
-#include <caf/send.hpp>
+#include "actors/base/send.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::audit {
@@ -30,7 +30,7 @@ void journal::add(policies::audit::event e) {
     if (waiting_.empty()) wake = writer_;
     waiting_.push_back(std::move(e));
   }
-  if (wake) caf::anon_send(wake, tick_atom::value);
+  if (wake) actors::notify(wake, tick_atom::value);
 }
 
 void journal::serve(const caf::actor& writer) {
@@ -38,7 +38,7 @@ void journal::serve(const caf::actor& writer) {
     const std::lock_guard lock(mutex_);
     writer_ = writer;
   }
-  if (writer) caf::anon_send(writer, tick_atom::value);
+  if (writer) actors::notify(writer, tick_atom::value);
 }
 
 std::vector<policies::audit::event> journal::take() {

@@ -1,11 +1,11 @@
 #include "actors/backup/session.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/shards/stores.hpp"
 #include "actors/store/interface.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -103,7 +103,7 @@ void session_state::write_all() {
   auto me = caf::actor_cast<caf::actor_addr>(self);
   auto tell = [me](auto tag) {
     if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(me))
-      caf::anon_send(caf::actor_cast<caf::actor>(strong), tag);
+      actors::notify(caf::actor_cast<caf::actor>(strong), tag);
   };
   to->begin([=] { tell(close_atom::value); }, [=] { tell(run_atom::value); });
   self->delayed_send(self, config.look_interval, tick_atom::value);

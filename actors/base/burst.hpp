@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/send.hpp"
 #include <caf/abstract_actor.hpp>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -18,7 +19,7 @@ public:
   ~burst() override { end(); }
 
   template <class Handle, class... Ts> void send(const Handle& to, Ts&&... xs) {
-    caf::actor_cast<caf::abstract_actor*>(to)->eq_impl(caf::make_message_id(), nullptr, this, std::forward<Ts>(xs)...);
+    internal::notify(internal::receiver(to), make_envelope(std::forward<Ts>(xs)...), this);
     if (++sent_ == together_max) end();
   }
   /// Nothing more comes for now.

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/send.hpp"
 #include <array>
 #include <caf/abstract_actor.hpp>
 #include <caf/actor_cast.hpp>
@@ -26,7 +27,7 @@ public:
 
   /// Work without an end goes to the scheduler's workers after a while. An actor that blocks, blocks this thread.
   template <class Handle, class... Ts> void send(const Handle& to, Ts&&... xs) {
-    caf::actor_cast<caf::abstract_actor*>(to)->eq_impl(caf::make_message_id(), nullptr, this, std::forward<Ts>(xs)...);
+    internal::notify(internal::receiver(to), make_envelope(std::forward<Ts>(xs)...), this);
     run();
   }
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/base/error.hpp"
-#include <caf/send.hpp>
+#include "actors/base/send.hpp"
 #include <exception>
 #include <string>
 #include <tl/expected.hpp>
@@ -22,7 +22,7 @@ template <class Helper, class Message>
 void report_exception(const Helper& helper, const caf::actor_addr& owner, Message message) {
   helper->attach_functor([owner, message](const caf::error& reason) {
     if (code_of(reason) != errc::unhandled_exception) return;
-    if (auto alive = caf::actor_cast<caf::actor>(owner)) caf::anon_send(alive, message(reason));
+    if (auto alive = caf::actor_cast<caf::actor>(owner)) actors::notify(alive, message(reason));
   });
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/envelope.hpp"
 #include "policies/api/object.hpp"
 #include <caf/meta/type_name.hpp>
 #include <memory>
@@ -45,6 +46,9 @@ template <class Inspector, class T> typename Inspector::result_type inspect(Insp
   }
 }
 template <class T> std::string to_string(const shared<T>& x) { return x ? "shared" : "null"; }
+
+/// CAF finds this overload by argument-dependent lookup, so a payload that a handler returns gets an envelope too.
+template <class T> caf::message make_message(shared<T>&& payload) { return make_envelope(std::move(payload)); }
 
 /// API object as a message: a pointer copy inside a process, its JSON on a wire.
 class object_handle {

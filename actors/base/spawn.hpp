@@ -1,8 +1,10 @@
 #pragma once
-#include "actors/base/deadlines.hpp"
+#include "actors/base/actor_core.hpp"
 #include "actors/base/insight.hpp"
 #include "actors/base/observe.hpp"
-#include "actors/base/probe.hpp"
+#include "actors/base/promise.hpp"
+#include "actors/base/response.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/successor.hpp"
 #include <caf/default_attachable.hpp>
 #include <caf/event_based_actor.hpp>
@@ -24,53 +26,57 @@ extern "C" void __tsan_release(void*);
 
 namespace troupe::actors {
 
-/// Gives any CAF actor its probe, its exception handler and a silent default handler. Every actor of the project is
-/// one: component functions take `stateful<my_state>*` or `stateful<my_state, my_actor::base>*` as their self.
+/// Adds an `actor_core` to a CAF actor class, and replaces its sending functions with ones that use envelopes. Every
+/// actor is one: its function takes `stateful<my_state>*` or `stateful<my_state, my_actor::base>*` as `self`.
 template <class Base> class inspectable : public Base {
 public:
-  template <class... Ts> explicit inspectable(caf::actor_config& cfg, Ts&&... xs) : Base(cfg, std::forward<Ts>(xs)...) {
-    probe_.self = this;
-    probe_.id = this->id();
-    probe_.parent = current_actor();
-    probe_.inside = &inside;
-    this->set_exception_handler(
-        [](caf::scheduled_actor* self, std::exception_ptr& e) { return on_exception(self, e); });
-    this->set_error_handler(on_error);
-    this->set_default_handler([](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> {
-      return caf::sec::unexpected_message;
-    });
+  explicit inspectable(caf::actor_config& config) : Base(config), core_(*this, inside) {}
+
+  [[nodiscard]] actor_core& core() { return core_; }
+
+  template <class Handle, class... Ts> void send(const Handle& to, Ts&&... fields) {
+    check_one_way<Handle, Ts...>();
+    core_.send(internal::receiver(to), make_envelope(std::forward<Ts>(fields)...));
   }
 
+  template <class Handle, class... Ts> void delayed_send(const Handle& to, caf::timespan delay, Ts&&... fields) {
+    check_one_way<Handle, Ts...>();
+    core_.delayed_send(internal::receiver(to), delay, make_envelope(std::forward<Ts>(fields)...));
+  }
+
+  template <caf::message_priority Priority = caf::message_priority::normal, class Handle, class... Ts>
+  auto request(const Handle& to, caf::timespan timeout, Ts&&... fields) {
+    return send_request<Priority>(core_, to, timeout, std::forward<Ts>(fields)...);
+  }
+
+  template <class Handle, class... Ts> auto delegate(const Handle& to, Ts&&... fields) {
+    static_assert(internal::signature<Handle, Ts...>::valid, "the receiver does not accept this message");
+    core_.delegate(internal::receiver(to), make_envelope(std::forward<Ts>(fields)...));
+    return typename internal::signature<Handle, Ts...>::delegated_type();
+  }
+
+  /// Defers the response to the current request.
+  template <class... Ts> response_promise<Ts...> make_promise() { return response_promise<Ts...>(core_); }
+  untyped_promise make_untyped_promise() { return untyped_promise(core_); }
+
   void launch(caf::execution_unit* unit, bool lazy, bool hide) override {
-    probe_table::instance().add(&probe_);
+    probe_table::instance().add(&core_.stats());
     TROUPE_RELEASE(this);
     Base::launch(unit, lazy, hide);
   }
 
   using Base::enqueue;
   void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit* unit) override {
-    ++probe_.received;
-    if (probe_.attention.load(std::memory_order_relaxed) != 0) [[unlikely]]
+    ++core_.stats().received;
+    if (core_.stats().attention.load(std::memory_order_relaxed) != 0) [[unlikely]]
       note_arrival(mail.get());
     TROUPE_RELEASE(this);
     Base::enqueue(std::move(mail), unit);
   }
 
-  /// As CAF's, for less where answers are quick; see `deadlines`.
-  template <caf::message_priority Priority = caf::message_priority::normal, class Handle, class... Ts>
-  auto request(const Handle& to, caf::timespan timeout, Ts&&... xs) {
-    auto answer = Base::template request<Priority>(to, caf::duration(caf::infinite), std::forward<Ts>(xs)...);
-    deadlines_.add(*this, answer.id(), this->clock().now() + timeout);
-    if (to) {
-      auto* whom = caf::actor_cast<caf::abstract_actor*>(to);
-      probe_.asks(whom->node() == this->node() ? whom->id() : probe::elsewhere);
-    }
-    return answer;
-  }
-
   caf::resumable::resume_result resume(caf::execution_unit* unit, std::size_t max_throughput) override {
     TROUPE_ACQUIRE(this);
-    current_actor_scope scope(probe_.id);
+    current_actor_scope scope(core_.stats().id);
     auto result = Base::resume(unit, max_throughput);
     TROUPE_RELEASE(this);
     return result;
@@ -79,29 +85,32 @@ public:
   using Base::consume;
   caf::invoke_message_result consume(caf::mailbox_element& mail) override {
     TROUPE_ACQUIRE(this);
-    if (successor) [[unlikely]]
-      release_successor(this->home_system());
-    if (probe_.attention.load(std::memory_order_relaxed) == 0) [[likely]]
-      return handle(mail);
-    if (auto instead = intercept(probe_, mail)) return *instead;
-    sighting seen(probe_, mail);
-    auto result = handle(mail);
-    if (result == caf::invoke_message_result::skipped) seen.left();
-    return result;
+    return core_.consume(mail);
   }
 
   bool cleanup(caf::error&& reason, caf::execution_unit* unit) override {
-    probe_table::instance().remove(&probe_);
+    probe_table::instance().remove(&core_.stats());
     return Base::cleanup(std::move(reason), unit);
   }
 
   void on_destroy() override {
     TROUPE_ACQUIRE(this);
-    probe_table::instance().remove(&probe_);
+    probe_table::instance().remove(&core_.stats());
     Base::on_destroy();
   }
 
 private:
+  /// The response to a one-way message goes to the sender's behavior, so a typed sender must be able to handle it.
+  template <class Handle, class... Ts> static constexpr void check_one_way() {
+    using signature = internal::signature<Handle, Ts...>;
+    static_assert(signature::valid, "the receiver does not accept this message");
+    static_assert(!caf::statically_typed<Base>() || caf::statically_typed<Handle>(),
+                  "a typed actor must use notify() or request() for an untyped receiver");
+    static_assert(caf::is_void_response<typename signature::type>::value ||
+                      caf::response_type_unbox<caf::signatures_of_t<Base>, typename signature::type>::valid,
+                  "the sender does not accept the response");
+  }
+
   static bool observed_by(caf::local_actor& me, const caf::actor_addr& who, bool by_link) {
     using caf::default_attachable;
     auto& self = static_cast<inspectable&>(me);
@@ -123,22 +132,7 @@ private:
   }
   static constexpr insight inside{observed_by, each_waiting};
 
-  caf::invoke_message_result handle(caf::mailbox_element& mail) {
-    current_actor_scope scope(probe_.id);
-    struct timer {
-      probe& p;
-      std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
-      bool done = true;
-      ~timer() { p.count(std::chrono::steady_clock::now() - start, done); } // Also when the handler throws.
-    } t{probe_};
-    if (mail.mid.is_response() && deadlines_.arrived(*this, mail.mid)) return caf::invoke_message_result::consumed;
-    auto result = Base::consume(mail);
-    t.done = result != caf::invoke_message_result::skipped;
-    return result;
-  }
-
-  probe probe_;
-  deadlines deadlines_;
+  actor_core core_;
 };
 
 template <class State, class Base = caf::event_based_actor>

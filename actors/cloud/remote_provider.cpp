@@ -1,10 +1,10 @@
 #include "actors/cloud/remote_provider.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "net/http/client.hpp"
 #include "net/http/loop.hpp"
 #include "policies/cloud/protocol.hpp"
-#include <caf/send.hpp>
 #include <charconv>
 #include <fstream>
 #include <sstream>
@@ -50,7 +50,7 @@ struct remote_state {
   }
 
   void send(const std::string& operation, const std::string& document) {
-    auto promise = self->make_response_promise();
+    auto promise = self->make_untyped_promise();
     if (auto made = make_client(); !made) return promise.deliver(failed_answer(made.error()));
     net::http::client_request request{.method = "POST",
                                       .target = config.url.path + "/v1/" + operation,
@@ -67,7 +67,7 @@ struct remote_state {
     client->send(std::move(request), [weak = self->address(), number = last](auto got) {
       auto text = got ? answer_of_http(got->status, got->fields.find("Retry-After"), std::move(got->body))
                       : failed_answer("no response from the provider: " + got.error().message);
-      if (auto strong = caf::actor_cast<caf::actor>(weak)) caf::anon_send(strong, data_atom::value, number, text);
+      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, data_atom::value, number, text);
     });
   }
 
@@ -86,7 +86,7 @@ struct remote_state {
   std::shared_ptr<net::http::loop> io;
   std::shared_ptr<net::http::client> client;
   std::chrono::milliseconds timeout{30'000}; ///< after which the controller waits no longer either
-  std::map<std::uint64_t, std::pair<std::string, caf::response_promise>> open; ///< with their operations
+  std::map<std::uint64_t, std::pair<std::string, untyped_promise>> open; ///< with their operations
   std::uint64_t last = 0;
 };
 

@@ -1,4 +1,5 @@
 #include "actors/cluster/bootstrap.hpp"
+#include "actors/base/send.hpp"
 #include "actors/cluster/new_store.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
@@ -9,7 +10,6 @@
 #include "policies/volumes/storage.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -205,7 +205,7 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
   self->send(directory, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
   self->state.started = !env;
   auto begin = [to = caf::actor_cast<caf::actor_addr>(self)] {
-    if (auto me = caf::actor_cast<caf::actor>(to)) caf::anon_send(me, start_atom::value);
+    if (auto me = caf::actor_cast<caf::actor>(to)) actors::notify(me, start_atom::value);
   };
   if (env) self->spawn<caf::linked>(new_store, env, directory, begin);
   tell_state(self, [self] { return describe(self->state); });

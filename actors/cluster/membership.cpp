@@ -1,10 +1,10 @@
 #include "actors/cluster/membership.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/election/election.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
@@ -53,7 +53,7 @@ void membership_state::loaded(const store::mvcc::range_response& found) {
   announce(found);
   nodes = share(std::move(fresh));
   for (auto& s : subscribers)
-    caf::anon_send(s, nodes_atom::value, nodes);
+    actors::notify(s, nodes_atom::value, nodes);
 }
 
 /// Every change is rare and small: what follows it is a new load.
@@ -125,7 +125,7 @@ void membership_state::write(const node_record& record, store::mvcc::revision of
 void membership_state::subscribe(const caf::actor& subscriber) {
   self->monitor(subscriber);
   subscribers.push_back(subscriber);
-  if (nodes) caf::anon_send(subscriber, nodes_atom::value, nodes);
+  if (nodes) actors::notify(subscriber, nodes_atom::value, nodes);
 }
 
 namespace {

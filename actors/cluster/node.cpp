@@ -1,4 +1,5 @@
 #include "actors/cluster/node.hpp"
+#include "actors/base/send.hpp"
 #include "actors/cluster/cloud_parts.hpp"
 #include "actors/cluster/machine_shutdown.hpp"
 #include "actors/cluster/runtime.hpp"
@@ -46,7 +47,7 @@ std::string kubelet_version(const cluster_config& c) {
 void tie(const caf::actor& one, const caf::actor& other) {
   one->attach_functor([other = caf::actor_cast<caf::actor_addr>(other)](const caf::error& why) {
     auto reason = why ? why : caf::make_error(caf::exit_reason::user_shutdown);
-    if (auto a = caf::actor_cast<caf::actor>(other)) caf::anon_send(a, caf::exit_msg{a.address(), std::move(reason)});
+    if (auto a = caf::actor_cast<caf::actor>(other)) actors::notify(a, caf::exit_msg{a.address(), std::move(reason)});
   });
 }
 
@@ -180,7 +181,7 @@ caf::actor spawn_volume_plugins(caf::actor_system& system, const cluster_config&
   csi::drivers_config d{.node = c.node_name, .home = c.data_dir};
   if (p.recorder) d.recorder = *p.recorder;
   d.others = [to = caf::actor_cast<caf::actor>(helpers->resource_claims)](const std::string& socket, bool there) {
-    caf::anon_send(to, offer_atom::value, socket, there);
+    actors::notify(to, offer_atom::value, socket, there);
   };
   mounts::mounter_config m{.node = c.node_name, .home = c.data_dir};
   if (auto* path = std::getenv("PATH")) m.path = path;

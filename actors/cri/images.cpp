@@ -4,7 +4,6 @@
 #include "actors/cri/image_calls.hpp"
 #include "actors/cri/image_import.hpp"
 #include "actors/runtime/answer.hpp"
-#include <caf/typed_response_promise.hpp>
 
 namespace troupe::actors::cri {
 
@@ -15,7 +14,7 @@ using runtime::image_info;
 
 /// Runs `verb` in a lane and answers with what it gives.
 template <class T, class Verb> caf::result<T> ask(images_state& s, const std::string& lane, Verb verb) {
-  auto answer = s.self->make_response_promise<T>();
+  auto answer = s.self->make_promise<T>();
   s.pool->submit(lane, [=, client = s.client]() -> std::function<std::function<void()>()> {
     return [=]() -> std::function<void()> {
       auto done = verb(*client);
@@ -23,7 +22,7 @@ template <class T, class Verb> caf::result<T> ask(images_state& s, const std::st
         if (!done)
           answer.deliver(make_error(errc::runtime_failed, done.error()));
         else if constexpr (std::is_same_v<T, void>)
-          runtime::fulfil(answer);
+          answer.deliver();
         else
           answer.deliver(*done);
       };

@@ -63,7 +63,7 @@ caf::result<void> drivers_state::prepare(const shared<kubelet::volume_use>& use)
   if (!by) return failed_with(unregistered(volumes::driver_of(volume)));
   auto j = std::make_shared<job>();
   j->order = {config.home, config.node, use, by, {}, {}, {}};
-  j->answer = self->make_response_promise<void>();
+  j->answer = self->make_promise<void>();
   auto fail = [j](const std::string& why) { j->answer.deliver(failed_with(why)); };
   read_rules(
       by->about.name,
@@ -168,7 +168,7 @@ void drivers_state::stage_volume(const job_ptr& j) {
 caf::result<void> drivers_state::grow_volume(const shared<kubelet::volume_use>& use) {
   auto by = find(volumes::driver_of(*use->what.volume));
   if (!by) return failed_with(unregistered(volumes::driver_of(*use->what.volume)));
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   auto fail = [=](const std::string& why) mutable { answer.deliver(failed_with(why)); };
   auto tell = [=, this] {
     auto status = policies::node::grown_status(use->what);
@@ -177,7 +177,7 @@ caf::result<void> drivers_state::grow_volume(const shared<kubelet::volume_use>& 
         apiserver::merge_patch(who(), {"", "v1", "persistentvolumeclaims"}, use->what.claim->key(),
                                {{"status", std::move(status)}}, "status"),
         [=](const apiserver::reply& reply) mutable {
-          reply.ok() ? runtime::fulfil(answer) : fail(std::string(reply.message()));
+          reply.ok() ? answer.deliver() : fail(std::string(reply.message()));
         },
         fail);
   };
@@ -206,7 +206,7 @@ caf::result<void> drivers_state::release_volumes(const std::string& pod_director
   });
   auto held = held_by(pod_directory); // A pod has few.
   drop_wishes(pod_directory);
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   release_next(std::move(held), answer);
   return answer;
 }
@@ -225,8 +225,8 @@ void drivers_state::drop_wishes(const std::string& pod_directory) {
   report_use([] {}, [](const std::string&) {}); // The timer goes on.
 }
 
-void drivers_state::release_next(std::vector<held_volume> left, caf::typed_response_promise<void> answer) {
-  if (left.empty()) return runtime::fulfil(answer);
+void drivers_state::release_next(std::vector<held_volume> left, response_promise<void> answer) {
+  if (left.empty()) return answer.deliver();
   auto volume = left.back();
   left.pop_back();
   auto fail = [=](const std::string& why) mutable {

@@ -8,7 +8,6 @@
 #include "actors/runtime/worker.hpp"
 #include "policies/node/volume.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -53,7 +52,7 @@ struct drivers_state {
   // drivers.cpp: volumes
   struct job {
     mount_order order;
-    caf::typed_response_promise<void> answer;
+    response_promise<void> answer;
     api::time_point until{};
     caf::timespan pause{};
     api::time_point attached{}; ///< seen to be so; epoch: not yet
@@ -67,7 +66,7 @@ struct drivers_state {
   caf::result<void> grow_volume(const shared<kubelet::volume_use>& use);
   caf::result<void> release_volumes(const std::string& pod_directory);
   void drop_wishes(const std::string& pod_directory);
-  void release_next(std::vector<held_volume> left, caf::typed_response_promise<void> answer);
+  void release_next(std::vector<held_volume> left, response_promise<void> answer);
   /// Tells the API which volumes the node may have mounted.
   void report_use(std::function<void()> done, failure failed);
 

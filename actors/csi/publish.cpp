@@ -11,7 +11,7 @@ namespace troupe::actors::csi {
 namespace volumes = policies::volumes;
 
 caf::result<std::string> drivers_state::publish_volume(const shared<kubelet::volume_use>& use) {
-  auto answer = self->make_response_promise<std::string>();
+  auto answer = self->make_promise<std::string>();
   auto place = directory_of(*use);
   published[place] = {use};
   bring(use, [=, this](const outcome<std::string>& done) mutable {

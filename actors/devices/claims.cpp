@@ -218,7 +218,7 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
   return {
       [self](start_atom, const object_handle& pod, const std::string& container) -> caf::result<grant_ptr> {
         if (auto known = container.empty() ? grant_ptr{} : self->state.grant(*pod, container)) return known;
-        auto answer = self->make_response_promise<grant_ptr>();
+        auto answer = self->make_promise<grant_ptr>();
         self->state.prepare(pod, 0, [=](const std::string& why) mutable {
           auto given = why.empty() ? self->state.grant(*pod, container) : grant_ptr{};
           if (given)
@@ -229,10 +229,10 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
         return answer;
       },
       [self](remove_atom, const std::string& pod) -> caf::result<void> {
-        auto answer = self->make_response_promise<void>();
+        auto answer = self->make_promise<void>();
         self->state.release(pod, [answer](const std::string& why) mutable {
           if (why.empty())
-            runtime::fulfil(answer);
+            answer.deliver();
           else
             answer.deliver(make_error(errc::runtime_failed, why));
         });

@@ -1,12 +1,12 @@
 #include "actors/devices/devices.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/devices/answers.hpp"
 #include "actors/runtime/files.hpp"
 #include "net/asio/guard.hpp"
 #include "policies/node/pod_record.hpp"
 #include "policies/node/resources.hpp"
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
@@ -88,7 +88,7 @@ void manager_state::prepare() {
     auto why = complaint_about(r);
     auto to = caf::actor_cast<caf::actor>(me);
     if (why.empty() && to)
-      caf::anon_send(to, open_atom::value, share(arrival{r.resource_name(), home + "/" + r.endpoint(), r.options()}));
+      actors::notify(to, open_atom::value, share(arrival{r.resource_name(), home + "/" + r.endpoint(), r.options()}));
     return why;
   });
   if (opened)
@@ -104,7 +104,7 @@ void manager_state::open(const arrival& a) {
   spdlog::info("devices: registered resource={}", a.resource);
   p.listener = std::thread([client = p.client, number = p.number, me = caf::actor_cast<caf::actor_addr>(self)] {
     auto send = [&](auto... content) {
-      if (auto to = caf::actor_cast<caf::actor>(me)) caf::anon_send(to, std::move(content)...);
+      if (auto to = caf::actor_cast<caf::actor>(me)) actors::notify(to, std::move(content)...);
     };
     net::guarded("devices", [&] {
       (void)client->watch([&](const auto& list) { send(changed_atom::value, number, share(list_of(list))); });
@@ -138,7 +138,7 @@ void manager_state::tell() {
   });
   if (same || !subscriber) return;
   told = now;
-  caf::anon_send(subscriber, stats_atom::value, std::move(now));
+  actors::notify(subscriber, stats_atom::value, std::move(now));
 }
 
 void manager_state::save() const {

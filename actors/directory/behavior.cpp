@@ -1,8 +1,8 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include <algorithm>
-#include <caf/send.hpp>
 
 namespace troupe::actors::directory {
 
@@ -42,21 +42,21 @@ void directory_state::choose(const std::string& role, entry& e) {
       if (!best || player == e.player) best = player;
   if (best == e.player) return;
   e.player = best;
-  for (auto& s : e.subscribers) caf::anon_send(s, peer_atom::value, role, e.player);
+  for (auto& s : e.subscribers) actors::notify(s, peer_atom::value, role, e.player);
   if (!e.player) return;
   for (auto& w : e.waiting) w.promise.deliver(e.player);
   e.waiting.clear();
 }
 
 void directory_state::tell_own(const std::string& role, const entry& e) {
-  for (auto& x : exporters) caf::anon_send(x, offer_atom::value, role, e.own);
+  for (auto& x : exporters) actors::notify(x, offer_atom::value, role, e.own);
 }
 
 caf::result<caf::strong_actor_ptr> directory_state::lookup(const std::string& role) {
   auto& e = roles[role];
   if (e.player) return e.player;
   order(role, e);
-  auto promise = self->make_response_promise<caf::strong_actor_ptr>();
+  auto promise = self->make_promise<caf::strong_actor_ptr>();
   e.waiting.push_back({++tickets, promise});
   self->delayed_send(self, lookup_limit, cancel_atom::value, role, tickets);
   return promise;
@@ -66,7 +66,7 @@ void directory_state::watch(const std::string& role, const caf::actor& subscribe
   auto& e = roles[role];
   if (std::ranges::find(e.subscribers, subscriber) == e.subscribers.end()) e.subscribers.push_back(subscriber);
   if (monitored.insert(subscriber.address()).second) self->monitor(subscriber);
-  if (e.player) return caf::anon_send(subscriber, peer_atom::value, role, e.player);
+  if (e.player) return actors::notify(subscriber, peer_atom::value, role, e.player);
   order(role, e);
 }
 
@@ -87,7 +87,7 @@ void directory_state::order(const std::string& role, entry& e) {
   for (auto& m : makers) {
     if (!role.starts_with(m.prefix)) continue;
     e.ordered = true;
-    return caf::anon_send(m.handle, lookup_atom::value, role);
+    return actors::notify(m.handle, lookup_atom::value, role);
   }
 }
 
@@ -107,7 +107,7 @@ void directory_state::watch_own(const caf::actor& subscriber) {
   exporters.push_back(subscriber);
   self->monitor(subscriber);
   for (auto& [role, e] : roles)
-    if (e.own) caf::anon_send(subscriber, offer_atom::value, role, e.own);
+    if (e.own) actors::notify(subscriber, offer_atom::value, role, e.own);
 }
 
 void directory_state::down(const caf::actor_addr& source) {

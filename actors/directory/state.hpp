@@ -2,7 +2,6 @@
 #include "actors/base/spawn.hpp"
 #include "actors/directory/interface.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <map>
 #include <set>
 #include <vector>
@@ -32,7 +31,7 @@ struct directory_state {
 
   struct waiter {
     std::uint64_t ticket;
-    caf::typed_response_promise<caf::strong_actor_ptr> promise;
+    response_promise<caf::strong_actor_ptr> promise;
   };
   struct entry {
     caf::strong_actor_ptr own;          ///< of this process; null if it does not play the role

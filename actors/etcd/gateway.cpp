@@ -1,6 +1,6 @@
 #include "actors/etcd/gateway.hpp"
 #include "actors/base/caller_thread.hpp"
-#include <caf/send.hpp>
+#include "actors/base/send.hpp"
 
 namespace troupe::actors::etcd {
 
@@ -19,18 +19,18 @@ void gateway::take(net::etcd::any_call c) {
   auto& to = next();
   const bool alone = std::visit([](auto& each) { return each->alone(); }, c);
   if (!to.waiting->push(std::move(c))) return;
-  if (!alone) return caf::anon_send(to.worker, call_atom::value, arrived{to.waiting});
+  if (!alone) return actors::notify(to.worker, call_atom::value, arrived{to.waiting});
   caller_thread here(caf::actor_cast<caf::abstract_actor*>(to.worker)->home_system());
   here.send(to.worker, call_atom::value, arrived{to.waiting});
 }
 void gateway::open(std::shared_ptr<net::etcd::watch_stream> s) {
-  caf::anon_send(next().worker, open_atom::value, opened{std::move(s)});
+  actors::notify(next().worker, open_atom::value, opened{std::move(s)});
 }
 void gateway::open(std::shared_ptr<net::etcd::keepalive_stream> s) {
-  caf::anon_send(next().worker, open_atom::value, opened{std::move(s)});
+  actors::notify(next().worker, open_atom::value, opened{std::move(s)});
 }
 void gateway::open(std::shared_ptr<net::etcd::snapshot_stream> s) {
-  caf::anon_send(next().worker, open_atom::value, opened{std::move(s)});
+  actors::notify(next().worker, open_atom::value, opened{std::move(s)});
 }
 
 } // namespace troupe::actors::etcd

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/send.hpp"
 #include "actors/etcd/worker.hpp"
 
 /// Children of a worker: one for each stream of a client. They end with the stream, the worker or the store.
@@ -63,10 +64,10 @@ void attach(Self* self, const session_dependencies& with, Stream& stream) {
   self->set_down_handler([self](caf::down_msg&) { self->quit(); });
   auto me = caf::actor_cast<caf::actor>(self);
   stream.listen({[me](Request r) {
-                   caf::anon_send(me, data_atom::value, std::make_shared<const Request>(std::move(r)));
+                   actors::notify(me, data_atom::value, std::make_shared<const Request>(std::move(r)));
                  },
-                 [me] { caf::anon_send(me, written_atom::value); },
-                 [me] { caf::anon_send(me, close_atom::value); }});
+                 [me] { actors::notify(me, written_atom::value); },
+                 [me] { actors::notify(me, close_atom::value); }});
 }
 
 } // namespace troupe::actors::etcd

@@ -1,10 +1,10 @@
 #include "actors/events/node_conditions.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/informer/interface.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::actors::events {
 
@@ -102,7 +102,7 @@ void node_condition::set(std::string reason, std::string_view message) {
 }
 
 void node_condition::send() const {
-  if (writer_ && state_) caf::anon_send(writer_, status_atom::value, type_, state_->reason, state_->message);
+  if (writer_ && state_) actors::notify(writer_, status_atom::value, type_, state_->reason, state_->message);
 }
 
 } // namespace troupe::actors::events

@@ -1,7 +1,7 @@
 #include "actors/events/recorder.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
-#include <caf/send.hpp>
+#include "actors/base/send.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::events {
@@ -148,7 +148,7 @@ void record(const recorder_actor& to, const apiserver::user& who, std::string_vi
   report r{who,
            {policies::node::reference_to(object, field_path), warning, std::string(reason), std::move(message),
             std::string(component), std::string(host)}};
-  caf::anon_send(to, event_atom::value, share(std::move(r)));
+  actors::notify(to, event_atom::value, share(std::move(r)));
 }
 
 } // namespace troupe::actors::events

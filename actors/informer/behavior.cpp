@@ -1,10 +1,10 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/state.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 #include <utility>
 
@@ -132,7 +132,7 @@ void informer_state::events(const watch_cache::event_batch& batch) {
 
 caf::result<std::int64_t> informer_state::read(std::int64_t at_least) {
   if (!cache) return make_error(errc::unavailable, "the watch cache of " + config.type.text());
-  auto promise = self->make_response_promise<std::int64_t>();
+  auto promise = self->make_promise<std::int64_t>();
   auto wait_for = [=, this](std::int64_t wanted) {
     readers.push_back({wanted, promise});
     if (synced && revision < wanted)
@@ -175,7 +175,7 @@ void informer_state::publish(std::vector<change> changes) {
   // Those who see everything come first: the API server knows of a pod's references before its node asks for them.
   auto all = share(update{config.type, false, revision, std::move(changes), objects});
   for (auto& s : subscribers)
-    caf::anon_send(s, changed_atom::value, all);
+    actors::notify(s, changed_atom::value, all);
   std::map<std::string_view, update> per_node;
   if (!by_node.empty())
     for (auto& c : all->changes) {
@@ -192,7 +192,7 @@ void informer_state::publish(std::vector<change> changes) {
     u.revision = revision;
     auto message = share(std::move(u));
     for (auto& s : by_node.find(std::string(node))->second)
-      caf::anon_send(s, changed_atom::value, message);
+      actors::notify(s, changed_atom::value, message);
   }
 }
 
@@ -208,7 +208,7 @@ void informer_state::subscribe(const caf::actor& subscriber, const std::string& 
   if (node.empty()) first.all = objects;
   for (auto& object : objects)
     if (node.empty() || node_of(object) == node) first.changes.push_back({{}, object});
-  caf::anon_send(subscriber, changed_atom::value, share(std::move(first)));
+  actors::notify(subscriber, changed_atom::value, share(std::move(first)));
 }
 
 void informer_state::down(const caf::actor_addr& who) {

@@ -6,7 +6,6 @@
 #include "actors/watch_cache/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <map>
 #include <vector>
 
@@ -42,7 +41,7 @@ struct informer_state {
   /// Waits until the informer has reached a revision.
   struct reader {
     std::int64_t at_least;
-    caf::typed_response_promise<std::int64_t> answer;
+    response_promise<std::int64_t> answer;
   };
 
   self_pointer self;

@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/events/node_conditions.hpp"
 #include "actors/events/recorder.hpp"
@@ -74,7 +75,7 @@ void router_state::peer_changed(const std::string& role, const caf::strong_actor
     server = caf::actor_cast<apiserver::apiserver_actor>(player);
     announce();
   } else if (player) { // Without an informer the routes stay as they are.
-    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
+    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
                    std::string{});
   }
 }
@@ -212,7 +213,7 @@ void router_state::report() {
       auto what = policies::node::reference_to(*about);
       what.resource_version.clear(); // That of the node's copy is not the ingress's.
       if (about->kind() == "Gateway") what.name.erase(0, policies::gateway::copy_prefix.size());
-      caf::anon_send(recorder, event_atom::value,
+      actors::notify(recorder, event_atom::value,
                      share(events::report{apiserver::node(config.node_name),
                                           {std::move(what), true, reason, message, "ingress", config.node_name}}));
     }

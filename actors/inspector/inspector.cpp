@@ -1,8 +1,8 @@
 #include "actors/inspector/inspector.hpp"
+#include "actors/base/send.hpp"
 #include "actors/chaos/interface.hpp"
 #include "actors/inspector/window.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::inspector {
@@ -44,7 +44,7 @@ void inspector_state::peer_changed(const std::string& role, const caf::strong_ac
     api = caf::actor_cast<apiserver::apiserver_actor>(player);
   } else if (role == "membership") {
     if (player)
-      caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
+      actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
   } else {
     for (auto& [id, called] : nodes)
       if (role == role_of(id)) peers[id] = caf::actor_cast<inspector_actor>(player);
@@ -79,7 +79,7 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
           return api::json::serialize(
               api::json::object{{"error", "the node accepts queries only from control-plane nodes"}});
         }
-        auto promise = self->make_response_promise<std::string>();
+        auto promise = self->make_promise<std::string>();
         boost::system::error_code error;
         auto asked = api::json::parse(question, error);
         auto* o = error ? nullptr : asked.if_object();

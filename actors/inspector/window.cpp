@@ -1,8 +1,8 @@
 #include "actors/inspector/window.hpp"
 #include "actors/apiserver/render.hpp"
+#include "actors/base/send.hpp"
 #include "policies/api/status.hpp"
 #include "policies/cluster/visitor.hpp"
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -93,7 +93,7 @@ void window::ask(net::http::request r, net::http::responder to) const {
   if (!target) return refuse(to, 503, "ServiceUnavailable", "the inspector of this node is unavailable; try again");
   apiserver::user who{shown.common_name, {}, shown.organizations, {}};
   auto x = std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)});
-  caf::anon_send(target, http_atom::value, apiserver::http_exchange_ptr(std::move(x)), std::move(who),
+  actors::notify(target, http_atom::value, apiserver::http_exchange_ptr(std::move(x)), std::move(who),
                  may == visitor::everybody);
 }
 

@@ -1,8 +1,8 @@
 #include "actors/join/beacon.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -11,7 +11,7 @@ namespace troupe::actors::join {
 void beacon_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
   if (role == "membership") {
     if (player)
-      caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
+      actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
     return;
   }
   store = caf::actor_cast<store::store_actor>(player);

@@ -1,10 +1,10 @@
 #include "actors/join/registrar.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/join/http.hpp"
 #include "actors/store/transport.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -124,7 +124,7 @@ void registrar_state::peer_changed(const std::string& role, const caf::strong_ac
   else if (role == "backup")
     backup = caf::actor_cast<apiserver::extension_actor>(player);
   else if (role == "membership" && player)
-    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, me);
+    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, me);
   else if (role == "informer/nodes" && player)
     self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
 }
@@ -166,7 +166,7 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
         self->state.ask(*q, [x](const answer& a) { respond(*x, a); });
       },
       [=](call_atom, const shared<question>& q) -> caf::result<shared<answer>> {
-        auto promise = self->make_response_promise<shared<answer>>();
+        auto promise = self->make_promise<shared<answer>>();
         self->state.ask(*q, [=](answer a) mutable { promise.deliver(share(std::move(a))); });
         return promise;
       },

@@ -1,10 +1,10 @@
 #include "actors/join/renewal.hpp"
 #include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "net/certificates/signing_request.hpp"
 #include <algorithm>
 #include <caf/allowed_unsafe_message_type.hpp>
-#include <caf/send.hpp>
 #include <memory>
 #include <spdlog/spdlog.h>
 
@@ -71,7 +71,7 @@ void renewal_state::schedule() {
 void renewal_state::renew() {
   if (std::exchange(busy, true)) return;
   auto helper = spawn_blocking(*self, *env, [config = config, to = caf::actor(self)](stateful<attempt_state>*) {
-    caf::anon_send(to, exited_atom::value, std::make_shared<const outcome>(attempt(config)));
+    actors::notify(to, exited_atom::value, std::make_shared<const outcome>(attempt(config)));
   });
   fail_with(helper, self->address());
 }

@@ -1,8 +1,8 @@
 #include "actors/join/standing.hpp"
 #include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include <algorithm>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -26,7 +26,7 @@ void standing_state::linked(bool to_control_plane) {
 void standing_state::ask() {
   if (std::exchange(busy, true)) return;
   auto helper = spawn_blocking(*self, *env, [ask = config.ask, to = caf::actor(self)](stateful<question_state>*) {
-    caf::anon_send(to, exited_atom::value, static_cast<int>(ask()));
+    actors::notify(to, exited_atom::value, static_cast<int>(ask()));
   });
   fail_with(helper, self->address());
 }

@@ -1,6 +1,7 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/vitals.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -24,7 +25,7 @@ void eviction_manager_state::look() {
   auto now_short = node::shortages(config.thresholds, machine);
   auto before = pressure;
   pressure.see(now_short, env->now());
-  if (!(pressure == before)) caf::anon_send(kubelet, status_atom::value, pressure);
+  if (!(pressure == before)) actors::notify(kubelet, status_atom::value, pressure);
 
   const auto capacity = machine.disk.capacity_bytes / 100;
   auto used = machine.disk.capacity_bytes - std::min(machine.disk.available_bytes, machine.disk.capacity_bytes);
@@ -59,7 +60,7 @@ void eviction_manager_state::collect_images(std::uint64_t bytes) {
                       for (auto& i : images.choose(bytes, env->now())) {
                         spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
                         ++images_removed;
-                        caf::anon_send(config.runtime.images, remove_atom::value, i.id);
+                        actors::notify(config.runtime.images, remove_atom::value, i.id);
                       }
                     },
                     give_up());
@@ -147,7 +148,7 @@ void eviction_manager_state::choose(const node::shortage& s, std::vector<node::p
   if (!victim) return;
   ++pods_evicted;
   spdlog::warn("kubelet: pod_evicted pod={} why=\"{}\"", victim->pod->key().text(), victim->message);
-  caf::anon_send(kubelet, stop_atom::value, std::string(victim->pod->uid()), victim->message);
+  actors::notify(kubelet, stop_atom::value, std::string(victim->pod->uid()), victim->message);
 }
 
 eviction_manager_actor::behavior_type eviction_manager(eviction_manager_state::self_pointer self, environment_ptr env,

@@ -1,6 +1,7 @@
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/kubelet/pod.hpp"
 #include "policies/node/placement.hpp"
@@ -95,7 +96,7 @@ void kubelet_state::pods_changed(const informer::update& all) {
       auto old = pods.find(std::string(c.before->uid()));
       if (old != pods.end() && !old->second.gone) {
         old->second.gone = true;
-        caf::anon_send(old->second.actor, changed_atom::value, object_handle{});
+        actors::notify(old->second.actor, changed_atom::value, object_handle{});
       }
     }
     auto found = pods.find(uid);
@@ -111,17 +112,17 @@ void kubelet_state::pods_changed(const informer::update& all) {
       }
       if (now_there->revision() == found->second.pod->revision()) continue;
       found->second.pod = now_there;
-      caf::anon_send(found->second.actor, changed_atom::value, now_there);
+      actors::notify(found->second.actor, changed_atom::value, now_there);
     } else if (!found->second.gone) {
       found->second.gone = true;
-      caf::anon_send(found->second.actor, changed_atom::value, object_handle{});
+      actors::notify(found->second.actor, changed_atom::value, object_handle{});
     }
   }
   if (u.replace)
     for (auto& [uid, e] : pods)
       if (!present.contains(uid) && !e.gone && !is_own(uid)) {
         e.gone = true;
-        caf::anon_send(e.actor, changed_atom::value, object_handle{});
+        actors::notify(e.actor, changed_atom::value, object_handle{});
       }
   for (auto& pod : fresh) spawn_pod(std::string(pod->uid()), pod);
 }
@@ -193,7 +194,7 @@ void kubelet_state::remove_orphans() {
     if (known.contains(s.config.uid) || is_own(s.config.uid)) continue;
     spdlog::info("kubelet: orphan_removed node={} pod={}/{} uid={}", ctx->config.facts.name, s.config.ns, s.config.name,
                  s.config.uid);
-    caf::anon_send(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
+    actors::notify(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
   }
   if (!ctx->config.disk) return;
   remove_orphan_logs();
@@ -210,7 +211,7 @@ void kubelet_state::remove_orphans() {
 /// Of a pod that is gone. A driver that is not there yet keeps them until the next start.
 void kubelet_state::remove_files(const std::string& directory) {
   auto remove = [this, directory] {
-    caf::anon_send(ctx->config.disk, remove_atom::value, directory, std::string());
+    actors::notify(ctx->config.disk, remove_atom::value, directory, std::string());
   };
   if (!ctx->config.drivers) return remove();
   self->request(ctx->config.drivers, ctx->config.runtime_timeout, unpublish_atom::value, directory)
@@ -225,7 +226,7 @@ void kubelet_state::happened(const shared<runtime::container_event>& event) {
   auto uid = labels.find("io.kubernetes.pod.uid");
   if (uid == labels.end()) return;
   auto found = pods.find(uid->second);
-  if (found != pods.end()) caf::anon_send(found->second.actor, event_atom::value, event);
+  if (found != pods.end()) actors::notify(found->second.actor, event_atom::value, event);
 }
 
 void kubelet_state::pod_down(const caf::down_msg& down) {
@@ -257,7 +258,7 @@ void kubelet_state::revive(const std::string& uid) {
         inventory = std::move(others);
         if (!was_gone) return;
         found->second.gone = true;
-        caf::anon_send(found->second.actor, changed_atom::value, object_handle{});
+        actors::notify(found->second.actor, changed_atom::value, object_handle{});
       },
       [this, uid](caf::error&) { self->delayed_send(self, revive_pause, restart_atom::value, uid); });
 }
@@ -349,12 +350,12 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
       },
       [self](stop_atom, const std::string& uid, std::int64_t seconds) {
         auto found = self->state.pods.find(uid);
-        if (found != self->state.pods.end()) caf::anon_send(found->second.actor, stop_atom::value, seconds);
+        if (found != self->state.pods.end()) actors::notify(found->second.actor, stop_atom::value, seconds);
       },
       [self](list_atom) { return share(self->state.active()); },
       [self](stop_atom, const std::string& uid, const std::string& why) {
         auto found = self->state.pods.find(uid);
-        if (found != self->state.pods.end()) caf::anon_send(found->second.actor, stop_atom::value, why);
+        if (found != self->state.pods.end()) actors::notify(found->second.actor, stop_atom::value, why);
       },
       // A simulated node keeps no data, but has all volumes that somebody wants there.
       [self](make_atom, const std::string& volume, std::int64_t bytes) -> caf::result<void> {

@@ -1,6 +1,6 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/kubelet/kubelet.hpp"
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::kubelet {
@@ -41,7 +41,7 @@ void kubelet_state::remove_orphan_logs() {
           [this](const std::vector<std::string>& names) {
             for (auto& entry : names)
               if (auto uid = entry.substr(entry.rfind('_') + 1); !pods.contains(uid) && !is_own(uid))
-                caf::anon_send(ctx->config.disk, remove_atom::value, std::string(), ctx->config.logs_dir + "/" + entry);
+                actors::notify(ctx->config.disk, remove_atom::value, std::string(), ctx->config.logs_dir + "/" + entry);
           },
           [](caf::error&) {}); // The next start tries again.
 }

@@ -83,7 +83,7 @@ api::json::object configuration(const kubelet_config& c) {
 caf::result<std::uint32_t, std::string, std::string> kubelet_state::metrics_with_volumes() {
   auto text = own_page(*this) + metrics::instruments::instance().page("kubelet_") + metrics::process_page();
   if (ctx->claims->all().empty()) return metrics_page(std::move(text));
-  auto answer = self->make_response_promise<std::uint32_t, std::string, std::string>();
+  auto answer = self->make_promise<std::uint32_t, std::string, std::string>();
   const std::string type(policies::metrics::exposition_type);
   self->request(ctx->meter, ctx->config.runtime_timeout, read_atom::value, std::string("/metrics"))
       .then(
@@ -126,7 +126,7 @@ caf::result<caf::actor> kubelet_state::open(const shared<streams::request>& requ
            (request->uid.empty() || request->uid == p.first || is_own(p.first)); // The API knows the mirror's uid.
   });
   if (found == pods.end()) return make_error(errc::not_found, fmt::format("pod \"{}\" not found", request->pod));
-  auto promise = self->make_response_promise<caf::actor>();
+  auto promise = self->make_promise<caf::actor>();
   self->request(found->second.actor, ctx->config.call_timeout, open_atom::value, request, client)
       .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
             [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });

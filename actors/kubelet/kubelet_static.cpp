@@ -1,9 +1,9 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "policies/static_pods/static_pod.hpp"
 #include <algorithm>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 /// Static pods, with or without an API server.
@@ -47,7 +47,7 @@ void kubelet_state::settle_static(const api::object_key& key) {
     auto found = pods.find(std::string(s.running->uid()));
     if (found != pods.end() && !found->second.pod->deleting()) {
       found->second.pod = static_pods::deleted(*found->second.pod, api::format_time(ctx->env->now()));
-      caf::anon_send(found->second.actor, changed_atom::value, found->second.pod);
+      actors::notify(found->second.actor, changed_atom::value, found->second.pod);
     }
   }
   if (!s.running && s.wanted && !s.starting) start_static(key);

@@ -1,9 +1,9 @@
 #include "actors/kubelet/manifests.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "policies/documents/document.hpp"
 #include "policies/static_pods/static_pod.hpp"
-#include <caf/send.hpp>
 #include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -73,7 +73,7 @@ void manifests_state::tell() const {
   pod_list all;
   for (auto& [file, each] : files)
     if (each.pod) all.push_back(each.pod);
-  if (subscriber) caf::anon_send(subscriber, load_atom::value, share(std::move(all)));
+  if (subscriber) actors::notify(subscriber, load_atom::value, share(std::move(all)));
 }
 
 manifests_actor::behavior_type manifests(manifests_state::self_pointer self, manifests_config config) {

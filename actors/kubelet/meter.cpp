@@ -214,7 +214,7 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
   } else {
     write = measures::cadvisor_page;
   }
-  auto answer = self->make_response_promise<std::uint32_t, std::string, std::string>();
+  auto answer = self->make_promise<std::uint32_t, std::string, std::string>();
   measure(wanted, [=](const measured& n) mutable {
     if (n)
       answer.deliver(std::uint32_t{200}, type, write(*n));
@@ -226,7 +226,7 @@ caf::result<std::uint32_t, std::string, std::string> meter_state::page(const std
 }
 
 caf::result<std::string> meter_state::objects() {
-  auto answer = self->make_response_promise<std::string>();
+  auto answer = self->make_promise<std::string>();
   measure(detail::resources, [=](const measured& n) mutable {
     if (n)
       answer.deliver(api::json::serialize(measures::api_objects(*n)));

@@ -1,6 +1,7 @@
 #include "actors/kubelet/puller.hpp"
 #include "actors/base/exceptions.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
 #include <set>
@@ -36,7 +37,7 @@ void puller_state::begin(const environment& e) {
 }
 
 caf::result<shared<pulled_image>> puller_state::pull(const shared<pull_order>& order) {
-  auto promise = self->make_response_promise<shared<pulled_image>>();
+  auto promise = self->make_promise<shared<pulled_image>>();
   auto key = key_of(*order);
   if (auto found = running.find(key); found != running.end()) {
     found->second.waiting.push_back(promise);
@@ -114,7 +115,7 @@ void puller_state::pulled(const std::string& image, const runtime::image_info& i
 }
 
 void puller_state::save() {
-  if (files) caf::anon_send(files, write_atom::value, access.text());
+  if (files) actors::notify(files, write_atom::value, access.text());
 }
 
 void puller_state::finish(const std::string& key, const shared<pulled_image>& result, caf::error problem) {
@@ -138,7 +139,7 @@ void puller_state::finish(const std::string& key, const shared<pulled_image>& re
 }
 
 caf::result<runtime::pull_progress> puller_state::watch(const std::string& image) {
-  auto answer = self->make_response_promise<runtime::pull_progress>();
+  auto answer = self->make_promise<runtime::pull_progress>();
   watchers.emplace(++last_watcher, watcher{image, answer});
   self->delayed_send(self, config.progress_interval, tick_atom::value, last_watcher);
   return answer;

@@ -6,7 +6,6 @@
 #include "policies/node/image_access.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <deque>
 #include <map>
 #include <string>
@@ -51,11 +50,11 @@ struct puller_state {
 
   struct pull_job {
     shared<pull_order> order;
-    std::vector<caf::typed_response_promise<shared<pulled_image>>> waiting;
+    std::vector<response_promise<shared<pulled_image>>> waiting;
   };
   struct watcher {
     std::string image;
-    caf::typed_response_promise<runtime::pull_progress> answer;
+    response_promise<runtime::pull_progress> answer;
   };
   using logins = std::vector<policies::node::pull_login>;
 

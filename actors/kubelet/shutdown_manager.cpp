@@ -1,5 +1,6 @@
 #include "actors/kubelet/shutdown_manager.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -17,7 +18,7 @@ api::time_point steady_time(const shutdown_manager_state& s) {
 void shutdown_manager_state::go_down() {
   auto mine = ++generation;
   spdlog::info("kubelet: machine_goes_down");
-  caf::anon_send(kubelet, status_atom::value, true);
+  actors::notify(kubelet, status_atom::value, true);
   self->request(kubelet, config.timeout, list_atom::value)
       .then(
           [this, mine](const shared<pod_list>& pods) {
@@ -34,7 +35,7 @@ void shutdown_manager_state::call_off() {
   ++generation;
   groups.clear();
   ending.clear();
-  caf::anon_send(kubelet, status_atom::value, false);
+  actors::notify(kubelet, status_atom::value, false);
 }
 
 void shutdown_manager_state::end_group() {
@@ -49,7 +50,7 @@ void shutdown_manager_state::end_group() {
   deadline = steady_time(*this) + std::chrono::seconds(first.seconds);
   for (auto& pod : first.pods) {
     ending.emplace(pod->uid());
-    caf::anon_send(kubelet, stop_atom::value, std::string(pod->uid()), first.seconds);
+    actors::notify(kubelet, stop_atom::value, std::string(pod->uid()), first.seconds);
   }
   look();
 }
@@ -100,7 +101,7 @@ shutdown_manager_actor::behavior_type shutdown_manager(shutdown_manager_state::s
   s.kubelet = std::move(kubelet);
   s.config = std::move(config);
   auto me = caf::actor_cast<caf::actor>(self);
-  if (s.config.hold) s.hold = s.config.hold([me](bool down) { caf::anon_send(me, status_atom::value, down); });
+  if (s.config.hold) s.hold = s.config.hold([me](bool down) { actors::notify(me, status_atom::value, down); });
   tell_state(self, [self] {
     auto& now = self->state;
     return api::json::object{

@@ -1,7 +1,7 @@
 #include "actors/kubelet/sources.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
-#include <caf/send.hpp>
 #include <set>
 
 namespace troupe::actors::kubelet {
@@ -34,7 +34,7 @@ shared<found_objects> sources_state::find(const wanted_objects& wanted) const {
 
 caf::result<shared<found_objects>> sources_state::read(const shared<wanted_objects>& wanted) {
   if (wanted->at_once || complete(*wanted)) return find(*wanted);
-  waiting.push_back({wanted, self->make_response_promise<shared<found_objects>>()});
+  waiting.push_back({wanted, self->make_promise<shared<found_objects>>()});
   return waiting.back().answer;
 }
 
@@ -60,7 +60,7 @@ void sources_state::changed(const informer::update& u) {
     std::set<caf::actor> told;
     auto tell = [&](auto& list) {
       for (auto& w : list)
-        if (told.insert(w).second) caf::anon_send(w, changed_atom::value);
+        if (told.insert(w).second) actors::notify(w, changed_atom::value);
     };
     // After a new list nobody knows what changed in between.
     if (u.replace) {

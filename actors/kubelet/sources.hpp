@@ -4,7 +4,6 @@
 #include "actors/informer/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <map>
 #include <string>
 #include <vector>
@@ -45,7 +44,7 @@ struct sources_state {
   static constexpr int watched = claims + 1; ///< so many of them have watchers; those of a volume are its claim's
   struct question {
     shared<wanted_objects> wanted;
-    caf::typed_response_promise<shared<found_objects>> answer;
+    response_promise<shared<found_objects>> answer;
   };
 
   /// Whether the tables are there that the question is about. Most pods have no claims.

@@ -2,7 +2,6 @@
 #include "actors/base/inspect.hpp"
 #include "actors/runtime/answer.hpp"
 #include "policies/volumes/host_mount.hpp"
-#include <caf/typed_response_promise.hpp>
 #include <chrono>
 
 namespace troupe::actors::kubelet {
@@ -22,12 +21,12 @@ volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state,
       [=](prepare_atom a, const shared<volume_use>& use) { return self->delegate(whose(*use), a, use); },
       [=](publish_atom a, const shared<volume_use>& use) { return self->delegate(whose(*use), a, use); },
       [=](unpublish_atom a, const std::string& directory) -> caf::result<void> {
-        auto answer = self->make_response_promise<void>();
+        auto answer = self->make_promise<void>();
         auto fail = [answer](caf::error& e) mutable { answer.deliver(std::move(e)); };
         self->request(host, release_limit, a, directory)
             .then(
                 [=] {
-                  self->request(drivers, release_limit, a, directory).then([answer] { runtime::fulfil(answer); }, fail);
+                  self->request(drivers, release_limit, a, directory).then([answer] { answer.deliver(); }, fail);
                 },
                 fail);
         return answer;

@@ -1,9 +1,9 @@
 #include "actors/kubelet_port/port.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "policies/authorization/kubelet_request.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet_port {
@@ -48,7 +48,7 @@ void entrance::accept(net::http::request r, net::http::responder to) const {
   auto whom = to_;
   guard.unlock();
   if (!whom) return refuse(*x, 503, "the kubelet is starting\n");
-  caf::anon_send(whom, http_atom::value, std::move(x));
+  actors::notify(whom, http_atom::value, std::move(x));
 }
 
 const port_state::verdict* port_state::recall(const std::string& key) {

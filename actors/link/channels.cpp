@@ -1,7 +1,7 @@
 #include "actors/link/channels.hpp"
+#include "actors/base/send.hpp"
 #include "storage/raft/encoding.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::actors::link {
 
@@ -48,7 +48,7 @@ void channels::arrived(std::uint64_t to, std::string_view said) {
   if (!member) return; // It has ended, and the sender will hear of that.
   auto message = storage::raft::decode_envelope(said);
   if (!message) return;
-  caf::anon_send(caf::actor_cast<store::member_actor>(member), peer_atom::value, share(std::move(*message)));
+  actors::notify(caf::actor_cast<store::member_actor>(member), peer_atom::value, share(std::move(*message)));
 }
 
 } // namespace troupe::actors::link

@@ -1,5 +1,6 @@
 #include "actors/link/links.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/link/gateway.hpp"
 #include "policies/cluster/reach.hpp"
 #include <algorithm>
@@ -49,7 +50,7 @@ links_state::peer_link* links_state::link_to(std::uint64_t node) {
 void links_state::nodes_changed(const shared<node_list>& fresh) {
   if (!fresh || (nodes && *nodes == *fresh)) return;
   nodes = fresh;
-  if (service_proxy) caf::anon_send(service_proxy, nodes_atom::value, nodes);
+  if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
   if (!config.nodes_file.empty())
     if (auto ok = save_nodes(config.nodes_file, *nodes); !ok)
       spdlog::warn("link: roster_not_saved why=\"{}\"", ok.error());
@@ -127,7 +128,7 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
   auto fd = c->attach(judge_for(*peer, claims, l.ids),
                       [me = caf::actor_cast<caf::weak_actor_ptr>(self->ctrl()), number] {
                         if (auto to = caf::actor_cast<caf::actor>(me.lock()))
-                          caf::anon_send(to, close_atom::value, number);
+                          actors::notify(to, close_atom::value, number);
                       });
   if (!fd) return drop(number, fd.error());
   auto scribe = self->system().middleman().backend().new_scribe(*fd);
@@ -137,7 +138,7 @@ void links_state::opened(const net::link::channel_ptr& c, std::uint64_t dialed) 
 
 void links_state::publish(peer_link& l, caf::io::scribe_ptr scribe) {
   auto key = static_cast<std::uint16_t>(l.number % 65535 + 1);
-  caf::anon_send(basp, caf::publish_atom::value, std::move(scribe), key,
+  actors::notify(basp, caf::publish_atom::value, std::move(scribe), key,
                  caf::actor_cast<caf::strong_actor_ptr>(l.gateway), std::set<std::string>{});
 }
 
@@ -222,7 +223,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
   self->send(directory, remove_atom::value, l.peer.id);
   for (auto& [role, player] : l.api)
     caf::anon_send_exit(player, caf::exit_reason::user_shutdown);
-  caf::anon_send(basp, caf::unpublish_atom::value, l.gateway.address(),
+  actors::notify(basp, caf::unpublish_atom::value, l.gateway.address(),
                  static_cast<std::uint16_t>(l.number % 65535 + 1));
   self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
   again(l.peer.id);
@@ -308,9 +309,9 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
             auto peer = caf::actor_cast<caf::actor>(player);
             if (role == "service_proxy") {
               self->state.service_proxy = peer;
-              if (peer && self->state.nodes) caf::anon_send(peer, nodes_atom::value, self->state.nodes);
+              if (peer && self->state.nodes) actors::notify(peer, nodes_atom::value, self->state.nodes);
             } else if (peer) {
-              caf::anon_send(peer, watch_atom::value, caf::actor_cast<caf::actor>(self));
+              actors::notify(peer, watch_atom::value, caf::actor_cast<caf::actor>(self));
             }
           },
           [=](retry_atom, std::uint64_t node) { self->state.dial(node); },

@@ -1,5 +1,5 @@
 #include "actors/link/transport.hpp"
-#include <caf/send.hpp>
+#include "actors/base/send.hpp"
 #include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
@@ -14,7 +14,7 @@ transport::open(net::link::endpoint_config config, std::function<void(net::link:
   auto e = net::link::endpoint::start(std::move(config), [d = out.get(), visited](net::link::connection_ptr c) {
     if (c->speaks_http()) return visited ? visited(std::move(c)) : c->close();
     if (auto m = d->minder())
-      caf::anon_send(m, open_atom::value, net::link::channel_ptr(std::move(c)), std::uint64_t{0});
+      actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(c)), std::uint64_t{0});
   });
   if (!e) return tl::make_unexpected(e.error());
   out->endpoint_ = std::move(*e);
@@ -43,9 +43,9 @@ void transport::dial(const std::string& address, std::uint16_t port, std::uint64
     auto m = minder();
     if (!m) return;
     if (c)
-      caf::anon_send(m, open_atom::value, net::link::channel_ptr(std::move(*c)), node);
+      actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(*c)), node);
     else
-      caf::anon_send(m, open_atom::value, c.error(), node);
+      actors::notify(m, open_atom::value, c.error(), node);
   });
 }
 

@@ -1,13 +1,13 @@
 #include "actors/load_balancer/speaker.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
 #include "policies/cloud/balancer.hpp"
 #include "policies/services/backends.hpp"
 #include "policies/services/balanced_service.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::load_balancer {
@@ -72,7 +72,7 @@ void speaker_state::look() {
   if (!network && wanted.empty()) return;
   if (!network) {
     auto opened = config.open([weak = self->address()](net::lan::advertisement said) {
-      if (auto strong = caf::actor_cast<caf::actor>(weak)) caf::anon_send(strong, event_atom::value, std::move(said));
+      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value, std::move(said));
     });
     if (!opened) {
       spdlog::error("speaker: not_announcing error=\"{}\"", opened.error());

@@ -36,7 +36,7 @@ caf::result<shared<figures>> collector_state::read(const std::vector<std::string
     std::size_t missing = 0;
   };
   auto g = std::make_shared<gathering>();
-  auto answer = self->make_response_promise<shared<figures>>();
+  auto answer = self->make_promise<shared<figures>>();
   g->missing = wanted.size() + 1;
   auto one_done = [=]() mutable {
     if (--g->missing == 0) answer.deliver(share(std::move(g->all)));

@@ -78,7 +78,7 @@ void mounter_state::woken() {
 
 caf::result<std::string> mounter_state::publish(const shared<kubelet::volume_use>& use) {
   auto& volume = *use->what.volume;
-  auto answer = self->make_response_promise<std::string>();
+  auto answer = self->make_promise<std::string>();
   auto at = fmt::format("{}/volumes/{}/{}", real(use->directory), volumes::folder_of(volume), volume.name());
   auto& j = jobs[at];
   if (j) {

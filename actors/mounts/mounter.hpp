@@ -9,7 +9,6 @@
 #include "policies/volumes/iscsi.hpp"
 #include "policies/volumes/mount_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <chrono>
 #include <deque>
 #include <functional>
@@ -51,7 +50,7 @@ struct mounter_state {
 
   struct job {
     shared<kubelet::volume_use> use;
-    std::vector<caf::typed_response_promise<std::string>> answers; ///< who asks again while it is under way joins
+    std::vector<response_promise<std::string>> answers; ///< who asks again while it is under way joins
     std::string at;                                                ///< where the pod finds it
     step over = [] {};                                             ///< lets the next one have its turn
     std::string last_error = {};                                   ///< of a portal

@@ -12,10 +12,10 @@ namespace volumes = policies::volumes;
 
 caf::result<void> mounter_state::release(const std::string& pod_directory) {
   programs->stop(pod_directory);
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   unmount(
       volumes::mounts_of_pod(table(), real(pod_directory)), pod_directory,
-      [=, this] { give_back_disks(pod_directory, [answer] { runtime::fulfil(answer); }); },
+      [=, this] { give_back_disks(pod_directory, [answer] { answer.deliver(); }); },
       [answer](const std::string& why) mutable { answer.deliver(make_error(errc::runtime_failed, why)); });
   return answer;
 }

@@ -1,12 +1,12 @@
 #include "actors/network/routes.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::network {
@@ -167,7 +167,7 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
     self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
   if (watch)
     s.watch = watch([weak = self->address()] {
-      if (auto strong = caf::actor_cast<caf::actor>(weak)) caf::anon_send(strong, event_atom::value);
+      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value);
     });
   tell_state(self, [self] { return describe(self->state); });
   return {

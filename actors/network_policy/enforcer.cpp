@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/events/node_conditions.hpp"
 #include "actors/events/recorder.hpp"
@@ -68,7 +69,7 @@ void enforcer_state::peer_changed(const std::string& role, const caf::strong_act
   } else if (role == "events") {
     recorder = caf::actor_cast<events::recorder_actor>(player);
   } else if (player) { // Without an informer the rules stay as they are.
-    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
+    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
                    role == "informer/pods" ? config.node_name : std::string{});
   }
 }

@@ -33,7 +33,7 @@ caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
   ++under_way;
   auto c = *given;
   c.who = apiserver::node(node);
-  auto promise = self->make_response_promise<shared<reply>>();
+  auto promise = self->make_promise<shared<reply>>();
   auto ours = share(std::move(c));
   api ? forward(ours, promise) : find_api(ours, promise);
   return promise;

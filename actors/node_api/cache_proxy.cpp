@@ -1,8 +1,8 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/node_api/proxies.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::actors::node_api {
 
@@ -12,8 +12,8 @@ caf::error refused(const char* what) { return make_error(errc::invalid_argument,
 
 /// Asks the filtered cache and passes the answer on, so that the asking node learns of no actor but the proxy.
 template <class Answer, class... Ts>
-caf::typed_response_promise<Answer> ask(cache_proxy_state::self_pointer self, const Ts&... xs) {
-  auto promise = self->template make_response_promise<Answer>();
+caf::result<Answer> ask(cache_proxy_state::self_pointer self, const Ts&... xs) {
+  auto promise = self->template make_promise<Answer>();
   self->request(self->state.behind, self->state.timeout, xs...)
       .then([=](const Answer& a) mutable { promise.deliver(a); },
             [=](caf::error& e) mutable { promise.deliver(std::move(e)); });
@@ -52,11 +52,11 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       },
       [=](cancel_atom a, std::uint64_t id, const caf::actor& subscriber) {
         if (self->state.belongs_to_sender(subscriber))
-          caf::anon_send(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber);
+          actors::notify(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber);
       },
       [=](credit_atom a, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
         if (self->state.belongs_to_sender(subscriber))
-          caf::anon_send(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber, batches);
+          actors::notify(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber, batches);
       },
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},

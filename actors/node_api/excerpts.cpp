@@ -1,6 +1,7 @@
 #include "actors/node_api/excerpts.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
@@ -10,8 +11,6 @@
 #include "policies/network_policy/peer.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <set>
 
 namespace troupe::actors::node_api {
@@ -74,7 +73,7 @@ struct excerpts_state {
   void remake_gateways();
   void publish(std::vector<informer::change> changes);
   void greet(const caf::actor& subscriber) const;
-  void read(std::size_t source, caf::typed_response_promise<std::int64_t> answer);
+  void read(std::size_t source, response_promise<std::int64_t> answer);
   [[nodiscard]] bool synced() const { return greeted; }
 
   self_pointer self;
@@ -94,12 +93,12 @@ struct excerpts_state {
 
 void excerpts_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
   if (player && role == types::types_role)
-    return caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
+    return actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
   for (std::size_t i = 0; i < informers.size(); ++i)
     if (role == "informer/" + how->sources[i].text())
       informers[i] = caf::actor_cast<informer::dated_informer_actor>(player);
   if (player)
-    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
+    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
                    std::string{});
 }
 
@@ -180,7 +179,7 @@ void excerpts_state::publish(std::vector<informer::change> changes) {
   } else if (!changes.empty()) {
     auto message = share(informer::update{how->type, false, ++revision, std::move(changes), objects});
     for (auto& each : subscribers)
-      caf::anon_send(each, changed_atom::value, message);
+      actors::notify(each, changed_atom::value, message);
   }
 }
 
@@ -188,11 +187,11 @@ void excerpts_state::greet(const caf::actor& subscriber) const {
   informer::update first{how->type, true, revision, {}, objects};
   for (auto& each : objects)
     first.changes.push_back({{}, each});
-  caf::anon_send(subscriber, changed_atom::value, share(std::move(first)));
+  actors::notify(subscriber, changed_atom::value, share(std::move(first)));
 }
 
 /// Answers when every source has told what was committed before the question.
-void excerpts_state::read(std::size_t source, caf::typed_response_promise<std::int64_t> answer) {
+void excerpts_state::read(std::size_t source, response_promise<std::int64_t> answer) {
   if (source == informers.size()) {
     remake_gateways();
     answer.deliver(revision);
@@ -235,8 +234,8 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
         self->state.subscribers.push_back(subscriber);
         if (self->state.synced()) self->state.greet(subscriber);
       },
-      [self](read_atom, std::int64_t) {
-        auto answer = self->make_response_promise<std::int64_t>();
+      [self](read_atom, std::int64_t) -> caf::result<std::int64_t> {
+        auto answer = self->make_promise<std::int64_t>();
         self->state.read(0, answer);
         return answer;
       },

@@ -1,13 +1,13 @@
 #include "actors/node_api/filtered_cache.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
 #include "actors/node_api/excerpts.hpp"
 #include "actors/node_api/references.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <utility>
 
 /// The side of the sources, and the table of events.
@@ -101,7 +101,7 @@ void filtered_cache_state::expire(const subscription& s) {
   last.id = s.id;
   last.revision = s.sent;
   last.ended = watch_cache::event_batch::end::expired;
-  caf::anon_send(s.subscriber, event_atom::value, share(std::move(last)));
+  actors::notify(s.subscriber, event_atom::value, share(std::move(last)));
 }
 
 void filtered_cache_state::expire_all() {

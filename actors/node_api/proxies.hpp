@@ -5,7 +5,6 @@
 #include "actors/node_api/filtered_cache.hpp"
 #include "actors/watch_cache/interface.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 
 namespace troupe::actors::node_api {
 
@@ -32,7 +31,7 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
 struct api_proxy_state {
   static inline const char* name = "api_proxy";
   using self_pointer = stateful<api_proxy_state, apiserver::apiserver_actor::base>*;
-  using answer = caf::typed_response_promise<shared<apiserver::reply>>;
+  using answer = response_promise<shared<apiserver::reply>>;
   explicit api_proxy_state(self_pointer s) : self(s) {}
   caf::result<shared<apiserver::reply>> pass(const shared<apiserver::call>& given);
   void find_api(const shared<apiserver::call>& c, answer promise);

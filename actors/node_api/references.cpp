@@ -1,12 +1,12 @@
 #include "actors/node_api/references.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
 #include "actors/informer/node_graph.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -100,7 +100,7 @@ void references_state::flush() {
       if (to == entry.subscribers.end()) continue;
       auto message = share(informer::update{{"", type}, false, entry.revision, std::move(changes)});
       for (auto& s : to->second)
-        caf::anon_send(s, changed_atom::value, message);
+        actors::notify(s, changed_atom::value, message);
     }
     entry.pending.clear();
   }
@@ -127,7 +127,7 @@ void references_state::send_first(const std::string& type, const caf::actor& sub
   informer::update first{{"", type}, true, entry.revision, {}};
   for (auto& key : graph.seen_by(node, entry.kind))
     if (object_handle object{entry.objects.find(key)}) first.changes.push_back({{}, std::move(object)});
-  caf::anon_send(subscriber, changed_atom::value, share(std::move(first)));
+  actors::notify(subscriber, changed_atom::value, share(std::move(first)));
 }
 
 void references_state::subscribe(const std::string& type, const caf::actor& subscriber, const std::string& node) {
@@ -143,7 +143,7 @@ caf::result<std::int64_t> references_state::read(const std::string& type, std::i
   auto objects = caf::actor_cast<informer::dated_informer_actor>(sources[type]),
        bound = caf::actor_cast<informer::dated_informer_actor>(sources[std::string(pods)]);
   if (!ready(type) || !objects || !bound) return unavailable();
-  auto promise = self->make_response_promise<std::int64_t>();
+  auto promise = self->make_promise<std::int64_t>();
   auto fail = [=](caf::error& e) mutable { promise.deliver(std::move(e)); };
   // Informers send their updates before they answer, so all that is asked for has been passed on by then.
   self->request(bound, read_timeout, read_atom::value, at_least)

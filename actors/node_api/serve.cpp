@@ -1,7 +1,7 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/node_api/filtered_cache.hpp"
 #include <algorithm>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 
 /// The side of the node: get, list and watch.
@@ -15,7 +15,7 @@ constexpr std::size_t batch_limit = 256;
 } // namespace
 
 caf::result<object_handle> filtered_cache_state::read(const api::object_key& key, std::int64_t at_least) {
-  auto promise = self->make_response_promise<object_handle>();
+  auto promise = self->make_promise<object_handle>();
   when_reached(
       at_least, [=, this]() mutable { promise.deliver(object_handle{objects.find(key)}); },
       [=](caf::error e) mutable { promise.deliver(std::move(e)); });
@@ -23,7 +23,7 @@ caf::result<object_handle> filtered_cache_state::read(const api::object_key& key
 }
 
 caf::result<shared<watch_cache::list_result>> filtered_cache_state::list(const watch_cache::list_query& query) {
-  auto promise = self->make_response_promise<shared<watch_cache::list_result>>();
+  auto promise = self->make_promise<shared<watch_cache::list_result>>();
   auto serve = [=, this, where = query.where]() mutable {
     watch_cache::list_result out{newest, {}};
     for (auto& object : objects)
@@ -77,7 +77,7 @@ void filtered_cache_state::send_events(subscription& s) {
     if (batch.events.empty()) return;
     batch.revision = s.sent;
     --s.credit;
-    caf::anon_send(s.subscriber, event_atom::value, share(std::move(batch)));
+    actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
   }
 }
 
@@ -107,7 +107,7 @@ void filtered_cache_state::bookmark(std::uint64_t id, const caf::actor& subscrib
     watch_cache::event_batch progress;
     progress.id = id;
     progress.revision = s->sent;
-    caf::anon_send(subscriber, event_atom::value, share(std::move(progress)));
+    actors::notify(subscriber, event_atom::value, share(std::move(progress)));
   };
   when_reached(-1, tell, [](caf::error) {});
 }

@@ -1,5 +1,6 @@
 #include "actors/outbound/outbound.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/splice.hpp"
@@ -22,7 +23,7 @@ constexpr auto unused_for = std::chrono::minutes(1);
 
 /// Tells the actor that a request is over, if it still lives.
 void report_end(const caf::actor_addr& whom, std::uint64_t id, answer with) {
-  if (auto strong = caf::actor_cast<caf::actor>(whom)) caf::anon_send(strong, exited_atom::value, id, std::move(with));
+  if (auto strong = caf::actor_cast<caf::actor>(whom)) actors::notify(strong, exited_atom::value, id, std::move(with));
 }
 
 http::headers end_to_end(http::headers fields) {
@@ -66,7 +67,7 @@ std::uint64_t outbound_state::add(job next) {
   return last_id;
 }
 
-void outbound_state::collect(call what, caf::response_promise promise) {
+void outbound_state::collect(call what, untyped_promise promise) {
   const caf::timespan timeout = what.request.timeout;
   const auto id = add({std::move(what)});
   promises.emplace(id, std::move(promise));
@@ -237,8 +238,8 @@ caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, d
         {"servers", self->state.clients.size()}};
   });
   return {
-      [=](call_atom, call& what) {
-        auto promise = self->make_response_promise();
+      [=](call_atom, call& what) -> caf::result<caf::message> {
+        auto promise = self->make_untyped_promise();
         self->state.collect(std::move(what), promise);
         return promise;
       },

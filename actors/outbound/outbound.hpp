@@ -42,7 +42,7 @@ struct outbound_state {
     std::chrono::steady_clock::time_point used;
   };
 
-  void collect(call what, caf::response_promise promise);
+  void collect(call what, untyped_promise promise);
   void pass_on(call what, const net::http::responder& to);
   std::uint64_t add(job next);
   void start(std::uint64_t id);
@@ -62,7 +62,7 @@ struct outbound_state {
   std::map<api::group_resource, api::object_table> tables; ///< services and their slices, once they were brought
   bool following = false;                                  ///< from the first request for a Service on
   std::map<std::uint64_t, job> jobs;
-  std::map<std::uint64_t, caf::response_promise> promises;
+  std::map<std::uint64_t, untyped_promise> promises;
   std::set<std::uint64_t> waiting; ///< for the tables
   std::uint64_t last_id = 0;
   bool sweep_scheduled = false;

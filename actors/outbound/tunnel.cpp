@@ -1,6 +1,7 @@
 #include "actors/outbound/tunnel.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/kubelet/interface.hpp"
 #include "net/http/h1_encode.hpp"
 
@@ -67,7 +68,7 @@ void tunnel_state::join_client(const net::http::headers& fields) {
   client = config->upgraded(fields);
   if (!client) return finish("the client disconnected");
   auto tell = [me = self->address()](auto... message) {
-    if (auto alive = caf::actor_cast<caf::actor>(me)) caf::anon_send(alive, std::move(message)...);
+    if (auto alive = caf::actor_cast<caf::actor>(me)) actors::notify(alive, std::move(message)...);
   };
   client->on_drained([tell] { tell(tick_atom::value); });
   client->start([tell](std::string_view bytes) { tell(write_atom::value, std::string(bytes)); },

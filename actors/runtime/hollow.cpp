@@ -33,7 +33,7 @@ using hollow_images_actor = image_actor::extend<caf::reacts_to<tick_atom, std::u
 struct hollow_images_state {
   static inline const char* name = "hollow_images";
   using self_pointer = stateful<hollow_images_state, hollow_images_actor::base>*;
-  using promise = caf::typed_response_promise<shared<image_info>>;
+  using promise = response_promise<shared<image_info>>;
   std::map<std::string, shared<image_info>> images; ///< by full name
   std::map<std::uint64_t, std::pair<promise, shared<image_info>>> late; ///< answers that wait for their delay
   std::uint64_t tickets = 0;
@@ -82,7 +82,7 @@ hollow_images_actor::behavior_type hollow_images(hollow_images_state::self_point
       auto image = self->state.add(*ref);
       if (delay.count() == 0) return image;
       // The answer comes late, the image is there at once: nobody can tell the difference.
-      auto answer = self->make_response_promise<shared<image_info>>();
+      auto answer = self->make_promise<shared<image_info>>();
       auto ticket = ++self->state.tickets;
       self->state.late.emplace(ticket, std::pair{answer, image});
       self->delayed_send(self, delay, tick_atom::value, ticket);

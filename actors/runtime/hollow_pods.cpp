@@ -1,11 +1,11 @@
 #include "actors/runtime/hollow_pods.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/runtime/answer.hpp"
 #include "actors/runtime/description.hpp"
 #include "net/cni/config.hpp"
 #include "policies/api/quantity.hpp"
-#include <caf/send.hpp>
 #include <charconv>
 #include <csignal>
 #include <fmt/format.h>
@@ -65,7 +65,7 @@ void hollow_state::notify(container_event::kind what, const container_status& s)
     config.told(pod->second.status.config, what == container_event::kind::started);
   if (subscribers.empty()) return;
   auto event = share(container_event{what, s});
-  for (auto& a : subscribers) caf::anon_send(a, event_atom::value, event);
+  for (auto& a : subscribers) actors::notify(a, event_atom::value, event);
 }
 
 void hollow_state::give_back(sandbox_entry& e) {
@@ -94,7 +94,7 @@ caf::result<shared<sandbox_status>> hollow_state::run_sandbox(const shared<sandb
     auto a = base + e.address;
     e.status.ips = {fmt::format("{}.{}.{}.{}", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255)};
   }
-  auto answer = self->make_response_promise<shared<sandbox_status>>();
+  auto answer = self->make_promise<shared<sandbox_status>>();
   e.making.push_back(answer);
   auto id = e.status.id;
   sandboxes.emplace(id, std::move(e));
@@ -166,7 +166,7 @@ caf::result<void> hollow_state::start(const std::string& id) {
   if (e.status.state == container_state::running) return caf::unit;
   if (e.status.state == container_state::exited)
     return make_error(errc::invalid_argument, fmt::format("container \"{}\" can no longer be started", id));
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   e.starting.push_back(answer);
   if (e.starting.size() > 1) return answer;
   if (config.start_delay.count() == 0)
@@ -186,7 +186,7 @@ void hollow_state::started(const std::string& id) {
   e.status.pid = static_cast<std::uint32_t>(ids % 30000 + 2);
   auto waiting = std::move(e.starting);
   e.starting.clear();
-  for (auto& p : waiting) fulfil(p);
+  for (auto& p : waiting) p.deliver();
   notify(container_event::kind::started, e.status);
   auto plan = plan_of(e.status.config.annotations);
   if (auto s = sandboxes.find(e.status.sandbox); !plan.set && s != sandboxes.end())
@@ -211,7 +211,7 @@ caf::result<void> hollow_state::stop(const std::string& id, std::uint32_t grace)
     end(id, 128 + (grace > 0 ? SIGTERM : SIGKILL));
     return caf::unit;
   }
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   found->second.stopping.push_back(answer);
   if (found->second.stopping.size() == 1)
     self->delayed_send(self, config.stop_delay, cancel_atom::value, container_id{id});
@@ -230,7 +230,7 @@ void hollow_state::end(const std::string& id, std::int32_t code) {
   e.status.exit_code = code;
   e.status.pid = 0;
   e.status.reason = code == 0 ? "Completed" : "Error";
-  for (auto& p : std::exchange(e.stopping, {})) fulfil(p);
+  for (auto& p : std::exchange(e.stopping, {})) p.deliver();
   notify(container_event::kind::exited, e.status);
 }
 

@@ -2,7 +2,6 @@
 #include "actors/base/spawn.hpp"
 #include "actors/runtime/hollow.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <map>
 #include <set>
 #include <string>
@@ -20,7 +19,7 @@ struct hollow_state {
   using self_pointer = stateful<hollow_state, hollow_pods_actor::base>*;
   explicit hollow_state(self_pointer s) : self(s) {}
 
-  template <class T> using promise = caf::typed_response_promise<T>;
+  template <class T> using promise = response_promise<T>;
   caf::result<shared<sandbox_status>> run_sandbox(const shared<sandbox_config>& config);
   void sandbox_made(const std::string& id);
   void stop_sandbox(const std::string& id);

@@ -13,7 +13,7 @@ namespace {
 
 /// Runs `verb` in a lane and answers with what it gives.
 template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std::string& lane, Verb verb) {
-  auto answer = s.self->make_response_promise<T>();
+  auto answer = s.self->make_promise<T>();
   s.pool->submit(lane, [=, store = s.store]() -> job_work {
     return [=]() -> then {
       auto done = or_error([&] { return verb(*store); });
@@ -21,7 +21,7 @@ template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std
         if (!done)
           answer.deliver(make_error(errc::runtime_failed, done.error()));
         else if constexpr (std::is_same_v<T, void>)
-          fulfil(answer);
+          answer.deliver();
         else
           answer.deliver(*done);
       };

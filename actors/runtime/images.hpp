@@ -5,7 +5,6 @@
 #include "actors/runtime/interface.hpp"
 #include "actors/runtime/worker.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <memory>
 #include <optional>
 
@@ -24,7 +23,7 @@ struct images_state {
     if (store) store->give_up();
   }
 
-  template <class T> using promise = caf::typed_response_promise<T>;
+  template <class T> using promise = response_promise<T>;
   caf::result<shared<image_info>> pull(const shared<pull_request>& request);
 
   self_pointer self;

@@ -5,7 +5,6 @@
 #include "actors/runtime/interface.hpp"
 #include "actors/runtime/worker.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <memory>
 #include <optional>
 #include <set>
@@ -61,7 +60,7 @@ struct pods_state {
   void sandbox_broke(const std::string& id);
   void exec_done(std::uint64_t ticket, const exec_result& result);
 
-  using promise = caf::typed_response_promise<void>;
+  using promise = response_promise<void>;
   struct sandbox_entry {
     sandbox_record record;
     bool stopped = false;             ///< its network and namespaces are given back
@@ -99,7 +98,7 @@ struct pods_state {
   std::map<std::string, sandbox_entry> sandboxes;
   std::map<std::string, container_entry> containers;
   std::set<caf::actor> subscribers;
-  std::map<std::uint64_t, caf::typed_response_promise<exec_result>> execs; ///< by ticket, under way
+  std::map<std::uint64_t, response_promise<exec_result>> execs; ///< by ticket, under way
   std::uint64_t tickets = 0;
   bool watching_ports = false; ///< a timer for `look_at_ports` runs: only while sandboxes have host ports
 };

@@ -1,10 +1,10 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/runtime/answer.hpp"
 #include "actors/runtime/description.hpp"
 #include "actors/runtime/measured_backend.hpp"
 #include "actors/runtime/pods.hpp"
-#include <caf/send.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::runtime {
@@ -20,7 +20,7 @@ std::string pods_state::lane_of(const std::string& container) const {
 
 void pods_state::notify(container_event::kind what, const container_status& status) {
   auto event = share(container_event{what, status});
-  for (auto& s : subscribers) caf::anon_send(s, event_atom::value, event);
+  for (auto& s : subscribers) actors::notify(s, event_atom::value, event);
 }
 
 void pods_state::recover(const backend::recovered& found) {
@@ -48,7 +48,7 @@ caf::result<void> pods_state::set_pod_cidr(const std::string& cidr) {
   for (auto& [id, e] : sandboxes)
     if (!e.record.pod_cidr.empty() && e.record.pod_cidr != cidr)
       return make_error(errc::invalid_argument, "sandbox " + id + " already has an address in " + e.record.pod_cidr);
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   pool->submit("network", [=, this, m = machine]() -> std::function<std::function<void()>()> {
     return [=]() -> std::function<void()> {
       auto done = m->set_pod_cidr(cidr);
@@ -61,7 +61,7 @@ caf::result<void> pods_state::set_pod_cidr(const std::string& cidr) {
 }
 
 caf::result<shared<std::vector<container_usage>>> pods_state::stats(detail wanted) {
-  auto answer = self->make_response_promise<shared<std::vector<container_usage>>>();
+  auto answer = self->make_promise<shared<std::vector<container_usage>>>();
   pool->submit("stats", [=, this, m = machine]() -> std::function<std::function<void()>()> {
     std::vector<sandbox_record> s;
     std::vector<container_record> c;
@@ -116,7 +116,7 @@ pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<ba
   s.recover(found);
   s.machine->watch([handle = self->address()](std::string id) {
     if (auto to = caf::actor_cast<caf::actor>(handle))
-      caf::anon_send(to, exited_atom::value, container_id{std::move(id)});
+      actors::notify(to, exited_atom::value, container_id{std::move(id)});
   });
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -1,7 +1,7 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/runtime/answer.hpp"
 #include "actors/runtime/pods.hpp"
-#include <caf/send.hpp>
 #include <csignal>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -12,7 +12,7 @@ using then = std::function<void()>;
 using job_work = std::function<then()>;
 
 caf::result<container_id> pods_state::create(const std::string& sandbox, const shared<container_config>& config) {
-  auto answer = self->make_response_promise<container_id>();
+  auto answer = self->make_promise<container_id>();
   container_record wanted;
   wanted.status.id = fresh_id();
   wanted.status.sandbox = sandbox;
@@ -41,7 +41,7 @@ caf::result<container_id> pods_state::create(const std::string& sandbox, const s
 
 caf::result<void> pods_state::start(const std::string& id) {
   if (!containers.contains(id)) return no_container(id);
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   pool->submit(lane_of(id), [=, this, m = machine]() mutable -> job_work {
     auto found = containers.find(id);
     if (found == containers.end()) {
@@ -50,7 +50,7 @@ caf::result<void> pods_state::start(const std::string& id) {
     }
     auto record = found->second.record;
     if (record.status.state == container_state::running) {
-      fulfil(answer);
+      answer.deliver();
       return {};
     }
     auto sandbox = sandboxes.find(record.status.sandbox);
@@ -68,7 +68,7 @@ caf::result<void> pods_state::start(const std::string& id) {
         if (started) {
           at->second.record = *started;
           notify(container_event::kind::started, started->status);
-          fulfil(answer);
+          answer.deliver();
           return;
         }
         auto failed = record;
@@ -102,12 +102,12 @@ void pods_state::signal(const std::string& id, int number) {
 caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_seconds) {
   auto found = containers.find(id);
   if (found == containers.end()) return caf::unit;
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   // In the lane, so that a start under way has come to its end.
   pool->submit(lane_of(id), [=, this]() mutable -> job_work {
     auto at = containers.find(id);
     if (at == containers.end() || at->second.record.status.state != container_state::running) {
-      fulfil(answer);
+      answer.deliver();
       return {};
     }
     auto& e = at->second;
@@ -152,7 +152,7 @@ void pods_state::set_exited(const std::string& id, const container_record& recor
   notify(container_event::kind::exited, record.status);
   auto waiting = std::move(e.stopping);
   e.stopping.clear();
-  for (auto& p : waiting) fulfil(p);
+  for (auto& p : waiting) p.deliver();
   auto sandbox = record.status.sandbox;
   if (e.removing) remove_now(id);
   advance_stop(sandbox);
@@ -160,11 +160,11 @@ void pods_state::set_exited(const std::string& id, const container_record& recor
 
 caf::result<void> pods_state::remove(const std::string& id) {
   if (!containers.contains(id)) return caf::unit;
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   pool->submit(lane_of(id), [=, this]() mutable -> job_work {
     auto at = containers.find(id);
     if (at == containers.end()) {
-      fulfil(answer);
+      answer.deliver();
       return {};
     }
     auto& e = at->second;
@@ -216,13 +216,13 @@ caf::result<exec_result> pods_state::exec(const std::string& id, const std::vect
   if (found->second.record.status.state != container_state::running)
     return make_error(errc::invalid_argument, fmt::format("container \"{}\" is not running", id));
   if (command.empty()) return make_error(errc::invalid_argument, "no command specified");
-  auto answer = self->make_response_promise<exec_result>();
+  auto answer = self->make_promise<exec_result>();
   auto ticket = ++tickets;
   execs.emplace(ticket, answer);
   machine->exec(found->second.record, command, limit_ms,
                 [ticket, address = self->address()](exec_result result) {
                   if (auto to = caf::actor_cast<caf::actor>(address))
-                    caf::anon_send(to, exec_atom::value, ticket, std::move(result));
+                    actors::notify(to, exec_atom::value, ticket, std::move(result));
                 });
   return answer;
 }
@@ -237,7 +237,7 @@ void pods_state::exec_done(std::uint64_t ticket, const exec_result& result) {
 caf::result<void> pods_state::rotate(const std::string& id, std::uint32_t keep) {
   auto found = containers.find(id);
   if (found == containers.end()) return no_container(id);
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   pool->submit(lane_of(id), [=, this, m = machine]() mutable -> job_work {
     auto at = containers.find(id);
     if (at == containers.end() || at->second.record.status.state != container_state::running) {

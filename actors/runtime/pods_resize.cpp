@@ -7,7 +7,7 @@ namespace troupe::actors::runtime {
 
 caf::result<void> pods_state::resize(const shared<pod_limits>& wanted) {
   using then = std::function<void()>;
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   pool->submit(wanted->sandbox, [=, this, m = machine]() mutable -> std::function<then()> {
     auto found = sandboxes.find(wanted->sandbox);
     if (found == sandboxes.end() || !found->second.record.status.ready) {

@@ -11,7 +11,7 @@ using then = std::function<void()>;
 using job_work = std::function<then()>;
 
 caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox_config>& config) {
-  auto answer = self->make_response_promise<shared<sandbox_status>>();
+  auto answer = self->make_promise<shared<sandbox_status>>();
   sandbox_record wanted;
   wanted.status.id = fresh_id();
   wanted.status.config = *config;
@@ -69,7 +69,7 @@ void pods_state::look_at_ports() {
 caf::result<void> pods_state::stop_sandbox(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end() || found->second.stopped) return caf::unit;
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   auto& e = found->second;
   e.stopping.push_back(answer);
   e.record.status.ready = false; // From now on nothing new starts in it.
@@ -135,7 +135,7 @@ void pods_state::advance_stop(const std::string& id) {
 caf::result<void> pods_state::remove_sandbox(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end()) return caf::unit;
-  auto answer = self->make_response_promise<void>();
+  auto answer = self->make_promise<void>();
   auto& e = found->second;
   e.removing_for.push_back(answer);
   if (e.removing) return answer;
@@ -171,7 +171,7 @@ void pods_state::finish_remove(const std::string& id) {
           for (auto& c : inside) {
             auto gone = containers.find(c.status.id);
             if (gone == containers.end()) continue;
-            for (auto& p : gone->second.removing_for) fulfil(p);
+            for (auto& p : gone->second.removing_for) p.deliver();
             notify(container_event::kind::removed, gone->second.record.status);
             containers.erase(gone);
           }

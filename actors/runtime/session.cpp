@@ -1,7 +1,7 @@
 #include "actors/runtime/session.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "policies/api/status.hpp"
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,7 +10,7 @@ namespace troupe::actors::runtime {
 using streams::channel;
 
 void pump::tell(pump_event e) const {
-  if (auto to = caf::actor_cast<caf::actor>(session_)) caf::anon_send(to, event_atom::value, std::move(e));
+  if (auto to = caf::actor_cast<caf::actor>(session_)) actors::notify(to, event_atom::value, std::move(e));
 }
 void pump::say(channel c, std::string bytes) const { tell({pump_event::kind::data, c, std::move(bytes), 0}); }
 void pump::finish(std::string status) const {

@@ -1,7 +1,7 @@
 #include "actors/runtime/worker.hpp"
 #include "actors/base/atoms.hpp"
 #include "actors/base/inspect.hpp"
-#include <caf/send.hpp>
+#include "actors/base/send.hpp"
 
 namespace troupe::actors::runtime {
 
@@ -74,7 +74,7 @@ void worker_pool::pump() {
         lanes_.erase(lane);
       continue;
     }
-    caf::anon_send(workers_[index], run_atom::value, index, lane, work{std::move(w)});
+    actors::notify(workers_[index], run_atom::value, index, lane, work{std::move(w)});
   }
 }
 
@@ -107,7 +107,7 @@ api::json::object worker_pool::describe() const {
 }
 
 void worker_pool::stop() {
-  for (auto& w : workers_) caf::anon_send(w, stop_atom::value);
+  for (auto& w : workers_) actors::notify(w, stop_atom::value);
 }
 
 } // namespace troupe::actors::runtime

@@ -35,7 +35,7 @@ void shards_state::gather(std::function<void(shards_status)> then) {
 
 caf::result<shared<shards_status>> shards_state::status() {
   if (!map) return make_error(errc::unavailable, "the shard map is not loaded yet");
-  auto promise = self->make_response_promise<shared<shards_status>>();
+  auto promise = self->make_promise<shared<shards_status>>();
   gather([=](shards_status found) mutable { promise.deliver(share(std::move(found))); });
   return promise;
 }

@@ -122,7 +122,7 @@ std::vector<std::uint64_t> shards_state::allowed_members(std::uint32_t shard) co
 }
 
 caf::result<bool> shards_state::note_ballot(std::uint32_t shard, const cluster::ballot& b) {
-  auto promise = self->make_response_promise<bool>();
+  auto promise = self->make_promise<bool>();
   // Voters change only when shard 0 itself has said that it knows.
   confirm_map(in_map(shard, [=](const group& g) { return cluster::with_voters(g, b); }),
               [=](bool written) mutable { promise.deliver(written); });

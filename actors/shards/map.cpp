@@ -1,7 +1,7 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/shards/shards.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 // The map as shard 0 has it, and who wants to know.
@@ -9,7 +9,7 @@ namespace troupe::actors::shards {
 
 void shards_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
   if (role == "membership" && player)
-    caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
+    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
   if (!members.changed(role, player)) return;
   // A member of a volatile shard that was made again does not know what was reserved since its life began.
   if (map && player)
@@ -82,7 +82,7 @@ bool shards_state::take(const store::mvcc::range_response& found) {
 void shards_state::accept(shard_map fresh, store::mvcc::revision revision) {
   map_revision = revision;
   map = share(std::move(fresh));
-  for (auto& s : subscribers) caf::anon_send(s, changed_atom::value, map);
+  for (auto& s : subscribers) actors::notify(s, changed_atom::value, map);
   map_changed();
 }
 
@@ -128,11 +128,11 @@ void shards_state::confirm_map(map_change change, std::function<void(bool)> then
 void shards_state::subscribe(const caf::actor& subscriber) {
   self->monitor(subscriber);
   subscribers.push_back(subscriber);
-  if (map) caf::anon_send(subscriber, changed_atom::value, map);
+  if (map) actors::notify(subscriber, changed_atom::value, map);
 }
 
 caf::result<shared<shard_map>, store::mvcc::revision> shards_state::confirm() {
-  auto promise = self->make_response_promise<shared<shard_map>, store::mvcc::revision>();
+  auto promise = self->make_promise<shared<shard_map>, store::mvcc::revision>();
   waiting.push_back(promise);
   if (asking.empty()) ask_confirmation();
   return promise;

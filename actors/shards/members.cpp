@@ -1,4 +1,5 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/shards/shards.hpp"
 #include "actors/store/autopilot.hpp"
 #include "actors/store/store.hpp"
@@ -34,7 +35,7 @@ opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* s
     } catch (const std::exception& e) {
       out.error = e.what();
     }
-    caf::anon_send(answer_to, open_atom::value, shard, std::move(out));
+    actors::notify(answer_to, open_atom::value, shard, std::move(out));
     self->quit();
   }};
 }

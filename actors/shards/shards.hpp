@@ -8,7 +8,6 @@
 #include "actors/store/shard_files.hpp"
 #include "actors/store/upkeep.hpp"
 #include <caf/typed_event_based_actor.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <optional>
 
 namespace troupe::actors::shards {
@@ -45,7 +44,7 @@ using shards_shell = shards_actor::extend_with<store::ballots_actor>::extend<
 struct shards_state {
   static inline const char* name = "shards";
   using self_pointer = stateful<shards_state, shards_shell::base>*;
-  using confirmation = caf::typed_response_promise<shared<shard_map>, store::mvcc::revision>;
+  using confirmation = response_promise<shared<shard_map>, store::mvcc::revision>;
   explicit shards_state(self_pointer s) : self(s) {}
 
   // The map (map.cpp).

@@ -1,5 +1,6 @@
 #include "actors/simulation/host.hpp"
 #include "actors/base/process_number.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/cluster/worker.hpp"
 #include "actors/directory/directory.hpp"
@@ -126,7 +127,7 @@ void host::spawn_links() {
     };
   auto links =
       system_->spawn(link::links, env_, directory_, std::shared_ptr<link::transport>(transport_), std::move(c));
-  caf::anon_send(links, nodes_atom::value, share(node_list(config_.nodes)));
+  actors::notify(links, nodes_atom::value, share(node_list(config_.nodes)));
 }
 
 void host::spawn_cluster() {

@@ -1,7 +1,7 @@
 #include "actors/simulation/network.hpp"
+#include "actors/base/send.hpp"
 #include <algorithm>
 #include <caf/io/scribe.hpp>
-#include <caf/send.hpp>
 
 namespace troupe::actors::simulation {
 
@@ -94,7 +94,7 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   auto refuse = [this, from, to](const char* why) {
     ++counters_.refused;
     if (!alive(from)) return;
-    if (auto m = from->minder()) caf::anon_send(m, open_atom::value, std::string(why), to);
+    if (auto m = from->minder()) actors::notify(m, open_atom::value, std::string(why), to);
   };
   if (lost) return refuse("timed out");
   auto target = processes_.find(to);
@@ -109,8 +109,8 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
   wires_.push_back(w);
   note(from->node * 1'000 + to);
   if (auto m = from->minder())
-    caf::anon_send(m, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 0)), to);
-  caf::anon_send(minder, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 1)),
+    actors::notify(m, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 0)), to);
+  actors::notify(minder, open_atom::value, net::link::channel_ptr(std::make_shared<wire_channel>(*this, w, 1)),
                  std::uint64_t{0});
 }
 

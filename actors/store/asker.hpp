@@ -1,7 +1,6 @@
 #pragma once
+#include "actors/base/promise.hpp"
 #include "actors/store/groups.hpp"
-#include <caf/response_promise.hpp>
-#include <caf/typed_response_promise.hpp>
 #include <memory>
 #include <utility>
 
@@ -10,7 +9,7 @@ namespace troupe::actors::store {
 /// The answers of a group, as they come; the last one sends them.
 class answer_group {
 public:
-  answer_group(caf::response_promise to, std::size_t size) : to_(std::move(to)), missing_(size) {
+  answer_group(untyped_promise to, std::size_t size) : to_(std::move(to)), missing_(size) {
     all_.answers.resize(size);
   }
   void take(std::size_t at, caf::message answer) {
@@ -19,7 +18,7 @@ public:
   }
 
 private:
-  caf::response_promise to_;
+  untyped_promise to_;
   std::size_t missing_;
   group_answers all_;
 };
@@ -27,19 +26,17 @@ private:
 /// Who waits for the answer to a request: a client, or a place in a group. Gets one answer.
 class asker {
 public:
-  asker(caf::response_promise to) : promise_(std::move(to)) {}
-  template <class... Ts> asker(caf::typed_response_promise<Ts...> to)
-      : promise_(static_cast<caf::response_promise&>(to)) {}
+  asker(untyped_promise to) : promise_(std::move(to)) {}
   asker(std::shared_ptr<answer_group> group, std::size_t at) : group_(std::move(group)), at_(at) {}
 
   /// An answer, an error, or a message with one of them.
   template <class T> void deliver(T answer) {
-    if (group_) group_->take(at_, caf::make_message(std::move(answer)));
+    if (group_) group_->take(at_, make_envelope(std::move(answer)));
     else promise_.deliver(std::move(answer));
   }
 
 private:
-  caf::response_promise promise_;
+  untyped_promise promise_;
   std::shared_ptr<answer_group> group_;
   std::size_t at_ = 0;
 };

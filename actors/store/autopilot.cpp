@@ -1,9 +1,9 @@
 #include "actors/store/autopilot.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <set>
 #include <spdlog/spdlog.h>
@@ -166,7 +166,7 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
         if (role == own)
           self->state.store = caf::actor_cast<store_actor>(player);
         else if (player && role != first)
-          caf::anon_send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
+          actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
       },
   };
 }

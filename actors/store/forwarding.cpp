@@ -1,6 +1,6 @@
+#include "actors/base/send.hpp"
 #include "actors/store/error.hpp"
 #include "actors/store/shard.hpp"
-#include <caf/send.hpp>
 #include <fmt/format.h>
 #include <utility>
 
@@ -62,7 +62,7 @@ void shard::peer(std::uint64_t id, const member_actor& where) {
   if (where) {
     peers_[id] = where;
     if (auto sender = senders_.find(id); sender != senders_.end())
-      caf::anon_send(sender->second, peer_atom::value, where);
+      actors::notify(sender->second, peer_atom::value, where);
     if (fsm_->leader() == raft::server_id{id}) ask_again({}); // What was sent to it before got lost.
     wake();
     return retry_held();

@@ -141,7 +141,7 @@ caf::result<shared<command_response>> shard::take_snapshot() {
   }
   flush_started_ = index;
   bytes_applied_ = 0;
-  auto promise = self_->make_response_promise<shared<command_response>>();
+  auto promise = self_->make_promise<shared<command_response>>();
   snapshots_.emplace(index, handover{promise, now() + snapshot_limit}); // The next ticks see when it is on disk.
   end_rest();
   return promise;

@@ -18,7 +18,7 @@ caf::result<shared<command_response>> shard::transfer(const leadership_transfer&
   }
   if (auto ok = fsm_->transfer_leadership(target); !ok) return to_error(ok.error());
   wake();
-  auto promise = self_->make_response_promise<shared<command_response>>();
+  auto promise = self_->make_promise<shared<command_response>>();
   if (target.value == config_.self) {
     promise.deliver(share(command_response{}));
     return promise;
@@ -69,7 +69,7 @@ caf::result<shared<command_response>> shard::change(const member_change& c) {
   auto id = fsm_->change_members(wanted);
   if (!id) return to_error(id.error());
   wake();
-  auto promise = self_->make_response_promise<shared<command_response>>();
+  auto promise = self_->make_promise<shared<command_response>>();
   waiting_.push_back({*id, promise});
   return promise;
 }

@@ -9,7 +9,7 @@ namespace {
 
 /// What a client sees of a reply of the state.
 caf::message message_of(mvcc::reply& r) {
-  if (auto* txn = std::get_if<mvcc::txn_response>(&r)) return caf::make_message(share(std::move(*txn)));
+  if (auto* txn = std::get_if<mvcc::txn_response>(&r)) return make_envelope(share(std::move(*txn)));
   command_response out;
   if (auto* grant = std::get_if<mvcc::lease_grant_response>(&r)) {
     out.header_revision = grant->header_revision;
@@ -18,7 +18,7 @@ caf::message message_of(mvcc::reply& r) {
   } else {
     out.header_revision = std::get<mvcc::revision>(r);
   }
-  return caf::make_message(share(std::move(out)));
+  return make_envelope(share(std::move(out)));
 }
 
 /// Whether the disk has room for every put of a transaction.
@@ -55,14 +55,14 @@ tl::expected<raft::entry_id, caf::error> shard::propose(std::string encoded) {
 }
 
 caf::result<shared<mvcc::txn_response>> shard::write(const shared<mvcc::txn_request>& request) {
-  auto promise = self_->make_response_promise<shared<mvcc::txn_response>>();
+  auto promise = self_->make_promise<shared<mvcc::txn_response>>();
   write(request, promise);
   return promise;
 }
 
 caf::result<group_answers> shard::write(const write_group& group) {
   if (group.requests.empty()) return group_answers{};
-  auto promise = self_->make_response_promise<group_answers>();
+  auto promise = self_->make_promise<group_answers>();
   auto all = std::make_shared<answer_group>(promise, group.requests.size());
   for (std::size_t i = 0; i < group.requests.size(); ++i) write(group.requests[i], {all, i});
   return promise;
@@ -80,13 +80,13 @@ caf::result<shared<command_response>> shard::call(const shared<command_request>&
              std::holds_alternative<snapshot_request>(*request);
   bool here = config_.patience.count() == 0 || (leads() && handovers_.empty());
   if (here || own || stopped_) return call_here(request);
-  auto promise = self_->make_response_promise<shared<command_response>>();
+  auto promise = self_->make_promise<shared<command_response>>();
   pass_on({promise, {}, request, now() + config_.patience});
   return promise;
 }
 
 caf::result<shared<mvcc::txn_response>> shard::write_here(const shared<mvcc::txn_request>& request) {
-  auto promise = self_->make_response_promise<shared<mvcc::txn_response>>();
+  auto promise = self_->make_promise<shared<mvcc::txn_response>>();
   write_here(request, promise);
   return promise;
 }
@@ -121,7 +121,7 @@ caf::result<shared<command_response>> shard::call_here(const shared<command_requ
       return make_error(errc::unavailable, "the shard is waiting to reserve more revisions");
   auto id = propose(encode(c));
   if (!id) return std::move(id.error());
-  auto promise = self_->make_response_promise<shared<command_response>>();
+  auto promise = self_->make_promise<shared<command_response>>();
   waiting_.push_back({*id, promise});
   return promise;
 }
@@ -134,7 +134,7 @@ void shard::apply_command(const raft::entry& e, std::vector<mvcc::event>& events
     if (!waited || !waited->promise) return;
     command_response done;
     done.header_revision = kv().current();
-    answers.emplace_back(std::move(*waited->promise), caf::make_message(share(std::move(done))));
+    answers.emplace_back(std::move(*waited->promise), make_envelope(share(std::move(done))));
     return;
   }
   auto command = mvcc::decode_command(e.view());

@@ -6,21 +6,21 @@ namespace troupe::actors::store {
 caf::result<mvcc::revision> shard::read() {
   if (stopped_) return make_error(errc::storage_failed, "the store stopped");
   if (unasked_.size() >= config_.waiting_max) return make_error(errc::overloaded, "too many pending reads");
-  auto promise = self_->make_response_promise<mvcc::revision>();
+  auto promise = self_->make_promise<mvcc::revision>();
   unasked_.push_back({promise, {}, now()});
   wake();
   return promise;
 }
 
 caf::result<shared<mvcc::range_response>> shard::list(const shared<mvcc::range_request>& request) {
-  auto promise = self_->make_response_promise<shared<mvcc::range_response>>();
+  auto promise = self_->make_promise<shared<mvcc::range_response>>();
   list(request, promise);
   return promise;
 }
 
 caf::result<group_answers> shard::list(const read_group& group) {
   if (group.requests.empty()) return group_answers{};
-  auto promise = self_->make_response_promise<group_answers>();
+  auto promise = self_->make_promise<group_answers>();
   auto all = std::make_shared<answer_group>(promise, group.requests.size());
   for (std::size_t i = 0; i < group.requests.size(); ++i) list(group.requests[i], {all, i});
   return promise;

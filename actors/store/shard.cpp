@@ -1,8 +1,8 @@
 #include "actors/store/shard.hpp"
+#include "actors/base/send.hpp"
 #include "actors/store/channels.hpp"
 #include "actors/store/error.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::store {
@@ -57,7 +57,7 @@ bool shard::start() {
   self_->link_to(writer_); // A shard without its log, or the reverse, is of no use.
   flush_started_ = kv().applied_index();
   if (with_.transport && config_.patience.count() > 0)
-    caf::anon_send(caf::actor_cast<caf::actor>(with_.transport), open_atom::value, peer_listener_actor(self_));
+    actors::notify(caf::actor_cast<caf::actor>(with_.transport), open_atom::value, peer_listener_actor(self_));
   if (config_.channels) config_.channels->open(member_actor(self_));
   auto& members = fsm_->members();
   if (members.voters.size() == 1 && members.voters.front() == c.id && !members.joint())

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/promise.hpp"
 #include "actors/store/asker.hpp"
 #include "actors/store/store.hpp"
 #include "actors/store/watches.hpp"
@@ -17,10 +18,10 @@ namespace raft = storage::raft;
 class shard {
 public:
   using pointer = stateful<store_state, shard_actor::base>*;
-  using txn_promise = caf::typed_response_promise<shared<mvcc::txn_response>>;
-  using command_promise = caf::typed_response_promise<shared<command_response>>;
-  using range_promise = caf::typed_response_promise<shared<mvcc::range_response>>;
-  using revision_promise = caf::typed_response_promise<mvcc::revision>;
+  using txn_promise = response_promise<shared<mvcc::txn_response>>;
+  using command_promise = response_promise<shared<command_response>>;
+  using range_promise = response_promise<shared<mvcc::range_response>>;
+  using revision_promise = response_promise<mvcc::revision>;
 
   shard(pointer self, store_dependencies with, const store_config& config);
   /// False: the actor has quit with an error.

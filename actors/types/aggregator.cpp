@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "policies/controllers/plan.hpp"
 #include "policies/schema/decode.hpp"
 #include <fmt/format.h>
@@ -92,7 +93,7 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
 void aggregator_state::write_status(const api::object& service, const controllers::condition_change& available) {
   auto body = controllers::editable(service);
   if (!api || !controllers::set_condition(api::ensure_object(body, {"status"}), available, env->now())) return;
-  caf::anon_send(api, call_atom::value, apiserver::update(apiserver::admin(), api_services, std::move(body), "status"));
+  actors::notify(api, call_atom::value, apiserver::update(apiserver::admin(), api_services, std::move(body), "status"));
 }
 
 caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr env, directory::directory_actor directory,

@@ -1,11 +1,11 @@
 #include "actors/types/types.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/types/aggregator.hpp"
 #include "policies/controllers/custom_definition.hpp"
 #include "policies/custom_resources/custom_version.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <utility>
 
 namespace troupe::actors::types {
@@ -30,7 +30,7 @@ void types_state::serve() {
   const type_set next{policies::schema::registry::extended(std::move(more))};
   env->serve(next.types);
   for (auto& subscriber : subscribers)
-    caf::anon_send(subscriber, changed_atom::value, next);
+    actors::notify(subscriber, changed_atom::value, next);
 }
 
 caf::behavior types(types_state::self_pointer self, environment_ptr env, directory::directory_actor directory) {
@@ -69,7 +69,7 @@ caf::behavior types(types_state::self_pointer self, environment_ptr env, directo
         auto& s = self->state;
         self->monitor(subscriber);
         s.subscribers.push_back(subscriber);
-        caf::anon_send(subscriber, changed_atom::value, type_set{s.env->types()});
+        actors::notify(subscriber, changed_atom::value, type_set{s.env->types()});
       },
   };
 }

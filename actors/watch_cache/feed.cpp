@@ -1,7 +1,7 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/watch_cache/state.hpp"
 #include <caf/actor_cast.hpp>
-#include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 
 /// The side of the store: load, follow, and start anew where the stream broke.
@@ -115,7 +115,7 @@ void watch_cache_state::expire_all() {
     last.id = s.id;
     last.revision = s.sent;
     last.ended = event_batch::end::expired;
-    caf::anon_send(s.subscriber, event_atom::value, share(std::move(last)));
+    actors::notify(s.subscriber, event_atom::value, share(std::move(last)));
   }
   subscriptions.clear();
 }

@@ -1,9 +1,9 @@
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/watch_cache/state.hpp"
 #include "policies/mutations/mutations.hpp"
 #include <algorithm>
 #include <caf/actor_clock.hpp>
-#include <caf/send.hpp>
 
 /// The side of the readers: get, list and watch.
 namespace troupe::actors::watch_cache {
@@ -17,7 +17,7 @@ constexpr auto tick_interval = caf::timespan{std::chrono::milliseconds(250)};
 
 caf::result<object_handle> watch_cache_state::read(const api::object_key& key, std::int64_t at_least) {
   if (loaded && at_least == 0) return data.find(key);
-  auto promise = self->make_response_promise<object_handle>();
+  auto promise = self->make_promise<object_handle>();
   wait({at_least, {}, [=, this]() mutable { promise.deliver(data.find(key)); },
         [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
@@ -30,7 +30,7 @@ shared<list_result> watch_cache_state::result_of(const list_query& query) const 
 
 caf::result<shared<list_result>> watch_cache_state::list(const shared<list_query>& query) {
   if (loaded && query->at_least == 0) return result_of(*query);
-  auto promise = self->make_response_promise<shared<list_result>>();
+  auto promise = self->make_promise<shared<list_result>>();
   wait({query->at_least, {}, [=, this]() mutable { promise.deliver(result_of(*query)); },
         [=](caf::error e) mutable { promise.deliver(std::move(e)); }});
   return promise;
@@ -118,7 +118,7 @@ void watch_cache_state::send_events(subscription& s) {
     if (batch.events.empty()) return; // Nothing in scope: told with the next batch, or when it is asked for.
     batch.revision = sent;
     --s.credit;
-    caf::anon_send(s.subscriber, event_atom::value, share(std::move(batch)));
+    actors::notify(s.subscriber, event_atom::value, share(std::move(batch)));
   }
 }
 
@@ -133,7 +133,7 @@ void watch_cache_state::credit(std::uint64_t id, const caf::actor_addr& subscrib
       last.id = id;
       last.revision = s->sent;
       last.ended = event_batch::end::expired;
-      caf::anon_send(s->subscriber, event_atom::value, share(std::move(last)));
+      actors::notify(s->subscriber, event_atom::value, share(std::move(last)));
       subscriptions.erase(s);
       return;
     }
@@ -151,7 +151,7 @@ void watch_cache_state::credit(std::uint64_t id, const caf::actor_addr& subscrib
           event_batch progress;
           progress.id = id;
           progress.revision = at->sent;
-          caf::anon_send(who, event_atom::value, share(std::move(progress)));
+          actors::notify(who, event_atom::value, share(std::move(progress)));
         },
         [](caf::error) {}});
 }

@@ -1,8 +1,10 @@
 #pragma once
 #include "actors/base/environment.hpp"
+#include "actors/base/envelope.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/message.hpp"
 #include "actors/base/probe.hpp"
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/store/store.hpp"
 #include <caf/actor_system_config.hpp>
@@ -46,7 +48,7 @@ public:
   void start_store() {
     store::store_config config;
     shard = own(sys.spawn(store::store, store::store_dependencies{env, *store::open_shard(config), {}}, config));
-    caf::anon_send(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
+    actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
     pass(std::chrono::milliseconds(50));
   }
   /// Writes an object as the API server would; the new revision.
@@ -82,7 +84,7 @@ public:
   template <class Answer, class Target, class... Ts> std::optional<Answer> ask(const Target& target, Ts&&... xs) {
     std::optional<Answer> out;
     error = {};
-    self->send(caf::actor_cast<caf::actor>(target), std::forward<Ts>(xs)...);
+    self->send(caf::actor_cast<caf::actor>(target), make_envelope(std::forward<Ts>(xs)...));
     run();
     self->receive([&](Answer& a) { out = std::move(a); }, [&](caf::error& e) { error = std::move(e); },
                   caf::after(std::chrono::milliseconds(0)) >> [] {});

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/client.hpp"
+#include "actors/base/send.hpp"
 #include "actors/cluster/control_plane.hpp"
 #include "actors/cluster/node.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -50,7 +51,7 @@ struct simulated_cluster : actor_fixture {
     pass(3s);
   }
   void stop() {
-    caf::anon_send(root, stop_atom::value);
+    actors::notify(root, stop_atom::value);
     pass(20s);
     entry->set({});
     api = nullptr;

@@ -3,6 +3,7 @@
 #include "actors/backup/backup.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/scheduling.hpp"
+#include "actors/base/send.hpp"
 #include "actors/chaos/chaos.hpp"
 #include "actors/cluster/control_plane.hpp"
 #include "actors/cluster/node.hpp"
@@ -209,7 +210,7 @@ void cluster_process::impl::spawn_links() {
   auto watch = system->spawn(actors::join::watch_standing, env,
                              standing_of(config, [this] { removed_from_cluster = true; }));
   services->own(watch);
-  c.linked = [watch](bool is) { caf::anon_send(watch, actors::peer_atom::value, is); };
+  c.linked = [watch](bool is) { actors::notify(watch, actors::peer_atom::value, is); };
   links = system->spawn(actors::link::links, env, directory, outside, std::move(c));
 }
 
@@ -242,7 +243,7 @@ tl::expected<void, std::string> cluster_process::impl::spawn_renewal(const pki& 
   c->use = [this, minder = links, ca = keys.authority_pem](const net::certificates::credential& fresh) {
     if (kubelet_server)
       if (auto context = api_context(fresh, ca)) kubelet_server->use(std::move(*context));
-    caf::anon_send(minder, actors::link::renew_atom::value,
+    actors::notify(minder, actors::link::renew_atom::value,
                    net::link::credential{fresh.certificate_pem, fresh.key.private_pem(), ca});
   };
   c->removed = [this] { removed_from_cluster = true; };
@@ -360,7 +361,7 @@ void cluster_process::stop() {
   if (impl_->config.control_plane) hand_over(*impl_->system, impl_->directory);
   if (impl_->server) impl_->server->drain(std::chrono::seconds(2));
   if (impl_->etcd) impl_->etcd->stop(etcd_grace);
-  caf::anon_send(impl_->root, actors::stop_atom::value);
+  actors::notify(impl_->root, actors::stop_atom::value);
   // The supervisor ends its children in order; helpers with threads of their own go last.
   auto limit = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   while (!impl_->root_ended && std::chrono::steady_clock::now() < limit)

@@ -1,4 +1,5 @@
 #include "actors/apiserver/log_session.hpp"
+#include "actors/base/send.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"
 
@@ -16,7 +17,7 @@ struct log_session_test : api_fixture {
         return node_end;
       }};
     }));
-    caf::anon_send(dir, offer_atom::value, std::string("kubelet/n"), caf::actor_cast<caf::strong_actor_ptr>(kubelet));
+    actors::notify(dir, offer_atom::value, std::string("kubelet/n"), caf::actor_cast<caf::strong_actor_ptr>(kubelet));
     put({"", "pods"}, "a", "p", R"({"spec":{"nodeName":"n","containers":[{"name":"c"}]}})");
     run();
     auto exchange = std::make_shared<http_exchange>();
@@ -36,7 +37,7 @@ struct log_session_test : api_fixture {
     clients.settle();
   }
   template <class... Ts> void from_node(Ts... message) {
-    caf::anon_send(session, std::move(message)...);
+    actors::notify(session, std::move(message)...);
     settle();
   }
 

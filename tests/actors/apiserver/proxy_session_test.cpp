@@ -1,4 +1,5 @@
 #include "actors/apiserver/proxy_session.hpp"
+#include "actors/base/send.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"
 #include <gmock/gmock.h>
@@ -49,7 +50,7 @@ struct proxy_session_test : api_fixture {
                 return {std::uint32_t{200}, std::string("text/plain"), "kubelet of n: " + page};
               }};
     }));
-    caf::anon_send(dir, offer_atom::value, std::string("kubelet/n"), caf::actor_cast<caf::strong_actor_ptr>(kubelet));
+    actors::notify(dir, offer_atom::value, std::string("kubelet/n"), caf::actor_cast<caf::strong_actor_ptr>(kubelet));
     put({"", "nodes"}, "", "n", R"({"status":{"addresses":[{"type":"InternalIP","address":"192.168.0.2"}]}})");
     put({"", "pods"}, "a", "p",
         R"({"spec":{"nodeName":"n","containers":[{"ports":[{"containerPort":8080}]}]},

@@ -1,5 +1,6 @@
 #include "actors/base/deadlines.hpp"
 #include "actors/base/atoms.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/response_promise.hpp>
@@ -44,7 +45,7 @@ struct deadlines_test : testing::Test {
     auto made = sys.spawn([=](stateful<plain_state>* self) -> caf::behavior {
       return {[=](start_atom) { action(self); }};
     });
-    caf::anon_send(made, start_atom::value);
+    actors::notify(made, start_atom::value);
     run();
     living.push_back(made);
   }

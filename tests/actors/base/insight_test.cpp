@@ -1,6 +1,7 @@
 #include "actors/base/insight.hpp"
 #include "actors/base/atoms.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/base/trace.hpp"
 #include <caf/actor_system_config.hpp>
@@ -78,8 +79,8 @@ TEST_F(insight_test, a_paused_actor_tells_what_waits_and_keeps_it) {
   run();
   ASSERT_TRUE(pause(a, 60s));
   EXPECT_TRUE(paused_actors().contains(a.id()));
-  for (int i = 1; i <= 3; ++i) caf::anon_send(a, i);
-  caf::anon_send(a, data_atom::value, std::string("secret"));
+  for (int i = 1; i <= 3; ++i) actors::notify(a, i);
+  actors::notify(a, data_atom::value, std::string("secret"));
   run();
   constexpr auto wanted = R"j([{"type":"(@i32)","count":3},{"type":"data(string)","count":1}])j";
   EXPECT_EQ(waiting(a), wanted);
@@ -93,8 +94,8 @@ TEST_F(insight_test, a_paused_actor_tells_what_waits_and_keeps_it) {
 }
 
 TEST_F(insight_test, an_actor_that_works_tells_what_is_still_to_come) {
-  caf::anon_send(all[0], 1);
-  caf::anon_send(all[0], 2);
+  actors::notify(all[0], 1);
+  actors::notify(all[0], 2);
   EXPECT_EQ(waiting(all[0]), R"j([{"type":"(@i32)","count":2}])j") << "the question is urgent";
   EXPECT_EQ(heard->size(), 2U);
 }

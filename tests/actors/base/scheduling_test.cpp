@@ -1,5 +1,6 @@
 #include "actors/base/scheduling.hpp"
 #include "actors/base/atoms.hpp"
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
@@ -36,7 +37,7 @@ TEST(scheduling, two_who_keep_waking_each_other_do_not_keep_the_only_worker) {
   settings cfg(1);
   caf::actor_system sys{cfg};
   auto one = sys.spawn(player), other = sys.spawn(player), third = sys.spawn(player);
-  caf::anon_send(one, other);
+  actors::notify(one, other);
   caf::scoped_actor self{sys};
   for (int i = 0; i < 100; ++i)
     self->request(third, 10s, i).receive([&](int x) { EXPECT_EQ(x, i + 1); }, [](caf::error&) { FAIL(); });
@@ -62,9 +63,9 @@ TEST(scheduling, whom_an_actor_wakes_does_not_wait_for_its_later_mail) {
     return caf::behavior{[&](caf::actor) { ran.set_value(); }};
   });
   auto busy = sys.spawn(waker, more.get_future().share(), ran.get_future().share());
-  caf::anon_send(busy, other, caf::actor(self));
+  actors::notify(busy, other, caf::actor(self));
   self->receive([](int x) { EXPECT_EQ(x, 1); });
-  caf::anon_send(busy, caf::actor(self));
+  actors::notify(busy, caf::actor(self));
   more.set_value();
   self->receive([](int x) { EXPECT_EQ(x, 3) << "the other one had to wait"; });
   for (auto& each : {busy, other}) caf::anon_send_exit(each, caf::exit_reason::kill);
@@ -79,7 +80,7 @@ TEST(scheduling, chains_on_several_workers_all_come_to_their_end) {
   for (int i = 0; i < chains; ++i) {
     auto a = all.emplace_back(sys.spawn(relay, caf::actor(self)));
     auto b = all.emplace_back(sys.spawn(relay, caf::actor(self)));
-    caf::anon_send(a, b, 50 + i);
+    actors::notify(a, b, 50 + i);
   }
   int ended = 0;
   self->receive_while([&] { return ended < chains; })([&](int) { ++ended; }, caf::after(10s) >> [&] {

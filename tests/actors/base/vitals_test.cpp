@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/base/vitals.hpp"
 #include "actors/base/atoms.hpp"
 #include "actors/base/spawn.hpp"
@@ -37,7 +38,7 @@ struct vitals_test : testing::Test {
 TEST_F(vitals_test, each_handled_message_is_one_duration) {
   run();
   auto before = counted();
-  for (int i = 0; i < 5; ++i) caf::anon_send(one, i);
+  for (int i = 0; i < 5; ++i) actors::notify(one, i);
   run();
   EXPECT_EQ(counted() - before, 5U);
 }
@@ -45,7 +46,7 @@ TEST_F(vitals_test, each_handled_message_is_one_duration) {
 TEST_F(vitals_test, an_actor_has_them_from_its_start_to_its_end) {
   EXPECT_TRUE(vitals().contains(one.id()));
   EXPECT_LE(vitals().at(one.id()).begun, std::chrono::steady_clock::now());
-  caf::anon_send(one, stop_atom::value);
+  actors::notify(one, stop_atom::value);
   run();
   EXPECT_FALSE(vitals().contains(one.id()));
 }

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/chaos/chaos.hpp"
 #include "actors/base/inspect.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -122,7 +123,7 @@ TEST_F(chaos_test, a_slow_actor_does_one_message_at_a_time) {
     return caf::actor_cast<stateful<counter_state, counter_actor::base>*>(slow_one)->state.seen;
   };
   begin({{"fault", "slowActor"}, {"actor", "counter"}, {"forMs", 1'000}, {"byMs", 200}});
-  for (int n = 0; n < 20; ++n) caf::anon_send(slow_one, tick_atom::value);
+  for (int n = 0; n < 20; ++n) actors::notify(slow_one, tick_atom::value);
   run();
   EXPECT_EQ(seen(), 1);
   pass(500ms);

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/cloud/controller.hpp"
 #include "actors/cloud/remote_provider.hpp"
 #include "policies/cloud/balancer.hpp"
@@ -82,7 +83,7 @@ struct cloud_cluster : api_fixture {
 
   cloud_cluster() {
     start_api();
-    caf::anon_send(dir, offer_atom::value, std::string(provider_role),
+    actors::notify(dir, offer_atom::value, std::string(provider_role),
                    caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(unreliable_provider, cloud))));
     elect_another();
   }

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/cluster/api_endpoints.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/cluster/bootstrap.hpp"
@@ -29,12 +30,12 @@ public:
       nodes.push_back({.id = id, .name = "n" + std::to_string(id), .control_plane = true,
                        .address = "10.0.0." + std::to_string(id), .link_port = 6440,
                        .api_port = id == 1 ? std::uint16_t(6443) : other_port});
-    caf::anon_send(endpoints, nodes_atom::value, share(std::move(nodes)));
+    actors::notify(endpoints, nodes_atom::value, share(std::move(nodes)));
     pass(100ms);
   }
   caf::actor process(std::uint64_t id) {
     auto p = own(caf::actor(sys.spawn([](stateful<process_state>*) -> caf::behavior { return {[](tick_atom) {}}; })));
-    caf::anon_send(dir, offer_atom::value, "node/" + std::to_string(id), caf::actor_cast<caf::strong_actor_ptr>(p));
+    actors::notify(dir, offer_atom::value, "node/" + std::to_string(id), caf::actor_cast<caf::strong_actor_ptr>(p));
     pass(100ms);
     return p;
   }

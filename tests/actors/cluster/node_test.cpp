@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/cluster/node.hpp"
 #include "actors/runtime/hollow.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -36,7 +37,7 @@ struct cluster_node : actor_fixture {
     pass(50ms);
   }
   void stop() {
-    caf::anon_send(root, stop_atom::value);
+    actors::notify(root, stop_atom::value);
     pass(20s);
     *helpers = {};
   }

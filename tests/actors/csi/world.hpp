@@ -1,5 +1,6 @@
 #pragma once
 #include "../kubelet/fake_cluster.hpp"
+#include "actors/base/send.hpp"
 #include "actors/csi/drivers.hpp"
 #include "actors/directory/directory.hpp"
 #include "tests/support/csi/driver.hpp"
@@ -53,7 +54,7 @@ struct csi_world : ::testing::Test {
 
   csi_world() {
     std::filesystem::create_directories(home + "/driver");
-    caf::anon_send(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(api));
+    actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(api));
     cluster.put("nodes", {{"metadata", {{"name", "n1"}, {"uid", "u1"}}}});
     begin_driver();
     begin();

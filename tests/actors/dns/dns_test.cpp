@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/dns/dns.hpp"
 #include "tests/support/actor_fixture.hpp"
 
@@ -29,7 +30,7 @@ struct dns_test : actor_fixture {
   }
   ~dns_test() override { d = nullptr; }
   void update(const api::group_resource& type, bool replace, std::vector<informer::change> changes) {
-    caf::anon_send(d, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
+    actors::notify(d, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
     run();
   }
 };
@@ -83,7 +84,7 @@ TEST_F(dns_test, reports_a_failure_then_its_port_and_its_recovery) {
   auto received = std::make_shared<std::vector<std::string>>();
   auto peer = caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(dns_peer, received)));
   for (auto* role : {"service_proxy", events::node_conditions_role})
-    caf::anon_send(dir, offer_atom::value, std::string(role), peer);
+    actors::notify(dir, offer_atom::value, std::string(role), peer);
   failures = 2;
   start();
   pass(11s);

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/election/election.hpp"
 #include "policies/election/lease.hpp"
 #include "tests/support/api_fixture.hpp"
@@ -53,8 +54,8 @@ public:
         return door_self->delegate(api, call_atom::value, c);
       }};
     }));
-    caf::anon_send(n.dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
-    caf::anon_send(n.dir, offer_atom::value, std::string("informer/leases.coordination.k8s.io"), informer);
+    actors::notify(n.dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
+    actors::notify(n.dir, offer_atom::value, std::string("informer/leases.coordination.k8s.io"), informer);
     elect(n);
     return n;
   }
@@ -85,7 +86,7 @@ public:
       records.back().control_plane = true;
     }
     for (auto& n : nodes)
-      caf::anon_send(n->election, nodes_atom::value, share(records));
+      actors::notify(n->election, nodes_atom::value, share(records));
     run();
     for (auto& seen : nodes) {
       processes[seen->id] = own(caf::actor(sys.spawn([](stateful<process_state>*) -> caf::behavior {
@@ -93,7 +94,7 @@ public:
       })));
       for (auto& by : nodes)
         if (by != seen)
-          caf::anon_send(by->dir, offer_atom::value, "node/" + std::to_string(seen->id),
+          actors::notify(by->dir, offer_atom::value, "node/" + std::to_string(seen->id),
                          caf::actor_cast<caf::strong_actor_ptr>(processes[seen->id]));
     }
     run();

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/base/environment.hpp"
+#include "actors/base/send.hpp"
 #include "actors/etcd/worker.hpp"
 #include "actors/store/shard_files.hpp"
 #include "actors/store/store.hpp"
@@ -90,7 +91,7 @@ protected:
   }
   template <class Response, class Request> std::shared_ptr<fake_call<Request, Response>> ask(Request q) {
     auto c = std::make_shared<fake_call<Request, Response>>(std::move(q));
-    caf::anon_send(worker, call_atom::value, incoming{net::etcd::call_ptr<Request, Response>(c)});
+    actors::notify(worker, call_atom::value, incoming{net::etcd::call_ptr<Request, Response>(c)});
     settle();
     return c;
   }

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/etcd/members.hpp"
 #include "policies/cluster/node_record.hpp"
 #include "tests/actors/etcd/fixture.hpp"
@@ -68,7 +69,7 @@ protected:
     p.value = mvcc::make_bytes(value);
     mvcc::txn_request t;
     t.success.emplace_back(p);
-    caf::anon_send(store::store_actor(shard), write_atom::value, share(std::move(t)));
+    actors::notify(store::store_actor(shard), write_atom::value, share(std::move(t)));
     settle();
   }
   /// Of the key in the store itself; 0: there is none.

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/etcd/pool.hpp"
 #include "tests/actors/etcd/fixture.hpp"
@@ -23,7 +24,7 @@ protected:
     settle();
   }
   void offer(const store::shard_actor& player) {
-    caf::anon_send(directory, offer_atom::value, std::string("store/0"),
+    actors::notify(directory, offer_atom::value, std::string("store/0"),
                    caf::actor_cast<caf::strong_actor_ptr>(player));
     settle();
   }

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "tests/actors/etcd/fixture.hpp"
 
 namespace troupe::actors::etcd {
@@ -9,7 +10,7 @@ protected:
   using fake = test::fake_stream<pb::WatchRequest, pb::WatchResponse>;
   void SetUp() override {
     etcd_test::SetUp();
-    caf::anon_send(worker, open_atom::value, opened{std::shared_ptr<net::etcd::watch_stream>(s)});
+    actors::notify(worker, open_atom::value, opened{std::shared_ptr<net::etcd::watch_stream>(s)});
     settle();
   }
   ~watches_test() override {
@@ -144,7 +145,7 @@ TEST_F(own_keys_test, events_of_other_keys_are_not_the_clients_and_its_own_come_
   foreign.key = "/registry/pods/default/web";
   mvcc::txn_request t;
   t.success.emplace_back(foreign);
-  caf::anon_send(store::store_actor(shard), write_atom::value, share(std::move(t)));
+  actors::notify(store::store_actor(shard), write_atom::value, share(std::move(t)));
   settle();
   put("/registry/pods/default/web", "1");
   EXPECT_EQ(take(), "0:created 0:/registry/pods/default/web=1");

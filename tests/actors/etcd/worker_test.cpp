@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "tests/actors/etcd/fixture.hpp"
 
 namespace troupe::actors::etcd {
@@ -97,7 +98,7 @@ TEST_F(worker_test, a_call_whose_client_has_left_or_whose_time_is_over_does_not_
   q.set_key("a");
   auto c = std::make_shared<test::fake_call<pb::PutRequest, pb::PutResponse>>(q);
   c->time_left = std::chrono::milliseconds(0);
-  caf::anon_send(worker, call_atom::value, incoming{net::etcd::put_call(c)});
+  actors::notify(worker, call_atom::value, incoming{net::etcd::put_call(c)});
   settle();
   EXPECT_EQ(c->ended.at(0).what, code::deadline_exceeded);
   EXPECT_EQ(put("b", "1"), 2);
@@ -109,7 +110,7 @@ TEST_F(worker_test, keep_alives_are_answered_one_by_one_and_a_missing_lease_has_
   g.set_ttl(30);
   ask<pb::LeaseGrantResponse>(g);
   auto s = std::make_shared<test::fake_stream<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse>>();
-  caf::anon_send(worker, open_atom::value, opened{std::shared_ptr<net::etcd::keepalive_stream>(s)});
+  actors::notify(worker, open_atom::value, opened{std::shared_ptr<net::etcd::keepalive_stream>(s)});
   settle();
   for (auto id : {5, 6}) {
     pb::LeaseKeepAliveRequest q;

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/events/node_conditions.hpp"
 #include "actors/informer/interface.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -12,14 +13,14 @@ struct node_conditions_test : actor_fixture {
   node_condition condition{"ServiceProxyUnavailable"};
 
   node_conditions_test() {
-    caf::anon_send(dir, offer_atom::value, std::string("apiserver"),
+    actors::notify(dir, offer_atom::value, std::string("apiserver"),
                    caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(fake_api, &log))));
     writer = own(spawn_node_conditions(*self.ptr(), dir, "n1", [] { return api::time_point{}; }));
     condition.connect(caf::actor_cast<caf::strong_actor_ptr>(writer));
   }
   void node_shows(const std::string& conditions) {
     auto node = api::object::parse(R"({"metadata": {"name": "n1"}, "status": {"conditions": [)" + conditions + "]}}");
-    caf::anon_send(writer, changed_atom::value, share(informer::update{{"", "nodes"}, true, 1, {{{}, node}}}));
+    actors::notify(writer, changed_atom::value, share(informer::update{{"", "nodes"}, true, 1, {{{}, node}}}));
     run();
   }
   /// The status and message in the last patch.

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
@@ -30,7 +31,7 @@ struct recorder_test : testing::Test {
 
   void run() { while (sched.try_run_once()) {} }
   void offer() {
-    caf::anon_send(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
+    actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(server));
     run();
   }
   void start(recorder_config config = {}) {

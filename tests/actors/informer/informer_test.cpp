@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/state.hpp"
 #include "actors/watch_cache/state.hpp"
@@ -99,10 +100,10 @@ TEST_F(informer_test, a_subscriber_gets_the_difference_when_another_cache_takes_
   watch_cache::watch_cache_config c;
   c.type = pods;
   auto other = own(sys.spawn(watch_cache::watch_cache, c, own(sys.spawn(directory::directory))));
-  caf::anon_send(caf::actor_cast<caf::actor>(other), peer_atom::value, std::string("store/0"),
+  actors::notify(caf::actor_cast<caf::actor>(other), peer_atom::value, std::string("store/0"),
                  caf::actor_cast<caf::strong_actor_ptr>(shard));
   run();
-  caf::anon_send(dir, offer_atom::value, std::string("watch_cache/pods"),
+  actors::notify(dir, offer_atom::value, std::string("watch_cache/pods"),
                  caf::actor_cast<caf::strong_actor_ptr>(other));
   receive_all();
   ASSERT_EQ(updates.size(), before + 1);
@@ -125,8 +126,8 @@ TEST_F(informer_test, those_who_see_everything_are_told_before_the_nodes) {
     }));
   };
   auto node = listen("node"), server = listen("server");
-  caf::anon_send(caf::actor_cast<caf::actor>(m), watch_atom::value, node, std::string("n1"));
-  caf::anon_send(caf::actor_cast<caf::actor>(m), watch_atom::value, server, std::string());
+  actors::notify(caf::actor_cast<caf::actor>(m), watch_atom::value, node, std::string("n1"));
+  actors::notify(caf::actor_cast<caf::actor>(m), watch_atom::value, server, std::string());
   put(pods, "a", "x", R"({"spec":{"nodeName":"n1"}})");
   run();
   EXPECT_EQ(order, (std::vector<std::string>{"server", "node"}));

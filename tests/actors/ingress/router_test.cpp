@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/events/interface.hpp"
 #include "actors/informer/interface.hpp"
@@ -36,7 +37,7 @@ struct router_test : actor_fixture {
             [=](event_atom, const shared<events::report>& r) { test->reasons.push_back(r->what.reason); }};
   }
   router_test() {
-    caf::anon_send(dir, offer_atom::value, std::string("events"),
+    actors::notify(dir, offer_atom::value, std::string("events"),
                    caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(fake, this))));
     auto make = [this](caf::local_actor& parent) { return caf::actor_cast<driver_actor>(parent.spawn(fake, this)); };
     router = own(spawn_router(*self.ptr(), dir, {.node_name = "n1", .make_driver = make}));
@@ -45,7 +46,7 @@ struct router_test : actor_fixture {
   }
   ~router_test() override { router = nullptr; }
   void update(const api::group_resource& type, bool replace, std::vector<informer::change> changes) {
-    caf::anon_send(router, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
+    actors::notify(router, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
     pass(50ms);
   }
 };

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/supervisor/supervisor.hpp"
 #include "tests/actors/inspector/fixture.hpp"
 #include <caf/forwarding_actor_proxy.hpp>
@@ -52,7 +53,7 @@ TEST_F(inspector_test, a_child_is_shown_by_its_label_with_its_restarts_and_the_e
                         }});
   auto top = own(sys.spawn(supervisor::supervisor, c));
   run();
-  caf::anon_send(*child, stop_atom::value);
+  actors::notify(*child, stop_atom::value);
   run();
   pass(2s);
   auto s = actors();
@@ -66,7 +67,7 @@ TEST_F(inspector_test, a_child_is_shown_by_its_label_with_its_restarts_and_the_e
   auto told = ask({{"what", "actor"}, {"id", top.id()}});
   EXPECT_EQ(api::string_at(told, {"state", "name"}), "top");
   EXPECT_EQ(api::array_at(told, {"children"})->size(), 1U);
-  caf::anon_send(top, stop_atom::value);
+  actors::notify(top, stop_atom::value);
   run();
 }
 
@@ -88,7 +89,7 @@ TEST_F(inspector_test, what_a_supervisor_makes_can_be_made_anew_and_nothing_else
   EXPECT_THAT(api::string_at(ask({{"what", "restart"}, {"id", stray.id()}}), {"error"}),
               testing::HasSubstr("no supervisor"));
   EXPECT_THAT(api::string_at(ask({{"what", "restart"}, {"id", before}}), {"error"}), testing::HasSubstr("no actor"));
-  caf::anon_send(top, stop_atom::value);
+  actors::notify(top, stop_atom::value);
   run();
 }
 
@@ -216,7 +217,7 @@ struct gathering_test : inspector_test {
     run();
   }
   void link(std::uint64_t node, const caf::strong_actor_ptr& to) {
-    caf::anon_send(dir, offer_atom::value, "inspector/" + std::to_string(node), to, node);
+    actors::notify(dir, offer_atom::value, "inspector/" + std::to_string(node), to, node);
     run();
   }
 };

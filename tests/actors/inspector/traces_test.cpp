@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "tests/actors/inspector/fixture.hpp"
 #include <fmt/format.h>
 
@@ -258,10 +259,10 @@ TEST_F(drain_test, what_waits_is_told_and_never_handled_and_the_actor_goes_on) {
 
 TEST_F(drain_test, an_actor_keeps_its_answers_and_timers_and_who_asks_it_is_told) {
   auto asked = own(sys.spawn(silent)), asks = own(sys.spawn(reader, asked)), other = own(sys.spawn(reader, asks));
-  caf::anon_send(asks, run_atom::value);
+  actors::notify(asks, run_atom::value);
   run();
   order("pause", asks.id());
-  caf::anon_send(other, start_atom::value); // A request, whose answer would never come.
+  actors::notify(other, start_atom::value); // A request, whose answer would never come.
   pass(2s);                                 // The timer of the paused one.
   EXPECT_EQ(drained(asks.id()).size(), 1U);
   run();

@@ -1,4 +1,5 @@
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/join/beacon.hpp"
 #include "net/certificates/digest.hpp"
 #include "tests/actors/join/fixture.hpp"
@@ -29,7 +30,7 @@ struct beacon_test : join_fixture {
     return own(caf::actor(sys.spawn(beacon, env, dir, c, certificates::system_random(), starter)));
   }
   void tell(const caf::actor& who, node_list nodes) {
-    caf::anon_send(who, nodes_atom::value, share(std::move(nodes)));
+    actors::notify(who, nodes_atom::value, share(std::move(nodes)));
     run();
   }
   registry stored() {

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/send.hpp"
 #include "actors/join/registrar.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -15,7 +16,7 @@ struct join_fixture : actor_fixture {
   void start() {
     start_store();
     auto log_api = own(sys.spawn(fake_api, &log));
-    caf::anon_send(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(log_api));
+    actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(log_api));
     registrar_config config;
     config.authority = ca;
     config.service_account_key_pem = "SA KEY";

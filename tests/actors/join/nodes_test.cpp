@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/store/transport.hpp"
 #include "tests/actors/join/fixture.hpp"
 
@@ -59,8 +60,8 @@ TEST_F(nodes_test, a_control_plane_node_stays_while_nobody_does_its_work) {
   EXPECT_NE(message(alone).find("no other control-plane node is reachable (host2)"), std::string::npos) << alone.body;
   // Now it can be reached, but its member of the store never takes the vote over.
   auto member = own(sys.spawn([](caf::event_based_actor*) -> caf::behavior { return {[](tick_atom) {}}; }));
-  caf::anon_send(dir, offer_atom::value, store::member_role(0, two.id), caf::actor_cast<caf::strong_actor_ptr>(member));
-  caf::anon_send(it, nodes_atom::value, share(node_list{{.id = 1, .name = "host1", .control_plane = true}, two}));
+  actors::notify(dir, offer_atom::value, store::member_role(0, two.id), caf::actor_cast<caf::strong_actor_ptr>(member));
+  actors::notify(it, nodes_atom::value, share(node_list{{.id = 1, .name = "host1", .control_plane = true}, two}));
   run();
   self->send(caf::actor_cast<caf::actor>(it), call_atom::value,
              share(question{"DELETE", "nodes/host1", {}, {}, {}, "10.0.0.7"}));
@@ -83,15 +84,15 @@ TEST_F(nodes_test, a_deleted_node_object_takes_the_member_out) {
   joined(request(token(), "host2", key));
   auto object = api::object::make(api::json::parse(R"({"kind":"Node","metadata":{"name":"host2"}})").as_object());
   informer::update first{{"", "nodes"}, true, 5, {}}, gone{{"", "nodes"}, false, 6, {{object, {}}}};
-  caf::anon_send(it, changed_atom::value, share(first));
+  actors::notify(it, changed_atom::value, share(first));
   run();
   EXPECT_EQ(names().size(), 2U);
-  caf::anon_send(it, changed_atom::value, share(gone));
+  actors::notify(it, changed_atom::value, share(gone));
   run();
   EXPECT_EQ(names(), std::vector<std::string>{"host1"});
   // The last control-plane node stays a member: its kubelet makes the object again.
   auto last = api::object::make(api::json::parse(R"({"kind":"Node","metadata":{"name":"host1"}})").as_object());
-  caf::anon_send(it, changed_atom::value, share(informer::update{{"", "nodes"}, false, 7, {{last, {}}}}));
+  actors::notify(it, changed_atom::value, share(informer::update{{"", "nodes"}, false, 7, {{last, {}}}}));
   run();
   EXPECT_EQ(names(), std::vector<std::string>{"host1"});
   pass(std::chrono::seconds(1));
@@ -105,7 +106,7 @@ TEST_F(nodes_test, certificates_of_removed_nodes_are_known) {
   who.dns_names = {"2.node.troupe.internal"};
   EXPECT_FALSE(removed->has(who));
   node_record two{.id = 2, .name = "host2", .removed = true}, three{.id = 3, .name = "host2"};
-  caf::anon_send(it, nodes_atom::value, share(node_list{three, two}));
+  actors::notify(it, nodes_atom::value, share(node_list{three, two}));
   run();
   EXPECT_TRUE(removed->has(who));
   who.dns_names = {"3.node.troupe.internal"};

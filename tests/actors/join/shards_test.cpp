@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/shards/shards.hpp"
 #include "actors/store/transport.hpp"
 #include "tests/actors/join/fixture.hpp"
@@ -20,7 +21,7 @@ struct join_shards : join_fixture {
     run();
   }
   void offer_member(std::uint64_t id) {
-    caf::anon_send(dir, offer_atom::value, store::member_role(0, id), caf::actor_cast<caf::strong_actor_ptr>(shard));
+    actors::notify(dir, offer_atom::value, store::member_role(0, id), caf::actor_cast<caf::strong_actor_ptr>(shard));
     run();
   }
   json::object told(const answer& a) {

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/join/standing.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <caf/send.hpp>
@@ -22,7 +23,7 @@ struct standing_test : actor_fixture {
     pass(2s);
   }
   void linked(bool is) {
-    caf::anon_send(watch, peer_atom::value, is);
+    actors::notify(watch, peer_atom::value, is);
     run();
   }
   void pass(std::chrono::seconds time) {

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "fake_cluster.hpp"
 #include <caf/send.hpp>
 #include <fmt/format.h>
@@ -34,7 +35,7 @@ void fake_cluster::tell(const std::string& resource, object_handle before, objec
     u.revision = revision;
     u.changes.push_back({std::move(before), std::move(after)});
     auto message = share(std::move(u));
-    for (auto& w : watchers[k]) caf::anon_send(w, changed_atom::value, message);
+    for (auto& w : watchers[k]) actors::notify(w, changed_atom::value, message);
   }
 }
 

@@ -1,5 +1,6 @@
 #include "tests/actors/kubelet/world.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/kubelet/pod.hpp"
 #include <caf/send.hpp>
 #include <fmt/format.h>
@@ -79,7 +80,7 @@ world::world() {
   dir = sys.spawn(directory::directory);
   auto keep = [&](const auto& a) { actors.push_back(caf::actor_cast<caf::actor>(a)); };
   auto offer = [&](const std::string& role, const auto& a) {
-    caf::anon_send(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(a));
+    actors::notify(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(a));
     keep(a);
   };
   offer("apiserver", sys.spawn(api_behavior, &cluster));

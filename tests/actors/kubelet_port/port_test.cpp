@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/kubelet_port/port.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include "tests/support/offline.hpp"
@@ -46,7 +47,7 @@ struct kubelet_port_test : actor_fixture {
 
   void SetUp() override {
     auto offer = [this](const std::string& role, const caf::actor& player) {
-      caf::anon_send(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(player));
+      actors::notify(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(player));
     };
     offer("apiserver", own(caf::actor_cast<caf::actor>(sys.spawn(reviewer, &asked))));
     offer("kubelet/n1", own(caf::actor(sys.spawn(pages))));
@@ -62,7 +63,7 @@ struct kubelet_port_test : actor_fixture {
     x->request.path = path;
     if (!token.empty()) x->request.fields = {{"Authorization", "Bearer " + token}};
     x->responder = std::move(responder);
-    caf::anon_send(subject, http_atom::value, std::move(x));
+    actors::notify(subject, http_atom::value, std::move(x));
     run();
     clients.settle();
     return *call.got;

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/base/environment.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/link/links.hpp"
 #include "actors/link/middleman.hpp"
@@ -89,10 +90,10 @@ struct host {
     return {self.id, self.name, self.control_plane, true, "127.0.0.1", outside->port(), 0, {}, {}, 0, false};
   }
   void knows(const std::vector<node_record>& nodes) {
-    caf::anon_send(minder, nodes_atom::value, share(node_list(nodes)));
+    actors::notify(minder, nodes_atom::value, share(node_list(nodes)));
   }
   void offer(const std::string& role, const caf::actor& player) {
-    caf::anon_send(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(player));
+    actors::notify(dir, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(player));
   }
   /// The player, or null if none came in that time: the directory waits for one before it says so.
   [[nodiscard]] caf::actor find(const std::string& role, std::chrono::milliseconds limit = 500ms) {

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/cloud/controller.hpp"
 #include "actors/load_balancer/provider.hpp"
 #include "actors/load_balancer/speaker.hpp"
@@ -55,7 +56,7 @@ struct load_balancer_test : api_fixture {
       caf::anon_send_exit(each, caf::exit_reason::kill);
     elected = {own(sys.spawn(provider, dir, *policies::load_balancer::parse_pool("192.0.2.9"))),
                own(sys.spawn(cloud::controller, env, dir, cloud::controller_config{}))};
-    caf::anon_send(elected.front(), nodes_atom::value, share(node_list{}));
+    actors::notify(elected.front(), nodes_atom::value, share(node_list{}));
   }
   void add(const std::string& name) {
     call(apiserver::create(apiserver::admin(), services,

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/metrics/collector.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <fmt/format.h>
@@ -25,7 +26,7 @@ struct collector_test : actor_fixture {
 
   void SetUp() override {
     for (std::string name : {"a", "b"})
-      caf::anon_send(dir, offer_atom::value, "kubelet/" + name,
+      actors::notify(dir, offer_atom::value, "kubelet/" + name,
                      caf::actor_cast<caf::strong_actor_ptr>(own(caf::actor(sys.spawn(node, name, &asked)))));
     subject = own(sys.spawn(collector, dir, collector_config{}));
     run();

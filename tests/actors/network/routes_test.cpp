@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/network/routes.hpp"
 #include "actors/network/kernel.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -70,7 +71,7 @@ struct routes_test : actor_fixture {
   }
   ~routes_test() override { r = nullptr; }
   void update(bool replace, std::vector<informer::change> changes) {
-    caf::anon_send(r, changed_atom::value, share(informer::update{nodes, replace, 1, std::move(changes)}));
+    actors::notify(r, changed_atom::value, share(informer::update{nodes, replace, 1, std::move(changes)}));
     run();
   }
   /// The names of the nodes in the last job.
@@ -85,7 +86,7 @@ TEST_F(routes_test, subscribes_each_time_the_informer_comes) {
   auto count = std::make_shared<int>(0);
   for (int i = 0; i < 2; ++i) {
     auto m = own(sys.spawn(fake_informer, count));
-    caf::anon_send(dir, offer_atom::value, std::string("informer/nodes"), caf::actor_cast<caf::strong_actor_ptr>(m));
+    actors::notify(dir, offer_atom::value, std::string("informer/nodes"), caf::actor_cast<caf::strong_actor_ptr>(m));
     run();
   }
   EXPECT_EQ(*count, 2);
@@ -227,7 +228,7 @@ TEST_F(routes_test, the_kubelet_is_told_what_is_wrong_with_the_host_once) {
   auto heard = std::make_shared<std::vector<std::string>>();
   auto join = [&] {
     auto k = own(sys.spawn(fake_kubelet, heard));
-    caf::anon_send(dir, offer_atom::value, std::string("kubelet/a"), caf::actor_cast<caf::strong_actor_ptr>(k));
+    actors::notify(dir, offer_atom::value, std::string("kubelet/a"), caf::actor_cast<caf::strong_actor_ptr>(k));
     run();
   };
   join();

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
 #include "actors/events/interface.hpp"
 #include "actors/informer/interface.hpp"
@@ -35,7 +36,7 @@ struct enforcer_test : actor_fixture {
             [=](event_atom, const shared<events::report>& r) { test->reasons.push_back(r->what.reason); }};
   }
   enforcer_test() {
-    caf::anon_send(dir, offer_atom::value, std::string("events"),
+    actors::notify(dir, offer_atom::value, std::string("events"),
                    caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(fake, this))));
     auto make = [this](caf::local_actor& parent) { return caf::actor_cast<kernel_actor>(parent.spawn(fake, this)); };
     enforcer = own(spawn_enforcer(*self.ptr(), dir, {"n1", make}));
@@ -44,7 +45,7 @@ struct enforcer_test : actor_fixture {
   }
   ~enforcer_test() override { enforcer = nullptr; }
   void update(const api::group_resource& type, bool replace, std::vector<informer::change> changes) {
-    caf::anon_send(enforcer, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
+    actors::notify(enforcer, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
     pass(30ms);
   }
 };

@@ -1,4 +1,5 @@
 #pragma once
+#include "actors/base/send.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/state.hpp"
 #include "actors/node_api/excerpts.hpp"
@@ -24,7 +25,7 @@ public:
       if (is_excerpt(type)) {
         auto maker = own(spawn_excerpts(*self.ptr(), dir, type));
         if (type == policies::ingress::served_type)
-          caf::anon_send(maker, changed_atom::value,
+          actors::notify(maker, changed_atom::value,
                          actors::types::type_set{policies::schema::registry::shared_builtin()});
         continue;
       }
@@ -97,7 +98,7 @@ public:
   }
   void connect(const role_players& api) {
     for (auto& [role, player] : api)
-      caf::anon_send(directory_, offer_atom::value, role, player);
+      actors::notify(directory_, offer_atom::value, role, player);
     receive();
   }
   void receive() {

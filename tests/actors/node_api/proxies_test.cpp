@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/node_api/proxies.hpp"
 #include "tests/actors/node_api/fixture.hpp"
 #include <deque>
@@ -106,12 +107,12 @@ TEST_F(proxies_test, what_no_reader_would_send_is_refused_or_ignored) {
   EXPECT_EQ(code_of(error), errc::invalid_argument);
   auto any = caf::actor_cast<caf::actor>(to);
   // From nobody: a subscriber must be where the message comes from.
-  caf::anon_send(any, watch_atom::value, share(watch_cache::watch_query{}), me);
-  caf::anon_send(any, credit_atom::value, std::uint64_t{0}, caf::actor{}, std::uint32_t{1});
-  caf::anon_send(any, event_atom::value, shared<store::event_batch>{});
-  caf::anon_send(any, peer_atom::value, std::string("informer/pods"), caf::strong_actor_ptr{});
-  caf::anon_send(any, tick_atom::value);
-  caf::anon_send(any, changed_atom::value, shared<informer::update>{});
+  actors::notify(any, watch_atom::value, share(watch_cache::watch_query{}), me);
+  actors::notify(any, credit_atom::value, std::uint64_t{0}, caf::actor{}, std::uint32_t{1});
+  actors::notify(any, event_atom::value, shared<store::event_batch>{});
+  actors::notify(any, peer_atom::value, std::string("informer/pods"), caf::strong_actor_ptr{});
+  actors::notify(any, tick_atom::value);
+  actors::notify(any, changed_atom::value, shared<informer::update>{});
   receive();
   EXPECT_TRUE(batches.empty());
   EXPECT_EQ(names(to), list{"a/p"});
@@ -155,7 +156,7 @@ struct api_proxy_test : node_api_fixture {
                 s->state.open.pop_front();
               }};
     }));
-    caf::anon_send(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(api));
+    actors::notify(dir, offer_atom::value, std::string("apiserver"), caf::actor_cast<caf::strong_actor_ptr>(api));
     run();
   }
   void send(const shared<apiserver::call>& c) {
@@ -163,7 +164,7 @@ struct api_proxy_test : node_api_fixture {
     run();
   }
   void answer() {
-    caf::anon_send(api, tick_atom::value);
+    actors::notify(api, tick_atom::value);
     run();
   }
   int code() {

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/proxy/kernel.hpp"
 #include "actors/proxy/proxy.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -67,7 +68,7 @@ struct proxy_test : actor_fixture {
   }
   ~proxy_test() override { p = nullptr; }
   void update(const api::group_resource& type, bool replace, std::vector<informer::change> changes) {
-    caf::anon_send(p, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
+    actors::notify(p, changed_atom::value, share(informer::update{type, replace, 1, std::move(changes)}));
     run();
   }
   void start() {
@@ -81,7 +82,7 @@ TEST_F(proxy_test, subscribes_to_both_informers_each_time_they_come) {
   auto count = std::make_shared<int>(0);
   for (auto* role : {"informer/services", "informer/endpointslices.discovery.k8s.io", "informer/services"}) {
     auto m = own(sys.spawn(fake_informer, count));
-    caf::anon_send(dir, offer_atom::value, std::string(role), caf::actor_cast<caf::strong_actor_ptr>(m));
+    actors::notify(dir, offer_atom::value, std::string(role), caf::actor_cast<caf::strong_actor_ptr>(m));
     run();
   }
   EXPECT_EQ(*count, 3);
@@ -193,7 +194,7 @@ TEST_F(proxy_test, an_external_ip_loses_a_port_when_a_node_turns_out_to_use_it) 
     "spec":{"clusterIP":"10.96.0.20","externalIPs":["192.0.2.2"],"ports":[{"port":7440}]}})")}});
   pass(20ms);
   ASSERT_TRUE(log->jobs.back().what->added.contains(link));
-  caf::anon_send(p, nodes_atom::value, share(node_list{{.address = "192.0.2.2", .link_port = 7440}}));
+  actors::notify(p, nodes_atom::value, share(node_list{{.address = "192.0.2.2", .link_port = 7440}}));
   pass(20ms);
   EXPECT_TRUE(log->jobs.back().what->removed.contains(link));
   EXPECT_TRUE(log->jobs.back().what->added.empty());
@@ -201,7 +202,7 @@ TEST_F(proxy_test, an_external_ip_loses_a_port_when_a_node_turns_out_to_use_it) 
 
 TEST_F(proxy_test, port_53_of_the_dns_address_leads_to_the_dns_server_without_any_service) {
   start();
-  caf::anon_send(p, open_atom::value, std::uint16_t{40053});
+  actors::notify(p, open_atom::value, std::uint16_t{40053});
   pass(20ms);
   for (bool udp : {false, true})
     EXPECT_EQ(log->jobs.back().what->added.at({udp, false, 0x0a60000a, 53}).endpoints.at(0),

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "policies/api/list_at.hpp"
 #include "tests/actors/scheduler/fixture.hpp"
 
@@ -21,7 +22,7 @@ apiserver::apiserver_actor::behavior_type echoing_api(stateful<fake_api_state, a
 /// A node with the devices "x" and "y", and the claims "a" and "b" for one each.
 struct scheduler_devices_test : scheduler_test {
   void show(std::string resource, const api::object_ptr& object) {
-    caf::anon_send(placer, changed_atom::value,
+    actors::notify(placer, changed_atom::value,
                    share(informer::update{{"resource.k8s.io", std::move(resource)}, false, 1, {{{}, object}}}));
     run();
   }

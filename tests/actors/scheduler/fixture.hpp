@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/base/error.hpp"
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "tests/support/fake_api.hpp"
@@ -38,7 +39,7 @@ public:
     run();
   }
   void offer(std::string role, caf::strong_actor_ptr player) {
-    caf::anon_send(dir, offer_atom::value, std::move(role), std::move(player));
+    actors::notify(dir, offer_atom::value, std::move(role), std::move(player));
     run();
   }
   void start(scheduler_config config = {}) {
@@ -54,7 +55,7 @@ public:
     tell("pods", {}, true);
   }
   void tell(std::string resource, std::vector<informer::change> changes, bool replace = false) {
-    caf::anon_send(placer, changed_atom::value,
+    actors::notify(placer, changed_atom::value,
                    share(informer::update{{"", std::move(resource)}, replace, 1, std::move(changes)}));
     run();
   }

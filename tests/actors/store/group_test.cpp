@@ -1,4 +1,5 @@
 #include "actors/base/probe.hpp"
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/store/autopilot.hpp"
 #include "actors/store/channels.hpp"
@@ -22,7 +23,7 @@ struct membership_state {
   static inline const char* name = "membership";
 };
 caf::behavior fixed_members(stateful<membership_state>*, std::shared_ptr<node_list> nodes) {
-  return {[=](watch_atom, const caf::actor& who) { caf::anon_send(who, nodes_atom::value, share(*nodes)); }};
+  return {[=](watch_atom, const caf::actor& who) { actors::notify(who, nodes_atom::value, share(*nodes)); }};
 }
 
 /// Leads everywhere, or nowhere.
@@ -31,7 +32,7 @@ struct short_way final : channels {
   bool carry(const member_actor& to, const storage::raft::envelope& message, bool) override {
     if (!leads) return false;
     ++carried;
-    caf::anon_send(to, peer_atom::value, share(message));
+    actors::notify(to, peer_atom::value, share(message));
     return true;
   }
   bool leads = true;
@@ -86,7 +87,7 @@ protected:
     if (!m.files) m.files = *open_shard(c);
     m.transport = sys.spawn(transport, dir, 0U);
     m.shard = sys.spawn(store, store_dependencies{env, m.files, caf::actor_cast<peer_actor>(m.transport)}, c);
-    caf::anon_send(dir, offer_atom::value, member_role(id), caf::actor_cast<caf::strong_actor_ptr>(m.shard));
+    actors::notify(dir, offer_atom::value, member_role(id), caf::actor_cast<caf::strong_actor_ptr>(m.shard));
     settle();
   }
   void end(member& m) {
@@ -269,11 +270,11 @@ TEST_F(group_test, who_is_too_far_behind_for_the_log_gets_the_state) {
 TEST_F(group_test, the_autopilot_grows_the_group_with_the_cluster) {
   auto nodes = std::make_shared<node_list>();
   records = sys.spawn(fixed_members, nodes);
-  caf::anon_send(dir, offer_atom::value, std::string("membership"), caf::actor_cast<caf::strong_actor_ptr>(records));
+  actors::notify(dir, offer_atom::value, std::string("membership"), caf::actor_cast<caf::strong_actor_ptr>(records));
   for (std::uint64_t id = 1; id <= 3; ++id)
     nodes->push_back({.id = id, .name = "n" + std::to_string(id), .control_plane = true});
   start(1, false);
-  caf::anon_send(dir, offer_atom::value, std::string("store/0"),
+  actors::notify(dir, offer_atom::value, std::string("store/0"),
                  caf::actor_cast<caf::strong_actor_ptr>(members.at(1).shard));
   start(2, true);
   start(3, true);

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/store/sync_board.hpp"
 #include "tests/actors/store/fixture.hpp"
 
@@ -50,7 +51,7 @@ protected:
 };
 
 TEST_F(log_writer_test, a_job_is_durable_when_it_is_reported) {
-  caf::anon_send(writer, write_atom::value, write_job{{entry(1), entry(2)}, {5}});
+  actors::notify(writer, write_atom::value, write_job{{entry(1), entry(2)}, {5}});
   settle();
   ASSERT_EQ(written.size(), 1U);
   EXPECT_EQ(written[0].upto.value, 5U);
@@ -89,10 +90,10 @@ TEST_F(log_writer_test, syncs_are_counted_with_their_time_and_what_they_made_dur
   files->syncs = std::make_shared<sync_board>();
   files->shard = 3;
   files->log = std::make_unique<slow_log>(std::move(files->log), [this] { scheduler.clock().advance_time(7ms); });
-  caf::anon_send(writer, write_atom::value, write_job{{entry(1), entry(2)}, {2}});
+  actors::notify(writer, write_atom::value, write_job{{entry(1), entry(2)}, {2}});
   auto without = entry(3);
   without.must_sync = false;
-  caf::anon_send(writer, write_atom::value, write_job{{without}, {3}});
+  actors::notify(writer, write_atom::value, write_job{{without}, {3}});
   settle();
   ASSERT_EQ(written.size(), 2U);
   auto all = files->syncs->all();
@@ -106,7 +107,7 @@ TEST_F(log_writer_test, syncs_are_counted_with_their_time_and_what_they_made_dur
 
 TEST_F(log_writer_test, a_writer_that_was_replaced_writes_nothing_more) {
   auto successor = files->take_over();
-  caf::anon_send(writer, write_atom::value, write_job{{entry(1)}, {1}});
+  actors::notify(writer, write_atom::value, write_job{{entry(1)}, {1}});
   settle();
   EXPECT_TRUE(written.empty());
   EXPECT_EQ(files->log->last_index().value, 0U);
@@ -114,8 +115,8 @@ TEST_F(log_writer_test, a_writer_that_was_replaced_writes_nothing_more) {
 }
 
 TEST_F(log_writer_test, trimming_moves_the_start_of_the_log) {
-  caf::anon_send(writer, write_atom::value, write_job{{entry(1), entry(2), entry(3)}, {1}});
-  caf::anon_send(writer, write_atom::value, trim_job{{{2}, {1}, {}}, {3}});
+  actors::notify(writer, write_atom::value, write_job{{entry(1), entry(2), entry(3)}, {1}});
+  actors::notify(writer, write_atom::value, trim_job{{{2}, {1}, {}}, {3}});
   settle();
   ASSERT_EQ(trimmed.size(), 1U);
   EXPECT_EQ(trimmed[0].error, "");

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "tests/actors/store/fixture.hpp"
 
 namespace troupe::actors::store {
@@ -57,7 +58,7 @@ TEST_F(proposals_test, a_refusal_of_the_state_tells_its_exact_reason) {
 TEST_F(proposals_test, no_revision_is_handed_out_that_is_not_reserved) {
   put("a", "1");
   auto bound = [&](mvcc::revision highest) {
-    caf::anon_send(shard, bound_atom::value, highest);
+    actors::notify(shard, bound_atom::value, highest);
     settle();
   };
   bound(status().revision);

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "tests/actors/store/fixture.hpp"
 
 namespace troupe::actors::store {
@@ -169,8 +170,8 @@ TEST_F(watches_test, cancelled_and_dead_subscribers_get_nothing) {
 
 TEST_F(watches_test, messages_without_a_sender_concern_no_watch) {
   ASSERT_TRUE(watch(me, of("a")).has_value());
-  caf::anon_send(shard, cancel_atom::value, std::uint64_t(1));
-  caf::anon_send(shard, credit_atom::value, std::uint64_t(1), std::uint32_t(1));
+  actors::notify(shard, cancel_atom::value, std::uint64_t(1));
+  actors::notify(shard, credit_atom::value, std::uint64_t(1), std::uint32_t(1));
   settle();
   EXPECT_EQ(status().watches, 1U);
 }

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/types/types.hpp"
 #include "tests/support/simulated_cluster.hpp"
 
@@ -71,10 +72,10 @@ TEST_F(types_test, no_object_outlives_its_definition) {
     api::json::object body{{"metadata", {{"name", "late-" + std::to_string(i)}, {"namespace", "default"}}},
                            {"apiVersion", "example.com/v1"},
                            {"kind", "Backup"}};
-    caf::anon_send(api, call_atom::value, apiserver::create(apiserver::admin(), backups, std::move(body)));
+    actors::notify(api, call_atom::value, apiserver::create(apiserver::admin(), backups, std::move(body)));
     sched.try_run_once();
   };
-  caf::anon_send(api, call_atom::value,
+  actors::notify(api, call_atom::value,
                  apiserver::remove(apiserver::admin(), definitions, {"", "backups.example.com"}));
   for (int i = 0; i < 100; ++i)
     late(i);

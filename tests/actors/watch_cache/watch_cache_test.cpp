@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/watch_cache/state.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <deque>
@@ -96,11 +97,11 @@ struct silent_store_test : watch_cache_test {
   void SetUp() override {
     start_store();
     silent = own(sys.spawn(silent_store, store::store_actor(shard)));
-    caf::anon_send(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(silent));
+    actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(silent));
     start_cache();
   }
   void answer(caf::error e) {
-    caf::anon_send(silent, tick_atom::value, std::move(e));
+    actors::notify(silent, tick_atom::value, std::move(e));
     run();
   }
   void read_newest() {

@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/network/routes.hpp"
 #include "actors/directory/directory.hpp"
 #include "hosts.hpp"
@@ -38,7 +39,7 @@ TEST_F(hosts, the_actor_follows_the_nodes_and_programs_the_kernel_on_its_own_thr
         true,
         1,
         {{{}, node("a", "10.244.1.0/24", "192.0.2.1")}, {{}, node("c", "10.244.3.0/24", "198.51.100.3")}}};
-    caf::anon_send(r, changed_atom::value, share(std::move(u)));
+    actors::notify(r, changed_atom::value, share(std::move(u)));
     auto reaches = [&] {
       std::string said;
       for (int tries = 0; tries < 100 && said != "pc<10.244.1.5"; ++tries) {

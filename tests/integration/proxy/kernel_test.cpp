@@ -1,3 +1,4 @@
+#include "actors/base/send.hpp"
 #include "actors/directory/directory.hpp"
 #include "actors/proxy/kernel.hpp"
 #include "actors/proxy/proxy.hpp"
@@ -32,7 +33,7 @@ TEST_F(network, the_proxy_programs_the_kernel_on_its_own_thread) {
     auto p = proxy::spawn_proxy(*self.ptr(), env, dir, c);
     auto update = [&](const api::group_resource& type, const char* text) {
       informer::update u{type, true, 1, {{{}, api::object::parse(text)}}};
-      caf::anon_send(p, changed_atom::value, share(std::move(u)));
+      actors::notify(p, changed_atom::value, share(std::move(u)));
     };
     update({"", "services"}, R"({"apiVersion":"v1","kind":"Service","metadata":{"name":"web","namespace":"shop"},
       "spec":{"clusterIP":"10.96.0.9","ports":[{"port":80,"protocol":"TCP"}]}})");

@@ -1,4 +1,5 @@
 #include "actors/base/environment.hpp"
+#include "actors/base/send.hpp"
 #include "actors/store/error.hpp"
 #include "actors/store/store.hpp"
 #include "storage/engine/checksum.hpp"
@@ -118,6 +119,6 @@ int main(int argc, char** argv) {
     return 0;
   }
   for (int i = 0; i < work::clients; ++i)
-    caf::anon_send(system.spawn(client, store_actor(shard), std::atoi(argv[2]), i), run_atom::value);
+    actors::notify(system.spawn(client, store_actor(shard), std::atoi(argv[2]), i), run_atom::value);
   for (;;) ::pause();
 }

@@ -1,5 +1,6 @@
 #include "actors/base/error.hpp"
 #include "actors/base/message.hpp"
+#include "actors/base/send.hpp"
 #include "tests/simulation/store/group.hpp"
 #include <caf/send.hpp>
 
@@ -26,7 +27,7 @@ void group::wake_links() {
     auto next = later_.top();
     later_.pop();
     due_[next.who].push_back(std::move(next.what));
-    caf::anon_send(next.who, actors::run_atom::value);
+    actors::notify(next.who, actors::run_atom::value);
   }
 }
 
@@ -97,7 +98,7 @@ void group::tell_who_is_there(member& m) {
     auto silence = how_.loss == leader_loss::none ? 300u : 2'000u;
     if (now_ < since + (!other.shard ? 2 : there ? 20 : silence)) continue;
     m.reaches[other.id] = there;
-    caf::anon_send(m.shard, actors::peer_atom::value, other.id, there ? m.links[other.id] : store::member_actor{});
+    actors::notify(m.shard, actors::peer_atom::value, other.id, there ? m.links[other.id] : store::member_actor{});
   }
 }
 

@@ -1,5 +1,6 @@
 #include "actors/base/error.hpp"
 #include "actors/base/message.hpp"
+#include "actors/base/send.hpp"
 #include "storage/log/log.hpp"
 #include "storage/mvcc/state.hpp"
 #include "tests/simulation/store/group.hpp"
@@ -192,7 +193,7 @@ void group::deliver() {
     if (e.to.value != next.to) violated("an envelope did not survive its encoding");
     if (!m.shard || blocked(e.from.value, next.to)) continue;
     note(std::hash<std::string>{}(next.bytes));
-    caf::anon_send(m.shard, actors::peer_atom::value, actors::share(std::move(e)));
+    actors::notify(m.shard, actors::peer_atom::value, actors::share(std::move(e)));
   }
 }
 
