@@ -2,14 +2,15 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/base/send.hpp"
 #include "actors/events/recorder.hpp"
+#include "actors/kubelet/container_image.hpp"
+#include "actors/kubelet/container_start.hpp"
 #include "policies/node/eviction.hpp"
 #include "policies/node/pod_status.hpp"
-#include "policies/node/references.hpp"
 #include "policies/node/stream_target.hpp"
 #include "policies/node/termination.hpp"
 #include <algorithm>
-#include <caf/send.hpp>
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {
@@ -44,6 +45,14 @@ std::string user_text(const caf::error& e) {
 
 node::container_record& pod_state::record_of(const std::string& container) { return record.containers[container]; }
 
+std::string pod_state::directory() const { return node::pod_directory(ctx->config.pods_dir, *pod); }
+
+apiserver::user pod_state::node_user() const { return apiserver::node(ctx->config.facts.name); }
+
+response_of<shared<apiserver::reply>> pod_state::call_api(const shared<apiserver::call>& call) const {
+  return self->request(kubelet, ctx->config.call_timeout, call_atom::value, call).as<shared<apiserver::reply>>();
+}
+
 void pod_state::event(bool warning, std::string_view reason, std::string message, std::string_view container) const {
   auto& c = ctx->config;
   ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::reported, "kubelet",
@@ -69,13 +78,13 @@ void pod_state::begin(const std::vector<runtime::sandbox_status>& sandboxes,
   for (auto& s : sandboxes)
     if (!newest || s.config.attempt >= newest->config.attempt) newest = &s;
   for (auto& s : sandboxes)
-    if (&s != newest) caf::anon_send(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
+    if (&s != newest) actors::notify(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
   if (newest) {
     record.sandbox_id = newest->id;
     record.sandbox_attempts = newest->config.attempt + 1;
     record.sandbox_ready = newest->ready;
     record.ips = newest->config.host_network ? record.host_ips : newest->ips;
-    mounted = true;
+    volumes.assume_mounted();
     arm_usage(ctx->config.usage_interval);
   } else {
     for (auto& [container, r] : record.containers) r.stale = r.current.has_value();
@@ -111,13 +120,8 @@ void pod_state::begin(const std::vector<runtime::sandbox_status>& sandboxes,
     if (r.running()) known.contains(container) ? begin_probes(container) : count_as_started(container);
   if (record.start_time == api::time_point{}) record.start_time = begun;
   admit();
-  if (ctx->config.sources) {
-    auto refs = node::references_of(*pod);
-    wanted_objects wanted{std::string(pod->ns()), {refs.config_maps.begin(), refs.config_maps.end()},
-                          {refs.secrets.begin(), refs.secrets.end()}, {refs.claims.begin(), refs.claims.end()}};
-    self->send(ctx->config.sources, watch_atom::value, share(std::move(wanted)), caf::actor_cast<caf::actor>(self));
-  }
-  if (mounted) refresh_volumes();
+  sources.watch();
+  if (volumes.mounted()) volumes.refresh();
   sync();
 }
 
@@ -128,7 +132,7 @@ void pod_state::desired(const object_handle& fresh) {
   } else if (fresh->revision() > pod->revision()) {
     bool renamed = fresh->labels() != pod->labels() || fresh->annotations() != pod->annotations();
     pod = fresh;
-    if (renamed) refresh_volumes(); // Downward API volumes show both.
+    if (renamed) volumes.refresh(); // Downward API volumes show both.
   }
   sync();
 }
@@ -148,7 +152,7 @@ void pod_state::happened(const runtime::container_event& e) {
 void pod_state::sync() {
   if (pod->deleting() || gone) record.ending = true;
   if (record.ending) return end_step();
-  age_pull_errors();
+  show_pull_backoffs(*this);
   look_at_deadline();
   record.note_ends(now(), steady_now());
   auto plan = node::plan_pod(*pod, record, steady_now());
@@ -162,7 +166,7 @@ void pod_state::sync() {
     r.waiting_message = w.message;
   }
   if (plan.make_sandbox) make_sandbox();
-  for (auto& s : plan.starts) start(s);
+  for (auto& s : plan.starts) start_task(start_container(*this, s));
   if (!record.reason.empty())
     for (auto& c : plan.kills)
       stop_container(c, std::min(node::last_grace_seconds(*pod, record.reason), grace_max), node::stopping_text(c));
@@ -172,7 +176,7 @@ void pod_state::sync() {
     record_of(c).replacing = true;
     stop_container(c, node::grace_seconds(*pod), node::changed_text(c));
   }
-  if (plan.kills.empty() && plan.finished && record.sandbox_ready) stop_sandbox([] {});
+  if (plan.kills.empty() && plan.finished && record.sandbox_ready) stop_sandbox();
   if (plan.wake) wake_in(*plan.wake - steady_now());
   resize();
   report();
@@ -222,7 +226,7 @@ caf::result<caf::actor> pod_state::open(const shared<streams::request>& request,
     ask.container = run->id;
     if (logs) ask.log_files = {node::log_file(ctx->config.logs_dir, *pod, *chosen, run->attempt)};
   }
-  auto promise = self->make_response_promise<caf::actor>();
+  auto promise = self->make_promise<caf::actor>();
   self->request(ctx->config.runtime.sessions, ctx->config.call_timeout, open_atom::value, share(std::move(ask)), client)
     .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
           [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
@@ -255,7 +259,7 @@ api::json::object describe(const pod_state& s) {
           {"reason", r.reason},
           {"ending", r.ending},
           {"gone", s.gone},
-          {"volumesMounted", s.mounted},
+          {"volumesMounted", s.volumes.mounted()},
           {"writingStatus", s.writing},
           {"containers", listed(r.containers, [](auto& each) {
              auto out = describe(each.second);
@@ -279,7 +283,7 @@ caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor
   return {
       [self](changed_atom, const object_handle& fresh) { self->state.desired(fresh); },
       [self](changed_atom) {
-        self->state.refresh_volumes();
+        self->state.volumes.refresh();
         // What waited for an object may go on.
         for (auto& [name, r] : self->state.record.containers)
           if (r.waiting_reason == "CreateContainerConfigError") r.hold_until = {};
@@ -292,7 +296,7 @@ caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor
       },
       [self](tick_atom, std::uint64_t generation) { self->state.woken(generation); },
       [self](tick_atom, const std::string& run_id, std::uint32_t kind) { self->state.probe(run_id, kind); },
-      [self](retry_atom) { self->state.refresh_volumes(); },
+      [self](retry_atom) { self->state.volumes.refresh(); },
       [self](stats_atom) { self->state.look_at_usage(); },
       [self](write_atom) {
         self->state.writing = false;

@@ -1,8 +1,13 @@
 #pragma once
 #include "actors/apiserver/interface.hpp"
 #include "actors/base/spawn.hpp"
-#include "actors/kubelet/start_job.hpp"
+#include "actors/kubelet/context.hpp"
+#include "actors/kubelet/pod_claims.hpp"
+#include "actors/kubelet/pod_sources.hpp"
+#include "actors/kubelet/pod_volumes.hpp"
+#include "actors/runtime/client.hpp"
 #include "actors/streams/interface.hpp"
+#include "policies/node/container_config.hpp"
 #include "policies/node/pod_plan.hpp"
 #include "policies/node/pod_record.hpp"
 #include "policies/node/probe.hpp"
@@ -47,56 +52,21 @@ struct pod_state {
   /// The clock of pauses: a wall clock that is set must not make them longer. Its times mean nothing to others.
   [[nodiscard]] api::time_point steady_now() const;
   [[nodiscard]] policies::node::container_record& record_of(const std::string& container);
-
-  // pod_volumes.cpp
-  void read_sources(std::function<void(const shared<found_objects>&)> done, std::function<void(caf::error&)> failed);
-  void mount_volumes(std::function<void()> done);
-  void fetch_tokens(std::vector<policies::node::token_need> needs, std::function<void()> done);
-  void write_volumes(const found_objects& found, std::function<void()> done);
-  void mount_failed(std::string message);
-  void try_mounting_soon();
-  void refresh_volumes();
-  [[nodiscard]] policies::node::object_source source_of(const shared<found_objects>& found) const;
-  [[nodiscard]] policies::node::pod_facts facts() const;
+  [[nodiscard]] policies::node::pod_facts facts() const { return {record.ips, record.host_ips, &ctx->allocatable}; }
   [[nodiscard]] std::string directory() const;
-
-  // pod_claims.cpp
-  [[nodiscard]] bool claims_published() const;
-  void publish_claims(const shared<found_objects>& found, std::function<void()> done,
-                      std::function<void(std::string)> failed);
-  void publish_next(std::vector<shared<volume_use>> left, std::function<void()> done,
-                    std::function<void(std::string)> failed);
-  [[nodiscard]] shared<volume_use> use_of(policies::node::claimed_volume volume) const;
-  [[nodiscard]] volume_plugin_actor plugin_of(const volume_use& use) const;
-  void unpublish_claims(std::function<void()> done);
-  void grow_claims(const shared<found_objects>& found);
-  void adopt_claims(const shared<found_objects>& found);
-  void give_up_claims();
-  void doubt_remote_claims();
+  [[nodiscard]] runtime::client cri() const { return {self->core(), ctx->config.runtime, ctx->config.runtime_timeout}; }
+  [[nodiscard]] apiserver::user node_user() const;
+  response_of<shared<apiserver::reply>> call_api(const shared<apiserver::call>& call) const;
 
   // pod_sandbox.cpp
   void make_sandbox();
-  void find_handler();
-  void run_sandbox(std::string handler);
-  void sandbox_failed(std::string message);
+  task<> start_sandbox();
+  task<std::string> prepare_sandbox();
+  task<std::string> runtime_handler();
+  task<> run_sandbox(std::string handler);
   void retire_sandbox();
   void sandbox_broke(const std::string& id);
-  void stop_sandbox(std::function<void()> done);
-
-  // pod_image.cpp, pod_start.cpp: one container from its image to its start
-  using start_ptr = std::shared_ptr<start_job>;
-  void start(const policies::node::pod_plan::start& what);
-  void find_image(const start_ptr& job);
-  void pull_failed(const start_ptr& job, const std::string& error);
-  void prepare_container(const start_ptr& job);
-  void read_files(const start_ptr& job, const std::vector<policies::node::volume_place>& places,
-                  std::vector<policies::node::env_file> files);
-  void create_container(const start_ptr& job);
-  void start_container(const start_ptr& job, const runtime::container_id& id);
-  void started_container(const start_ptr& job, const runtime::container_id& id);
-  void start_failed(const start_ptr& job, std::string reason, std::string message, api::duration pause);
-  [[nodiscard]] bool still_wanted(const start_ptr& job);
-  void age_pull_errors();
+  void stop_sandbox();
 
   // pod_run.cpp: runs, hooks and sessions of containers
   void running(const std::string& container, policies::node::container_run run);
@@ -124,10 +94,7 @@ struct pod_state {
               const std::string& output);
   [[nodiscard]] probe_job* find_probe(const std::string& run_id, policies::node::probe_kind kind);
 
-  // pod_devices.cpp, pod_restart.cpp, pod_resize.cpp
-  void admit_devices(std::function<void()> done);
-  [[nodiscard]] bool has_devices(const start_ptr& job, const api::json::object& container);
-  void add_devices(const start_ptr& job);
+  // pod_restart.cpp, pod_resize.cpp
   void restart_all(const std::vector<std::string>& running);
   void resize();
   void give_resources();
@@ -137,7 +104,7 @@ struct pod_state {
   void end_step();
   void stop_container(const std::string& container, std::int64_t grace, std::string text);
   void kill_container(const std::string& container, const runtime::container_id& id, std::uint32_t grace);
-  void finish();
+  task<> clean_up();
   void remove_object();
   void take_leave();
 
@@ -161,13 +128,9 @@ struct pod_state {
   std::vector<probe_job> probes;           ///< of running containers
   std::set<std::string> stopping;          ///< containers that were told to stop
   std::map<std::string, std::string> unpulled; ///< by container: the image whose pull has failed
-  std::map<policies::node::token_need, std::pair<std::string, api::time_point>> tokens; ///< with their refresh times
-  std::set<std::string> left_to_informers; ///< "secrets/NAME" that the API did not have when it was asked
-  policies::node::claimed_places claimed;  ///< volumes of claims that plugins have brought here
-  std::set<std::string> growing;           ///< those of them whose file systems a plugin is making larger
-  api::time_point adopt_next{};            ///< plugins are not asked before for what they had brought here
-  bool adopting = false;                   ///< they are being asked just now
-  api::duration mount_pause{};             ///< after the last failed mount
+  pod_sources sources{*this};
+  pod_claims claims{*this};
+  pod_volumes volumes{*this};
   api::time_point begun{};
   api::time_point seen_since{};            ///< the same by the clock of pauses
   api::time_point wake{};                  ///< next planned wake-up, by the clock of pauses; epoch: none
@@ -175,7 +138,6 @@ struct pod_state {
   std::int64_t ending_grace = -1;          ///< seconds of the stop under way
   std::int64_t grace_max = std::numeric_limits<std::int64_t>::max(); ///< seconds that the machine leaves it
   bool gone = false;                       ///< the API has no such pod any more
-  bool mounted = false, refreshing = false, refresh_again = false;
   bool usage_armed = false;                ///< the timer for `look_at_usage` runs
   bool resizing = false;                   ///< other limits are on their way to the runtime
   api::time_point resize_hold_until{};     ///< not tried again before: a failed resize

@@ -1,10 +1,8 @@
-#include "actors/base/error.hpp"
+#include "actors/kubelet/pod_devices.hpp"
 #include "actors/kubelet/pod.hpp"
-#include "policies/node/pod_record.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
-/// Devices of plugins: given to the pod before its sandbox, and to each container when it starts.
 namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
@@ -12,68 +10,59 @@ namespace node = policies::node;
 namespace {
 
 bool wants_devices(const api::json::object& container) {
-  auto* limits = api::object_at(container, {"resources", "limits"});
-  return limits && std::any_of(limits->begin(), limits->end(), [](auto& each) {
+  const auto* limits = api::object_at(container, {"resources", "limits"});
+  return limits && std::ranges::any_of(*limits, [](const auto& each) {
            return std::string_view(each.key()).find('/') != std::string_view::npos;
          });
 }
 
+bool wants_devices(const api::object& pod) {
+  return std::ranges::any_of(node::containers_of(pod), [](const auto& each) { return wants_devices(*each.spec); });
+}
+
 } // namespace
 
-void pod_state::admit_devices(std::function<void()> done) {
-  auto all = node::containers_of(*pod);
-  if (!ctx->config.devices || std::none_of(all.begin(), all.end(), [](auto& c) { return wants_devices(*c.spec); }))
-    return done();
-  self->request(kubelet, ctx->config.runtime_timeout, make_atom::value, pod).then(done, [this](caf::error& e) {
-    auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(e));
-    constexpr const char* reason = "UnexpectedAdmissionError";
-    event(true, reason, why);
-    record.reason = reason;
-    record.message = "Pod was rejected: " + why;
-    record.sandbox_busy = false;
-    sync();
-  });
+task<> allocate_devices(pod_state& owner) {
+  const auto& config = owner.ctx->config;
+  if (!config.devices || !wants_devices(*owner.pod)) co_return;
+  try {
+    co_await owner.self->request(owner.kubelet, config.runtime_timeout, make_atom::value, owner.pod).as<void>();
+  } catch (const request_error& error) {
+    const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
+    owner.record.reason = "UnexpectedAdmissionError";
+    owner.record.message = "Pod was rejected: " + why;
+    throw sandbox_failure(owner.record.reason, why, api::duration::zero());
+  }
 }
 
-/// True if the container's devices are known; else it goes on with the start when they are.
-bool pod_state::has_devices(const start_ptr& job, const api::json::object& container) {
-  auto& config = ctx->config;
-  auto failed = [this, job](caf::error& e) {
-    auto text = user_text(e);
-    event(true, "Failed", "Error: " + text, job->container);
-    start_failed(job, "CreateContainerConfigError", text, std::chrono::seconds(10));
-  };
-  auto kept_in = [this, job](shared<device_grant>* place) {
-    return [this, job, place](const shared<device_grant>& given) {
-      if (!still_wanted(job)) return;
-      *place = given;
-      prepare_container(job);
-    };
-  };
-  if (!job->devices && config.devices && wants_devices(container))
-    self->request(config.devices, config.runtime_timeout, start_atom::value, std::string(pod->uid()), job->container)
-        .then(kept_in(&job->devices), failed);
-  else if (!job->claimed_devices && config.resource_claims && api::array_at(container, {"resources", "claims"}))
-    self->request(config.resource_claims, config.runtime_timeout, start_atom::value, pod, job->container)
-        .then(kept_in(&job->claimed_devices), failed);
-  else
-    return true;
-  return false;
+task<device_grant> devices_of(pod_state& owner, std::string container) {
+  const auto& config = owner.ctx->config;
+  const auto timeout = config.runtime_timeout;
+  const auto* spec = node::container_named(*owner.pod, container).spec;
+  const bool from_plugins = config.devices && spec && wants_devices(*spec);
+  const bool from_claims = config.resource_claims && spec && api::array_at(*spec, {"resources", "claims"});
+  device_grant all;
+  if (from_plugins) {
+    const std::string uid(owner.pod->uid());
+    const auto given = co_await owner.self->request(config.devices, timeout, start_atom::value, uid, container);
+    all = *given;
+  }
+  if (from_claims) {
+    const auto given =
+        co_await owner.self->request(config.resource_claims, timeout, start_atom::value, owner.pod, container);
+    all.cdi_devices.insert(all.cdi_devices.begin(), given->cdi_devices.begin(), given->cdi_devices.end());
+  }
+  co_return all;
 }
 
-/// What the pod says itself goes before what a plugin says.
-void pod_state::add_devices(const start_ptr& job) {
-  auto& in = job->inputs;
-  in.cdi_devices = job->claimed_devices ? job->claimed_devices->cdi_devices : std::vector<std::string>();
-  if (!job->devices) return;
-  auto& given = *job->devices;
-  for (auto& variable : given.env)
-    if (std::none_of(in.env.begin(), in.env.end(), [&](auto& own) { return own.first == variable.first; }))
-      in.env.push_back(variable);
-  in.mounts.insert(in.mounts.end(), given.mounts.begin(), given.mounts.end());
-  in.devices.insert(in.devices.end(), given.devices.begin(), given.devices.end());
-  in.annotations = given.annotations;
-  in.cdi_devices.insert(in.cdi_devices.end(), given.cdi_devices.begin(), given.cdi_devices.end());
+void add_devices(node::container_inputs& inputs, const device_grant& devices) {
+  for (const auto& variable : devices.env)
+    if (std::ranges::none_of(inputs.env, [&](const auto& own) { return own.first == variable.first; }))
+      inputs.env.push_back(variable);
+  inputs.mounts.insert(inputs.mounts.end(), devices.mounts.begin(), devices.mounts.end());
+  inputs.devices.insert(inputs.devices.end(), devices.devices.begin(), devices.devices.end());
+  inputs.annotations = devices.annotations;
+  inputs.cdi_devices = devices.cdi_devices;
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,6 +1,4 @@
-#include "actors/kubelet/pod.hpp"
 #include "actors/kubelet/pod_files.hpp"
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -55,27 +53,6 @@ node::env_file_texts read_env_files(const env_file_places& places) {
   for (auto& [file, root] : places)
     out[file] = text_in_volume(root, file.path);
   return out;
-}
-
-void pod_state::read_files(const start_ptr& job, const std::vector<node::volume_place>& places,
-                           std::vector<node::env_file> files) {
-  env_file_places wanted;
-  for (auto& file : files) {
-    auto place = std::ranges::find(places, file.volume, &node::volume_place::name);
-    if (place != places.end()) wanted.emplace_back(std::move(file), place->path);
-  }
-  self->request(ctx->config.disk, ctx->config.runtime_timeout, read_atom::value, share(std::move(wanted)))
-      .then(
-          [this, job](const shared<node::env_file_texts>& texts) {
-            if (!still_wanted(job)) return;
-            job->files = texts;
-            prepare_container(job);
-          },
-          [this, job](caf::error& e) {
-            auto text = user_text(e);
-            event(true, "Failed", "Error: " + text, job->container);
-            start_failed(job, "CreateContainerConfigError", text, std::chrono::seconds(10));
-          });
 }
 
 } // namespace troupe::actors::kubelet

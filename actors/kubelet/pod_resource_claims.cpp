@@ -1,6 +1,6 @@
+#include "actors/base/send.hpp"
 #include "actors/kubelet/pod.hpp"
 #include <algorithm>
-#include <caf/send.hpp>
 
 namespace troupe::actors::kubelet {
 
@@ -23,22 +23,22 @@ void tell_pods_of_node(const resource_claims_actor& to, const api::object_table&
   std::vector<std::string> uids;
   for (auto& each : pods)
     uids.emplace_back(each->uid());
-  caf::anon_send(to, list_atom::value, std::move(uids));
+  actors::notify(to, list_atom::value, std::move(uids));
 }
 
-void prepare_resource_claims(pod_state& p, std::function<void()> done) {
-  if (!has_resource_claims(p)) return done();
-  auto& config = p.ctx->config;
-  p.self->request(config.resource_claims, config.runtime_timeout, start_atom::value, p.pod, std::string())
-      .then([done](const shared<device_grant>&) { done(); },
-            [&p](caf::error& e) {
-              auto waited = p.steady_now() - p.seen_since;
-              if (waited < resource_claims_grace) return p.try_mounting_soon();
-              p.event(true, "FailedPrepareDynamicResources", "Failed to prepare dynamic resources: " + user_text(e));
-              p.record.sandbox_busy = false;
-              p.record.sandbox_hold_until = p.steady_now() + std::min<api::duration>(waited, resource_claims_pause_max);
-              p.sync();
-            });
+task<> prepare_resource_claims(pod_state& p) {
+  if (!has_resource_claims(p)) co_return;
+  const auto& config = p.ctx->config;
+  const std::string whole_pod;
+  try {
+    co_await p.self->request(config.resource_claims, config.runtime_timeout, start_atom::value, p.pod, whole_pod);
+  } catch (const request_error& error) {
+    const auto waited = p.steady_now() - p.seen_since;
+    if (waited < resource_claims_grace) throw sandbox_failure::retry_soon();
+    throw sandbox_failure("FailedPrepareDynamicResources",
+                          "Failed to prepare dynamic resources: " + user_text(error.cause()),
+                          std::min<api::duration>(waited, resource_claims_pause_max));
+  }
 }
 
 bool returned_resource_claims(pod_state& p) {
@@ -47,7 +47,7 @@ bool returned_resource_claims(pod_state& p) {
                                                    [](auto& c) { return c.second.running() || c.second.busy; });
   if (runs || p.devices_return == claims_return::under_way) return false;
   if (p.record.sandbox_ready) { // It may have devices, too, as network interfaces.
-    p.stop_sandbox([] {});
+    p.stop_sandbox();
     return false;
   }
   p.devices_return = claims_return::under_way;

@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/kubelet/pod.hpp"
+#include "actors/kubelet/pod_devices.hpp"
 #include "policies/node/sandbox_config.hpp"
 #include <fmt/format.h>
 
@@ -9,61 +10,72 @@ namespace node = policies::node;
 
 namespace {
 constexpr api::duration sandbox_pause = std::chrono::seconds(5);
+
+sandbox_failure creation_failed(std::string_view reason) {
+  return {"FailedCreatePodSandBox", fmt::format("Failed to create pod sandbox: {}", reason), sandbox_pause};
 }
+} // namespace
 
 void pod_state::make_sandbox() {
   if (!record.sandbox_id.empty()) return retire_sandbox();
-  if (auto why = node::sandbox_complaint(*pod, ctx->config.abilities); !why.empty()) return sandbox_failed(why);
+  start_task(start_sandbox());
+}
+
+task<> pod_state::start_sandbox() {
   record.sandbox_busy = true;
-  auto go_on = [this] {
-    if (!record.ending) return find_handler();
-    record.sandbox_busy = false;
-    sync();
-  };
-  admit_devices([this, go_on] {
-    if (!mounted) refresh_again = false;
-    mount_volumes([this, go_on] {
-      mounted = true;
-      if (refresh_again) refresh_volumes();
-      record.ending ? go_on() : prepare_resource_claims(*this, go_on);
-    });
-  });
+  std::optional<sandbox_failure> failure;
+  try {
+    auto preparation = prepare_sandbox();
+    preparation.cancel_if([this] { return record.ending; });
+    const auto handler = co_await preparation;
+    co_await run_sandbox(handler); // Not cancelled: the pod must learn the ID to remove the sandbox.
+  } catch (const task_cancelled&) {
+    // The sync below cleans up.
+  } catch (const request_error& error) {
+    failure = creation_failed(user_text(error.cause()));
+  } catch (const sandbox_failure& thrown) {
+    failure = thrown;
+  }
+  if (failure) {
+    if (!failure->event_reason.empty()) event(true, failure->event_reason, failure->message);
+    record.sandbox_hold_until = steady_now() + failure->backoff;
+  }
+  record.sandbox_busy = false;
+  sync();
 }
 
-/// The handler of the pod's runtime class, which may be another one at each start.
-void pod_state::find_handler() {
-  std::string name(api::string_at(pod->spec(), {"runtimeClassName"}));
-  if (name.empty()) return run_sandbox({});
-  auto call = apiserver::get(apiserver::node(ctx->config.facts.name), {"node.k8s.io", "v1", "runtimeclasses"},
-                             {{}, name});
-  self->request(kubelet, ctx->config.call_timeout, call_atom::value, call)
-      .then(
-          [this](const shared<apiserver::reply>& reply) {
-            if (!reply->ok()) return sandbox_failed(std::string(reply->message()));
-            run_sandbox(std::string(api::string_at(reply->object->body(), {"handler"})));
-          },
-          [this](caf::error& e) { sandbox_failed(user_text(e)); });
+/// Gets everything that the sandbox needs, and returns its runtime handler.
+task<std::string> pod_state::prepare_sandbox() {
+  if (const auto why = node::sandbox_complaint(*pod, ctx->config.abilities); !why.empty()) throw creation_failed(why);
+  co_await allocate_devices(*this);
+  co_await volumes.mount();
+  co_await prepare_resource_claims(*this);
+  co_return co_await runtime_handler();
 }
 
-void pod_state::run_sandbox(std::string handler) {
+/// The RuntimeClass is read for each sandbox, because its handler may change.
+task<std::string> pod_state::runtime_handler() {
+  const std::string class_name(api::string_at(pod->spec(), {"runtimeClassName"}));
+  if (class_name.empty()) co_return std::string();
+  const auto call = apiserver::get(node_user(), {"node.k8s.io", "v1", "runtimeclasses"}, {{}, class_name});
+  const auto reply = co_await call_api(call);
+  if (!reply->ok()) throw creation_failed(reply->message());
+  co_return std::string(api::string_at(reply->object->body(), {"handler"}));
+}
+
+task<> pod_state::run_sandbox(std::string handler) {
   auto dns = ctx->config.dns;
   if (ctx->config.host_dns) dns.host = ctx->config.host_dns();
   auto config = node::sandbox_config_of(*pod, record.sandbox_attempts, dns, ctx->config.logs_dir);
   config.handler = std::move(handler);
   if (!api::bool_at(pod->spec(), {"hostUsers"}, true)) config.first_user = ctx->users->take(std::string(pod->uid()));
-  bool host_network = config.host_network;
+  const bool host_network = config.host_network;
   ++record.sandbox_attempts;
-  self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, run_atom::value, share(std::move(config)))
-    .then(
-      [this, host_network](const shared<runtime::sandbox_status>& s) {
-        record.sandbox_busy = false;
-        record.sandbox_id = s->id;
-        record.sandbox_ready = s->ready;
-        record.ips = host_network ? record.host_ips : s->ips;
-        arm_usage(ctx->config.usage_interval);
-        sync();
-      },
-      [this](caf::error& e) { sandbox_failed(user_text(e)); });
+  const auto sandbox = co_await cri().run_sandbox(std::move(config));
+  record.sandbox_id = sandbox->id;
+  record.sandbox_ready = sandbox->ready;
+  record.ips = host_network ? record.host_ips : sandbox->ips;
+  arm_usage(ctx->config.usage_interval);
 }
 
 void pod_state::sandbox_broke(const std::string& id) {
@@ -77,8 +89,7 @@ void pod_state::sandbox_broke(const std::string& id) {
 void pod_state::retire_sandbox() {
   record.sandbox_busy = true;
   event(false, "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
-  self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, remove_atom::value,
-                runtime::sandbox_id{record.sandbox_id})
+  cri().remove_sandbox(record.sandbox_id)
     .then(
       [this] {
         record.sandbox_id.clear();
@@ -106,23 +117,14 @@ void pod_state::retire_sandbox() {
       });
 }
 
-void pod_state::sandbox_failed(std::string message) {
-  event(true, "FailedCreatePodSandBox", fmt::format("Failed to create pod sandbox: {}", message));
-  record.sandbox_busy = false;
-  record.sandbox_hold_until = steady_now() + sandbox_pause;
-  sync();
-}
-
-void pod_state::stop_sandbox(std::function<void()> done) {
+void pod_state::stop_sandbox() {
   if (record.sandbox_busy || record.sandbox_id.empty()) return;
   record.sandbox_busy = true;
-  self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, stop_atom::value,
-                runtime::sandbox_id{record.sandbox_id})
+  cri().stop_sandbox(record.sandbox_id)
     .then(
-      [this, done] {
+      [this] {
         record.sandbox_busy = false;
         record.sandbox_ready = false;
-        done();
         sync();
       },
       [this](caf::error&) {

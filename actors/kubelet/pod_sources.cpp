@@ -1,57 +1,69 @@
+#include "actors/kubelet/pod_sources.hpp"
 #include "actors/apiserver/client.hpp"
 #include "actors/kubelet/pod.hpp"
 #include "policies/node/references.hpp"
 #include <fmt/format.h>
 
-/// How a pod gets the objects that it names.
 namespace troupe::actors::kubelet {
 
-namespace {
-
-using on_found = std::function<void(const shared<found_objects>&)>;
-
-/// A worker's informers show an object only after the pod that uses it. What is optional would then count as absent,
-/// and a container would start without it; so the API is asked, until it has once said no or failed.
-void ask_for_missing(pod_state& p, const shared<wanted_objects>& wanted, const shared<found_objects>& found,
-                     const on_found& done) {
-  for (const bool secret : {false, true})
-    for (auto& name : secret ? wanted->secrets : wanted->config_maps) {
-      const std::string resource = secret ? "secrets" : "configmaps", key = fmt::format("{}/{}", resource, name);
-      if ((secret ? found->secrets : found->config_maps).contains(name) || p.left_to_informers.contains(key)) continue;
-      auto take = [=, &p](const object_handle& object) {
-        auto more = *found;
-        if (object)
-          (secret ? more.secrets : more.config_maps).emplace(name, object);
-        else
-          p.left_to_informers.insert(key);
-        ask_for_missing(p, wanted, share(std::move(more)), done);
-      };
-      const auto call =
-          apiserver::get(apiserver::node(p.ctx->config.facts.name), {"", "v1", resource}, {wanted->ns, name});
-      p.self->request(p.kubelet, p.ctx->config.call_timeout, call_atom::value, call)
-          .then([take](const shared<apiserver::reply>& got) { take(got->ok() ? got->object : object_handle{}); },
-                [take](caf::error&) { take({}); });
-      return;
-    }
-  done(found);
+wanted_objects pod_sources::referenced() const {
+  const auto refs = policies::node::references_of(*owner_.pod);
+  return {std::string(owner_.pod->ns()),
+          {refs.config_maps.begin(), refs.config_maps.end()},
+          {refs.secrets.begin(), refs.secrets.end()},
+          {refs.claims.begin(), refs.claims.end()}};
 }
 
-} // namespace
+void pod_sources::watch() const {
+  if (const auto& sources = owner_.ctx->config.sources)
+    owner_.self->send(sources, watch_atom::value, share(referenced()), caf::actor_cast<caf::actor>(owner_.self));
+}
 
-void pod_state::read_sources(on_found done, std::function<void(caf::error&)> failed) {
-  if (!ctx->config.sources) return done({});
-  auto refs = policies::node::references_of(*pod);
-  const auto wanted = share(wanted_objects{std::string(pod->ns()),
-                                           {refs.config_maps.begin(), refs.config_maps.end()},
-                                           {refs.secrets.begin(), refs.secrets.end()},
-                                           {refs.claims.begin(), refs.claims.end()},
-                                           policies::node::is_static(*pod)});
-  self->request(ctx->config.sources, ctx->config.call_timeout, read_atom::value, wanted)
-      .then(
-          [this, wanted, done = std::move(done)](const shared<found_objects>& found) {
-            wanted->at_once ? done(found) : ask_for_missing(*this, wanted, found, done);
-          },
-          [failed = std::move(failed)](caf::error& e) { failed(e); });
+task<shared<found_objects>> pod_sources::read() {
+  const auto& config = owner_.ctx->config;
+  if (!config.sources) co_return shared<found_objects>();
+  auto references = referenced();
+  references.at_once = policies::node::is_static(*owner_.pod);
+  const auto wanted = share(std::move(references));
+  const auto cached = co_await owner_.self->request(config.sources, config.call_timeout, read_atom::value, wanted);
+  if (wanted->at_once) co_return cached;
+  auto found = *cached;
+  co_await fetch_missing("configmaps", wanted->config_maps, found.config_maps);
+  co_await fetch_missing("secrets", wanted->secrets, found.secrets);
+  co_return share(std::move(found));
+}
+
+// A worker's informers show an object only after the pod that uses it. A container would then start without an optional
+// object that exists, so the API server is asked once.
+task<> pod_sources::fetch_missing(const char* resource, const std::vector<std::string>& names, object_map& found) {
+  for (const auto& name : names) {
+    const auto key = fmt::format("{}/{}", resource, name);
+    if (found.contains(name) || not_in_api_.contains(key)) continue;
+    const auto call = apiserver::get(owner_.node_user(), {"", "v1", resource}, {std::string(owner_.pod->ns()), name});
+    try {
+      const auto reply = co_await owner_.call_api(call);
+      if (reply->ok() && reply->object) found.emplace(name, reply->object);
+    } catch (const request_error&) {
+      // An unreachable API server must not delay the pod at every attempt.
+    }
+    if (!found.contains(name)) not_in_api_.insert(key);
+  }
+}
+
+policies::node::object_source source_of(const shared<found_objects>& found) {
+  policies::node::object_source out;
+  if (!found) return out;
+  const auto pick = [](const std::map<std::string, object_handle>& from, std::string_view name) -> api::object_ptr {
+    const auto match = from.find(std::string(name));
+    return match == from.end() ? nullptr : match->second.pointer();
+  };
+  out.config_map = [found, pick](std::string_view name) { return pick(found->config_maps, name); };
+  out.secret = [found, pick](std::string_view name) { return pick(found->secrets, name); };
+  out.claim = [found, pick](std::string_view name) { return pick(found->claims, name); };
+  out.persistent_volume = [found, pick](std::string_view name) { return pick(found->volumes, name); };
+  for (const auto& service : found->services)
+    out.services.push_back(service.pointer());
+  return out;
 }
 
 } // namespace troupe::actors::kubelet

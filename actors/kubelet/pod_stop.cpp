@@ -23,8 +23,8 @@ void pod_state::end_step() {
               std::any_of(record.containers.begin(), record.containers.end(), [](auto& c) { return c.second.busy; });
   auto stages = node::stop_stages(*pod, record);
   if (stages.empty()) {
-    if (busy) give_up_claims();
-    else if (returned_resource_claims(*this)) finish();
+    if (busy) claims.abort_publishing();
+    else if (returned_resource_claims(*this)) start_task(clean_up());
     return;
   }
   auto grace = std::min(gone ? grace_when_gone : node::grace_seconds(*pod), grace_max);
@@ -76,33 +76,30 @@ void pod_state::kill_container(const std::string& container, const runtime::cont
       });
 }
 
-void pod_state::finish() {
+task<> pod_state::clean_up() {
   finishing = true;
-  auto& c = ctx->config;
-  auto cleaned_up = [this] {
-    cleaned = true;
-    record.sandbox_ready = false;
-    take_leave();
-  };
-  auto clean_disk = [this, cleaned_up] {
-    auto& config = ctx->config;
-    if (!config.disk) return cleaned_up();
-    auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *pod);
-    self->request(config.disk, config.runtime_timeout, remove_atom::value, directory(), logs)
-      .then(cleaned_up, [this](caf::error& e) {
-        event(true, "FailedUnmount", user_text(e));
-        finishing = false;
-        wake_at(now() + delete_retry);
-      });
-  };
-  auto clean_up = [this, clean_disk] { unpublish_claims(clean_disk); };
-  if (record.sandbox_id.empty()) return clean_up();
-  self->request(c.runtime.pods, c.runtime_timeout, remove_atom::value, runtime::sandbox_id{record.sandbox_id})
-    .then(clean_up, [this](caf::error& e) {
-      event(true, "FailedKillPod", "error killing pod: " + user_text(e));
-      finishing = false;
-      wake_at(now() + delete_retry);
-    });
+  const auto& config = ctx->config;
+  bool sandbox_removed = false;
+  try {
+    if (!record.sandbox_id.empty()) co_await cri().remove_sandbox(record.sandbox_id);
+    sandbox_removed = true;
+    co_await claims.unpublish();
+    if (config.disk) {
+      const auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *pod);
+      co_await self->request(config.disk, config.runtime_timeout, remove_atom::value, directory(), logs);
+    }
+  } catch (const request_error& error) {
+    if (sandbox_removed)
+      event(true, "FailedUnmount", user_text(error.cause()));
+    else
+      event(true, "FailedKillPod", "error killing pod: " + user_text(error.cause()));
+    finishing = false;
+    wake_in(delete_retry);
+    co_return;
+  }
+  cleaned = true;
+  record.sandbox_ready = false;
+  take_leave();
 }
 
 /// Nothing is left here of the pod: the API is told how it ended, and then that it may go.
@@ -116,13 +113,12 @@ void pod_state::remove_object() {
   if (gone) return self->quit();
   if (!pod->deleting()) return; // A pod that the kubelet rejected stays until somebody deletes it.
   api::json::object options{{"gracePeriodSeconds", 0}, {"preconditions", {{"uid", pod->uid()}}}};
-  auto call =
-      apiserver::remove(apiserver::node(ctx->config.facts.name), {"", "v1", "pods"}, pod->key(), std::move(options));
+  auto call = apiserver::remove(node_user(), {"", "v1", "pods"}, pod->key(), std::move(options));
   auto again = [this] {
     finishing = false; // The next step finds everything cleaned and comes back here.
     wake_at(now() + delete_retry);
   };
-  self->request(kubelet, ctx->config.call_timeout, call_atom::value, call)
+  call_api(call)
     .then(
       [this, again](const shared<apiserver::reply>& reply) {
         // Conflict: another pod has the name now, so this one is gone.

@@ -1,8 +1,7 @@
+#include "actors/kubelet/pod_volumes.hpp"
 #include "actors/apiserver/client.hpp"
-#include "actors/base/error.hpp"
 #include "actors/kubelet/pod.hpp"
 #include "policies/api/list_index.hpp"
-#include "policies/node/container_config.hpp"
 #include "policies/node/memory_volume.hpp"
 #include "policies/node/references.hpp"
 #include <algorithm>
@@ -13,155 +12,153 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-constexpr api::duration first_mount_pause = std::chrono::milliseconds(500);
-constexpr api::duration mount_pause_max = std::chrono::seconds(122);
-constexpr api::duration claims_grace = std::chrono::seconds(2), claims_pause = std::chrono::milliseconds(100);
+
+constexpr api::duration first_mount_backoff = std::chrono::milliseconds(500);
+constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
+/// A PVC that was bound just before its pod may reach the node this much later than the pod.
+constexpr api::duration claims_grace = std::chrono::seconds(2);
+
+volume_error set_up_failed(std::string_view volume, std::string_view reason) {
+  return volume_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", volume, reason));
+}
+
+volume_error token_failed(const api::object& pod, std::string_view reason) {
+  std::string_view name;
+  if (const auto* volumes = api::array_at(pod.spec(), {"volumes"}))
+    for (const auto& volume : *volumes)
+      if (name.empty() && api::find(volume, {"projected"})) name = api::string_at(volume, {"name"});
+  return set_up_failed(name, fmt::format("failed to fetch token: {}", reason));
+}
+
 } // namespace
 
-std::string pod_state::directory() const { return node::pod_directory(ctx->config.pods_dir, *pod); }
-
-node::pod_facts pod_state::facts() const { return {record.ips, record.host_ips, &ctx->allocatable}; }
-
-node::object_source pod_state::source_of(const shared<found_objects>& found) const {
-  node::object_source out;
-  if (!found) return out;
-  auto pick = [](const std::map<std::string, object_handle>& from, std::string_view wanted) -> api::object_ptr {
-    auto it = from.find(std::string(wanted));
-    return it == from.end() ? nullptr : it->second.pointer();
-  };
-  out.config_map = [found, pick](std::string_view n) { return pick(found->config_maps, n); };
-  out.secret = [found, pick](std::string_view n) { return pick(found->secrets, n); };
-  out.claim = [found, pick](std::string_view n) { return pick(found->claims, n); };
-  out.persistent_volume = [found, pick](std::string_view n) { return pick(found->volumes, n); };
-  for (auto& s : found->services) out.services.push_back(s.pointer());
-  return out;
+task<> pod_volumes::mount() {
+  if (!mounted_) refresh_again_ = false;
+  co_await update();
+  mounted_ = true;
+  if (refresh_again_) refresh();
 }
 
-void pod_state::mount_failed(std::string message) {
-  if (!record.ending || mounted)
-    event(true, message.starts_with("MapVolume.") ? "FailedMapVolume" : "FailedMount", std::move(message));
-  mount_pause = mount_pause == api::duration{} ? first_mount_pause : std::min(mount_pause * 2, mount_pause_max);
-  record.sandbox_busy = false;
-  refreshing = false;
-  record.sandbox_hold_until = steady_now() + mount_pause;
-  if (record.sandbox_ready) // A refresh: the containers run on with what they have.
-    self->delayed_send(self, caf::timespan(mount_pause), retry_atom::value);
-  sync();
+void pod_volumes::refresh() {
+  if (owner_.record.ending || !owner_.ctx->config.disk) return;
+  refresh_again_ = refreshing_ || !mounted_;
+  if (refresh_again_) return;
+  auto refreshing = run_refresh();
+  refreshing.cancel_if([this] { return owner_.record.ending; });
+  start_task(std::move(refreshing));
 }
 
-void pod_state::try_mounting_soon() {
-  record.sandbox_busy = false;
-  record.sandbox_hold_until = steady_now() + claims_pause;
-  sync();
-}
-
-void pod_state::fetch_tokens(std::vector<node::token_need> needs, std::function<void()> done) {
-  while (!needs.empty()) {
-    auto have = tokens.find(needs.back());
-    if (have == tokens.end() || have->second.second <= now()) break;
-    needs.pop_back();
+task<> pod_volumes::run_refresh() {
+  refreshing_ = true;
+  try {
+    co_await update();
+  } catch (const task_cancelled&) {
+    // The pod is being removed.
+  } catch (const sandbox_failure& failure) {
+    // The containers keep running with the files that they have.
+    owner_.event(true, failure.event_reason, failure.message);
+    if (owner_.record.sandbox_ready) owner_.self->delayed_send(owner_.self, failure.backoff, retry_atom::value);
   }
-  if (needs.empty()) return done();
-  auto need = needs.back();
-  std::string account(api::string_at(pod->spec(), {"serviceAccountName"}, "default"));
-  auto call =
-      apiserver::create_subresource(apiserver::node(ctx->config.facts.name), {"", "v1", "serviceaccounts"},
+  refreshing_ = false;
+  if (refresh_again_) refresh();
+}
+
+task<> pod_volumes::update() {
+  const auto& config = owner_.ctx->config;
+  if (const auto* all = api::array_at(owner_.pod->spec(), {"volumes"}); !config.disk || !all || all->empty()) co_return;
+  try {
+    const auto found = co_await owner_.sources.read();
+    co_await publish_claims(found);
+    for (auto needs = node::tokens_needed(*owner_.pod); !needs.empty(); needs.pop_back())
+      co_await fetch_token(needs.back());
+    const auto order = share(files_to_write(found));
+    co_await owner_.self->request(config.disk, config.runtime_timeout, write_atom::value, order);
+  } catch (const request_error& error) {
+    throw back_off(user_text(error.cause()));
+  } catch (const volume_error& error) {
+    throw back_off(error.what());
+  }
+  backoff_ = {};
+  schedule_token_refresh();
+}
+
+task<> pod_volumes::publish_claims(shared<found_objects> found) {
+  if (mounted_) {
+    // Nothing waits for these. A container that starts publishes what is missing itself.
+    owner_.claims.adopt(found);
+    owner_.claims.expand(found);
+    co_return;
+  }
+  try {
+    co_await owner_.claims.publish(found);
+  } catch (const volume_error&) {
+    if (owner_.steady_now() - owner_.seen_since < claims_grace) throw sandbox_failure::retry_soon();
+    throw;
+  }
+}
+
+task<> pod_volumes::fetch_token(node::token_need need) {
+  const auto requested = owner_.now();
+  if (const auto have = tokens_.find(need); have != tokens_.end() && have->second.refresh_at > requested) co_return;
+  const auto& pod = owner_.pod;
+  const std::string account(api::string_at(pod->spec(), {"serviceAccountName"}, "default"));
+  const auto call =
+      apiserver::create_subresource(owner_.node_user(), {"", "v1", "serviceaccounts"},
                                     {std::string(pod->ns()), account}, "token", node::token_request(*pod, need));
-  auto asked = now();
-  auto fail = [this](const std::string& why) {
-    std::string volume;
-    if (auto* all = api::array_at(pod->spec(), {"volumes"}))
-      for (auto& v : *all)
-        if (volume.empty() && api::find(v, {"projected"})) volume = api::string_at(v, {"name"});
-    mount_failed(fmt::format("MountVolume.SetUp failed for volume \"{}\" : failed to fetch token: {}", volume, why));
-  };
-  self->request(kubelet, ctx->config.call_timeout, call_atom::value, call)
-    .then(
-      [this, need, needs, done, fail, asked](const shared<apiserver::reply>& reply) mutable {
-        if (!reply->ok()) return fail(std::string(reply->message()));
-        auto& body = reply->object->body();
-        auto expires = api::parse_time(api::string_at(body, {"status", "expirationTimestamp"}));
-        tokens[need] = {
-            std::string(api::string_at(body, {"status", "token"})),
-            node::token_refresh_time(asked, expires.value_or(asked + std::chrono::seconds(need.expiration_seconds)))};
-        needs.pop_back();
-        fetch_tokens(std::move(needs), std::move(done));
-      },
-      [fail](caf::error& e) { fail(user_text(e)); });
-}
-
-void pod_state::write_volumes(const found_objects& found, std::function<void()> done) {
-  auto places = node::volume_places(*pod, directory(), claimed);
-  if (!places) return mount_failed(places.error());
-  node::token_table table;
-  for (auto& [need, token] : tokens) table.emplace(need, token.first);
-  auto source = source_of(share(found));
-  pod_order order{directory(), {}, node::volume_group(*pod).value_or(-1), now()};
-  const api::list_index volumes(api::array_at(pod->spec(), {"volumes"}), {"name"});
-  auto bytes_left = node::volume_content_max;
-  for (auto& place : *places) {
-    volume_order v{place, {}};
-    if (place.kind == node::volume_kind::memory && place.page_size.empty())
-      v.place.size_limit = node::memory_volume_size(*pod, place.size_limit, ctx->allocatable);
-    if (v.place.kind == node::volume_kind::content) {
-      auto content = node::volume_content(*pod, *volumes.find(place.name), source, facts(), table, bytes_left);
-      if (!content)
-        return mount_failed(
-            fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", v.place.name, content.error()));
-      v.files = std::move(*content);
-      for (auto& [path, file] : v.files) bytes_left -= std::min(bytes_left, node::cost_of_file(path, file.bytes));
-    }
-    order.volumes.push_back(std::move(v));
+  shared<apiserver::reply> reply;
+  try {
+    reply = co_await owner_.call_api(call);
+  } catch (const request_error& error) {
+    throw token_failed(*pod, user_text(error.cause()));
   }
-  self->request(ctx->config.disk, ctx->config.runtime_timeout, write_atom::value, share(std::move(order)))
-    .then(
-      [this, done = std::move(done)] {
-        mount_pause = {};
-        if (!tokens.empty()) {
-          auto next = api::time_point::max();
-          for (auto& [need, token] : tokens) next = std::min(next, token.second);
-          auto pause = std::max<api::duration>(next - now(), std::chrono::seconds(1));
-          self->delayed_send(self, caf::timespan(pause), retry_atom::value);
-        }
-        done();
-      },
-      [this](caf::error& e) { mount_failed(user_text(e)); });
+  if (!reply->ok()) throw token_failed(*pod, reply->message());
+  const auto& body = reply->object->body();
+  const auto expires = api::parse_time(api::string_at(body, {"status", "expirationTimestamp"}))
+                           .value_or(requested + std::chrono::seconds(need.expiration_seconds));
+  auto& fresh = tokens_[need];
+  fresh.value = api::string_at(body, {"status", "token"});
+  fresh.refresh_at = node::token_refresh_time(requested, expires);
 }
 
-void pod_state::mount_volumes(std::function<void()> done) {
-  auto* volumes = api::array_at(pod->spec(), {"volumes"});
-  if (!ctx->config.disk || !volumes || volumes->empty()) return done();
-  read_sources(
-    [this, done](const shared<found_objects>& found) {
-      auto write = [this, done, found] {
-        fetch_tokens(node::tokens_needed(*pod),
-                     [this, done, found] { write_volumes(found ? *found : found_objects{}, done); });
-      };
-      if (mounted) { // Containers bring back what is missing when they start.
-        adopt_claims(found);
-        grow_claims(found);
-        return write();
-      }
-      publish_claims(found, write, [this](std::string why) {
-        // What was bound just before the pod may be seen here after it.
-        if (steady_now() - seen_since < claims_grace) return try_mounting_soon();
-        mount_failed(std::move(why));
-      });
-    },
-    [this](caf::error& e) { mount_failed(user_text(e)); });
+pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const {
+  const auto& pod = *owner_.pod;
+  const auto places = node::volume_places(pod, owner_.directory(), owner_.claims.published());
+  if (!places) throw volume_error(places.error());
+  node::token_table tokens;
+  for (const auto& [need, each] : tokens_)
+    tokens.emplace(need, each.value);
+  const auto source = source_of(found ? found : share(found_objects()));
+  const api::list_index volumes(api::array_at(pod.spec(), {"volumes"}), {"name"});
+  pod_order order{owner_.directory(), {}, node::volume_group(pod).value_or(-1), owner_.now()};
+  auto bytes_left = node::volume_content_max;
+  for (const auto& place : *places) {
+    volume_order volume{place, {}};
+    if (place.kind == node::volume_kind::memory && place.page_size.empty())
+      volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, owner_.ctx->allocatable);
+    if (place.kind == node::volume_kind::content) {
+      auto content = node::volume_content(pod, *volumes.find(place.name), source, owner_.facts(), tokens, bytes_left);
+      if (!content) throw set_up_failed(place.name, content.error());
+      volume.files = std::move(*content);
+      for (const auto& [path, file] : volume.files)
+        bytes_left -= std::min(bytes_left, node::cost_of_file(path, file.bytes));
+    }
+    order.volumes.push_back(std::move(volume));
+  }
+  return order;
 }
 
-void pod_state::refresh_volumes() {
-  if (record.ending || !ctx->config.disk) return;
-  // A mount that is under way, also the first, may have read its objects already.
-  refresh_again = refreshing || !mounted;
-  if (refresh_again) return;
-  refreshing = true;
-  mount_volumes([this] {
-    refreshing = false;
-    // Something changed while the files were being written.
-    if (std::exchange(refresh_again, false)) refresh_volumes();
-  });
+void pod_volumes::schedule_token_refresh() const {
+  if (tokens_.empty()) return;
+  auto next = api::time_point::max();
+  for (const auto& each : tokens_)
+    next = std::min(next, each.second.refresh_at);
+  const auto delay = std::max<api::duration>(next - owner_.now(), std::chrono::seconds(1));
+  owner_.self->delayed_send(owner_.self, delay, retry_atom::value);
+}
+
+sandbox_failure pod_volumes::back_off(const std::string& message) {
+  backoff_ = std::clamp(backoff_ * 2, first_mount_backoff, mount_backoff_max);
+  return {message.starts_with("MapVolume.") ? "FailedMapVolume" : "FailedMount", message, backoff_};
 }
 
 } // namespace troupe::actors::kubelet

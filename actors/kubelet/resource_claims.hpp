@@ -1,7 +1,7 @@
 #pragma once
+#include "actors/base/task.hpp"
 #include "actors/kubelet/device_plugins.hpp"
 #include "policies/api/object_table.hpp"
-#include <functional>
 
 namespace troupe::actors::kubelet {
 
@@ -23,8 +23,8 @@ enum class claims_return : std::uint8_t { not_begun, under_way, done };
 void tell_pods_of_node(const resource_claims_actor& to, const api::object_table& pods);
 
 struct pod_state;
-/// Goes on when the pod's claims are prepared; else the sandbox is tried again later.
-void prepare_resource_claims(pod_state& pod, std::function<void()> done);
+/// Has the drivers prepare the pod's claims. Throws `sandbox_failure`.
+task<> prepare_resource_claims(pod_state& pod);
 /// True if the pod has no claims on this node any more. Else it gives them back once nothing of it runs, and is synced
 /// then: the API must not learn of its end before, as others get its devices from then on.
 [[nodiscard]] bool returned_resource_claims(pod_state& pod);
