@@ -5,6 +5,7 @@
 #include "actors/apiserver/worker.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "policies/pipeline/query_options.hpp"
 #include "policies/webhooks/admission_review.hpp"
 #include <algorithm>
@@ -122,22 +123,27 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
   s.providers = {s.context->providers,
                  {[&s](auto what, auto then) { s.call_out(std::move(what), std::move(then)); },
                   [&s] { return s.context->env->now(); }}};
-  auto me = caf::actor_cast<caf::actor>(self);
-  for (auto& role : s.members.unknown_roles(shards::shard_map{})) self->send(directory, watch_atom::value, role, me);
-  for (auto role : {shards::shards_role, extension_role, metrics::metrics_role, outbound::outbound_role})
-    self->send(directory, watch_atom::value, std::string(role), me);
-  // A handle of itself in its state would keep it alive.
-  s.follower = {[self](const std::string& type) {
-                  self->send(self->state.directory, watch_atom::value, "watch_cache/" + type,
-                             caf::actor_cast<caf::actor>(self));
-                },
+  s.follow_shards(shards::shard_map{});
+  const dependencies needs(self, directory);
+  needs.subscribe(shards::shards_role);
+  needs.watch(extension_role, [self](const caf::strong_actor_ptr& provider) {
+    // Connections stay in their process, so a registrar on another host cannot serve them.
+    const bool local = provider && provider->node() == self->node();
+    self->state.registrar = caf::actor_cast<extension_actor>(local ? provider : nullptr);
+  });
+  needs.bind(metrics::metrics_role, s.measures);
+  needs.bind(outbound::outbound_role, s.outside);
+  s.follower = {[&s](const std::string& type) { s.follow_cache(type); },
                 [&s](std::function<void()> then) { s.after(first_cache_delay, std::move(then)); }};
   for (auto& type : cache_follower::always()) s.follower.follow(type.text());
   for (auto* types :
        {&admission_view::types(), &reference_view::types(), &access_view::types(), &admitter_view::types(),
         &flow_gate::types()})
     for (auto& type : *types)
-      self->send(directory, watch_atom::value, "informer/" + type.text(), me);
+      needs.follow(type.text(), {}, [&s, type](const caf::strong_actor_ptr& provider) {
+        if (access_view::takes(type))
+          s.access.informers[type] = caf::actor_cast<informer::dated_informer_actor>(provider);
+      });
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](call_atom, const shared<call>& what) -> caf::result<shared<reply>> {
@@ -161,9 +167,6 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
         reference_view::takes(update->type) ? state.references.apply(*update) : state.view.apply(*update);
       },
       [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [=](retry_atom, std::uint64_t ticket) { self->state.retry(ticket); },
   };
 }

@@ -2,7 +2,7 @@
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/verbs.hpp"
 #include "actors/base/error.hpp"
-#include "actors/directory/directory.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "policies/managed_fields/manager_name.hpp"
 #include "policies/pipeline/query_options.hpp"
 #include <caf/actor_cast.hpp>
@@ -191,39 +191,17 @@ void worker_state::retry(std::uint64_t ticket) {
   then();
 }
 
-void worker_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  constexpr std::string_view cache_prefix = "watch_cache/", informer_prefix = "informer/";
-  if (role.starts_with(cache_prefix)) {
-    auto type = role.substr(cache_prefix.size());
-    caches[type] = caf::actor_cast<watch_cache::watch_cache_actor>(player);
-    if (player) return follower.came(type);
+void worker_state::follow_cache(const std::string& type) {
+  dependencies(self, directory).watch("watch_cache/" + type, [this, type](const caf::strong_actor_ptr& provider) {
+    caches[type] = caf::actor_cast<watch_cache::watch_cache_actor>(provider);
+    if (provider) return follower.came(type);
     // The cache of a custom resource stops when its CRD is deleted.
     if (policies::schema::registry::builtin().find_stored(api::parse_group_resource(type)) || !follower.forget(type))
       return;
     caches.erase(type);
     meter.forget(type);
-    directory::unwatch(self, directory, role);
-  } else if (role.starts_with(informer_prefix)) {
-    for (auto& type : access_view::types())
-      if (role.substr(informer_prefix.size()) == type.text())
-        access.informers[type] = caf::actor_cast<informer::dated_informer_actor>(player);
-    if (player)
-      self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                 caf::actor_cast<caf::actor>(self), std::string{});
-  } else if (role == extension_role) {
-    // Connections stay in their process: a registrar elsewhere answers there.
-    bool here = player && player->node() == self->node();
-    registrar = caf::actor_cast<extension_actor>(here ? player : nullptr);
-  } else if (role == outbound::outbound_role) {
-    outside = caf::actor_cast<outbound::outbound_actor>(player);
-  } else if (role == metrics::metrics_role) {
-    measures = caf::actor_cast<metrics::metrics_actor>(player);
-  } else if (role == shards::shards_role) {
-    if (player)
-      self->send(caf::actor_cast<shards::shards_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-  } else if (members.changed(role, player)) {
-    store = members.find(0);
-  }
+    dependencies(self, directory).forget("watch_cache/" + type);
+  });
 }
 
 } // namespace troupe::actors::apiserver

@@ -35,8 +35,6 @@ using worker_actor = apiserver_actor::extend<
     caf::reacts_to<changed_atom, shared<informer::update>>,
     /// From the shards actor.
     caf::reacts_to<changed_atom, shared<shards::shard_map>>,
-    /// From the directory: the store, a watch cache or an informer came or went.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timer: tries an operation again.
     caf::reacts_to<retry_atom, std::uint64_t>>;
 
@@ -75,7 +73,8 @@ struct worker_state {
   void fail(const operation_ptr& op, const caf::error& e);
   void after(caf::timespan delay, std::function<void()> then);
   void retry(std::uint64_t ticket);
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void follow_cache(const std::string& type);
+  void follow_shards(const shards::shard_map& layout);
 
   // read.cpp
   using on_object = std::function<void(object_handle)>;

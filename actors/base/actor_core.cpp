@@ -1,4 +1,5 @@
 #include "actors/base/actor_core.hpp"
+#include "actors/base/atoms.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/observe.hpp"
 #include "actors/base/successor.hpp"
@@ -58,9 +59,26 @@ caf::invoke_message_result actor_core::handle(caf::mailbox_element& mail) {
   const current_actor_scope scope(probe_.id);
   handler_timer timer{probe_};
   if (mail.mid.is_response() && deadlines_.arrived(self_, mail.mid)) return caf::invoke_message_result::consumed;
+  if (mail.mid.is_async() && handle_provider(mail.content())) return caf::invoke_message_result::consumed;
   const auto result = self_.scheduled_actor::consume(mail);
   timer.consumed = result != caf::invoke_message_result::skipped;
   return result;
+}
+
+void actor_core::on_provider(std::string_view role, provider_callback changed) {
+  if (changed)
+    providers_.insert_or_assign(std::string(role), std::move(changed));
+  else
+    providers_.erase(std::string(role));
+}
+
+bool actor_core::handle_provider(const caf::type_erased_tuple& message) {
+  if (providers_.empty() || !message.match_elements<peer_atom, std::string, caf::strong_actor_ptr>()) return false;
+  if (const auto found = providers_.find(message.get_as<std::string>(1)); found != providers_.end()) {
+    const auto changed = found->second; // The callback may remove its own declaration.
+    changed(message.get_as<caf::strong_actor_ptr>(2));
+  }
+  return true;
 }
 
 void actor_core::send(caf::abstract_actor* to, caf::message message) {

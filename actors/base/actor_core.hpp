@@ -5,11 +5,15 @@
 #include <caf/invoke_message_result.hpp>
 #include <caf/message_priority.hpp>
 #include <caf/timespan.hpp>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
 
 namespace troupe::actors {
 
 /// The part of every actor that does not depend on its type, so that it is compiled once: stats, request timeouts,
-/// exception handling and sending.
+/// exception handling, sending and dependencies.
 class actor_core {
 public:
   actor_core(caf::scheduled_actor& self, const insight& inside);
@@ -33,13 +37,19 @@ public:
   /// Passes the current request on. `to` responds to the original caller.
   void delegate(caf::abstract_actor* to, caf::message message);
 
+  using provider_callback = std::function<void(const caf::strong_actor_ptr&)>;
+  /// Handles `(peer_atom, role, provider)` for one role, or stops to if `changed` is empty. See `dependencies`.
+  void on_provider(std::string_view role, provider_callback changed);
+
 private:
+  bool handle_provider(const caf::type_erased_tuple& message);
   caf::invoke_message_result handle(caf::mailbox_element& mail);
   caf::error crash(std::exception_ptr& thrown);
 
   caf::scheduled_actor& self_;
   probe probe_;
   deadlines deadlines_;
+  std::map<std::string, provider_callback, std::less<>> providers_;
   bool crashed_ = false;
 };
 

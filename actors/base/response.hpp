@@ -144,7 +144,7 @@ private:
     static_assert(std::is_void_v<typename trait::result_type>, "a response handler must not return a value");
     caf::detail::type_checker<Output, OnResponse>::check();
     return new internal::callbacks<OnResponse, OnError, typename trait::arg_types, indices>(std::move(success),
-                                                                                          std::move(failure));
+                                                                                            std::move(failure));
   }
 
   caf::scheduled_actor* self_;

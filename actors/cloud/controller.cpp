@@ -1,6 +1,7 @@
 #include "actors/cloud/controller.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
 #include "policies/cloud/balancer.hpp"
@@ -14,24 +15,7 @@
 namespace troupe::actors::cloud {
 
 void controller_state::follow(const char* type) {
-  if (followed.insert(type).second)
-    self->send(directory, watch_atom::value, std::string("informer/") + type, caf::actor_cast<caf::actor>(self));
-}
-
-void controller_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
-  const auto me = caf::actor_cast<caf::actor>(self);
-  if (role == "apiserver") {
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-  } else if (role == "events") {
-    recorder = caf::actor_cast<events::recorder_actor>(player);
-  } else if (role == provider_role) {
-    provider = caf::actor_cast<provider_actor>(player);
-    if (provider) self->send(provider, watch_atom::value, me);
-    queue.add({task::kind::describe});
-  } else if (player) {
-    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
-  }
-  pump();
+  if (followed.insert(type).second) dependencies(self, directory).follow(type);
 }
 
 void controller_state::node_changed(const informer::change& c) {
@@ -200,15 +184,18 @@ caf::behavior controller(controller_state::self_pointer self, environment_ptr en
   s.directory = directory;
   s.queue = policies::queueing::retry_queue<task>(config.retry);
   s.config = std::move(config);
-  for (auto* role : {"apiserver", "events", provider_role})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api, [&s] { s.pump(); });
+  needs.bind("events", s.recorder);
+  needs.subscribe(provider_role, [&s](const caf::strong_actor_ptr& provider) {
+    s.provider = caf::actor_cast<provider_actor>(provider);
+    s.queue.add({task::kind::describe});
+    s.pump();
+  });
   s.follow("services");
   s.follow("nodes");
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer(role, player);
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](changed_atom, const std::string& ns, const std::string& service) {
         self->state.ask_again({ns, service});

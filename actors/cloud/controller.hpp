@@ -51,7 +51,6 @@ struct controller_state {
   };
 
   // controller.cpp
-  void peer(const std::string& role, const caf::strong_actor_ptr& player);
   void follow(const char* type);
   void changed(const informer::update& u);
   void node_changed(const informer::change& c);

@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "policies/authorization/default_roles.hpp"
 #include "policies/authorization/reconciliation.hpp"
@@ -122,23 +123,15 @@ api::json::object describe(const access_defaults_state& s) {
 } // namespace
 
 caf::behavior access_defaults(access_defaults_state::self_pointer self, directory::directory_actor directory) {
-  auto me = caf::actor_cast<caf::actor>(self);
-  self->send(directory, watch_atom::value, std::string("apiserver"), me);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", self->state.api, [&s = self->state] {
+    if (s.api && s.writes.empty() && s.open == 0 && !s.waiting) s.compare();
+  });
   for (auto& type : types())
-    self->send(directory, watch_atom::value, "informer/" + type.text(), me);
+    needs.follow(type.text());
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        auto& s = self->state;
-        if (role != "apiserver") {
-          if (player)
-            self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
-          return;
-        }
-        s.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-        if (s.api && s.writes.empty() && s.open == 0 && !s.waiting) s.compare();
-      },
       [=](retry_atom) { self->state.compare(); },
   };
 }

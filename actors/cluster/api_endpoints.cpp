@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/election/election.hpp"
 #include "policies/cluster/api_servers.hpp"
 #include <caf/actor_cast.hpp>
@@ -17,7 +18,6 @@ namespace json = api::json;
 
 const apiserver::resource_path service_type{"", "v1", "services"}, endpoint_type{"", "v1", "endpoints"},
   slice_type{"discovery.k8s.io", "v1", "endpointslices"};
-constexpr std::string_view node_role = "node/", services_role = "informer/services";
 
 /// Whether two documents say the same of these members.
 bool same(const json::object& a, const json::object& b, std::initializer_list<std::string_view> members) {
@@ -30,25 +30,15 @@ bool same(const json::object& a, const json::object& b, std::initializer_list<st
 
 } // namespace
 
-void api_endpoints_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "apiserver") {
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-    return reconcile();
-  }
-  if (role == "membership") {
-    if (player) self->send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-    return;
-  }
-  if (role == services_role) {
-    if (player)
-      self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                 caf::actor_cast<caf::actor>(self), std::string{});
-    return;
-  }
-  auto id = std::strtoull(role.c_str() + node_role.size(), nullptr, 10);
-  if (player) missing.erase(id);
-  else missing.insert_or_assign(id, self->clock().now() + config.missing_limit);
-  player ? reconcile() : later(config.missing_limit);
+void api_endpoints_state::watch_node(std::uint64_t id) {
+  dependencies(self, directory).watch(fmt::format("node/{}", id), [this, id](const caf::strong_actor_ptr& presence) {
+    if (presence) {
+      missing.erase(id);
+      return reconcile();
+    }
+    missing.insert_or_assign(id, self->clock().now() + config.missing_limit);
+    later(config.missing_limit);
+  });
 }
 
 void api_endpoints_state::members_changed(const std::vector<policies::cluster::node_record>& all) {
@@ -58,7 +48,7 @@ void api_endpoints_state::members_changed(const std::vector<policies::cluster::n
     nodes.emplace(n.id, n);
     if (n.id == config.node_id || !watched.insert(n.id).second) continue;
     missing.emplace(n.id, self->clock().now() + config.unseen_limit);
-    self->send(directory, watch_atom::value, fmt::format("{}{}", node_role, n.id), caf::actor_cast<caf::actor>(self));
+    watch_node(n.id);
     later(config.unseen_limit);
   }
   reconcile();
@@ -198,15 +188,14 @@ caf::behavior api_endpoints(api_endpoints_state::self_pointer self, directory::d
                             api_endpoints_config config) {
   self->state.directory = directory;
   self->state.config = std::move(config);
-  for (auto* role : {"apiserver", "membership"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
-  if (!self->state.config.service.empty())
-    self->send(directory, watch_atom::value, std::string(services_role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", self->state.api, [self] { self->state.reconcile(); });
+  needs.subscribe("membership");
+  if (!self->state.config.service.empty()) needs.follow("services");
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.services_changed(*u); },
       [=](retry_atom) { self->state.restore_service(); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) { self->state.peer(role, player); },
       [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
         self->state.members_changed(*nodes);
       },

@@ -26,7 +26,7 @@ struct api_endpoints_state {
   using self_pointer = stateful<api_endpoints_state>*;
   explicit api_endpoints_state(self_pointer s) : self(s) {}
 
-  void peer(const std::string& role, const caf::strong_actor_ptr& player);
+  void watch_node(std::uint64_t id);
   void members_changed(const std::vector<policies::cluster::node_record>& nodes);
   /// Compares what should be with what is, and writes the difference.
   void reconcile();

@@ -4,6 +4,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "policies/cluster/api_servers.hpp"
 #include "policies/ingress/served.hpp"
 #include "policies/network/subnet.hpp"
@@ -202,7 +203,11 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
                         std::function<void()> done, environment_ptr env, trusted_authorities trusted) {
   self->state.calls = calls_of(config, trusted);
   self->state.done = std::move(done);
-  self->send(directory, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).watch("apiserver", [self](const caf::strong_actor_ptr& provider) {
+    const bool first = !self->state.api;
+    self->state.api = caf::actor_cast<apiserver::apiserver_actor>(provider);
+    if (first) self->state.next();
+  });
   self->state.started = !env;
   auto begin = [to = caf::actor_cast<caf::actor_addr>(self)] {
     if (auto me = caf::actor_cast<caf::actor>(to)) actors::notify(me, start_atom::value);
@@ -210,11 +215,6 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
   if (env) self->spawn<caf::linked>(new_store, env, directory, begin);
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-      bool first = !self->state.api;
-      self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-      if (first) self->state.next();
-    },
     [=](retry_atom) { self->state.next(); },
     [=](start_atom) {
       self->state.started = true;

@@ -11,6 +11,7 @@
 #include "actors/controller/autoscaler.hpp"
 #include "actors/controller/bindings.hpp"
 #include "actors/controller/garbage.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/election/election.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/state.hpp"
@@ -74,13 +75,9 @@ caf::behavior cache_reaper(stateful<cache_reaper_state>* self, directory::direct
                            caf::actor_addr of) {
   // Watchers of a deleted type have this long to receive its last events.
   static constexpr caf::timespan grace = std::chrono::seconds(10);
-  self->send(directory, watch_atom::value, std::string(types::types_role), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).subscribe(types::types_role);
   tell_state(self, [of] { return api::json::object{{"supervisor", of.id()}}; });
   return {
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        if (!player) return;
-        self->send(caf::actor_cast<types::types_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-      },
       [=](changed_atom, const types::type_set&) {
         const auto caches = caf::actor_cast<caf::actor>(of);
         if (!caches) return;

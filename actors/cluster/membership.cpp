@@ -2,6 +2,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/election/election.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -14,12 +15,6 @@ namespace {
 using policies::cluster::node_record;
 
 } // namespace
-
-void membership_state::store_changed(const caf::strong_actor_ptr& player) {
-  store = caf::actor_cast<store::store_actor>(player);
-  ++watch;
-  if (store) load();
-}
 
 void membership_state::retry() { self->delayed_send(self, config.retry_delay, retry_atom::value, watch); }
 
@@ -152,11 +147,13 @@ caf::behavior membership(membership_state::self_pointer self, environment_ptr en
   self->set_down_handler([=](caf::down_msg& down) {
     std::erase_if(self->state.subscribers, [&](auto& s) { return s.address() == down.source; });
   });
-  self->send(directory, watch_atom::value, std::string("store/0"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).bind("store/0", self->state.store, [&s = self->state] {
+    ++s.watch;
+    if (s.store) s.load();
+  });
   self->send(directory, offer_atom::value, std::string("membership"), caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) { self->state.store_changed(player); },
       [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
       [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
       [=](retry_atom, std::uint64_t of) {

@@ -22,7 +22,6 @@ struct membership_state {
   using self_pointer = stateful<membership_state>*;
   explicit membership_state(self_pointer s) : self(s) {}
 
-  void store_changed(const caf::strong_actor_ptr& player);
   void load();
   void loaded(const store::mvcc::range_response& found);
   void follow(store::mvcc::revision after);

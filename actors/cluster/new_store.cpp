@@ -1,6 +1,7 @@
 #include "actors/cluster/new_store.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/shards/stores.hpp"
 #include "storage/encryption/cipher.hpp"
 #include <caf/actor_cast.hpp>
@@ -88,18 +89,11 @@ caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env,
                         std::function<void()> done) {
   self->state.random = env->random();
   self->state.done = std::move(done);
-  for (auto role : {shards::store_role(0), std::string(shards::shards_role)})
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind(shards::store_role(0), self->state.store, [self] { self->state.look(); });
+  needs.bind(shards::shards_role, self->state.shards, [self] { self->state.look(); });
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        auto& s = self->state;
-        if (role == shards::shards_role)
-          s.shards = caf::actor_cast<shards::shards_actor>(player);
-        else
-          s.store = caf::actor_cast<store::store_actor>(player);
-        s.look();
-      },
       [=](retry_atom) { self->state.look(); },
   };
 }

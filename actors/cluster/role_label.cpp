@@ -2,17 +2,12 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::cluster {
-
-void role_label_state::peer(const caf::strong_actor_ptr& player) {
-  api = caf::actor_cast<apiserver::apiserver_actor>(player);
-  delay = caf::timespan{0};
-  if (api && !done) label();
-}
 
 void role_label_state::label() {
   const api::json::object patch{
@@ -55,10 +50,12 @@ api::json::object describe(const role_label_state& s) {
 caf::behavior role_label(role_label_state::self_pointer self, directory::directory_actor directory,
                          role_label_config config) {
   self->state.config = std::move(config);
-  self->send(directory, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).bind("apiserver", self->state.api, [&s = self->state] {
+    s.delay = caf::timespan{0};
+    if (s.api && !s.done) s.label();
+  });
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) { self->state.peer(player); },
     [=](tick_atom, std::uint64_t of) {
       if (of == self->state.attempt && self->state.api && !self->state.done) self->state.label();
     },

@@ -17,7 +17,6 @@ struct role_label_state {
   using self_pointer = stateful<role_label_state>*;
   explicit role_label_state(self_pointer s) : self(s) {}
 
-  void peer(const caf::strong_actor_ptr& player);
   void label();
   void retry();
 

@@ -1,6 +1,7 @@
 #include "actors/cluster/worker.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/cluster/control_plane.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/state.hpp"
 #include "actors/node_api/node_api.hpp"
 #include <caf/actor_cast.hpp>
@@ -18,13 +19,13 @@ struct readiness_state {
 /// Waits for the first control-plane node that answers.
 caf::behavior readiness(stateful<readiness_state>* self, directory::directory_actor directory,
                         std::function<void()> connected) {
-  self->send(directory, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
-  tell_state(self, [] { return api::json::object{{"waitsFor", "apiserver"}}; });
-  return {[=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-    if (!player) return;
+  dependencies(self, directory).watch("apiserver", [self, connected](const caf::strong_actor_ptr& provider) {
+    if (!provider) return;
     connected();
     self->quit();
-  }};
+  });
+  tell_state(self, [] { return api::json::object{{"waitsFor", "apiserver"}}; });
+  return {[](tick_atom) {}}; // CAF stops an actor that has no handler.
 }
 
 } // namespace

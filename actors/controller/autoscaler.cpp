@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/events/recorder.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/controllers/condition.hpp"
@@ -248,26 +249,17 @@ caf::behavior horizontal_autoscaler(autoscaler_state::self_pointer self, environ
                                     directory::directory_actor directory, autoscaler_settings config) {
   self->state.env = std::move(env);
   self->state.config = config;
-  auto me = caf::actor_cast<caf::actor>(self);
-  for (auto& role : {std::string("apiserver"), std::string("events"), "informer/" + autoscalers.text()})
-    self->send(directory, watch_atom::value, role, me);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", self->state.api, [&s = self->state] {
+    if (s.api)
+      for (auto& [key, e] : s.all)
+        s.begin(key);
+  });
+  needs.bind("events", self->state.recorder);
+  needs.follow(autoscalers.text());
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        auto& s = self->state;
-        if (role == "apiserver") {
-          s.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-          if (s.api)
-            for (auto& [key, e] : s.all)
-              s.begin(key);
-        } else if (role == "events") {
-          s.recorder = caf::actor_cast<events::recorder_actor>(player);
-        } else if (player) {
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                     caf::actor_cast<caf::actor>(self), std::string{});
-        }
-      },
       [=](tick_atom, const std::string& ns, const std::string& name, std::uint64_t round) {
         auto found = self->state.all.find({ns, name});
         if (found != self->state.all.end() && found->second.round == round) self->state.begin(found->first);

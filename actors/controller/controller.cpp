@@ -1,7 +1,7 @@
 #include "actors/controller/controller.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/controller/steps.hpp"
-#include "actors/directory/directory.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -19,7 +19,7 @@ const api::object_table& tables::of(const api::group_resource& type) const {
 }
 
 void controller_state::follow(const api::group_resource& type) {
-  self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).follow(type.text());
 }
 
 /// Of types that went, the informers tell no more; what they had is gone before.
@@ -31,7 +31,7 @@ void controller_state::types_changed(const policies::schema::registry& types) {
       std::erase(what.types, type);
       seen.erase(type);
       view.erase(type);
-      directory::unwatch(self, directory, "informer/" + type.text());
+      dependencies(self, directory).forget("informer/" + type.text());
     }
   for (auto& type : now)
     if (std::ranges::find(what.types, type) == what.types.end()) {
@@ -152,34 +152,19 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
   s.env = std::move(env);
   s.config = config;
   s.queue = policies::queueing::retry_queue<api::object_key>(config.retry);
-  auto me = caf::actor_cast<caf::actor>(self);
-  self->send(directory, watch_atom::value, std::string("apiserver"), me);
-  self->send(directory, watch_atom::value, std::string("events"), me);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api, [&s] { s.pump(); });
+  needs.bind("events", s.recorder);
   s.directory = directory;
   for (auto& type : s.what.types) s.follow(type);
   if (s.what.more_types) {
     s.types_changed(*s.env->types());
-    self->send(directory, watch_atom::value, std::string(types::types_role), me);
+    needs.subscribe(types::types_role);
   }
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        auto& state = self->state;
-        if (role == types::types_role) {
-          if (player) self->send(caf::actor_cast<types::types_actor>(player), watch_atom::value, me);
-          return;
-        }
-        if (role == "apiserver") {
-          state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-          state.pump();
-        } else if (role == "events") {
-          state.recorder = caf::actor_cast<events::recorder_actor>(player);
-        } else if (player) {
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
-        }
-      },
       [=](tick_atom) {
         self->state.armed.reset();
         self->state.pump();

@@ -2,7 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/controller/steps.hpp"
-#include "actors/directory/directory.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "policies/schema/registry.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
@@ -37,10 +37,9 @@ void garbage_state::types_changed(const policies::schema::registry& types) {
     if (type.stored() && type.storage != api::group_resource{"", "events"}) now.insert(type.storage);
   types_known = types.complete();
   for (auto& type : now)
-    if (!expected.contains(type))
-      self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
+    if (!expected.contains(type)) dependencies(self, directory).follow(type.text());
   for (auto& type : expected)
-    if (!now.contains(type)) directory::unwatch(self, directory, "informer/" + type.text());
+    if (!now.contains(type)) dependencies(self, directory).forget("informer/" + type.text());
   expected = std::move(now);
   std::erase_if(seen, [this](auto& type) { return !expected.contains(type); });
   pump();
@@ -182,27 +181,15 @@ caf::behavior garbage_collector(garbage_state::self_pointer self, environment_pt
   auto& s = self->state;
   s.env = std::move(env);
   s.config = config;
-  auto me = caf::actor_cast<caf::actor>(self);
-  self->send(directory, watch_atom::value, std::string("apiserver"), me);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api, [&s] { s.pump(); });
   s.directory = directory;
   s.types_changed(*s.env->types());
-  self->send(directory, watch_atom::value, std::string(types::types_role), me);
+  needs.subscribe(types::types_role);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == types::types_role) {
-          if (player) self->send(caf::actor_cast<types::types_actor>(player), watch_atom::value, me);
-          return;
-        }
-        if (role == "apiserver") {
-          self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-          self->state.pump();
-        } else if (player) {
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
-        }
-      },
       [=](tick_atom) {
         self->state.armed = false;
         self->state.pump();

@@ -1,6 +1,7 @@
 #include "actors/csi/drivers.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/runtime/answer.hpp"
 #include "policies/volumes/storage.hpp"
 #include <algorithm>
@@ -258,7 +259,7 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
     s.in_use.insert(name);
   std::error_code ignored;
   if (!std::filesystem::exists(s.config.home + "/plugins/kubernetes.io/csi", ignored)) s.reported.emplace();
-  self->send(dir, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, dir).bind("apiserver", s.api);
   self->send(self, tick_atom::value);
   self->delayed_send(self, s.config.renew_interval, renew_atom::value);
   tell_state(self, [self] { return describe_drivers(self->state); });
@@ -267,9 +268,6 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
       [self](kubelet::publish_atom, const shared<kubelet::volume_use>& use) { return self->state.publish_volume(use); },
       [self](kubelet::unpublish_atom, const std::string& directory) { return self->state.release_volumes(directory); },
       [self](kubelet::grow_atom, const shared<kubelet::volume_use>& use) { return self->state.grow_volume(use); },
-      [self](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-      },
       [self](tick_atom) {
         self->delayed_send(self, self->state.config.look_interval, tick_atom::value);
         self->state.look();

@@ -34,8 +34,6 @@ using renew_atom = caf::atom_constant<caf::atom("renew")>;
 /// them, waits until their volumes are attached, and has the blocking steps done by workers, those of one volume one
 /// after another.
 using drivers_actor = kubelet::volume_plugin_actor::extend<
-    /// From the directory.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timers: looks for drivers; asks again for an attachment; renews volumes.
     caf::reacts_to<tick_atom>, caf::reacts_to<retry_atom, std::uint64_t>, caf::reacts_to<renew_atom>,
     /// From its workers.

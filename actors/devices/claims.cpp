@@ -1,6 +1,7 @@
 #include "actors/devices/claims.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/runtime/answer.hpp"
 #include "actors/runtime/files.hpp"
 #include "net/devices/dra_client.hpp"
@@ -212,7 +213,7 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
   s.env = std::move(env);
   s.config = std::move(config);
   s.load();
-  self->send(dir, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, dir).bind("apiserver", s.api);
   tell_state(self, [self] { return describe_claims(self->state); });
   using grant_ptr = shared<kubelet::device_grant>;
   return {
@@ -245,9 +246,6 @@ claims_actor::behavior_type resource_claims(claims_state::self_pointer self, env
         self->state.arm();
       },
       [self](offer_atom, const std::string& socket, bool there) { self->state.offered(socket, there); },
-      [self](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-      },
       [self](tick_atom) { self->state.look(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.pool->done(worker, lane, next);

@@ -23,8 +23,6 @@ struct claims_config {
 using claims_actor = kubelet::resource_claims_actor::extend<
     /// From who looks into the registry of plugins: a socket that is no driver's of volumes came, or a socket went.
     caf::reacts_to<offer_atom, std::string, bool>,
-    /// From the directory.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timer.
     caf::reacts_to<tick_atom>,
     /// From its workers.

@@ -1,1 +1,1 @@
-troupe_library(NAME actors_directory PCH actor SOURCES behavior.cpp LINKS actors_base policies_cluster)
+troupe_library(NAME actors_directory PCH actor SOURCES behavior.cpp dependencies.cpp LINKS actors_base policies_cluster)

@@ -24,6 +24,7 @@ using directory_actor = caf::typed_actor<
   /// The player, at once if it is known, else when it is offered; fails with `unavailable` after five seconds.
   caf::replies_to<lookup_atom, std::string>::with<caf::strong_actor_ptr>,
   /// Sends `subscriber` (peer_atom, role, player) now and at each change; a null player means that it is gone.
+  /// Actors use this through `dependencies`.
   caf::reacts_to<watch_atom, std::string, caf::actor>,
   /// Sends `subscriber` (offer_atom, role, player) for each role that this process plays, now and at each change.
   caf::reacts_to<watch_atom, caf::actor>,

@@ -1,5 +1,6 @@
 #include "actors/dns/dns.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "net/dns/loopback_address.hpp"
 #include <caf/actor_cast.hpp>
@@ -65,22 +66,16 @@ caf::behavior dns(dns_state::self_pointer self, directory::directory_actor direc
                   starter start) {
   self->state.config = std::move(config);
   self->state.start = std::move(start);
-  for (auto* role : {"informer/services", "informer/endpointslices.discovery.k8s.io", "informer/namespaces",
-                     "service_proxy", events::node_conditions_role})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  for (auto* type : {"services", "endpointslices.discovery.k8s.io", "namespaces"})
+    needs.follow(type);
+  needs.bind("service_proxy", self->state.proxy, [self] { self->state.announce_port(); });
+  needs.watch(events::node_conditions_role, [self](const caf::strong_actor_ptr& reporter) {
+    self->state.unavailable.connect(reporter);
+  });
   self->state.open();
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == events::node_conditions_role) return self->state.unavailable.connect(player);
-        if (role == "service_proxy") {
-          self->state.proxy = caf::actor_cast<caf::actor>(player);
-          return self->state.announce_port();
-        }
-        if (!player) return; // Names stay as they are until the informer is back.
-        self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                   caf::actor_cast<caf::actor>(self), std::string{});
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](tick_atom) { self->state.rebuild(); },
       [self](retry_atom) { self->state.open(); },

@@ -1,3 +1,4 @@
+#include "actors/directory/dependencies.hpp"
 #include "actors/election/election.hpp"
 #include "actors/base/atoms.hpp"
 #include "actors/base/inspect.hpp"
@@ -34,11 +35,13 @@ caf::behavior election(election_state::self_pointer self, environment_ptr env, d
     if (msg.reason == caf::exit_reason::kill) return self->quit(msg.reason);
     self->state.stop();
   });
-  for (auto* role : {"apiserver", "informer/leases.coordination.k8s.io", "membership"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  const auto turn = [self](const caf::strong_actor_ptr&) { self->state.turn(); };
+  needs.bind("apiserver", self->state.api, [self] { self->state.turn(); });
+  needs.follow("leases.coordination.k8s.io", {}, turn);
+  needs.subscribe("membership", turn);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) { self->state.peer(role, player); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](nodes_atom, const shared<std::vector<policies::cluster::node_record>>& nodes) {
         self->state.members_changed(*nodes);

@@ -31,7 +31,7 @@ struct election_state {
   // What happens around it.
   void changed(const informer::update& u);
   void members_changed(const std::vector<policies::cluster::node_record>& nodes);
-  void peer(const std::string& role, const caf::strong_actor_ptr& player);
+  void watch_node(std::uint64_t id);
   void group_down(const caf::down_msg& msg);
   void stop();
   void resign();

@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/election/election.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
@@ -12,7 +13,6 @@ namespace {
 using policies::election::election_step;
 
 const apiserver::resource_path leases{"coordination.k8s.io", "v1", "leases"};
-constexpr std::string_view node_role = "node/";
 
 } // namespace
 
@@ -37,31 +37,21 @@ void election_state::members_changed(const std::vector<policies::cluster::node_r
   for (auto& n : nodes)
     if (n.control_plane && !n.removed && n.id != config.node_id) peers[n.id] = n.name;
   for (auto& [id, identity] : peers)
-    if (watched.insert(id).second)
-      self->send(directory, watch_atom::value, fmt::format("{}{}", node_role, id), caf::actor_cast<caf::actor>(self));
+    if (watched.insert(id).second) watch_node(id);
 }
 
-void election_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "apiserver") {
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-  } else if (role.starts_with("informer/")) {
-    if (player)
-      self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                 caf::actor_cast<caf::actor>(self), std::string());
-  } else if (role == "membership") {
-    if (player) self->send(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-  } else if (role.starts_with(node_role)) {
-    auto id = std::strtoull(role.c_str() + node_role.size(), nullptr, 10);
-    auto known = peers.find(id);
+void election_state::watch_node(std::uint64_t id) {
+  dependencies(self, directory).watch(fmt::format("node/{}", id), [this, id](const caf::strong_actor_ptr& presence) {
+    const auto known = peers.find(id);
     if (known == peers.end()) return;
-    if (player) {
+    if (presence) {
       present.insert(id);
       elector->process_back(known->second);
     } else if (present.erase(id) > 0) {
       elector->process_gone(known->second, self->clock().now());
     }
-  }
-  turn();
+    turn();
+  });
 }
 
 /// Starts or ends the children as the elector says. They never run twice: a new group waits for the end of the old.

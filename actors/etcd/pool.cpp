@@ -1,6 +1,7 @@
 #include "actors/etcd/pool.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/etcd/gateway.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -61,10 +62,11 @@ caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, dire
     self->state.close();
     self->quit(std::move(m.reason));
   });
-  self->send(directory, watch_atom::value, std::string("store/0"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).watch("store/0", [self](const caf::strong_actor_ptr& provider) {
+    self->state.store_changed(provider);
+  });
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) { self->state.store_changed(player); },
       [=](retry_atom, std::uint64_t of) {
         if (of == self->state.round) self->state.open();
       },

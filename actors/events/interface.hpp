@@ -20,8 +20,6 @@ struct report {
 using recorder_actor = caf::typed_actor<
   /// Records the report: counts it on an Event that is there, or writes a new one.
   caf::reacts_to<event_atom, shared<report>>,
-  /// From the directory: the API server came or went.
-  caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
   /// Its own timer: tries again what failed.
   caf::reacts_to<retry_atom>>;
 

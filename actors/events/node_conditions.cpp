@@ -3,6 +3,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/interface.hpp"
 #include <caf/actor_cast.hpp>
 
@@ -51,8 +52,9 @@ caf::behavior node_conditions(node_conditions_state::self_pointer self, director
                               std::string node_name, std::function<api::time_point()> now) {
   self->state.node_name = std::move(node_name);
   self->state.now = std::move(now);
-  for (auto* role : {"apiserver", "informer/nodes"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", self->state.server, [self] { self->state.write(); });
+  needs.follow("nodes");
   self->send(directory, offer_atom::value, std::string(node_conditions_role),
              caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] {
@@ -62,14 +64,6 @@ caf::behavior node_conditions(node_conditions_state::self_pointer self, director
     return api::json::object{{"reasons", std::move(reasons)}, {"waiting", self->state.waiting}};
   });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& peer) {
-        if (role == "apiserver")
-          self->state.server = caf::actor_cast<apiserver::apiserver_actor>(peer);
-        else if (peer)
-          self->send(caf::actor_cast<caf::actor>(peer), watch_atom::value, caf::actor_cast<caf::actor>(self),
-                     std::string{});
-        self->state.write();
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](status_atom, const std::string& type, const std::string& reason, const std::string& message) {
         self->state.failures[type] = {reason, message};

@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::events {
@@ -126,14 +127,10 @@ recorder_actor::behavior_type recorder(recorder_state::self_pointer self, enviro
   auto& s = self->state;
   s.env = std::move(env);
   s.config = config;
-  self->send(dir, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, dir).bind("apiserver", s.api, [&s] { s.push(); });
   tell_state(self, [self] { return describe(self->state); });
   return {
     [self](event_atom, const shared<report>& r) { self->state.record(*r); },
-    [self](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-      self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-      self->state.push();
-    },
     [self](retry_atom) {
       self->state.retry_armed = false;
       self->state.push();

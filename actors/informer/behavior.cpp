@@ -1,6 +1,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/state.hpp"
 #include <algorithm>
@@ -243,7 +244,9 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   self->state.config = std::move(config);
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
-  self->send(directory, watch_atom::value, "watch_cache/" + type, caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).watch("watch_cache/" + type, [self](const caf::strong_actor_ptr& provider) {
+    self->state.cache_changed(provider);
+  });
   self->send(directory, offer_atom::value, "informer/" + type, caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] { return describe(self->state); });
   return {
@@ -255,7 +258,6 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       [=](retry_atom, std::uint64_t of) {
         if (of == self->state.watch && self->state.cache) self->state.list();
       },
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) { self->state.cache_changed(player); },
   };
 }
 

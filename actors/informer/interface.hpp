@@ -38,9 +38,7 @@ using informer_actor = caf::typed_actor<
     /// From the watch cache: a batch of events, or the need to list again.
     caf::reacts_to<event_atom, shared<watch_cache::event_batch>>,
     /// Its own timer: lists again.
-    caf::reacts_to<retry_atom, std::uint64_t>,
-    /// From the directory: the watch cache came or went.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>>;
+    caf::reacts_to<retry_atom, std::uint64_t>>;
 
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, change& x) {
   return f(caf::meta::type_name("change"), x.before, x.after);

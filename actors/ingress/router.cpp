@@ -4,6 +4,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/events/node_conditions.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
@@ -32,7 +33,6 @@ struct router_state {
   using self_pointer = stateful<router_state>*;
   explicit router_state(self_pointer s) : self(s) {}
 
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void changed(const informer::update& u);
   [[nodiscard]] bool concerns_routes(const informer::update& u) const;
   void settle();
@@ -65,20 +65,6 @@ struct router_state {
   bool announcing = false; ///< the Node was written a moment ago
   caf::timespan retry_after{0};
 };
-
-void router_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == events::node_conditions_role) {
-    unavailable.connect(player);
-  } else if (role == "events") {
-    recorder = caf::actor_cast<events::recorder_actor>(player);
-  } else if (role == "apiserver") {
-    server = caf::actor_cast<apiserver::apiserver_actor>(player);
-    announce();
-  } else if (player) { // Without an informer the routes stay as they are.
-    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
-                   std::string{});
-  }
-}
 
 bool router_state::concerns_routes(const informer::update& u) const {
   if (u.replace || u.type == model::served_type) return true;
@@ -252,16 +238,15 @@ api::json::object describe(const router_state& s) {
 
 caf::behavior router(router_state::self_pointer self, directory::directory_actor directory, router_config config) {
   self->state.config = std::move(config);
-  auto me = caf::actor_cast<caf::actor>(self);
-  for (auto* role : {"events", "apiserver", events::node_conditions_role})
-    self->send(directory, watch_atom::value, std::string(role), me);
+  const dependencies needs(self, directory);
+  needs.bind("events", self->state.recorder);
+  needs.bind("apiserver", self->state.server, [self] { self->state.announce(); });
+  needs.watch(events::node_conditions_role,
+              [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
   for (auto& type : {model::served_type, service_type, slice_type, node_type})
-    self->send(directory, watch_atom::value, "informer/" + type.text(), me);
+    needs.follow(type.text());
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](tick_atom) { self->state.write(); },
       [self](status_atom) { self->state.check(); },

@@ -1,6 +1,6 @@
 #include "actors/inspector/inspector.hpp"
-#include "actors/base/send.hpp"
 #include "actors/chaos/interface.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/inspector/window.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -28,27 +28,11 @@ void inspector_state::nodes_changed(const node_list& all) {
   fresh.insert_or_assign(config.node_id, config.node_name);
   for (auto& [id, called] : fresh)
     if (id != config.node_id && !nodes.contains(id))
-      self->send(directory, watch_atom::value, role_of(id), caf::actor_cast<caf::actor>(self));
+      dependencies(self, directory).watch(role_of(id), [this, node = id](const caf::strong_actor_ptr& provider) {
+        if (nodes.contains(node)) peers[node] = caf::actor_cast<inspector_actor>(provider);
+      });
   std::erase_if(peers, [&](auto& p) { return !fresh.contains(p.first); });
   nodes = std::move(fresh);
-}
-
-void inspector_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "store/0") {
-    store = caf::actor_cast<caf::actor>(player);
-  } else if (role == "shards") {
-    shards = caf::actor_cast<caf::actor>(player);
-  } else if (role == chaos::chaos_role) {
-    chaos = caf::actor_cast<caf::actor>(player);
-  } else if (role == "apiserver") {
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-  } else if (role == "membership") {
-    if (player)
-      actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-  } else {
-    for (auto& [id, called] : nodes)
-      if (role == role_of(id)) peers[id] = caf::actor_cast<inspector_actor>(player);
-  }
 }
 
 inspector_actor::behavior_type inspector(inspector_state::self_pointer self, directory::directory_actor directory,
@@ -58,11 +42,13 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
   s.config = std::move(config);
   s.nodes.emplace(s.config.node_id, s.config.node_name);
   auto me = caf::actor_cast<caf::actor>(self);
-  for (std::string_view role :
-       {std::string_view("store/0"), std::string_view("shards"), std::string_view("membership"), chaos::chaos_role})
-    self->send(directory, watch_atom::value, std::string(role), me);
+  const dependencies needs(self, directory);
+  needs.bind("store/0", s.store);
+  needs.bind("shards", s.shards);
+  needs.subscribe("membership");
+  needs.bind(chaos::chaos_role, s.chaos);
   // Workers reach an API server as well, but nobody speaks for others there.
-  if (s.config.control_plane) self->send(directory, watch_atom::value, std::string("apiserver"), me);
+  if (s.config.control_plane) needs.bind("apiserver", s.api);
   self->send(directory, watch_atom::value, me);
   for (auto& role : {std::string(inspector_role), role_of(s.config.node_id)})
     self->send(directory, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(self));
@@ -88,9 +74,6 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
         return promise;
       },
       [=](nodes_atom, const shared<node_list>& all) { self->state.nodes_changed(*all); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [=](tick_atom, const std::string& session, std::uint64_t asked) { self->state.end_if_forgotten(session, asked); },
       [=](tick_atom) { self->state.note_load(); },
       [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {

@@ -108,7 +108,6 @@ struct inspector_state {
   void tell_way(const std::shared_ptr<inquiry>& i);
 
   // inspector.cpp
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void nodes_changed(const node_list& all);
 
   self_pointer self;

@@ -1,23 +1,12 @@
 #include "actors/join/beacon.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
-
-void beacon_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "membership") {
-    if (player)
-      actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-    return;
-  }
-  store = caf::actor_cast<store::store_actor>(player);
-  ++attempt;
-  go_on();
-}
 
 void beacon_state::nodes_changed(const node_list& nodes) {
   addresses.clear();
@@ -103,11 +92,14 @@ caf::behavior beacon(beacon_state::self_pointer self, environment_ptr env, direc
   self->state.env = std::move(env);
   self->state.random = std::move(random);
   self->state.start = std::move(start);
-  for (auto* role : {"store/0", "membership"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind("store/0", self->state.store, [&s = self->state] {
+    ++s.attempt;
+    s.go_on();
+  });
+  needs.subscribe("membership");
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) { self->state.peer(role, player); },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(*nodes); },
       [=](retry_atom, std::uint64_t of) {
         if (of == self->state.attempt) self->state.go_on();

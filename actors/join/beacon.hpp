@@ -30,7 +30,6 @@ struct beacon_state {
   using self_pointer = stateful<beacon_state>*;
   explicit beacon_state(self_pointer s) : self(s) {}
 
-  void peer(const std::string& role, const caf::strong_actor_ptr& player);
   void nodes_changed(const node_list& nodes);
   /// The next step to a beacon that answers: the token, then the socket.
   void go_on();

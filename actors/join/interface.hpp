@@ -43,8 +43,6 @@ using registrar_actor = apiserver::extension_actor::extend<
     caf::reacts_to<nodes_atom, shared<node_list>>,
     /// From the informer of nodes: who deletes a Node takes the node out.
     caf::reacts_to<changed_atom, shared<informer::update>>,
-    /// From the directory: the store, the API server, the membership or the informer came or went.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timers: the objects of a node that was taken out can go now; something is to be looked at again.
     caf::reacts_to<remove_atom, std::string>, caf::reacts_to<retry_atom, std::uint64_t>>;
 

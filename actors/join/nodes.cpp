@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/join/registrar.hpp"
 #include "actors/store/transport.hpp"
 #include <algorithm>
@@ -87,7 +88,10 @@ void registrar_state::nodes_changed(const shared<node_list>& now) {
     if (n.removed) gone.push_back(n.id);
     if (n.removed || !n.control_plane || n.id == config.node_id || away.contains(n.id)) continue;
     away[n.id] = this->now();
-    self->send(directory, watch_atom::value, store::member_role(0, n.id), caf::actor_cast<caf::actor>(self));
+    const dependencies needs(self, directory);
+    needs.watch(store::member_role(0, n.id), [this, id = n.id](const caf::strong_actor_ptr& member) {
+      if (const auto since = away.find(id); since != away.end()) since->second = member ? 0 : this->now();
+    });
   }
   if (nodes)
     for (auto& n : *now) {

@@ -1,7 +1,7 @@
 #include "actors/join/registrar.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/join/http.hpp"
 #include "actors/store/transport.hpp"
 #include <caf/actor_cast.hpp>
@@ -109,26 +109,6 @@ void registrar_state::later(caf::timespan delay, std::function<void()> what) {
   self->delayed_send(self, delay, retry_atom::value, last_timer);
 }
 
-void registrar_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  auto me = caf::actor_cast<caf::actor>(self);
-  for (auto& [id, since] : away)
-    if (role == store::member_role(0, id)) since = player ? 0 : now();
-  if (role == "store/0")
-    store = caf::actor_cast<store::store_actor>(player);
-  else if (role == shards::shards_role)
-    shards = caf::actor_cast<shards::shards_actor>(player);
-  else if (role == "apiserver")
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-  else if (role == "inspector")
-    inspector = caf::actor_cast<apiserver::extension_actor>(player);
-  else if (role == "backup")
-    backup = caf::actor_cast<apiserver::extension_actor>(player);
-  else if (role == "membership" && player)
-    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, me);
-  else if (role == "informer/nodes" && player)
-    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me, std::string{});
-}
-
 namespace {
 
 api::json::object describe(const registrar_state& s) {
@@ -149,8 +129,14 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
   self->state.config = std::move(config);
   self->state.random = std::move(random);
   self->state.directory = directory;
-  for (auto role : {"store/0", "shards", "apiserver", "inspector", "backup", "membership", "informer/nodes"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind("store/0", self->state.store);
+  needs.bind(shards::shards_role, self->state.shards);
+  needs.bind("apiserver", self->state.api);
+  needs.bind("inspector", self->state.inspector);
+  needs.bind("backup", self->state.backup);
+  needs.subscribe("membership");
+  needs.follow("nodes");
   self->send(directory, offer_atom::value, std::string(apiserver::extension_role),
              caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] { return describe(self->state); });
@@ -172,9 +158,6 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
       },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
       [=](changed_atom, const shared<informer::update>& update) { self->state.nodes_changed(*update); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [=](remove_atom, const std::string& node) { self->state.remove_objects(node); },
       [=](retry_atom, std::uint64_t timer) {
         if (auto found = self->state.timers.extract(timer); !found.empty()) found.mapped()();

@@ -58,7 +58,6 @@ struct registrar_state {
   void start(const job_ptr& j, decision decide);
   void load(const job_ptr& j);
   void commit(const job_ptr& j, store::mvcc::txn_request txn, std::function<void()> then);
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void later(caf::timespan delay, std::function<void()> what);
   [[nodiscard]] std::int64_t now() const;
 

@@ -13,7 +13,8 @@ namespace node = policies::node;
 namespace {
 
 constexpr api::duration pull_error_shown = std::chrono::seconds(5);
-constexpr api::duration invalid_name_backoff = std::chrono::seconds(60), missing_image_backoff = std::chrono::seconds(10);
+constexpr api::duration invalid_name_backoff = std::chrono::seconds(60),
+                        missing_image_backoff = std::chrono::seconds(10);
 /// The puller has its own limit. This one only ends the wait for a puller that has stopped.
 constexpr std::chrono::hours pull_timeout{24};
 constexpr std::chrono::minutes pull_progress_timeout{5};

@@ -129,7 +129,8 @@ private:
     container_order order;
     order.mounts = checked(node::volume_mounts(spec(), places, node::lookup_in(inputs_.env)));
     order.termination_file = fmt::format("{}/containers/{}/{}", owner_.directory(), name_, attempt_);
-    if (std::ranges::none_of(order.mounts, [](const auto& each) { return each.mount.container_path == "/etc/hosts"; })) {
+    if (std::ranges::none_of(order.mounts,
+                             [](const auto& each) { return each.mount.container_path == "/etc/hosts"; })) {
       order.hosts_file = owner_.directory() + "/etc-hosts";
       order.hosts_text = node::hosts_file(*owner_.pod, owner_.record.ips, config_.dns.domain, config_.node_hosts);
     }

@@ -2,6 +2,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/kubelet/pod.hpp"
 #include "policies/node/placement.hpp"
@@ -33,8 +34,11 @@ kubelet_state::~kubelet_state() {
 void kubelet_state::begin(directory::directory_actor dir, node_context_ptr context) {
   ctx = std::move(context);
   auto me = caf::actor_cast<caf::actor>(self);
-  self->send(dir, watch_atom::value, std::string("apiserver"), me);
-  self->send(dir, watch_atom::value, std::string("informer/pods"), me);
+  const dependencies needs(self, dir);
+  needs.bind("apiserver", api, [this] {
+    if (api && !node) register_node();
+  });
+  needs.follow("pods", ctx->config.facts.name);
   // Subscribe first: what happens while the inventory travels is heard twice rather than not at all.
   self->send(ctx->config.runtime.pods, watch_atom::value, me);
   if (ctx->config.devices) self->send(ctx->config.devices, watch_atom::value, me);
@@ -60,17 +64,6 @@ void kubelet_state::take_inventory() {
         spdlog::warn("kubelet: inventory_failed node={} why=\"{}\"", ctx->config.facts.name, text_of(e));
         retry_later();
       });
-}
-
-void kubelet_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "apiserver") {
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-    if (api && !node) register_node();
-    return;
-  }
-  if (player)
-    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
-               ctx->config.facts.name);
 }
 
 void kubelet_state::pods_changed(const informer::update& all) {
@@ -326,9 +319,6 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
       },
       [self](changed_atom, const shared<informer::update>& u) { self->state.pods_changed(*u); },
       [self](event_atom, const shared<runtime::container_event>& e) { self->state.happened(e); },
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer(role, player);
-      },
       [self](tick_atom) {
         self->delayed_send(self, self->state.ctx->config.lease_interval, tick_atom::value);
         self->state.renew_lease();

@@ -23,8 +23,6 @@ using kubelet_inside = kubelet_actor::extend<
     caf::reacts_to<changed_atom, shared<informer::update>>,
     /// From the runtime.
     caf::reacts_to<event_atom, shared<runtime::container_event>>,
-    /// From the directory.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timers: lease, node status, and another try at registration or adoption.
     caf::reacts_to<tick_atom>, caf::reacts_to<status_atom>, caf::reacts_to<retry_atom>,
     /// From its eviction manager: pressure on the node, a question for the pods that run, one that has to go and why.
@@ -72,7 +70,6 @@ struct kubelet_state {
   void remove_orphan_logs();
   void remove_files(const std::string& directory);
   caf::result<caf::actor> open(const shared<streams::request>& request, const caf::actor& client);
-  void peer(const std::string& role, const caf::strong_actor_ptr& player);
 
   // kubelet_static.cpp: pods from files
   void manifests_changed(const pod_list& all);

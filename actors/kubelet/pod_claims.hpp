@@ -2,6 +2,7 @@
 #include "actors/base/task.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "actors/kubelet/volume_plugin.hpp"
+#include "policies/api/time.hpp"
 #include "policies/node/claimed_volume.hpp"
 #include "policies/node/volume_place.hpp"
 #include <set>

@@ -1,14 +1,13 @@
 #include "actors/kubelet/sources.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include <set>
 
 namespace troupe::actors::kubelet {
 
 namespace {
-constexpr const char* roles[] = {"informer/configmaps", "informer/secrets", "informer/persistentvolumeclaims",
-                                 "informer/persistentvolumes", "informer/services"};
 constexpr const char* resources[] = {"configmaps", "secrets", "persistentvolumeclaims", "persistentvolumes",
                                      "services"};
 } // namespace
@@ -106,7 +105,8 @@ api::json::object describe(const sources_state& s) {
 
 sources_actor::behavior_type sources(sources_state::self_pointer self, directory::directory_actor dir) {
   self->set_down_handler([self](caf::down_msg& down) { self->state.down(down.source); });
-  for (auto* role : roles) self->send(dir, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  for (auto* type : resources)
+    dependencies(self, dir).follow(type);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](read_atom, const shared<wanted_objects>& wanted) { return self->state.read(wanted); },
@@ -114,11 +114,6 @@ sources_actor::behavior_type sources(sources_state::self_pointer self, directory
         self->state.watch(*wanted, who);
       },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        if (!player) return;
-        self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                   caf::actor_cast<caf::actor>(self), std::string());
-      },
   };
 }
 

@@ -31,9 +31,8 @@ using sources_actor = caf::typed_actor<
     /// Sends the subscriber (changed_atom) at each change of one of its config maps, secrets, claims or volumes, until
     /// it dies.
     caf::reacts_to<watch_atom, shared<wanted_objects>, caf::actor>,
-    /// From the informers and the directory.
-    caf::reacts_to<changed_atom, shared<informer::update>>,
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>>;
+    /// From the informers.
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
 
 struct sources_state {
   static inline const char* name = "kubelet_sources";

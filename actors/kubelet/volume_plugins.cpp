@@ -25,9 +25,7 @@ volume_plugin_actor::behavior_type volume_plugins(stateful<volume_plugins_state,
         auto fail = [answer](caf::error& e) mutable { answer.deliver(std::move(e)); };
         self->request(host, release_limit, a, directory)
             .then(
-                [=] {
-                  self->request(drivers, release_limit, a, directory).then([answer] { answer.deliver(); }, fail);
-                },
+                [=] { self->request(drivers, release_limit, a, directory).then([answer] { answer.deliver(); }, fail); },
                 fail);
         return answer;
       },

@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "policies/authorization/kubelet_request.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
@@ -167,18 +168,12 @@ caf::behavior port(port_state::self_pointer self, environment_ptr env, directory
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
-  auto me = caf::actor_cast<caf::actor>(self);
-  self->send(directory, watch_atom::value, std::string("apiserver"), me);
-  self->send(directory, watch_atom::value, "kubelet/" + s.config.node, me);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api);
+  needs.bind("kubelet/" + s.config.node, s.kubelet);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](http_atom, const exchange_ptr& x) { self->state.take(x); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == "apiserver")
-          self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-        else
-          self->state.kubelet = caf::actor_cast<kubelet::kubelet_actor>(player);
-      },
   };
 }
 

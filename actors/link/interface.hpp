@@ -43,8 +43,6 @@ using links_actor = caf::typed_actor<
     caf::reacts_to<close_atom, std::uint64_t>,
     /// From the directory: this process plays a role, or no longer.
     caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>,
-    /// From the directory: the membership of this process.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timer: dials that node again.
     caf::reacts_to<retry_atom, std::uint64_t>,
     /// Its own timer: drops those that were removed a while ago.

@@ -1,6 +1,7 @@
 #include "actors/link/links.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/link/gateway.hpp"
 #include "policies/cluster/reach.hpp"
 #include <algorithm>
@@ -283,8 +284,11 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
   self->send(s.directory, offer_atom::value, "node/" + std::to_string(s.config.self.id),
              caf::actor_cast<caf::strong_actor_ptr>(s.presence));
   self->send(s.directory, watch_atom::value, caf::actor_cast<caf::actor>(self));
-  for (auto* role : {"membership", "service_proxy"})
-    self->send(s.directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, s.directory);
+  needs.subscribe("membership");
+  needs.bind("service_proxy", s.service_proxy, [&s] {
+    if (s.nodes) actors::notify(s.service_proxy, nodes_atom::value, s.nodes);
+  });
   s.outside->set(links_actor(self));
   if (!s.config.nodes_file.empty()) {
     auto known = load_nodes(s.config.nodes_file);
@@ -304,15 +308,6 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
           [=](close_atom, std::uint64_t link) { self->state.closed(link); },
           [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
             self->state.own_role(role, player);
-          },
-          [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-            auto peer = caf::actor_cast<caf::actor>(player);
-            if (role == "service_proxy") {
-              self->state.service_proxy = peer;
-              if (peer && self->state.nodes) actors::notify(peer, nodes_atom::value, self->state.nodes);
-            } else if (peer) {
-              actors::notify(peer, watch_atom::value, caf::actor_cast<caf::actor>(self));
-            }
           },
           [=](retry_atom, std::uint64_t node) { self->state.dial(node); },
           [=](remove_atom) { self->state.drop_removed(); }};

@@ -1,6 +1,7 @@
 #include "actors/load_balancer/provider.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/cloud/interface.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "policies/cloud/protocol.hpp"
 #include "policies/cloud/provider_url.hpp"
@@ -83,23 +84,15 @@ caf::behavior provider(provider_state::self_pointer self, directory::directory_a
                        policies::load_balancer::address_pool pool) {
   self->state.directory = directory;
   self->state.book = policies::load_balancer::address_book(std::move(pool));
-  for (auto* role : {"informer/services", "membership"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
-  self->send(directory, watch_atom::value, "informer/" + policies::ingress::served_type.text(),
-             caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.follow("services");
+  needs.subscribe("membership");
+  needs.follow(policies::ingress::served_type.text());
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"serving", s.offered}, {"granted", s.book.granted()}, {"waiting", s.book.waiting()}};
   });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        const auto me = caf::actor_cast<caf::actor>(self);
-        if (!player) return;
-        if (role == "membership")
-          self->send(caf::actor_cast<caf::actor>(player), watch_atom::value, me);
-        else
-          self->send(caf::actor_cast<caf::actor>(player), watch_atom::value, me, std::string{});
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
       [self](watch_atom, const caf::actor& controller) { self->state.controller = controller; },

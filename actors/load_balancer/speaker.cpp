@@ -2,6 +2,7 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
 #include "policies/cloud/balancer.hpp"
@@ -57,8 +58,8 @@ void speaker_state::changed(const informer::update& u) {
   }
   if (!news) return;
   if (!std::exchange(follows_all, true))
-    for (auto* role : {"informer/nodes", "informer/endpointslices.discovery.k8s.io"})
-      self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+    for (auto* type : {"nodes", "endpointslices.discovery.k8s.io"})
+      dependencies(self, directory).follow(type);
   if (knows_nodes && knows_slices) look_after(config.settle);
 }
 
@@ -159,17 +160,11 @@ caf::behavior speaker(speaker_state::self_pointer self, directory::directory_act
   s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
   s.config = std::move(config);
   s.directory = directory;
-  for (auto* role : {"informer/services", "events"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.follow("services");
+  needs.bind("events", s.recorder);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == "events")
-          self->state.recorder = caf::actor_cast<events::recorder_actor>(player);
-        else if (player) // Addresses stay as they are while an informer is away.
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                     caf::actor_cast<caf::actor>(self), std::string{});
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](run_atom) { self->state.look(); },
       [self](event_atom, const net::lan::advertisement& said) { self->state.heard(said); },

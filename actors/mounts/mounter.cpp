@@ -1,6 +1,7 @@
 #include "actors/mounts/mounter.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/kubelet/directory_volumes.hpp"
 #include "actors/kubelet/volume_group.hpp"
 #include <algorithm>
@@ -182,7 +183,7 @@ mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environme
   if (!s.config.mounted) s.config.mounted = table_of_kernel;
   s.programs.emplace(s.config.path, [self] { return self->clock().now(); });
   s.pool.emplace(self, *env, workers);
-  self->send(dir, watch_atom::value, std::string("apiserver"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, dir).bind("apiserver", s.api);
   tell_state(self, [self] {
     auto& state = self->state;
     return api::json::object{{"programs", state.programs->running()},
@@ -194,9 +195,6 @@ mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environme
       [self](kubelet::publish_atom, const shared<kubelet::volume_use>& use) { return self->state.publish(use); },
       [self](kubelet::unpublish_atom, const std::string& directory) { return self->state.release(directory); },
       [](kubelet::grow_atom, const shared<kubelet::volume_use>&) {},
-      [self](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-      },
       [self](tick_atom) { self->state.woken(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.pool->done(worker, lane, next);

@@ -34,8 +34,6 @@ struct mounter_config {
 
 /// The volume plugin for what a node mounts by programs of its host: `nfs`, `iscsi`, and `local`.
 using mounter_actor = kubelet::volume_plugin_actor::extend<
-    /// From the directory.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own timer, while programs run or a disk is expected.
     caf::reacts_to<tick_atom>,
     /// From its workers.
@@ -51,9 +49,9 @@ struct mounter_state {
   struct job {
     shared<kubelet::volume_use> use;
     std::vector<response_promise<std::string>> answers; ///< who asks again while it is under way joins
-    std::string at;                                                ///< where the pod finds it
-    step over = [] {};                                             ///< lets the next one have its turn
-    std::string last_error = {};                                   ///< of a portal
+    std::string at;                                     ///< where the pod finds it
+    step over = [] {};                                  ///< lets the next one have its turn
+    std::string last_error = {};                        ///< of a portal
   };
   using job_ptr = std::shared_ptr<job>;
 

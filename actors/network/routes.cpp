@@ -2,6 +2,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/network/kernel.hpp"
 #include "net/netlink/monitor.hpp"
@@ -163,25 +164,19 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
   }
   s.cluster = std::move(*view);
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
-  for (auto& role : {std::string("informer/nodes"), std::string("informer/services"), "kubelet/" + s.config.node_name})
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.follow("nodes");
+  needs.follow("services");
+  needs.bind("kubelet/" + s.config.node_name, s.kubelet, [&s] {
+    // A new kubelet assumes that the host has no problems.
+    if (!s.host_problems.empty()) s.report_host();
+  });
   if (watch)
     s.watch = watch([weak = self->address()] {
       if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value);
     });
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role.starts_with("kubelet/")) {
-          self->state.kubelet = caf::actor_cast<caf::actor>(player);
-          // A new one believes that all is well.
-          if (!self->state.host_problems.empty()) self->state.report_host();
-          return;
-        }
-        if (!player) return; // Routes stay as they are until the informer is back.
-        self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                   caf::actor_cast<caf::actor>(self), std::string{});
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](tick_atom) { self->state.look(); },
       [self](event_atom) { self->state.disturbed(); },

@@ -2,8 +2,8 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/events/node_conditions.hpp"
 #include "actors/events/recorder.hpp"
 #include "actors/informer/apply.hpp"
@@ -37,7 +37,6 @@ struct enforcer_state {
   using self_pointer = stateful<enforcer_state>*;
   explicit enforcer_state(self_pointer s) : self(s) {}
 
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void changed(const informer::update& u);
   void settle();
   void write();
@@ -62,17 +61,6 @@ struct enforcer_state {
   bool watching = false;             ///< one for `check` does
   caf::timespan retry_after{0};
 };
-
-void enforcer_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == events::node_conditions_role) {
-    unavailable.connect(player);
-  } else if (role == "events") {
-    recorder = caf::actor_cast<events::recorder_actor>(player);
-  } else if (player) { // Without an informer the rules stay as they are.
-    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
-                   role == "informer/pods" ? config.node_name : std::string{});
-  }
-}
 
 void enforcer_state::changed(const informer::update& u) {
   auto what = followed_types().at(u.type);
@@ -187,16 +175,14 @@ api::json::object describe(const enforcer_state& s) {
 caf::behavior enforcer(enforcer_state::self_pointer self, directory::directory_actor directory,
                        enforcer_config config) {
   self->state.config = std::move(config);
-  auto me = caf::actor_cast<caf::actor>(self);
-  for (auto* role : {"events", events::node_conditions_role})
-    self->send(directory, watch_atom::value, std::string(role), me);
+  const dependencies needs(self, directory);
+  needs.bind("events", self->state.recorder);
+  needs.watch(events::node_conditions_role,
+              [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
   for (auto& [type, what] : followed_types())
-    self->send(directory, watch_atom::value, "informer/" + type.text(), me);
+    needs.follow(type.text(), what == model::input::own_pods ? self->state.config.node_name : std::string());
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](tick_atom) { self->state.write(); },
       [self](status_atom) { self->state.check(); },

@@ -11,8 +11,7 @@ namespace {
 caf::error refused(const char* what) { return make_error(errc::invalid_argument, what); }
 
 /// Asks the filtered cache and passes the answer on, so that the asking node learns of no actor but the proxy.
-template <class Answer, class... Ts>
-caf::result<Answer> ask(cache_proxy_state::self_pointer self, const Ts&... xs) {
+template <class Answer, class... Ts> caf::result<Answer> ask(cache_proxy_state::self_pointer self, const Ts&... xs) {
   auto promise = self->template make_promise<Answer>();
   self->request(self->state.behind, self->state.timeout, xs...)
       .then([=](const Answer& a) mutable { promise.deliver(a); },
@@ -60,7 +59,6 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       },
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr&) {},
       [=](tick_atom) {},
   };
 }

@@ -3,6 +3,7 @@
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
 #include "actors/node_api/gateway_copies.hpp"
@@ -65,7 +66,7 @@ struct excerpts_state {
   using self_pointer = stateful<excerpts_state>*;
   explicit excerpts_state(self_pointer s) : self(s) {}
 
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void follow(const api::group_resource& type);
   void changed(const informer::update& u);
   void remake(const api::object_key& key, std::vector<informer::change>& changes);
   void keep(const api::object_key& key, std::optional<api::json::object> body, std::vector<informer::change>& changes);
@@ -91,15 +92,11 @@ struct excerpts_state {
   std::vector<caf::actor> subscribers;
 };
 
-void excerpts_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (player && role == types::types_role)
-    return actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-  for (std::size_t i = 0; i < informers.size(); ++i)
-    if (role == "informer/" + how->sources[i].text())
-      informers[i] = caf::actor_cast<informer::dated_informer_actor>(player);
-  if (player)
-    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
-                   std::string{});
+void excerpts_state::follow(const api::group_resource& type) {
+  dependencies(self, directory).follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
+    for (std::size_t i = 0; i < informers.size(); ++i)
+      if (how->sources[i] == type) informers[i] = caf::actor_cast<informer::dated_informer_actor>(provider);
+  });
 }
 
 void excerpts_state::remake(const api::object_key& key, std::vector<informer::change>& changes) {
@@ -152,7 +149,7 @@ void excerpts_state::changed(const informer::update& u) {
 /// The informer of Secrets, which is followed already, greets a second time.
 void excerpts_state::types_changed(const policies::schema::registry& types) {
   for (auto& type : gateways->types_changed(types))
-    self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
+    follow(type);
   remake_gateways();
 }
 
@@ -211,7 +208,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
   s.directory = directory;
   if (type == policies::ingress::served_type) {
     s.gateways.emplace();
-    self->send(directory, watch_atom::value, std::string(types::types_role), caf::actor_cast<caf::actor>(self));
+    dependencies(self, directory).subscribe(types::types_role);
   }
   s.from.resize(s.how->sources.size());
   s.informers.resize(s.how->sources.size());
@@ -219,7 +216,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
     std::erase_if(self->state.subscribers, [&](auto& each) { return each.address() == down.source; });
   });
   for (auto& source : s.how->sources)
-    self->send(directory, watch_atom::value, "informer/" + source.text(), caf::actor_cast<caf::actor>(self));
+    s.follow(source);
   self->send(directory, offer_atom::value, "informer/" + type.text(), caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] {
     auto& state = self->state;
@@ -244,9 +241,6 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
       [self](run_atom) {
         self->state.gateways_due = false;
         self->state.remake_gateways();
-      },
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
       },
   };
 }

@@ -2,6 +2,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
 #include "actors/node_api/excerpts.hpp"
@@ -22,12 +23,7 @@ std::string filtered_cache_state::source_role() const {
 
 caf::error filtered_cache_state::unavailable() const { return make_error(errc::unavailable, config.type.text()); }
 
-void filtered_cache_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role != source_role()) {
-    cache_is_there = static_cast<bool>(player);
-    if (!cache_is_there) expire_all();
-    return;
-  }
+void filtered_cache_state::source_changed(const caf::strong_actor_ptr& player) {
   source = player;
   synced = false;
   // Watches go on when the next source has brought everything; meanwhile nothing is told.
@@ -167,10 +163,14 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
   auto& s = self->state;
   s.config = std::move(config);
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
-  auto me = caf::actor_cast<caf::actor>(self);
   s.cache_is_there = is_excerpt(s.config.type); // These have none that could go away.
-  if (!s.cache_is_there) self->send(directory, watch_atom::value, "watch_cache/" + s.config.type.text(), me);
-  self->send(directory, watch_atom::value, s.source_role(), me);
+  const dependencies needs(self, directory);
+  if (!s.cache_is_there)
+    needs.watch("watch_cache/" + s.config.type.text(), [&s](const caf::strong_actor_ptr& cache) {
+      s.cache_is_there = static_cast<bool>(cache);
+      if (!cache) s.expire_all();
+    });
+  needs.watch(s.source_role(), [&s](const caf::strong_actor_ptr& source) { s.source_changed(source); });
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
@@ -187,9 +187,6 @@ filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_po
         self->state.credit(id, subscriber.address(), batches);
       },
       [=](event_atom, const shared<store::event_batch>&) {},
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [=](tick_atom) {},
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
   };

@@ -35,7 +35,7 @@ struct filtered_cache_state {
   using self_pointer = stateful<filtered_cache_state, filtered_cache_actor::base>*;
   explicit filtered_cache_state(self_pointer s) : self(s) {}
 
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void source_changed(const caf::strong_actor_ptr& player);
   void changed(const informer::update& u);
   caf::result<object_handle> read(const api::object_key& key, std::int64_t at_least);
   caf::result<shared<watch_cache::list_result>> list(const watch_cache::list_query& query);

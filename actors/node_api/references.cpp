@@ -2,6 +2,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "actors/informer/dated.hpp"
 #include "actors/informer/node_graph.hpp"
@@ -17,7 +18,7 @@ namespace {
 
 using policies::authorization::related;
 
-constexpr std::string_view pods = "pods", volumes = "persistentvolumes", informer_prefix = "informer/";
+constexpr std::string_view pods = "pods", volumes = "persistentvolumes";
 constexpr auto read_timeout = caf::timespan{std::chrono::seconds(4)};
 
 } // namespace
@@ -25,15 +26,6 @@ constexpr auto read_timeout = caf::timespan{std::chrono::seconds(4)};
 references_state::references_state(self_pointer s) : self(s), graph([this](const graph_change& c) { related(c); }) {
   for (std::string_view type : {"secrets", "configmaps", "persistentvolumeclaims", "persistentvolumes"})
     types[std::string(type)].kind = *policies::authorization::related_kind(type);
-}
-
-void references_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (!role.starts_with(informer_prefix)) return;
-  sources[role.substr(informer_prefix.size())] = player;
-  // What was known stays valid until the next informer brings everything anew.
-  if (player)
-    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
-               std::string{});
 }
 
 void references_state::changed(const informer::update& u) {
@@ -187,7 +179,9 @@ api::json::object describe(const references_state& s) {
 references_actor::behavior_type references(references_state::self_pointer self, directory::directory_actor directory) {
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
   auto follow = [&](const std::string& type) {
-    self->send(directory, watch_atom::value, "informer/" + type, caf::actor_cast<caf::actor>(self));
+    dependencies(self, directory).follow(type, {}, [self, type](const caf::strong_actor_ptr& provider) {
+      self->state.sources[type] = provider;
+    });
   };
   follow(std::string(pods));
   for (auto& [type, entry] : self->state.types)
@@ -200,9 +194,6 @@ references_actor::behavior_type references(references_state::self_pointer self, 
       },
       [=](read_atom, const std::string& type, std::int64_t at_least) { return self->state.read(type, at_least); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
   };
 }
 

@@ -22,16 +22,13 @@ using references_actor = caf::typed_actor<
     /// `informer::dated_informer_actor`.
     caf::replies_to<read_atom, std::string, std::int64_t>::with<std::int64_t>,
     /// From the informers.
-    caf::reacts_to<changed_atom, shared<informer::update>>,
-    /// From the directory: an informer came or went.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>>;
+    caf::reacts_to<changed_atom, shared<informer::update>>>;
 
 struct references_state {
   static inline const char* name = "references";
   using self_pointer = stateful<references_state, references_actor::base>*;
   explicit references_state(self_pointer s);
 
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void changed(const informer::update& u);
   void subscribe(const std::string& type, const caf::actor& subscriber, const std::string& node);
   caf::result<std::int64_t> read(const std::string& type, std::int64_t at_least);

@@ -1,6 +1,7 @@
 #include "actors/outbound/outbound.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/informer/apply.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/splice.hpp"
@@ -129,7 +130,7 @@ void outbound_state::start(std::uint64_t id) {
   if (!to.url.empty()) return send_to_url(j);
   if (!std::exchange(following, true))
     for (auto& type : {services_type, slices_type})
-      self->send(directory, watch_atom::value, "informer/" + type.text(), caf::actor_cast<caf::actor>(self));
+      dependencies(self, directory).follow(type.text());
   if (tables.size() < 2) return void(waiting.insert(id));
   auto ends = routing::ends_of(to, tables[services_type], tables[slices_type]);
   if (!ends) return j.refuse(ends.error());
@@ -250,11 +251,6 @@ caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, d
       },
       [=](tick_atom) { self->state.sweep(); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        if (player)
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                     caf::actor_cast<caf::actor>(self), std::string{});
-      },
   };
 }
 

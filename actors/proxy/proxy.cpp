@@ -1,5 +1,6 @@
 #include "actors/proxy/proxy.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/proxy/kernel.hpp"
 #include <caf/actor_cast.hpp>
 
@@ -30,23 +31,17 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   // They end together: without its kernel actor a proxy does not know what the table holds, and the kernel actor has a
   // thread that nobody else would end.
   self->link_to(s.kernel);
-  for (auto* role : {"informer/services", "informer/endpointslices.discovery.k8s.io", "informer/nodes", "events",
-                     events::node_conditions_role})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  for (auto* type : {"services", "endpointslices.discovery.k8s.io", "nodes"})
+    needs.follow(type);
+  needs.bind("events", s.recorder);
+  needs.watch(events::node_conditions_role, [self](const caf::strong_actor_ptr& reporter) {
+    self->state.unavailable.connect(reporter);
+  });
   self->send(directory, offer_atom::value, std::string("service_proxy"), caf::actor_cast<caf::strong_actor_ptr>(self));
   self->delayed_send(self, s.config.check, status_atom::value);
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == events::node_conditions_role) return self->state.unavailable.connect(player);
-        if (role == "events") {
-          self->state.recorder = caf::actor_cast<events::recorder_actor>(player);
-          return;
-        }
-        if (!player) return; // Rules stay as they are until the informer is back.
-        self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                   caf::actor_cast<caf::actor>(self), std::string{});
-      },
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
       [self](open_atom, std::uint16_t port) { self->state.dns_port_changed(port); },

@@ -1,5 +1,6 @@
 #include "actors/apiserver/client.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
 
 namespace troupe::actors::scheduler {
@@ -82,18 +83,19 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
   s.chance = s.env->random();
   s.queue = policies::scheduling::scheduling_queue(s.config.queue);
   s.how = policies::scheduling::algorithm(policies::scheduling::default_plugins(), s.config.search);
-  for (auto* role : {"apiserver", "events", "informer/namespaces", "informer/nodes", "informer/pods",
-                     "informer/poddisruptionbudgets.policy", "informer/persistentvolumeclaims",
-                     "informer/persistentvolumes", "informer/storageclasses.storage.k8s.io",
-                     "informer/csinodes.storage.k8s.io", "informer/csidrivers.storage.k8s.io",
-                     "informer/csistoragecapacities.storage.k8s.io"})
-    self->send(dir, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, dir);
+  needs.bind("apiserver", s.api, [&s] {
+    s.look_at_devices();
+    s.wake();
+  });
+  needs.bind("events", s.recorder);
+  for (auto* type : {"namespaces", "nodes", "pods", "poddisruptionbudgets.policy", "persistentvolumeclaims",
+                     "persistentvolumes", "storageclasses.storage.k8s.io", "csinodes.storage.k8s.io",
+                     "csidrivers.storage.k8s.io", "csistoragecapacities.storage.k8s.io"})
+    needs.follow(type);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer(role, player);
-      },
       [self](run_atom) { self->state.run(); },
       [self](tick_atom, std::uint64_t timer) {
         if (timer != self->state.timer) return;

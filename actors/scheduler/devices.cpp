@@ -1,4 +1,5 @@
 #include "actors/apiserver/client.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/scheduling/dynamic_resources.hpp"
@@ -25,7 +26,7 @@ std::string refused_by_devices(std::string_view why) {
 void scheduler_state::follow_devices() {
   if (std::exchange(follows_devices, true)) return;
   for (auto* type : {&dra::claims_type, &dra::slices_type, &dra::classes_type})
-    self->send(directory, watch_atom::value, "informer/" + type->text(), caf::actor_cast<caf::actor>(self));
+    dependencies(self, directory).follow(type->text());
 }
 
 void scheduler_state::devices_changed(const informer::update& u) {

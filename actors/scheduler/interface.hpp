@@ -11,8 +11,6 @@ namespace troupe::actors::scheduler {
 using scheduler_actor = caf::typed_actor<
     /// From an informer: objects of such a type changed.
     caf::reacts_to<changed_atom, shared<informer::update>>,
-    /// From the directory: an informer, the API server or the event recorder came or went.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// Its own: places the next pods.
     caf::reacts_to<run_atom>,
     /// Its own timer: a back-off ends.

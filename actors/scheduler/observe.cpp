@@ -15,19 +15,6 @@ bool finished(const api::object& pod) {
 
 } // namespace
 
-void scheduler_state::peer(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "apiserver") {
-    api = caf::actor_cast<apiserver::apiserver_actor>(player);
-    look_at_devices();
-    wake();
-  } else if (role == "events") {
-    recorder = caf::actor_cast<events::recorder_actor>(player);
-  } else if (player) {
-    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self),
-               std::string());
-  }
-}
-
 void scheduler_state::changed(const informer::update& u) {
   if (u.type.resource == "poddisruptionbudgets")
     budgets_changed(u);

@@ -47,7 +47,6 @@ struct scheduler_state {
   void pod_gone(const api::object_key& key);
   void node_seen(const api::object_ptr& node);
   void node_gone(const std::string& node);
-  void peer(const std::string& role, const caf::strong_actor_ptr& player);
 
   // Turns and timers (behavior.cpp).
   void wake();

@@ -1,3 +1,4 @@
+#include "actors/directory/dependencies.hpp"
 #include "actors/shards/shards.hpp"
 #include "actors/base/inspect.hpp"
 #include <caf/actor_cast.hpp>
@@ -26,18 +27,14 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
   s.directory = directory;
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down); });
   self->set_exit_handler([=](caf::exit_msg& m) { self->state.stop(std::move(m.reason)); });
-  for (auto& role : s.members.unknown_roles(shard_map{}))
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
-  self->send(directory, watch_atom::value, std::string("membership"), caf::actor_cast<caf::actor>(self));
+  s.follow_shards(shard_map{});
+  dependencies(self, directory).subscribe("membership");
   self->send(directory, offer_atom::value, std::string(shards_role), caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
       [=](read_atom) { return self->state.confirm(); },
       [=](status_atom) { return self->state.status(); },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        self->state.peer_changed(role, player);
-      },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes = nodes; },
       [=](store::member_atom, std::uint32_t shard) { return self->state.allowed_members(shard); },
       [=](store::ballot_atom, std::uint32_t shard, const policies::cluster::ballot& b) {

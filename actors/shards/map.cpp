@@ -1,5 +1,6 @@
 #include "actors/base/error.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/shards/shards.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -7,10 +8,15 @@
 // The map as shard 0 has it, and who wants to know.
 namespace troupe::actors::shards {
 
-void shards_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == "membership" && player)
-    actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-  if (!members.changed(role, player)) return;
+void shards_state::follow_shards(const shard_map& layout) {
+  for (const auto& role : members.unknown_roles(layout))
+    dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& member) {
+      member_changed(role, member);
+    });
+}
+
+void shards_state::member_changed(const std::string& role, const caf::strong_actor_ptr& player) {
+  members.changed(role, player);
   // A member of a volatile shard that was made again does not know what was reserved since its life began.
   if (map && player)
     for (auto& s : map->shards)

@@ -1,6 +1,7 @@
 #include "actors/shards/mover.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
+#include "actors/directory/dependencies.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -16,9 +17,15 @@ using kind = cluster::shard_step::kind;
 
 } // namespace
 
+void mover_state::follow_shards(const shard_map& layout) {
+  for (const auto& role : members.unknown_roles(layout))
+    dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& member) {
+      members.changed(role, member);
+    });
+}
+
 void mover_state::map_told(const shared<shard_map>& m) {
-  for (auto& role : members.unknown_roles(*m))
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  follow_shards(*m);
   if (busy) {
     told = m;
     return;
@@ -73,8 +80,7 @@ void mover_state::gather() {
     if (--r->open == 0) decide(r->answering);
   };
   ++r->open;
-  for (auto& role : members.unknown_roles(*map))
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  follow_shards(*map);
   for (auto& s : map->shards) {
     auto member = members.find(s.id);
     if (!member) continue;
@@ -186,15 +192,11 @@ api::json::object describe(const mover_state& s) {
 caf::behavior mover(mover_state::self_pointer self, directory::directory_actor directory, mover_config config) {
   self->state.config = config;
   self->state.directory = directory;
-  self->send(directory, watch_atom::value, std::string(shards_role), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).subscribe(shards_role);
   tell_state(self, [self] { return describe(self->state); });
   return {
     [=](changed_atom, const shared<shard_map>& m) { self->state.map_told(m); },
     [=](tick_atom) { self->state.look(); },
-    [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-      if (self->state.members.changed(role, player) || !player) return;
-      self->send(caf::actor_cast<shards_actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-    },
   };
 }
 

@@ -32,6 +32,7 @@ struct mover_state {
   explicit mover_state(self_pointer s) : self(s) {}
 
   // mover.cpp
+  void follow_shards(const shard_map& layout);
   void map_told(const shared<shard_map>& m);
   void look();
   void gather();

@@ -32,8 +32,6 @@ struct opened_files {
 using shards_shell = shards_actor::extend_with<store::ballots_actor>::extend<
     /// From the membership.
     caf::reacts_to<nodes_atom, shared<node_list>>,
-    /// From the directory.
-    caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
     /// From shard 0.
     caf::reacts_to<event_atom, shared<store::event_batch>>,
     /// From the opener of a shard.
@@ -48,7 +46,8 @@ struct shards_state {
   explicit shards_state(self_pointer s) : self(s) {}
 
   // The map (map.cpp).
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void follow_shards(const shard_map& layout);
+  void member_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void load();
   void follow(store::mvcc::revision after);
   void events(const store::event_batch& batch);

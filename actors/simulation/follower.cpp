@@ -1,6 +1,7 @@
 #include "actors/simulation/follower.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/directory/dependencies.hpp"
 #include <caf/actor_cast.hpp>
 
 namespace troupe::actors::simulation {
@@ -75,16 +76,13 @@ caf::behavior follower(follower_state::self_pointer self, directory::directory_a
   auto& s = self->state;
   s.after = after;
   s.listener = std::move(listener);
-  self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).bind(role, s.cache, [&s] {
+    s.open = s.asking = false;
+    ++s.watch;
+    s.go_on();
+  });
   self->send(self, tick_atom::value);
-  return {[=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-            auto& me = self->state;
-            me.cache = caf::actor_cast<watch_cache::watch_cache_actor>(player);
-            me.open = me.asking = false;
-            ++me.watch;
-            me.go_on();
-          },
-          [=](event_atom, const shared<watch_cache::event_batch>& b) { self->state.events(*b); },
+  return {[=](event_atom, const shared<watch_cache::event_batch>& b) { self->state.events(*b); },
           [=](tick_atom) { self->state.look(); }};
 }
 

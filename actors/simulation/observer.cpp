@@ -2,6 +2,7 @@
 #include "actors/base/credit.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "storage/raft/messages.hpp"
 #include <caf/actor_cast.hpp>
 
@@ -18,11 +19,6 @@ struct observer_state {
   using self_pointer = stateful<observer_state>*;
   explicit observer_state(self_pointer s) : self(s) {}
 
-  void store_changed(const caf::strong_actor_ptr& player) {
-    member = caf::actor_cast<store::store_actor>(player);
-    ++watch;
-    if (member) follow();
-  }
   void follow() {
     store::watch_request r;
     r.id = ++watch;
@@ -82,12 +78,12 @@ caf::behavior observer(observer_state::self_pointer self, directory::directory_a
   auto& s = self->state;
   s.next = from;
   s.listener = std::move(listener);
-  self->send(directory, watch_atom::value, std::string("store/0"), caf::actor_cast<caf::actor>(self));
+  dependencies(self, directory).bind("store/0", s.member, [&s] {
+    ++s.watch;
+    if (s.member) s.follow();
+  });
   self->send(self, tick_atom::value);
-  return {[=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-            self->state.store_changed(player);
-          },
-          [=](event_atom, const shared<store::event_batch>& b) { self->state.events(*b); },
+  return {[=](event_atom, const shared<store::event_batch>& b) { self->state.events(*b); },
           [=](tick_atom) { self->state.look(); }};
 }
 

@@ -1,7 +1,7 @@
 #include "actors/store/autopilot.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
@@ -152,22 +152,18 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
                         autopilot_settings config) {
   self->state.config = config;
   self->state.meter.emplace(config.shard);
-  auto own = fmt::format("store/{}", config.shard);
-  const std::string first = "store/0";
-  for (auto& role : std::set<std::string>{own, first, "membership"})
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  auto& s = self->state;
+  const dependencies needs(self, directory);
+  needs.subscribe("membership");
+  needs.bind("store/0", s.shard_0, [&s] {
+    if (s.config.shard == 0) s.store = s.shard_0;
+  });
+  if (config.shard != 0) needs.bind(fmt::format("store/{}", config.shard), s.store);
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](tick_atom) { self->state.look(); },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes = nodes; },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == first) self->state.shard_0 = caf::actor_cast<store_actor>(player);
-        if (role == own)
-          self->state.store = caf::actor_cast<store_actor>(player);
-        else if (player && role != first)
-          actors::notify(caf::actor_cast<caf::actor>(player), watch_atom::value, caf::actor_cast<caf::actor>(self));
-      },
   };
 }
 

@@ -1,5 +1,4 @@
 #pragma once
-#include "actors/base/promise.hpp"
 #include "actors/store/asker.hpp"
 #include "actors/store/store.hpp"
 #include "actors/store/watches.hpp"

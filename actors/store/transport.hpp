@@ -11,9 +11,7 @@ namespace troupe::actors::store {
 /// member who can be reached.
 using transport_actor = peer_actor::extend<
   /// From the member: whom to tell.
-  caf::reacts_to<open_atom, peer_listener_actor>,
-  /// From the directory.
-  caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>>;
+  caf::reacts_to<open_atom, peer_listener_actor>>;
 
 struct transport_state {
   static inline const char* name = "store_transport";
@@ -22,7 +20,7 @@ struct transport_state {
 
   void carry(const shared<storage::raft::envelope>& message);
   void member(const peer_listener_actor& who);
-  void changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void watch_member(std::uint64_t id);
 
   self_pointer self;
   directory::directory_actor directory;

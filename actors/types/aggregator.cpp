@@ -3,6 +3,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "policies/controllers/plan.hpp"
 #include "policies/schema/decode.hpp"
 #include <fmt/format.h>
@@ -100,8 +101,10 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
                          types_actor types) {
   self->state.env = std::move(env);
   self->state.types = std::move(types);
-  for (auto role : {"apiserver", outbound::outbound_role.data(), "informer/apiservices.apiregistration.k8s.io"})
-    self->send(directory, watch_atom::value, std::string(role), caf::actor_cast<caf::actor>(self));
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", self->state.api);
+  needs.bind(outbound::outbound_role, self->state.outside);
+  needs.follow("apiservices.apiregistration.k8s.io");
   tell_state(self, [self] {
     return api::json::object{{"services", listed(self->state.all, [](auto& each) {
                                 return api::json::object{{"name", each.first}, {"failures", each.second.failures}};
@@ -112,15 +115,6 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
       [=](tick_atom, const std::string& service, std::uint64_t round) {
         auto found = self->state.all.find(service);
         if (found != self->state.all.end() && found->second.round == round) self->state.check(service);
-      },
-      [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-        if (role == "apiserver")
-          self->state.api = caf::actor_cast<apiserver::apiserver_actor>(player);
-        else if (role == outbound::outbound_role)
-          self->state.outside = caf::actor_cast<outbound::outbound_actor>(player);
-        else if (player)
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                     caf::actor_cast<caf::actor>(self), std::string{});
       },
   };
 }

@@ -1,6 +1,7 @@
 #include "actors/types/types.hpp"
 #include "actors/base/inspect.hpp"
 #include "actors/base/send.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/types/aggregator.hpp"
 #include "policies/controllers/custom_definition.hpp"
 #include "policies/custom_resources/custom_version.hpp"
@@ -40,7 +41,7 @@ caf::behavior types(types_state::self_pointer self, environment_ptr env, directo
     std::erase_if(self->state.subscribers, [&](auto& s) { return s.address() == down.source; });
   });
   self->send(directory, offer_atom::value, std::string(types_role), caf::actor_cast<caf::strong_actor_ptr>(self));
-  self->send(directory, watch_atom::value, "informer/" + policies::controllers::definitions_type.text(), me);
+  dependencies(self, directory).follow(policies::controllers::definitions_type.text());
   self->spawn<caf::linked>(aggregator, std::move(env), directory, caf::actor_cast<types_actor>(me));
   tell_state(self, [self] {
     auto& s = self->state;
@@ -59,11 +60,6 @@ caf::behavior types(types_state::self_pointer self, environment_ptr env, directo
       [=](run_atom) {
         self->state.due = false;
         self->state.serve();
-      },
-      [=](peer_atom, const std::string&, const caf::strong_actor_ptr& player) {
-        if (player)
-          self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value,
-                     caf::actor_cast<caf::actor>(self), std::string{});
       },
       [=](watch_atom, const caf::actor& subscriber) {
         auto& s = self->state;

@@ -1,3 +1,4 @@
+#include "actors/directory/dependencies.hpp"
 #include "actors/watch_cache/state.hpp"
 #include "actors/base/inspect.hpp"
 #include <caf/actor_cast.hpp>
@@ -46,10 +47,12 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
     if (state.config.env && !state.config.env->types()->find_stored(state.config.type)) state.expire_all();
     caf::scheduled_actor::default_exit_handler(self, exit);
   });
-  auto me = caf::actor_cast<caf::actor>(self);
   s.placed = !s.config.sharded;
-  for (auto& role : s.members.unknown_roles(shards::shard_map{})) self->send(directory, watch_atom::value, role, me);
-  if (s.config.sharded) self->send(directory, watch_atom::value, std::string(shards::shards_role), me);
+  s.follow_shards(shards::shard_map{});
+  if (s.config.sharded)
+    dependencies(self, directory).subscribe(shards::shards_role, [&s](const caf::strong_actor_ptr& provider) {
+      s.shards = caf::actor_cast<shards::shards_actor>(provider);
+    });
   s.forget_old();
   tell_state(self, [self] { return describe(self->state); });
   return {
@@ -65,9 +68,6 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
       self->state.credit(id, subscriber.address(), batches);
     },
     [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
-    [=](peer_atom, const std::string& role, const caf::strong_actor_ptr& player) {
-      self->state.peer_changed(role, player);
-    },
     [=](tick_atom) { self->state.tick(); },
     [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
     [=](retry_atom, std::uint64_t of) { self->state.retry(of); },

@@ -87,8 +87,6 @@ using watch_cache_actor = caf::typed_actor<
   caf::reacts_to<credit_atom, std::uint64_t, caf::actor, std::uint32_t>,
   /// From the store.
   caf::reacts_to<event_atom, shared<store::event_batch>>,
-  /// From the directory: the store came or went.
-  caf::reacts_to<peer_atom, std::string, caf::strong_actor_ptr>,
   /// Its own timer: ends reads that waited too long.
   caf::reacts_to<tick_atom>>;
 

@@ -1,4 +1,5 @@
 #include "actors/base/error.hpp"
+#include "actors/directory/dependencies.hpp"
 #include "actors/watch_cache/state.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -8,12 +9,14 @@
 /// changes begin: no watcher notices.
 namespace troupe::actors::watch_cache {
 
-void watch_cache_state::peer_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role == shards::shards_role) {
-    shards = caf::actor_cast<shards::shards_actor>(player);
-    if (shards) self->send(shards, watch_atom::value, caf::actor_cast<caf::actor>(self));
-    return;
-  }
+void watch_cache_state::follow_shards(const shards::shard_map& layout) {
+  for (const auto& role : members.unknown_roles(layout))
+    dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& member) {
+      member_changed(role, member);
+    });
+}
+
+void watch_cache_state::member_changed(const std::string& role, const caf::strong_actor_ptr& player) {
   if (!members.changed(role, player) || role != shards::store_role(here.shard) || !placed) return;
   if (!player || store || !loaded) return store_changed();
   store = members.find(here.shard); // It has gone over before the member was there.
@@ -22,8 +25,7 @@ void watch_cache_state::peer_changed(const std::string& role, const caf::strong_
 }
 
 void watch_cache_state::map_changed(const shared<shards::shard_map>& map) {
-  for (auto& role : members.unknown_roles(*map))
-    self->send(directory, watch_atom::value, role, caf::actor_cast<caf::actor>(self));
+  follow_shards(*map);
   auto where = policies::cluster::where_of(*map, config.type.text());
   if (std::exchange(placed, true) && where == wanted) return;
   wanted = where;

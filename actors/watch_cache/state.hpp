@@ -52,7 +52,8 @@ struct watch_cache_state {
   void lose_store();
 
   // Where the type is (shard.cpp).
-  void peer_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void follow_shards(const shards::shard_map& layout);
+  void member_changed(const std::string& role, const caf::strong_actor_ptr& player);
   void map_changed(const shared<shards::shard_map>& map);
   void follow_type();
   void ask_waiting();

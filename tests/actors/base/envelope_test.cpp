@@ -1,5 +1,5 @@
-#include "actors/base/envelope.hpp"
 #include "actors/base/atoms.hpp"
+#include "actors/base/envelope.hpp"
 #include "actors/base/message.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

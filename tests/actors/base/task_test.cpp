@@ -1,7 +1,7 @@
-#include "actors/base/task.hpp"
 #include "actors/base/atoms.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/spawn.hpp"
+#include "actors/base/task.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 #include <gtest/gtest.h>

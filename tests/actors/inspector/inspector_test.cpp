@@ -112,7 +112,7 @@ TEST_F(inspector_test, only_the_inspectors_of_control_plane_nodes_are_answered) 
     self->send(one, nodes_atom::value, share(node_list(all)));
     run();
     auto player = known ? caf::actor_cast<caf::strong_actor_ptr>(far) : nullptr;
-    self->send(one, peer_atom::value, std::string("inspector/2"), player);
+    self->send(caf::actor_cast<caf::actor>(one), peer_atom::value, std::string("inspector/2"), player);
     run();
     spdlog::set_level(before);
     caf::send_as(far, one, call_atom::value, R"({"what": "logLevel", "level": "critical", "by": "mallory"})");
