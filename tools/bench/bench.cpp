@@ -51,7 +51,8 @@ CLI::App* declare_api(CLI::App& bench, api_options& s) {
   app->add_option("--threads", s.threads, "Number of client threads")->check(CLI::Range(1, 64))->capture_default_str();
   app->add_flag("--http1", s.http1,
                 "Use HTTP/1.1, with one connection per client and watch (default: HTTP/2, like kubectl)");
-  app->add_option("--connections", s.connections, "Number of HTTP/2 connections (default: the minimum for --clients)");
+  app->add_option("--connections", s.connections,
+                  "Number of HTTP/2 connections (default: as few as the clients need)");
   app->add_option("--object-bytes", s.object_bytes, "Size of the data in each ConfigMap, in bytes")
       ->check(CLI::Range(0, 900'000))
       ->capture_default_str();
@@ -92,7 +93,7 @@ CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
   app->add_option("--clients", s.clients, "Number of concurrent requests")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
-  app->add_option("--connections", s.connections, "Number of connections (default: the minimum for --clients)");
+  app->add_option("--connections", s.connections, "Number of connections (default: as few as the clients need)");
   app->add_option("--threads", s.threads, "Number of client threads")->check(CLI::Range(1, 64))->capture_default_str();
   app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
   app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")

@@ -204,7 +204,8 @@ part declare_status(CLI::App& chaos) {
       chaos.add_subcommand("status", "Show the active faults of this machine's live runs or of a running cluster");
   auto where = choose_cluster(*c, node);
   c->footer(
-      "A dead run has exited and left resources behind. Its cleanup process or 'troupe chaos heal' removes them.\n\n"
+      "A run is shown as dead if it exited and left resources behind. Its cleanup process or\n"
+      "'troupe chaos heal' removes them.\n\n"
       "Examples:\n"
       "  troupe chaos status\n"
       "  troupe chaos status -o json\n"
@@ -243,8 +244,8 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
   running->add_option("file", s->file, "Scenario file, in YAML or JSON")->required();
   running
       ->add_option("--engine", s->engine,
-                   "Engine to use. sim runs a deterministic cluster in one thread with virtual time. live runs real "
-                   "processes in namespaces and requires root")
+                   "Engine to use. The sim engine runs a deterministic cluster in one thread with virtual time. "
+                   "The live engine runs real processes in namespaces and requires root")
       ->check(CLI::IsMember({"sim", "live"}))
       ->capture_default_str();
   running->add_option("--seed", s->seed, "First seed to run")->capture_default_str();
@@ -255,8 +256,8 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
   running->add_option("--runtime", s->runtime, "Container runtime of a live run. Overrides the scenario")
       ->check(CLI::IsMember({"hollow", "embedded"}));
   running->add_option("--image", s->image,
-                      "Image that pods run with the embedded runtime: an archive, or an image name with --kubeconfig. "
-                      "It must serve HTTP on port 8080, like the image from tools/sample/make-image");
+                      "Image archive for the pods, if the runtime is embedded. With --kubeconfig, pass an image name "
+                      "instead. The image must serve HTTP on port 8080, like the one from tools/sample/make-image");
   running->add_option(
       "--kubeconfig", s->kubeconfig,
       "Run the live engine against this existing cluster. Its nodes must have been started with --allow-chaos");

@@ -216,7 +216,7 @@ command import_command() {
           "nothing is created unless you use --force",
           "-f manifests/ -R --check\n--from-kubeconfig /etc/rancher/k3s/k3s.yaml\n--from-context kind-kind "
           "--from-namespace shop",
-          "@files check force from-context from-kubeconfig from-namespace",
+          "@files check force#import from-context from-kubeconfig from-namespace",
           run_import};
 }
 

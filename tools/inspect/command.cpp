@@ -17,7 +17,7 @@ CLI::App* add(CLI::App& to, const settings_ptr& s, const std::string& name, cons
   c->add_option("--kubeconfig", s->where.kubeconfig,
                 "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
   c->add_option("--data-dir", s->where.data_dir,
-                "Data directory of a control-plane node, or of a worker to inspect only that worker");
+                "Data directory of a node. With a worker's directory, you can inspect only that worker");
   declare_output(*c, s->where.format, {.lines = true});
   c->footer("Examples:\n" + examples);
   return c;
@@ -26,7 +26,8 @@ CLI::App* add(CLI::App& to, const settings_ptr& s, const std::string& name, cons
 void add_direct(CLI::App* c, const settings_ptr& s) {
   c->add_option("--direct", s->direct,
                 "Connect to a node's link port at HOST[:PORT], bypassing the API servers. Uses the client certificate "
-                "from the kubeconfig or data directory. Administrators can inspect any node, and a worker only itself");
+                "from the kubeconfig or data directory. Administrators can inspect any node. "
+                "A worker can inspect only itself");
 }
 
 void add_node(CLI::App* c, const settings_ptr& s) {

@@ -90,7 +90,7 @@ void add_auth(commands& to) {
   to.push_back({"auth can-i", "VERB TYPE[/NAME] | VERB /PATH",
                 "Check whether an action is allowed. The exit status is 1 if it is not",
                 "create deployments\nget pods --subresource=log --as=jo\n--list",
-                "all-namespaces list no-headers quiet subresource", can_i});
+                "all-namespaces list#permissions no-headers quiet subresource", can_i});
   to.push_back({"auth whoami", "", "Show your username and groups", "-o yaml", "@print", who_am_i});
 }
 

@@ -157,7 +157,7 @@ void add_change(commands& to) {
                 "deploy web -p '{\"spec\":{\"paused\":true}}'\n"
                 "cm settings --type=json -p '[{\"op\":\"remove\",\"path\":\"/data/old\"}]'\nsvc web --type=merge "
                 "--patch-file=ports.yaml",
-                "@write @files local patch patch-file subresource type", run_patch});
+                "@write @files local patch patch-file subresource type#patch", run_patch});
   to.push_back({"label", "TYPE NAME KEY=VALUE... KEY-...", "Set or remove labels",
                 "pod web-1 tier=front\npods --all tier=back --overwrite\npod web-1 tier-", of_maps,
                 [](session& s) { change_metadata(s, "label"); }});

@@ -238,7 +238,7 @@ void declare_node_failure_flags(CLI::App& app, actors::cluster::node_loss_config
       ->capture_default_str();
   group
       .add("--unhealthy-zone-threshold", "FRACTION", c.unhealthy_zone_threshold,
-           "Fraction of NotReady nodes (at least 3 nodes) at which a zone is unhealthy")
+           "Fraction of NotReady nodes at which a zone is unhealthy; at least 3 nodes must be NotReady")
       ->check(CLI::Range(0.0, 1.0))
       ->capture_default_str();
   group

@@ -106,7 +106,8 @@ std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
   auto* laying = shards->add_subcommand("layout", "Move resource types into a predefined shard layout");
   laying
       ->add_option("name", s->layout,
-                   "Layout name. large puts pods in one shard, leases and events in another, and the rest in shard 0")
+                   "Layout name. The large layout puts pods in one shard, leases and events in another, "
+                   "and the rest in shard 0")
       ->required()
       ->check(CLI::IsMember({"large"}));
   laying->add_flag("--wait,!--no-wait", s->wait, "Wait until all types have moved");
@@ -117,7 +118,7 @@ std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
   moving->add_option("--to", s->to, "Number of the target shard")->required();
   moving->add_flag("--wait,!--no-wait", s->wait, "Wait until the type has moved");
   moving->add_flag("--allow-loss", s->allow_loss,
-                   "Allow moving a type whose objects are not recreated automatically into a volatile shard");
+                   "Allow a move to a volatile shard, even if objects of this type are not recreated after a loss");
   declare(*moving, s);
   moving->footer("Writes to the resource type wait while it is copied. Watches are not interrupted.\n\n"
                  "Examples:\n"

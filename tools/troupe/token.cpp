@@ -134,7 +134,7 @@ std::function<std::optional<int>()> declare_token(CLI::App& app) {
       ->capture_default_str();
   making->add_option("--description", s->description, "Description to show in the token list");
   making->footer("The join string is a secret. It is shown once and stored as a hash. A host with the string can join\n"
-                 "the cluster, and with the control-plane role it receives the cluster's keys.\n\n"
+                 "the cluster. A host that joins the control plane also receives the cluster's keys.\n\n"
                  "Examples:\n"
                  "  troupe token create\n"
                  "  troupe token create --roles control-plane,worker --ttl 1h --uses 1\n"
