@@ -26,8 +26,6 @@ void mount_huge_pages(const std::string& path, const std::string& page_size, std
 [[nodiscard]] std::string writable_layer(std::uint32_t process);
 /// Reads files in volumes; links lead nowhere but into the same volume.
 [[nodiscard]] policies::node::env_file_texts read_env_files(const env_file_places& places);
-/// Unmounts all below a directory and removes it. Never deletes through a mount that could not be taken off.
-void remove_tree(const std::string& path);
 /// Writes a small file with its parents, by rename unless it is there already: containers may have bound it.
 void write_file(const std::string& path, const std::string& bytes, std::uint32_t mode);
 

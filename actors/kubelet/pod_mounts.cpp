@@ -129,13 +129,4 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
   return out;
 }
 
-void remove_tree(const std::string& path) {
-  if (path.empty()) return;
-  const auto slash = path.rfind('/');
-  const net::owned::directory parent(path.substr(0, slash));
-  const auto name = path.substr(slash + 1);
-  if (auto done = parent.unmount(name).and_then([&] { return parent.remove(name); }); !done)
-    throw std::runtime_error(done.error());
-}
-
 } // namespace troupe::actors::kubelet
