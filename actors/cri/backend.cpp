@@ -349,7 +349,7 @@ std::vector<std::string> cri_backend::purge_everything() {
   for (auto& stay : network_.remove())
     left.push_back(stay);
   for (auto& stay : cgroups_.remove(runtime::owned_cgroup::root_of(config_.node.instance)))
-    left.push_back("control group " + stay);
+    left.push_back("cgroup " + stay);
   note(net::owned::directory(where_.run).remove_self());
   return left;
 }

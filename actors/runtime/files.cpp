@@ -45,7 +45,7 @@ outcome write(const std::string& path, std::string_view content, unsigned mode) 
   auto temporary = fmt::format("{}.tmp{}", path, ::gettid());
   fd file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   // The mode of `open` is cut by the umask, which must not decide about files that containers see.
-  if (!file || ::fchmod(file.number(), mode) != 0) return failure("make " + temporary);
+  if (!file || ::fchmod(file.number(), mode) != 0) return failure("create " + temporary);
   while (!content.empty()) {
     auto n = ::write(file.number(), content.data(), content.size());
     if (n < 0 && errno == EINTR) continue;

@@ -80,7 +80,7 @@ engine::result<std::uint64_t> prepare_state(storage::mvcc::state& state, const s
   std::uint64_t index = 0;
   for (auto& command : commands)
     if (auto done = state.apply(++index, 1, command); !done.answer)
-      return engine::failure(engine::error{engine::errc::damaged, "a new state refuses to begin"});
+      return engine::failure(engine::error{engine::errc::damaged, "cannot initialize the new state"});
   if (auto ok = state.commit(); !ok) return tl::unexpected(ok.error());
   return index;
 }
@@ -113,8 +113,9 @@ engine::result<void> check_fit(const shard_files& files) {
     return damaged(fmt::format("the log ends at entry {}, but entry {} was applied: the log has lost entries", last,
                                applied));
   if (applied + 1 < first)
-    return damaged(fmt::format("the log starts at entry {}, but only entry {} was applied: entries are missing between",
-                               first, applied));
+    return damaged(
+        fmt::format("the log starts at entry {}, but only entry {} was applied: the entries in between are missing",
+                    first, applied));
   return {};
 }
 
@@ -189,7 +190,7 @@ engine::result<void> shard_files::write_log(std::span<const storage::log::record
 }
 
 engine::result<std::shared_ptr<engine::engine>> shard_files::make_incoming(const store_config& c) {
-  if (log_failed_) return engine::failure(engine::error{engine::errc::closed, "the log must be opened again first"});
+  if (log_failed_) return engine::failure(engine::error{engine::errc::closed, "the log must be reopened first"});
   incoming.reset();
   auto options = state_options(c);
   if (kept(c)) {

@@ -30,7 +30,7 @@ public:
   void received(std::string_view message) override {
     ::v1beta1::RegisterRequest request;
     if (!request.ParseFromArray(message.data(), static_cast<int>(message.size())))
-      return call_->finish({rpc::code::invalid_argument, "this is no RegisterRequest"});
+      return call_->finish({rpc::code::invalid_argument, "the message is not a valid RegisterRequest"});
     if (auto why = judge_(request); !why.empty()) return call_->finish({rpc::code::unknown, why});
     call_->finish_with(framed(::v1beta1::Empty{}));
   }
@@ -95,14 +95,14 @@ tl::expected<std::unique_ptr<door>, std::string> door::open(const std::string& p
   if (!server) return tl::unexpected(server.error());
   made->server = std::move(*server);
   made->listener.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!made->listener) return trouble("make a socket");
+  if (!made->listener) return trouble("create a socket");
   ::unlink(path.c_str());
   // The file that `bind` creates gets the mode of the socket.
   if (::fchmod(made->listener.number(), 0600) != 0 ||
       ::bind(made->listener.number(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0)
-    return trouble("listen at " + path);
+    return trouble("listen on " + path);
   made->path = path;
-  if (::listen(made->listener.number(), SOMAXCONN) != 0) return trouble("listen at " + path);
+  if (::listen(made->listener.number(), SOMAXCONN) != 0) return trouble("listen on " + path);
   made->accepting = std::thread([i = made.get()] { i->accept_all(); });
   return std::unique_ptr<door>(new door(std::move(made)));
 }

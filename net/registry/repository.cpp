@@ -332,7 +332,8 @@ answer<document> repository::manifest(const std::string& name) {
 answer<std::string> repository::blob(const std::string& digest) {
   auto got = fetch_document({need::pull, "GET", "/blobs/" + digest, {{"Accept", blob_types}}});
   if (!got) return tl::unexpected(got.error());
-  if (got->digest != digest) return refuse(kind::other, fmt::format("the digest of {} is wrong", digest));
+  if (got->digest != digest)
+    return refuse(kind::other, fmt::format("the digest of {} does not match its content", digest));
   return std::move(got->text);
 }
 

@@ -228,7 +228,7 @@ void declare_node_failure_flags(CLI::App& app, actors::cluster::node_loss_config
                "How long a new node may be unresponsive before it is marked NotReady");
   group
       .add("--node-eviction-rate", "RATE", c.eviction_rate,
-           "Failed nodes per second and zone whose pods are evicted; 0 disables eviction")
+           "Rate of pod eviction from failed nodes, in nodes per second per zone; 0 disables eviction")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   group

@@ -16,7 +16,7 @@ const std::vector<known_run> two = {
 
 TEST(live_status, is_a_table_with_a_line_for_each_fault) {
   EXPECT_EQ(table_of(two), "RUN               STATE     HARNESS  HOSTS  FAULTS UNDER WAY\n"
-                           "a1                goes on        42      2  at 1000 ms for 2000 ms: pause master1\n"
+                           "a1                running        42      2  at 1000 ms for 2000 ms: pause master1\n"
                            "                                            at 1500 ms for 2000 ms: crash master2\n"
                            "b2                dead           43      0  none\n");
 }

@@ -14,7 +14,7 @@ namespace files = std::filesystem;
 
 namespace {
 
-const char* condition(const known_run& r) { return r.goes_on ? "goes on" : "dead"; }
+const char* condition(const known_run& r) { return r.goes_on ? "running" : "dead"; }
 
 /// Of the namespaces of a run one is the bridge's.
 std::size_t hosts_in(const run_state& s) { return s.namespaces.empty() ? 0 : s.namespaces.size() - 1; }
