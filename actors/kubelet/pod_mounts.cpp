@@ -1,6 +1,5 @@
 #include "actors/kubelet/pod_files.hpp"
 #include "net/owned/directory.hpp"
-#include "net/owned/mounts.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -86,9 +85,11 @@ bool bind(int fd, const std::string& pins, const std::string& name) {
   throw std::runtime_error(fmt::format("bind {}: {}", pin, std::strerror(errno)));
 }
 
+/// Each tmpfs or hugetlbfs has its own device number. Reading the mount table for every volume would be quadratic.
 bool is_mount_point(const std::string& path) {
-  const auto real = fs::canonical(path).string();
-  return std::ranges::count(net::owned::mount_points(real), real) > 0;
+  struct stat directory{}, parent{};
+  return ::stat(path.c_str(), &directory) == 0 && ::stat((path + "/..").c_str(), &parent) == 0 &&
+         directory.st_dev != parent.st_dev;
 }
 
 } // namespace
