@@ -133,6 +133,13 @@ child_spec hollow_node(const cluster_config& c, const node_parts& p, const std::
 std::string pods_dir_of(const cluster_config& c) { return c.data_dir + "/pods"; }
 std::string logs_dir_of(const cluster_config& c) { return c.data_dir + "/logs/pods"; }
 
+/// The TCP ports on which this process listens; 0 stands for none.
+std::vector<std::uint16_t> own_tcp_ports(const cluster_config& c) {
+  const auto etcd = policies::cloud::parse_provider_url(c.etcd_url);
+  return {c.control_plane ? c.api_port : std::uint16_t{0}, c.link_port, c.kubelet_port,
+          etcd ? etcd->port : std::uint16_t{0}};
+}
+
 kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p) {
   kubelet::kubelet_config k;
   k.facts = kubelet::machine_facts(c.data_dir);
@@ -158,6 +165,9 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.abilities = {k.facts.kernel, policies::node::sysctl_patterns(c.unsafe_sysctls).value_or(std::vector<std::string>{}),
                  runtime::has_app_armor(),
                  std::ranges::any_of(runtime.handlers, [](auto& h) { return h.name.empty() && h.user_namespaces; })};
+  k.abilities.own_tcp_ports = own_tcp_ports(c);
+  auto& udp_ports = policies::services::cluster_udp_ports;
+  k.abilities.own_udp_ports.assign(udp_ports.begin(), udp_ports.end());
   k.node_hosts = kubelet::text_of_file("/etc/hosts");
   k.machine = [data = c.data_dir] { return kubelet::machine_usage(data); };
   k.stats_interval = seconds(15);
@@ -265,13 +275,6 @@ child_spec node_conditions_of(const cluster_config& c, const node_parts& p) {
   return {.name = events::node_conditions_role, .make = [name = c.node_name, p](caf::event_based_actor* parent) {
             return events::spawn_node_conditions(*parent, p.directory, name, [env = p.env] { return env->now(); });
           }};
-}
-
-/// The TCP ports on which this process listens; 0 stands for none.
-std::vector<std::uint16_t> own_tcp_ports(const cluster_config& c) {
-  const auto etcd = policies::cloud::parse_provider_url(c.etcd_url);
-  return {c.control_plane ? c.api_port : std::uint16_t{0}, c.link_port, c.kubelet_port,
-          etcd ? etcd->port : std::uint16_t{0}};
 }
 
 child_spec ingress_of(const cluster_config& c, const node_parts& p) {

@@ -153,6 +153,13 @@ def test_host_port(k):
     wait_for("the port to close", lambda: closed(ip, port))
 
 
+def test_a_host_port_cannot_take_the_api_port(k):
+    port = int(k.json("config", "view", "--minify")["clusters"][0]["cluster"]["server"].rpartition(":")[2])
+    k.apply(pod("greedy", ports=[{"containerPort": 8080, "hostPort": port}]))
+    wait_for("the event", lambda: "is in use by the cluster itself" in k.run("describe", "pod", "greedy"))
+    k.run("delete", "pod", "greedy", "--timeout=60s")
+
+
 def closed(ip, port):
     with socket.socket() as s:
         s.settimeout(1)
