@@ -46,7 +46,7 @@ struct csi_world : ::testing::Test {
         return {[log](event_atom, const shared<events::report>& r) {
                   log->push_back(r->what.reason + ": " + r->what.message);
                 },
-                [](peer_atom, const std::string&, const caf::strong_actor_ptr&) {}, [](retry_atom) {}};
+                [](retry_atom) {}};
       },
       &events);
   drivers_actor plugin;

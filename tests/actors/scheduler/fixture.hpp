@@ -17,7 +17,7 @@ struct fake_events_state {
 inline events::recorder_actor::behavior_type fake_events(stateful<fake_events_state, events::recorder_actor::base>*,
                                                          std::vector<policies::node::event>* log) {
   return {[log](event_atom, const shared<events::report>& r) { log->push_back(r->what); },
-          [](peer_atom, const std::string&, const caf::strong_actor_ptr&) {}, [](retry_atom) {}};
+          [](retry_atom) {}};
 }
 
 /// A scheduler under virtual time with a fake API server and event recorder; the test plays the informers.

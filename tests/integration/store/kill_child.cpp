@@ -119,6 +119,6 @@ int main(int argc, char** argv) {
     return 0;
   }
   for (int i = 0; i < work::clients; ++i)
-    actors::notify(system.spawn(client, store_actor(shard), std::atoi(argv[2]), i), run_atom::value);
+    notify(system.spawn(client, store_actor(shard), std::atoi(argv[2]), i), run_atom::value);
   for (;;) ::pause();
 }
