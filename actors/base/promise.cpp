@@ -14,7 +14,7 @@ struct untyped_promise::request {
 
   ~request() {
     // While the request is open, it keeps the owner alive. Other threads may drop a promise, but must not respond.
-    if (!open.pending() || open.async() || current_actor() != owner.self().id()) return;
+    if (!open.pending() || current_actor() != owner.self().id()) return;
     if (owner.crashed() || std::uncaught_exceptions() > 0) open.deliver(make_error(errc::unhandled_exception));
   }
 

@@ -102,7 +102,7 @@ TEST_F(restore_cluster_test, makes_the_first_node_of_a_new_cluster) {
   EXPECT_TRUE(!(*nodes)[0].removed && (*nodes)[1].removed && !(*nodes)[2].removed);
   EXPECT_FALSE(fs::exists(dir / "new/restoring"));
   EXPECT_NE(out.str().find("troupe up --data-dir " + dir / "new"), std::string::npos) << out.str();
-  EXPECT_NE(out.str().find("another history: host2\n"), std::string::npos) << out.str();
+  EXPECT_NE(out.str().find("differs from the backup: host2\n"), std::string::npos) << out.str();
 }
 
 TEST_F(restore_cluster_test, can_put_all_into_one_shard_where_the_map_of_shards_counts_no_more) {
