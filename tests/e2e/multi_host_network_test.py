@@ -89,8 +89,10 @@ def test_pods_of_all_hosts_reach_each_other(c):
 def the_sender_is_the_pod(k, ips):
     """Nothing inside of the cluster hides behind an address of a node."""
     own = k.json("get", "pod", "client-host2")["status"]["podIP"]
-    with k.stream("exec", "web-host1", "--", "nc", "-l", "-p", "9000"), \
-            k.stream("exec", "client-host2", "--", "sh", "-c", f"while ! nc {ips['web-host1']} 9000; do :; done"):
+    # Both ends keep their input open. A closed connection is listed only by the end that closed it first.
+    connect = f"tail -f /dev/null | while ! nc {ips['web-host1']} 9000; do :; done"
+    with k.stream("exec", "web-host1", "--", "sh", "-c", "tail -f /dev/null | nc -l -p 9000"), \
+            k.stream("exec", "client-host2", "--", "sh", "-c", connect):
         wait_for("the pod's own address", lambda: f"{own}:" in k.run("exec", "web-host1", "--", "netstat", "-tn"))
 
 
