@@ -7,21 +7,63 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-option(TROUPE_PCH "precompile the standard library, Boost.JSON and CAF" ON)
-option(TROUPE_UNITS "compile many files of a target at once: a whole build is faster, a small change slower" ON)
-set(TROUPE_SHARED policies storage net actors tools CACHE STRING "floors whose libraries are compiled together, too")
-option(TROUPE_TESTS "build the tests" ON)
-set(TROUPE_SANITIZE "" CACHE STRING "sanitizers, comma separated: address,undefined or thread")
+option(TROUPE_PCH "Precompile the standard library, Boost.JSON and CAF" ON)
+option(TROUPE_UNITS "Compile many files as one unit, which is much faster for a full build" ON)
+option(TROUPE_TESTS "Build the tests" ON)
+set(TROUPE_SANITIZE "" CACHE STRING "Sanitizers, separated by commas: address,undefined or thread")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/tools/cmake")
-include(Troupe)
+include(Dependencies)
+include(Compiler)
+include(Targets)
+include(Generated)
 
-# Imports point one way only: tools -> actors -> {policies, storage, net}.
-add_subdirectory(policies)
-add_subdirectory(storage)
-add_subdirectory(net)
-add_subdirectory(actors)
-add_subdirectory(tools)
+# A library contains every .cpp file below its SOURCES, so a new file needs no change here. Every build runs
+# tools/cmake/boundaries.py, which checks what each layer and component includes.
+
+set(cold_policies
+  policies/api/cli policies/cloud_controller policies/cluster policies/diagnostics policies/runtime
+  policies/apiserver/audit policies/apiserver/authentication policies/apiserver/coverage)
+troupe_library(policies SOURCES policies EXCEPT ${cold_policies} SEPARATE ${embedding_sources}
+  LINKS cold_policies Boost::json OpenSSL::Crypto PkgConfig::RE2 PkgConfig::YAML)
+troupe_library(cold_policies COLD SOURCES ${cold_policies} LINKS policies)
+
+troupe_library(storage SOURCES storage LINKS troupe_rocksdb OpenSSL::Crypto)
+
+set(grpc_clients net/cri net/csi net/devices net/etcd)
+set(net_adapters net/cni net/haproxy net/policy_table net/registry)
+troupe_library(net SOURCES net EXCEPT ${grpc_clients} ${net_adapters}
+  SEPARATE net/asio/asio.cpp net/netlink/namespace.cpp net/nftables/conntrack.cpp
+  LINKS Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
+        netfilter_conntrack)
+# These use policies, which the thread sanitizer's tests then need not build.
+troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
+troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)
+
+# The actors that every request or pod passes through.
+set(hot_actors
+  actors/apiserver actors/dns actors/scheduler actors/store/etcd actors/store/interface actors/store/member
+  actors/framework/api_client actors/framework/base actors/framework/directory actors/framework/informer
+  actors/framework/metrics)
+set(cold_apiserver actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/types)
+troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
+troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
+  SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp
+  LINKS hot_actors policies storage net net_adapters net_grpc troupe_caf LibArchive::LibArchive isal)
+
+# The commands that need no actors, so that their tests can run under sanitizers.
+set(plain_tools tools/bench tools/chaos/report tools/client tools/options)
+troupe_library(plain_tools SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net policies)
+troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troupe/main.cpp
+  SEPARATE tools/troupe/version.cpp ${dashboard_files} LINKS plain_tools actors)
+
+add_executable(troupe tools/troupe/main.cpp)
+troupe_compile_as(troupe actor_cold)
+# The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
+target_link_libraries(troupe PRIVATE hot_actors policies storage net tools troupe_allocator)
+set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
+
+add_subdirectory(tools/package)
 if(TROUPE_TESTS)
   enable_testing()
   add_subdirectory(tests)

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/strategy/service_allocator.hpp"
+#include "policies/apiserver/strategy/service_allocator.hpp"
 #include <cstdint>
 
 namespace troupe::actors::apiserver {

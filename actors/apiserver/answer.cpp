@@ -1,10 +1,10 @@
 #include "actors/apiserver/auditing.hpp"
-#include "actors/apiserver/authenticate.hpp"
+#include "actors/apiserver/auth/authenticate.hpp"
 #include "actors/apiserver/remote.hpp"
 #include "actors/apiserver/worker.hpp"
-#include "actors/base/send.hpp"
-#include "policies/custom_resources/custom_version.hpp"
-#include "policies/warnings/warnings.hpp"
+#include "actors/framework/base/send.hpp"
+#include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/apiserver/warnings/warnings.hpp"
 #include <caf/actor_clock.hpp>
 
 /// The way of an HTTP request: who sends it, whether it may, when it is its turn.

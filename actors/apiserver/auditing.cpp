@@ -1,9 +1,9 @@
 #include "actors/apiserver/auditing.hpp"
-#include "actors/apiserver/authorize.hpp"
-#include "actors/apiserver/extension.hpp"
-#include "actors/apiserver/render.hpp"
+#include "actors/apiserver/auth/authorize.hpp"
+#include "actors/apiserver/interface/extension.hpp"
+#include "actors/apiserver/interface/render.hpp"
 #include "net/http/target.hpp"
-#include "policies/pipeline/query_options.hpp"
+#include "policies/apiserver/pipeline/query_options.hpp"
 
 namespace troupe::actors::apiserver {
 

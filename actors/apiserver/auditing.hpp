@@ -1,8 +1,8 @@
 #pragma once
+#include "actors/apiserver/audit/trail.hpp"
 #include "actors/apiserver/context.hpp"
 #include "actors/apiserver/http.hpp"
-#include "actors/audit/trail.hpp"
-#include "policies/authorization/authorizer.hpp"
+#include "policies/apiserver/authorization/authorizer.hpp"
 
 /// What the audit log hears of requests. Without a log, or where its policy leaves the request out, there is no trail
 /// and nothing happens.

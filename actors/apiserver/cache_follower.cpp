@@ -1,5 +1,5 @@
 #include "actors/apiserver/cache_follower.hpp"
-#include "actors/apiserver/view.hpp"
+#include "actors/apiserver/handlers/view.hpp"
 
 namespace troupe::actors::apiserver {
 

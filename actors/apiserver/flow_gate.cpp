@@ -1,6 +1,6 @@
 #include "actors/apiserver/flow_gate.hpp"
-#include "actors/informer/apply.hpp"
-#include "policies/flow_control/default_flows.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "policies/apiserver/interface/default_flows.hpp"
 
 namespace troupe::actors::apiserver {
 

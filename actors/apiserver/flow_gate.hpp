@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/informer/interface.hpp"
-#include "actors/metrics/instruments.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "net/http/headers.hpp"
-#include "policies/flow_control/dispatcher.hpp"
+#include "policies/apiserver/flow_control/dispatcher.hpp"
 #include <optional>
 
 namespace troupe::actors::apiserver {

@@ -1,10 +1,10 @@
 #include "actors/apiserver/http.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "net/http/target.hpp"
-#include "policies/managed_fields/manager_name.hpp"
-#include "policies/pipeline/applied.hpp"
-#include "policies/pipeline/query_options.hpp"
-#include "policies/printing/table.hpp"
+#include "policies/apiserver/managed_fields/manager_name.hpp"
+#include "policies/apiserver/pipeline/applied.hpp"
+#include "policies/apiserver/pipeline/query_options.hpp"
+#include "policies/apiserver/printing/table.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {

@@ -1,9 +1,9 @@
 #pragma once
 #include "actors/apiserver/context.hpp"
 #include "actors/apiserver/flow_gate.hpp"
-#include "actors/apiserver/http_exchange.hpp"
-#include "actors/apiserver/render.hpp"
-#include "policies/routing/request_path.hpp"
+#include "actors/apiserver/interface/http_exchange.hpp"
+#include "actors/apiserver/interface/render.hpp"
+#include "policies/apiserver/routing/request_path.hpp"
 
 namespace troupe::actors::apiserver {
 

@@ -1,6 +1,6 @@
 #include "actors/apiserver/operation.hpp"
-#include "policies/custom_resources/version_conversion.hpp"
-#include "policies/pipeline/write.hpp"
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
+#include "policies/apiserver/pipeline/write.hpp"
 
 namespace troupe::actors::apiserver {
 

@@ -1,10 +1,10 @@
 #pragma once
-#include "actors/apiserver/interface.hpp"
-#include "actors/audit/trail.hpp"
+#include "actors/apiserver/audit/trail.hpp"
+#include "actors/framework/api_client/interface.hpp"
 #include "policies/api/notes.hpp"
+#include "policies/api/schema/registry.hpp"
 #include "policies/api/time.hpp"
-#include "policies/pipeline/route.hpp"
-#include "policies/schema/registry.hpp"
+#include "policies/apiserver/pipeline/route.hpp"
 #include <functional>
 #include <optional>
 #include <memory>

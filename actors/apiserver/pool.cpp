@@ -1,10 +1,10 @@
 #include "actors/apiserver/pool.hpp"
-#include "actors/apiserver/authenticate.hpp"
-#include "actors/base/burst.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/inspect.hpp"
+#include "actors/apiserver/auth/authenticate.hpp"
+#include "actors/framework/base/burst.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "net/http/target.hpp"
-#include "policies/routing/request_path.hpp"
+#include "policies/apiserver/routing/request_path.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>

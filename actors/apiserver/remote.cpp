@@ -1,8 +1,8 @@
 #include "actors/apiserver/remote.hpp"
-#include "actors/apiserver/proxy_fields.hpp"
-#include "actors/base/error.hpp"
+#include "actors/apiserver/sessions/proxy_fields.hpp"
+#include "actors/framework/base/error.hpp"
 #include "net/http/target.hpp"
-#include "policies/schema/decode.hpp"
+#include "policies/api/schema/decode.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::apiserver {

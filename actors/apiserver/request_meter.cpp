@@ -1,5 +1,5 @@
 #include "actors/apiserver/request_meter.hpp"
-#include "policies/pipeline/applied.hpp"
+#include "policies/apiserver/pipeline/applied.hpp"
 
 namespace troupe::actors::apiserver {
 

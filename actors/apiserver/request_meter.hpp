@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
-#include "actors/metrics/instruments.hpp"
-#include "policies/schema/registry.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "policies/api/schema/registry.hpp"
 #include <chrono>
 #include <map>
 #include <memory>

@@ -1,5 +1,5 @@
 #include "actors/apiserver/worker.hpp"
-#include "actors/directory/dependencies.hpp"
+#include "actors/framework/directory/dependencies.hpp"
 #include <caf/actor_cast.hpp>
 
 /// Which shard of the store a type is written to.

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/apiserver/write.hpp"
+#include "actors/apiserver/handlers/write.hpp"
 
 namespace troupe::actors::apiserver {
 

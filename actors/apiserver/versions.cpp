@@ -1,5 +1,5 @@
 #include "actors/apiserver/versions.hpp"
-#include "policies/custom_resources/version_conversion.hpp"
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {

@@ -1,6 +1,6 @@
 #pragma once
 #include "net/dns/message.hpp"
-#include "policies/services/dns_answer.hpp"
+#include "policies/dns/dns_answer.hpp"
 
 namespace troupe::actors::dns {
 

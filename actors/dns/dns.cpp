@@ -1,7 +1,7 @@
 #include "actors/dns/dns.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/directory/dependencies.hpp"
-#include "actors/informer/apply.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "net/dns/loopback_address.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>

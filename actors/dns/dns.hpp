@@ -1,10 +1,10 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/spawn.hpp"
-#include "actors/directory/interface.hpp"
 #include "actors/dns/service.hpp"
-#include "actors/events/node_conditions.hpp"
-#include "actors/informer/interface.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/events/node_conditions.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include <functional>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "net/dns/forwarder.hpp"
 #include "net/dns/server.hpp"
-#include "policies/services/dns_index.hpp"
+#include "policies/dns/dns_index.hpp"
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/steady_timer.hpp>

@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/base/atoms.hpp"
-#include "actors/base/message.hpp"
-#include "policies/node/node_object.hpp"
-#include "policies/oci/config.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/message.hpp"
+#include "policies/kubelet/node/node_object.hpp"
+#include "policies/runtime/interface/config.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 #include <string>

@@ -1,9 +1,9 @@
 #include "actors/kubelet/disk.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/inspect.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/machine.hpp"
-#include "actors/kubelet/pod_files.hpp"
-#include "actors/runtime/host_logs.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
 #include <filesystem>
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #include "actors/kubelet/eviction_manager.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
-#include "actors/base/vitals.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/vitals.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <set>

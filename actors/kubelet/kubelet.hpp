@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/base/spawn.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/informer/interface.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "actors/framework/node/kubelet.hpp"
 #include "actors/kubelet/context.hpp"
-#include "actors/kubelet/interface.hpp"
 #include "actors/kubelet/pod_list.hpp"
 #include "actors/kubelet/static_pods.hpp"
 #include "policies/api/object_table.hpp"

@@ -1,5 +1,5 @@
-#include "actors/base/error.hpp"
-#include "actors/base/send.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include <spdlog/spdlog.h>
 

@@ -1,8 +1,8 @@
-#include "actors/apiserver/client.hpp"
-#include "actors/base/error.hpp"
-#include "actors/events/recorder.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/events/recorder.hpp"
 #include "actors/kubelet/kubelet.hpp"
-#include "policies/node/node_object.hpp"
+#include "policies/kubelet/node/node_object.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
 

@@ -1,9 +1,9 @@
-#include "actors/base/error.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "actors/framework/metrics/process.hpp"
 #include "actors/kubelet/kubelet.hpp"
-#include "actors/metrics/instruments.hpp"
-#include "actors/metrics/process.hpp"
-#include "policies/metrics/api_objects.hpp"
-#include "policies/metrics/exposition.hpp"
+#include "policies/framework/metrics/exposition.hpp"
+#include "policies/kubelet/stats/api_objects.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
-#include "actors/apiserver/client.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/send.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/kubelet/kubelet.hpp"
-#include "policies/static_pods/static_pod.hpp"
+#include "policies/kubelet/pod/static_pod.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

@@ -1,5 +1,5 @@
 #include "actors/kubelet/machine.hpp"
-#include "policies/node/pod_network.hpp"
+#include "policies/kubelet/pod/pod_network.hpp"
 #include <filesystem>
 #include <fstream>
 #include <iterator>

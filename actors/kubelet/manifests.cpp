@@ -1,9 +1,9 @@
 #include "actors/kubelet/manifests.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/kubelet/machine.hpp"
-#include "policies/documents/document.hpp"
-#include "policies/static_pods/static_pod.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/kubelet/pod/static_pod.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

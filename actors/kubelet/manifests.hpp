@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/base/atoms.hpp"
-#include "actors/base/spawn.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/pod_list.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <map>

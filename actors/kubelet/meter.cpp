@@ -1,10 +1,10 @@
 #include "actors/kubelet/meter.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/inspect.hpp"
-#include "policies/metrics/api_objects.hpp"
-#include "policies/metrics/exposition.hpp"
-#include "policies/metrics/node_pages.hpp"
-#include "policies/metrics/summary.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "policies/framework/metrics/exposition.hpp"
+#include "policies/kubelet/stats/api_objects.hpp"
+#include "policies/kubelet/stats/node_pages.hpp"
+#include "policies/kubelet/stats/summary.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 #include <tuple>

@@ -1,11 +1,11 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/spawn.hpp"
-#include "actors/kubelet/claim_places.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/disk.hpp"
-#include "actors/runtime/interface.hpp"
-#include "policies/metrics/node_stats.hpp"
-#include "policies/metrics/wall_clock.hpp"
+#include "actors/kubelet/volumes/claim_places.hpp"
+#include "actors/runtime/interface/interface.hpp"
+#include "policies/kubelet/stats/node_stats.hpp"
+#include "policies/kubelet/stats/wall_clock.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <functional>

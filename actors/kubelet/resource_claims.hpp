@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/base/task.hpp"
+#include "actors/framework/base/task.hpp"
 #include "actors/kubelet/device_plugins.hpp"
 #include "policies/api/object_table.hpp"
 

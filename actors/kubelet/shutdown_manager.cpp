@@ -1,6 +1,6 @@
 #include "actors/kubelet/shutdown_manager.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 

@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/spawn.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/pod_list.hpp"
-#include "actors/runtime/interface.hpp"
-#include "policies/node/shutdown.hpp"
+#include "actors/runtime/interface/interface.hpp"
+#include "policies/kubelet/node/shutdown.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <memory>

@@ -1,8 +1,8 @@
 #include "actors/kubelet/sources.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
-#include "actors/directory/dependencies.hpp"
-#include "actors/informer/apply.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include <set>
 
 namespace troupe::actors::kubelet {

@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/base/spawn.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/informer/interface.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "policies/api/object_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <map>

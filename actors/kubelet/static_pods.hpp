@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/base/message.hpp"
+#include "actors/framework/base/message.hpp"
 #include <map>
 
 namespace troupe::actors::kubelet {

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/oci/config.hpp"
+#include "policies/runtime/interface/config.hpp"
 #include <cstdint>
 #include <map>
 #include <mutex>

@@ -1,6 +1,6 @@
 #include "actors/metrics/collector.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/kubelet/interface.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/node/kubelet.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 

@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/base/spawn.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/metrics/interface.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/metrics/interface/interface.hpp"
 #include <caf/timespan.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/metrics/history.hpp"
+#include "policies/metrics/interface/history.hpp"
 
 namespace troupe::actors::metrics {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/runtime/messages.hpp"
+#include "actors/runtime/interface/messages.hpp"
 #include "policies/api/json.hpp"
 #include <string_view>
 

@@ -1,6 +1,6 @@
 #include "actors/runtime/measured_backend.hpp"
-#include "actors/base/exceptions.hpp"
-#include "actors/metrics/instruments.hpp"
+#include "actors/framework/base/exceptions.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include <chrono>
 
 namespace troupe::actors::runtime {

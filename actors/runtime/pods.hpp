@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/spawn.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/blocking/worker.hpp"
 #include "actors/runtime/backend.hpp"
-#include "actors/runtime/interface.hpp"
-#include "actors/runtime/worker.hpp"
+#include "actors/runtime/interface/interface.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <memory>
 #include <optional>

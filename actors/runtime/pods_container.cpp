@@ -1,6 +1,6 @@
-#include "actors/base/error.hpp"
-#include "actors/base/send.hpp"
-#include "actors/runtime/answer.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/blocking/answer.hpp"
 #include "actors/runtime/pods.hpp"
 #include <csignal>
 #include <fmt/format.h>

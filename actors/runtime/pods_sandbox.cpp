@@ -1,5 +1,5 @@
-#include "actors/base/error.hpp"
-#include "actors/runtime/answer.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/blocking/answer.hpp"
 #include "actors/runtime/pods.hpp"
 #include <algorithm>
 #include <csignal>

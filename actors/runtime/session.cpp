@@ -1,6 +1,6 @@
 #include "actors/runtime/session.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/base/send.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
 #include "policies/api/status.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>

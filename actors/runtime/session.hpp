@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/base/spawn.hpp"
-#include "actors/runtime/io_thread.hpp"
-#include "actors/runtime/pump.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/runtime/embedded/io_thread.hpp"
+#include "actors/runtime/embedded/pump.hpp"
 #include <caf/actor.hpp>
 #include <functional>
 #include <memory>
@@ -15,7 +15,8 @@ struct session_state {
   static inline const char* name = "session";
 };
 
-/// The node's end of one session: translates between the protocol of actors/streams and a pump. Ends with its client.
+/// The node's end of one session: translates between the protocol of actors/framework/streams and a pump. Ends with its
+/// client.
 caf::behavior session(stateful<session_state>* self, std::shared_ptr<io_thread> io, make_pump make, caf::actor client);
 
 /// The Status documents that end exec and attach.

@@ -1,11 +1,11 @@
 #include "actors/runtime/sessions.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/inspect.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/runtime/backend.hpp"
-#include "actors/runtime/files.hpp"
+#include "actors/runtime/embedded/log_pump.hpp"
+#include "actors/runtime/embedded/stream_pump.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/json_codec.hpp"
-#include "actors/runtime/log_pump.hpp"
-#include "actors/runtime/stream_pump.hpp"
 #include "net/netlink/namespace.hpp"
 #include <arpa/inet.h>
 #include <cerrno>

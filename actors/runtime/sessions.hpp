@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/spawn.hpp"
-#include "actors/runtime/change_notifier.hpp"
-#include "actors/runtime/interface.hpp"
-#include "actors/runtime/layout.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/runtime/embedded/change_notifier.hpp"
+#include "actors/runtime/interface/interface.hpp"
+#include "actors/runtime/interface/layout.hpp"
 #include "actors/runtime/session.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>

@@ -1,7 +1,7 @@
 #include "actors/runtime/termination.hpp"
-#include "actors/runtime/files.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "net/process/fd.hpp"
-#include "policies/oci/log_line.hpp"
+#include "policies/runtime/log_line.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>

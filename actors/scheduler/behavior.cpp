@@ -1,6 +1,6 @@
-#include "actors/apiserver/client.hpp"
-#include "actors/base/inspect.hpp"
-#include "actors/directory/dependencies.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
 
 namespace troupe::actors::scheduler {

@@ -1,5 +1,5 @@
-#include "actors/apiserver/client.hpp"
-#include "actors/events/recorder.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/events/recorder.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include <fmt/format.h>
 

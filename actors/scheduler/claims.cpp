@@ -1,7 +1,7 @@
-#include "actors/apiserver/client.hpp"
+#include "actors/framework/api_client/client.hpp"
 #include "actors/scheduler/scheduler.hpp"
-#include "policies/scheduling/pod_claims.hpp"
-#include "policies/volumes/storage.hpp"
+#include "policies/api/storage/storage.hpp"
+#include "policies/scheduler/pod_claims.hpp"
 #include <algorithm>
 
 /// A pod whose claims wait for their first consumer: its node is chosen together with volumes that it reaches. The pod

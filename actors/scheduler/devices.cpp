@@ -1,8 +1,8 @@
-#include "actors/apiserver/client.hpp"
-#include "actors/directory/dependencies.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "policies/api/list_at.hpp"
-#include "policies/scheduling/dynamic_resources.hpp"
+#include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <algorithm>
 
 /// A pod with ResourceClaims: it counts on its node, and its devices as taken, while the claims are written. It is

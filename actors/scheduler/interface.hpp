@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/base/atoms.hpp"
-#include "actors/informer/interface.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include <caf/typed_actor.hpp>
 
 namespace troupe::actors::scheduler {

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/metrics/instruments.hpp"
-#include "policies/scheduling/scheduling_queue.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "policies/scheduler/scheduling_queue.hpp"
 
 namespace troupe::actors::scheduler {
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/http_routes/routing_table.hpp"
+#include "policies/proxy/interface/routing_table.hpp"
 
 /// HAProxy's files for a routing table. No text of users is in them but the names of hosts and headers, which are
 /// checked, and certificates, each in a file of its own: paths and values are hexadecimal, and other names are digests.

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/http_routes/routing_table.hpp"
+#include "policies/proxy/interface/routing_table.hpp"
 
 /// The parts of the configuration for `routing_table::frontends`. What has a name that cannot be written is left out.
 namespace troupe::net::haproxy {

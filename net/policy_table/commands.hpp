@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/network_policy/ruleset.hpp"
+#include "policies/proxy/interface/ruleset.hpp"
 #include <string>
 #include <string_view>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "net/http/target.hpp"
 #include "net/tls/context.hpp"
-#include "policies/oci/registry_hosts.hpp"
+#include "policies/runtime/interface/registry_hosts.hpp"
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>

@@ -3,7 +3,7 @@
 #include "net/curl/url.hpp"
 #include "net/http/message.hpp"
 #include "net/registry/digest.hpp"
-#include "policies/oci/registry_response.hpp"
+#include "policies/runtime/interface/registry_response.hpp"
 #include <algorithm>
 #include <boost/json.hpp>
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
 #pragma once
 #include "net/curl/session.hpp"
 #include "net/registry/hosts.hpp"
-#include "policies/oci/challenge.hpp"
-#include "policies/oci/reference.hpp"
+#include "policies/api/image_reference.hpp"
+#include "policies/runtime/interface/challenge.hpp"
 #include <cstdint>
 #include <memory>
 #include <mutex>

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/status.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include <functional>
 #include <string>
 #include <string_view>
@@ -24,10 +25,15 @@ public:
   [[nodiscard]] static result<label_selector> parse(std::string_view text);
   /// The meta/v1 LabelSelector form (`matchLabels`, `matchExpressions`); null selects nothing, empty everything.
   [[nodiscard]] static result<label_selector> from_document(const json::object* document);
+  [[nodiscard]] static result<label_selector> from(metav1::label_selector selector) {
+    return from_document(selector ? &selector.document() : nullptr);
+  }
   /// Equality on each member of a plain map, as Service and ReplicationController have it.
   [[nodiscard]] static label_selector from_map(const json::object& map);
+  [[nodiscard]] static label_selector from_labels(string_map labels) { return from_map(labels.document()); }
 
   [[nodiscard]] bool matches(const json::object& labels) const noexcept;
+  [[nodiscard]] bool matches(std::same_as<string_map> auto labels) const noexcept { return matches(labels.document()); }
   [[nodiscard]] bool selects_everything() const noexcept { return !nothing_ && requirements_.empty(); }
   [[nodiscard]] const std::vector<requirement>& requirements() const noexcept { return requirements_; }
   void add(requirement r);

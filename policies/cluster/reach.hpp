@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/cluster/identity.hpp"
+#include "policies/framework/identity.hpp"
 #include <string_view>
 
 /// Which roles of the directory cross a link between two nodes. A role that may not cross is not told to the peer, and
@@ -7,7 +7,7 @@
 namespace troupe::policies::cluster {
 
 /// True if the node `self` may tell `peer` about its own player of the role. What workers get beyond this is made for
-/// each of them alone (actors/node_api).
+/// each of them alone (actors/apiserver/node_api).
 [[nodiscard]] bool may_reach(const node_identity& self, const node_identity& peer, std::string_view role);
 /// True if `peer` may play the role for this node.
 [[nodiscard]] bool may_offer(const node_identity& peer, std::string_view role);

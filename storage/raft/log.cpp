@@ -1,5 +1,5 @@
 #include "storage/raft/log.hpp"
-#include "policies/mutations/mutations.hpp"
+#include "policies/framework/mutations.hpp"
 #include "storage/raft/encoding.hpp"
 #include <algorithm>
 #include <cassert>

@@ -1,5 +1,5 @@
+#include "policies/framework/mutations.hpp"
 #include "storage/raft/fsm.hpp"
-#include "policies/mutations/mutations.hpp"
 
 // Linearizable reads without a log entry: ReadIndex (thesis 6.4) and leases (6.4.1).
 namespace troupe::storage::raft {

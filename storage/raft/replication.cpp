@@ -1,5 +1,5 @@
+#include "policies/framework/mutations.hpp"
 #include "storage/raft/fsm.hpp"
-#include "policies/mutations/mutations.hpp"
 #include <algorithm>
 
 // Log replication (thesis 3.5), pipelined (10.2.2) and in parallel with the leader's own disk (10.2.1).

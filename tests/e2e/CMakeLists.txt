@@ -6,7 +6,6 @@ foreach(ahead 1 2)
     $<TARGET_OBJECTS:troupe> ${CMAKE_SOURCE_DIR}/tools/troupe/version.cpp)
   # Its own version.cpp comes before that of the library.
   target_compile_definitions(troupe_${ahead}_ahead PRIVATE TROUPE_VERSION="${PROJECT_VERSION_MAJOR}.${minor}.0")
-  target_link_libraries(troupe_${ahead}_ahead PRIVATE
-    troupe_flags troupe_allocator tools_backup tools_bench tools_chaos tools_image tools_inspect tools_store tools_troupe)
+  target_link_libraries(troupe_${ahead}_ahead PRIVATE troupe_flags troupe_allocator tools)
   add_dependencies(troupe_releases troupe_${ahead}_ahead)
 endforeach()

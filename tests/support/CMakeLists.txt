@@ -1,8 +1,14 @@
-find_package(GTest REQUIRED)
-# Headers only. A test that includes the larger fixture links what it is made of.
-add_library(tests_support INTERFACE)
-_troupe_include_root(tests_support INTERFACE)
-target_link_libraries(tests_support INTERFACE actors_base actors_directory actors_store GTest::gtest)
-# The start of the programs that folders share (tools/cmake/SharedTests.cmake).
-add_library(tests_folder_main OBJECT EXCLUDE_FROM_ALL folder_main.cpp)
-target_link_libraries(tests_folder_main PRIVATE troupe_flags GTest::gmock)
+add_library(test_main STATIC EXCLUDE_FROM_ALL test_main.cpp)
+target_link_libraries(test_main PUBLIC GTest::gmock)
+troupe_compile_as(test_main pure_test)
+
+# The release build cannot inject bugs. A test that links this library gets objects that can, in place of the others.
+if(TROUPE_INJECTABLE)
+  list(TRANSFORM TROUPE_INJECTABLE PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE sources)
+  add_library(injected_bugs OBJECT EXCLUDE_FROM_ALL ${sources})
+  target_compile_definitions(injected_bugs PUBLIC TROUPE_MUTATIONS)
+  target_link_libraries(injected_bugs PUBLIC actors)
+  troupe_compile_as(injected_bugs actor_test)
+else()
+  add_library(injected_bugs INTERFACE)
+endif()

@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/apiserver/client.hpp"
 #include "actors/apiserver/pool.hpp"
-#include "actors/informer/state.hpp"
-#include "actors/watch_cache/state.hpp"
+#include "actors/apiserver/watch_cache/state.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/informer/state.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors {

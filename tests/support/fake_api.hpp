@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/apiserver/interface.hpp"
-#include "actors/base/spawn.hpp"
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/spawn.hpp"
 #include "policies/api/object.hpp"
 #include <caf/typed_response_promise.hpp>
 #include <deque>

@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/apiserver/client.hpp"
-#include "actors/base/send.hpp"
-#include "actors/cluster/control_plane.hpp"
-#include "actors/cluster/node.hpp"
+#include "actors/cluster/assembly/control_plane.hpp"
+#include "actors/cluster/assembly/node.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/send.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::cluster {

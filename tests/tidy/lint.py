@@ -16,6 +16,7 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 CHECKED_SINCE = "028f0dd"  # Files of this commit are older.
+MOVED_SINCE = "cdb96684"  # Files that moved before this commit are checked.
 RUFF, MYPY = "ruff==0.17.8", "mypy==2.5.0"
 root = pathlib.Path(__file__).resolve().parents[2]
 build = root / "build/release"
@@ -34,9 +35,22 @@ def listed(*command: str) -> set[str]:
     return set(out.splitlines()) if ok else set()
 
 
-def new_files() -> list[str]:
-    """None in a tree without its history, as from an archive: who changes files has it."""
+def older_files() -> set[str]:
+    """Returns the current paths of the files that are exempt. A file keeps its exemption when it moves."""
     older = listed("ls-tree", "-r", "--name-only", CHECKED_SINCE)
+    renames = ("--find-renames", "-l0", "--diff-filter=R", "--name-status")
+    _, committed = run("git", "log", "--reverse", "--format=", *renames, f"{MOVED_SINCE}..HEAD")
+    _, staged = run("git", "diff", *renames, "HEAD")
+    for line in (committed + staged).splitlines():
+        status, *paths = line.split("\t")
+        if status.startswith("R") and paths[0] in older:
+            older.add(paths[1])
+    return older
+
+
+def new_files() -> list[str]:
+    """Returns nothing in a tree without history, such as an unpacked archive."""
+    older = older_files()
     return sorted(f for f in listed("ls-files") - older if (root / f).is_file()) if older else []
 
 

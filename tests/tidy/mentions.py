@@ -12,7 +12,7 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
 # Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
-FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/kubectl", "net/nftables")
+FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/api/cli", "net/nftables")
 OTHER_TOOLS = {"--endpoints", "--now", "--check", "--oidc"}  # Of etcdctl, systemctl and `troupe import`; a flag prefix.
 # Labels in binary formats that happen to look like commands.
 NOT_COMMANDS = ("troupe discovery", "troupe store value")

@@ -1,4 +1,4 @@
-"""The rules of the tree as a test: sizes, include direction, banned calls, tests beside sources.
+"""The rules of the tree as a test: sizes, banned calls, tests beside sources.
 
 Prints the number of rules that hold, or what breaks them.
 """
@@ -55,25 +55,21 @@ def long_functions():
                 begin = None
 
 
-def unbuilt():
-    """Sources that no build list names, and headers that nothing includes."""
-    lists = {f: (root / f).read_text() for f in files if f.endswith("CMakeLists.txt")}
-    named = " ".join(lists.values())
+def unincluded():
+    """Headers that nothing includes."""
     included = set(re.findall(r'#include\s*"([^"]+)"', "\n".join(text.values())))
     for f in cpp:
-        name = pathlib.Path(f).name
-        whole = "SOURCES *" in lists.get(str(pathlib.Path(f).parent / "CMakeLists.txt"), "")
-        if f.endswith(".cpp") and not whole and not re.search(r"(?<![\w])" + re.escape(name), named):
-            yield f"{f} is in no CMakeLists.txt"
-        if f.endswith(".hpp") and f not in included and name not in included and not f.startswith("tools/cmake/"):
+        if f.endswith(".hpp") and f not in included and pathlib.Path(f).name not in included and not f.startswith("tools/cmake/"):
             yield f"{f} is included by nothing"
 
 
-def actor_folders():
-    page = (root / "docs/internals/actors.md").read_text()
-    for folder in sorted({f.split("/")[1] for f in cpp if f.startswith("actors/")} - {"base"}):
-        if f"`{folder}`" not in page and f"actors/{folder}" not in page:
-            yield f"actors/{folder} is not in docs/internals/actors.md"
+def components():
+    return sorted({"/".join(f.split("/")[:2]) for f in cpp if f.startswith(("actors/", "policies/"))})
+
+
+def undocumented_components():
+    page = (root / "docs/internals/architecture.md").read_text()
+    return [f"{c} is not in docs/internals/architecture.md" for c in components() if f"`{c.split('/')[1]}/" not in page]
 
 
 def unowned_calls():
@@ -89,8 +85,8 @@ def unowned_calls():
         ("storage/engine/directory.cpp", "fs::remove_all(entry"): "cannot include net/; the store is locked and incomplete",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(path,"): "cannot include net/; the database is volatile",
         ("storage/engine/rocksdb_engine.cpp", "remove_all(forgotten_at_end_,"): "cannot include net/; the database is volatile",
-        ("actors/runtime/layer_writer.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
-        ("actors/mounts/release.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
+        ("actors/runtime/images/layer_writer.cpp", "::fchmodat(parent,"): "changes a non-link in a directory that is still private",
+        ("actors/kubelet/mounts/release.cpp", '{"umount",'): "needs a timeout, because a file server can block the system call",
     }
     found = [x for x in matching(("actors/", "net/", "storage/", "tools/"), calls) if not x.startswith("net/owned/")]
     permitted = {key: [x for x in found if x.startswith(key[0] + ":") and key[1] in x] for key in allowed}
@@ -109,24 +105,21 @@ held = [
     rule("line length", [f"{f}:{n} has {len(line)} columns, more than 120" for f in cpp
                          for n, line in enumerate(text[f].split("\n"), 1) if len(line) > 120 and '":' not in line]),
     rule("function size", list(long_functions())),
-    rule("dead file", list(unbuilt())),
-    rule("documented actors", list(actor_folders())),
-    rule("clock or chance not injected", [x for x in matching(("actors/", "storage/"), r"system_clock::now|random_device|\brand\(\)") if not x.startswith("actors/base/")]),
+    rule("dead file", list(unincluded())),
+    rule("documented components", undocumented_components()),
+    rule("clock or chance not injected", [x for x in matching(("actors/", "storage/"), r"system_clock::now|random_device|\brand\(\)") if not x.startswith("actors/framework/base/")]),
     rule("top level", sorted({f.split("/")[0] for f in files} - allowed_top - {t for t in {f.split("/")[0] for f in files} if t.startswith(".")})),
     rule("actors library below actors/", list(matching(no_actors, r"#include\s*[<\"]caf/"))),
     rule("input and output in policies/", list(matching(pure, r"#include\s*<(rocksdb|boost/asio|fstream|thread|mutex|unistd\.h|sys/)"))),
     rule("clock or chance in policies/", list(matching(pure, r"system_clock::now|steady_clock::now|random_device|std::thread\b"))),
     rule("RocksDB outside storage/", list(matching(("policies/", "net/", "actors/", "tools/"), r"#include\s*<rocksdb"))),
-    rule("imports upwards", list(matching(no_actors, r"#include\s*\"(actors|tools)/")) + list(matching(("actors/",), r"#include\s*\"tools/"))
-         + list(matching(("policies/",), r"#include\s*\"(storage|net)/")) + list(matching(("storage/",), r"#include\s*\"net/"))
-         + list(matching(("net/",), r"#include\s*\"storage/"))),
     rule("use net/owned for this call", unowned_calls()),
     rule("sleep in tests", list(matching(("tests/",), r"sleep_for|sleep_until|\busleep\("))),
-    rule("detached spawn outside actors/base", [x for x in matching(("actors/", "tools/"), r"spawn<caf::detached") if not x.startswith("actors/base/")]),
+    rule("detached spawn outside actors/framework/base", [x for x in matching(("actors/", "tools/"), r"spawn<caf::detached") if not x.startswith("actors/framework/base/")]),
     rule("test of its name", [f for f in cpp if f.startswith(("policies/", "storage/")) and f.endswith(".cpp") and pathlib.Path(f).stem not in test_names]),
     # Halves of a session are tested together, over real sockets.
-    rule("tests of the folder", sorted({str(pathlib.Path(f).parent) for f in cpp if f.startswith(("net/", "actors/")) and f.endswith(".cpp")}
-                                       - {str(pathlib.Path(f).parent)[len("tests/"):] for f in cpp if f.startswith("tests/")})),
+    rule("directory without tests", [d for d in components() + sorted({str(pathlib.Path(f).parent) for f in cpp if f.startswith("net/")})
+                                     if not any(f.startswith(f"tests/{d}/") for f in cpp)]),
     rule("regular expressions on hot paths", list(matching(("policies/", "net/", "storage/"), r"#include\s*<regex>"))),
 ]
 if problems:

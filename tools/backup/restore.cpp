@@ -1,5 +1,5 @@
-#include "policies/cluster/node_record.hpp"
-#include "policies/joining/admission.hpp"
+#include "policies/cluster/join/admission.hpp"
+#include "policies/framework/node_record.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/restore_cluster.hpp"
 #include "tools/backup/restore_directory.hpp"

@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "policies/joining/identity.hpp"
-#include "policies/joining/restoration.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "policies/cluster/join/identity.hpp"
+#include "policies/cluster/join/restoration.hpp"
 #include "tools/backup/snapshot.hpp"
 #include <tl/expected.hpp>
 

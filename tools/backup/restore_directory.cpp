@@ -1,5 +1,5 @@
 #include "tools/backup/restore_directory.hpp"
-#include "actors/base/chance.hpp"
+#include "actors/framework/base/chance.hpp"
 #include "net/owned/directory.hpp"
 #include "storage/engine/rocksdb_engine.hpp"
 #include "storage/log/journal.hpp"

@@ -1,4 +1,4 @@
-#include "policies/joining/identity.hpp"
+#include "policies/cluster/join/identity.hpp"
 #include "tools/backup/backup_file.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/troupe/master.hpp"

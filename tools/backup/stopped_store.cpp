@@ -1,5 +1,5 @@
 #include "tools/backup/stopped_store.hpp"
-#include "actors/store/shard_files.hpp"
+#include "actors/store/member/shard_files.hpp"
 #include "storage/raft/encoding.hpp"
 #include <filesystem>
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/cluster/shard_map.hpp"
+#include "policies/store/interface/shard_map.hpp"
 #include "storage/backup/exporter.hpp"
 #include "storage/mvcc/state.hpp"
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "tools/bench/kubeconfig.hpp"
+#include "tools/client/kubeconfig.hpp"
 #include <chrono>
 #include <functional>
 #include <memory>

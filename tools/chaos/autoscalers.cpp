@@ -1,4 +1,4 @@
-#include "policies/chaos/autoscaled.hpp"
+#include "policies/diagnostics/chaos/autoscaled.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "policies/services/address.hpp"
+#include "policies/text/address.hpp"
 #include "storage/mvcc/state.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "tools/chaos/orders.hpp"
 #include "net/http/target.hpp"
-#include "policies/chaos/scenario.hpp"
+#include "policies/diagnostics/chaos/scenario.hpp"
 #include "tools/chaos/live/order_path.hpp"
 #include "tools/troupe/run.hpp"
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
-#include "policies/chaos/owner.hpp"
+#include "policies/diagnostics/chaos/owner.hpp"
 #include "net/certificates/signing_request.hpp"
-#include "policies/cluster/autopilot.hpp"
-#include "policies/joining/messages.hpp"
-#include "policies/joining/token.hpp"
+#include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/join/token.hpp"
+#include "policies/store/interface/autopilot.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,5 +1,5 @@
 #include "tools/chaos/scenario_file.hpp"
-#include "policies/documents/document.hpp"
+#include "policies/api/documents/document.hpp"
 #include "tools/options/text_file.hpp"
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/chaos/scenario.hpp"
+#include "policies/diagnostics/chaos/scenario.hpp"
 #include <string>
 
 namespace troupe::tools::chaos {

@@ -1,5 +1,5 @@
 #include "tools/chaos/simulated_run.hpp"
-#include "tools/chaos/interrupt.hpp"
+#include "tools/chaos/report/interrupt.hpp"
 #include <chrono>
 #include <fmt/format.h>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "actors/apiserver/client.hpp"
+#include "actors/framework/api_client/client.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 #include "tools/image/command.hpp"
-#include "policies/documents/encoding.hpp"
+#include "policies/api/documents/encoding.hpp"
 #include "tools/image/image.hpp"
 #include "tools/options/output.hpp"
 #include <CLI/CLI.hpp>

@@ -1,6 +1,6 @@
 #include "tools/image/image.hpp"
-#include "actors/runtime/files.hpp"
-#include "actors/runtime/work_directory.hpp"
+#include "actors/runtime/embedded/work_directory.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "policies/api/json.hpp"
 #include "tools/image/place.hpp"
 #include "tools/options/output.hpp"

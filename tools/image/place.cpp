@@ -1,8 +1,8 @@
 #include "tools/image/place.hpp"
-#include "actors/cri/image_calls.hpp"
-#include "actors/cri/image_import.hpp"
-#include "actors/runtime/files.hpp"
-#include "actors/runtime/image_store.hpp"
+#include "actors/runtime/cri/image_calls.hpp"
+#include "actors/runtime/cri/image_import.hpp"
+#include "actors/runtime/images/image_store.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "policies/api/json.hpp"
 
 namespace troupe::tools::image {

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/runtime/messages.hpp"
+#include "actors/runtime/interface/messages.hpp"
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>

@@ -1,5 +1,5 @@
 #include "tools/import/import.hpp"
-#include "policies/kubectl/portable.hpp"
+#include "policies/api/cli/portable.hpp"
 #include <algorithm>
 #include <thread>
 

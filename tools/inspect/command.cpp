@@ -1,5 +1,5 @@
 #include "tools/inspect/command.hpp"
-#include "policies/inspection/rates.hpp"
+#include "policies/diagnostics/inspector/rates.hpp"
 #include "tools/inspect/settings.hpp"
 #include "tools/options/output.hpp"
 #include <CLI/CLI.hpp>

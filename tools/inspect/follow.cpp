@@ -1,6 +1,6 @@
 #include "net/http/target.hpp"
-#include "policies/inspection/follow.hpp"
-#include "policies/inspection/table.hpp"
+#include "policies/diagnostics/inspector/follow.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/gather.hpp"
 #include "tools/inspect/output.hpp"
 #include "tools/inspect/reach.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/inspection/gather.hpp"
+#include "policies/diagnostics/inspector/gather.hpp"
 #include "tools/bench/api_client.hpp"
 
 namespace troupe::tools::inspect {

@@ -1,5 +1,5 @@
-#include "policies/inspection/checks.hpp"
-#include "policies/inspection/table.hpp"
+#include "policies/diagnostics/inspector/checks.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/gather.hpp"
 #include "tools/inspect/output.hpp"
 #include "tools/inspect/reach.hpp"

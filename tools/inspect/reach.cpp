@@ -1,8 +1,8 @@
 #include "tools/inspect/reach.hpp"
 #include "net/certificates/files.hpp"
 #include "net/http/target.hpp"
-#include "policies/cluster/identity.hpp"
-#include "policies/inspection/sample.hpp"
+#include "policies/diagnostics/inspector/sample.hpp"
+#include "policies/framework/identity.hpp"
 #include "tools/troupe/instance.hpp"
 #include <filesystem>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #include "net/http/target.hpp"
-#include "policies/inspection/store.hpp"
-#include "policies/inspection/table.hpp"
+#include "policies/diagnostics/inspector/store.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/output.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/inspect/settings.hpp"

@@ -1,5 +1,5 @@
 #include "net/http/target.hpp"
-#include "policies/inspection/table.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/harvest.hpp"
 #include "tools/inspect/output.hpp"
 #include "tools/inspect/reach.hpp"

@@ -1,5 +1,5 @@
-#include "policies/kubectl/three_way.hpp"
-#include "policies/kubectl/yaml_output.hpp"
+#include "policies/api/cli/three_way.hpp"
+#include "policies/api/cli/yaml_output.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 namespace troupe::tools::kubectl {

@@ -1,5 +1,5 @@
-#include "policies/kubectl/manifests.hpp"
-#include "policies/kubectl/three_way.hpp"
+#include "policies/api/cli/manifests.hpp"
+#include "policies/api/cli/three_way.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 // Small changes of objects: patch, label, annotate, scale.

@@ -1,4 +1,4 @@
-#include "policies/kubectl/yaml_output.hpp"
+#include "policies/api/cli/yaml_output.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
 

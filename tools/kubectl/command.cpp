@@ -1,4 +1,4 @@
-#include "policies/kubectl/tab_writer.hpp"
+#include "policies/api/cli/tab_writer.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
 #include <unistd.h>

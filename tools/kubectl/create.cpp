@@ -1,4 +1,4 @@
-#include "policies/kubectl/three_way.hpp"
+#include "policies/api/cli/three_way.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
-#include "policies/kubectl/manifests.hpp"
-#include "policies/kubectl/three_way.hpp"
-#include "policies/kubectl/yaml_output.hpp"
+#include "policies/api/cli/manifests.hpp"
+#include "policies/api/cli/three_way.hpp"
+#include "policies/api/cli/yaml_output.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
 

@@ -1,5 +1,5 @@
-#include "policies/kubectl/tab_writer.hpp"
-#include "policies/kubectl/table_output.hpp"
+#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/table_output.hpp"
 #include "tools/kubectl/describe/describe.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>

@@ -1,5 +1,5 @@
-#include "policies/kubectl/tab_writer.hpp"
-#include "policies/kubectl/three_way.hpp"
+#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/three_way.hpp"
 #include "tools/kubectl/describe/describe.hpp"
 #include "tools/kubectl/verbs.hpp"
 

@@ -1,4 +1,4 @@
-#include "policies/kubectl/jsonpath.hpp"
+#include "policies/api/cli/jsonpath.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
 #include <thread>

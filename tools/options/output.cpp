@@ -1,5 +1,5 @@
 #include "tools/options/output.hpp"
-#include "policies/documents/yaml_writer.hpp"
+#include "policies/api/documents/yaml_writer.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,5 +1,5 @@
 #include "tools/options/text_file.hpp"
-#include "policies/documents/encoding.hpp"
+#include "policies/api/documents/encoding.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 #include "tools/store/etcd_service.hpp"
-#include "actors/etcd/gateway.hpp"
+#include "actors/store/etcd/gateway.hpp"
 #include "net/certificates/certificate.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>

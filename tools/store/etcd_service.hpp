@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/etcd/worker.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/store/etcd/worker.hpp"
 #include "net/etcd/server.hpp"
 #include <caf/fwd.hpp>
 #include <memory>

@@ -1,4 +1,4 @@
-"""Says in the words of `policies/schema/tables` what the Go types of a Kubernetes release are."""
+"""Says in the words of `policies/api/schema/tables` what the Go types of a Kubernetes release are."""
 
 import json
 import re

@@ -3,7 +3,7 @@
   python3 tools/tables/roles.py DIR [--write]
 
 DIR is `plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata` of a Kubernetes checkout. Without --write it only says
-what would change in `policies/authorization/default_objects.json`. Needs python3-yaml.
+what would change in `policies/apiserver/authorization/default_objects.json`. Needs python3-yaml.
 """
 
 import argparse
@@ -15,7 +15,7 @@ from typing import Any
 import yaml  # type: ignore[import-untyped]
 
 Table = dict[str, Any]
-OBJECTS = Path(__file__).resolve().parents[2] / "policies/authorization/default_objects.json"
+OBJECTS = Path(__file__).resolve().parents[2] / "policies/apiserver/authorization/default_objects.json"
 # What all of them have is added when they are read.
 COMMON_ANNOTATION, COMMON_LABEL, GROUP = (
     "rbac.authorization.kubernetes.io/autoupdate",

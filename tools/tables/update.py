@@ -16,7 +16,7 @@ from typing import Any
 from api_types import Release, Table
 from resources import update_resources
 
-TABLES = Path(__file__).resolve().parents[2] / "policies/schema/tables"
+TABLES = Path(__file__).resolve().parents[2] / "policies/api/schema/tables"
 NOT_OF_THE_API = ("resources", "descriptions", "off", "metrics")  # Those of metrics.k8s.io are published apart.
 BY_HAND = ("kind",)  # Marks of types that the source does not have.
 

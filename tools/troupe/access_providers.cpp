@@ -1,8 +1,8 @@
 #include "tools/troupe/access_providers.hpp"
-#include "policies/admission/optional_plugins.hpp"
-#include "policies/chaos/scenario.hpp"
-#include "policies/services/address_span.hpp"
-#include "tools/bench/kubeconfig.hpp"
+#include "policies/apiserver/admission/optional_plugins.hpp"
+#include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/text/address_span.hpp"
+#include "tools/client/kubeconfig.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include <filesystem>

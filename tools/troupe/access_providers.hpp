@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "policies/authentication/providers.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "policies/apiserver/authentication/providers.hpp"
 
 namespace CLI {
 class App;

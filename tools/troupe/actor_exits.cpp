@@ -1,5 +1,5 @@
 #include "tools/troupe/actor_exits.hpp"
-#include "actors/base/probe.hpp"
+#include "actors/framework/base/probe.hpp"
 #include <cstdlib>
 #include <spdlog/spdlog.h>
 #include <thread>

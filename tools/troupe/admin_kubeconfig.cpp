@@ -2,8 +2,8 @@
 #include "net/certificates/base64.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/fd.hpp"
-#include "policies/documents/document.hpp"
-#include "policies/documents/yaml_writer.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/api/documents/yaml_writer.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <cerrno>

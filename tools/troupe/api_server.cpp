@@ -1,5 +1,5 @@
 #include "tools/troupe/api_server.hpp"
-#include "actors/base/probe.hpp"
+#include "actors/framework/base/probe.hpp"
 #include "policies/api/status.hpp"
 #include "tools/dashboard/site.hpp"
 #include <array>

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/apiserver/pool.hpp"
-#include "actors/cluster/config.hpp"
+#include "actors/cluster/assembly/config.hpp"
 #include "net/http/server.hpp"
 #include "tools/troupe/pki.hpp"
 #include <memory>

@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/audit/writer.hpp"
-#include "actors/cluster/config.hpp"
-#include "actors/supervisor/supervisor.hpp"
+#include "actors/apiserver/audit/writer.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 #include "net/certificates/certificate.hpp"
-#include "policies/joining/join_string.hpp"
+#include "policies/cluster/join/join_string.hpp"
 #include <chrono>
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
 #include "tools/troupe/confidential.hpp"
-#include "policies/documents/encoding.hpp"
+#include "policies/api/documents/encoding.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 #include "tools/troupe/data_removal.hpp"
-#include "actors/kubelet/pod_files.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
 #include <algorithm>

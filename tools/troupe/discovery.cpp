@@ -1,9 +1,9 @@
 #include "tools/troupe/discovery.hpp"
-#include "actors/join/answering.hpp"
-#include "actors/join/beacon.hpp"
+#include "actors/cluster/join/answering.hpp"
+#include "actors/cluster/join/beacon.hpp"
 #include "net/certificates/files.hpp"
 #include "net/discovery/message.hpp"
-#include "policies/joining/discovery.hpp"
+#include "policies/cluster/join/discovery.hpp"
 #include "tools/troupe/confidential.hpp"
 #include <algorithm>
 #include <cstdlib>

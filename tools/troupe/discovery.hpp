@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/cluster/config.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/supervisor/supervisor.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
 #include "net/discovery/search.hpp"
 #include "net/discovery/secret.hpp"
 #include "tools/troupe/settings.hpp"

@@ -1,5 +1,5 @@
 #include "tools/troupe/etcd_api.hpp"
-#include "actors/etcd/pool.hpp"
+#include "actors/store/etcd/pool.hpp"
 #include "tools/store/etcd_service.hpp"
 #include "tools/store/serve_etcd.hpp"
 #include <algorithm>

@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/cluster/config.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/etcd/entrance.hpp"
-#include "actors/supervisor/supervisor.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include "actors/store/etcd/entrance.hpp"
 #include "net/etcd/server.hpp"
 #include "tools/troupe/pki.hpp"
 #include <memory>

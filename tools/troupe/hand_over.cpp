@@ -1,8 +1,8 @@
 #include "tools/troupe/hand_over.hpp"
-#include "actors/base/atoms.hpp"
-#include "actors/base/error.hpp"
-#include "actors/shards/stores.hpp"
-#include "actors/store/interface.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/stores.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/scoped_actor.hpp>

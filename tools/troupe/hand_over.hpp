@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/directory/interface.hpp"
+#include "actors/framework/directory/interface.hpp"
 #include <caf/fwd.hpp>
 
 namespace troupe::tools {

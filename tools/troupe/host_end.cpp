@@ -1,5 +1,5 @@
 #include "tools/troupe/host_end.hpp"
-#include "actors/cluster/runtime.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
 #include "net/process/process.hpp"
 #include <filesystem>
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 #include "net/netlink/address.hpp"
 #include "net/netlink/link.hpp"
 #include "net/netlink/route.hpp"
-#include "policies/network/overlay.hpp"
+#include "policies/proxy/interface/overlay.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "policies/network/cluster_cidrs.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "policies/proxy/network/cluster_cidrs.hpp"
 #include <string>
 #include <vector>
 

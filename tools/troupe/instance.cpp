@@ -2,7 +2,7 @@
 #include "net/certificates/random.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
-#include "policies/joining/admission.hpp"
+#include "policies/cluster/join/admission.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_removal.hpp"
 #include "tools/troupe/host_networks.hpp"

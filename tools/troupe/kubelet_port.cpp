@@ -1,5 +1,5 @@
 #include "tools/troupe/kubelet_port.hpp"
-#include "actors/cluster/runtime.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
 #include "tools/troupe/api_server.hpp"
 #include <spdlog/spdlog.h>
 

@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/cluster/config.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/kubelet_port/port.hpp"
-#include "actors/supervisor/supervisor.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include "actors/kubelet/port.hpp"
 #include "net/http/server.hpp"
 #include "tools/troupe/pki.hpp"
 #include <memory>

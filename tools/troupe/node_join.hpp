@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "actors/join/renewal.hpp"
-#include "actors/join/standing.hpp"
-#include "policies/joining/token.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/join/renewal.hpp"
+#include "actors/cluster/join/standing.hpp"
+#include "policies/cluster/join/token.hpp"
 #include <chrono>
 #include <optional>
 #include <string>

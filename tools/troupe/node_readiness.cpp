@@ -1,6 +1,6 @@
 #include "tools/troupe/node_readiness.hpp"
-#include "actors/apiserver/client.hpp"
-#include "actors/cluster/runtime.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/framework/api_client/client.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/scoped_actor.hpp>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "actors/directory/interface.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/directory/interface.hpp"
 #include <caf/actor_system.hpp>
 #include <string>
 #include <vector>

@@ -1,10 +1,10 @@
 #include "tools/troupe/pki.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
-#include "policies/cluster/identity.hpp"
-#include "policies/network/subnet.hpp"
-#include "policies/node/node_options.hpp"
-#include "policies/validation/formats.hpp"
+#include "policies/framework/identity.hpp"
+#include "policies/kubelet/node/node_options.hpp"
+#include "policies/proxy/interface/subnet.hpp"
+#include "policies/text/formats.hpp"
 #include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <filesystem>

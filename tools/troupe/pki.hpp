@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/cluster/config.hpp"
+#include "actors/cluster/assembly/config.hpp"
 #include "net/certificates/certificate.hpp"
-#include "policies/joining/identity.hpp"
+#include "policies/cluster/join/identity.hpp"
 #include "storage/encryption/cipher.hpp"
 #include <chrono>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/chaos/means.hpp"
-#include "actors/cluster/config.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/diagnostics/chaos/means.hpp"
 #include "net/discovery/secret.hpp"
 #include "tools/troupe/node_readiness.hpp"
 #include "tools/troupe/pki.hpp"

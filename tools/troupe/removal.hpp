@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "actors/join/standing.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/join/standing.hpp"
 #include "tools/troupe/settings.hpp"
 #include <functional>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "tools/troupe/run.hpp"
 #include "actors/kubelet/machine.hpp"
-#include "policies/node/node_options.hpp"
+#include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/join/renewal.hpp"
+#include "actors/cluster/join/renewal.hpp"
 #include "tools/troupe/pki.hpp"
 
 namespace troupe::tools {

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/config.hpp"
+#include "actors/cluster/assembly/config.hpp"
 #include <optional>
 #include <string>
 #include <tl/expected.hpp>

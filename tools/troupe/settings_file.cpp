@@ -1,5 +1,5 @@
-#include "policies/documents/document.hpp"
-#include "policies/documents/words.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/api/documents/words.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/settings.hpp"

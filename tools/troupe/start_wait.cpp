@@ -1,6 +1,6 @@
 #include "tools/troupe/start_wait.hpp"
-#include "actors/link/transport.hpp"
-#include "actors/shards/stores.hpp"
+#include "actors/cluster/link/transport.hpp"
+#include "actors/store/interface/stores.hpp"
 #include "policies/cluster/awaited.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>

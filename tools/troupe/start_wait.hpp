@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/cluster/config.hpp"
-#include "actors/directory/interface.hpp"
-#include "actors/link/interface.hpp"
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/interface/links.hpp"
+#include "actors/framework/directory/interface.hpp"
 #include <caf/actor_system.hpp>
 #include <string>
 

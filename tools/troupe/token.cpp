@@ -1,6 +1,6 @@
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
-#include "policies/joining/token.hpp"
+#include "policies/cluster/join/token.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/members.hpp"
 #include "tools/troupe/run.hpp"

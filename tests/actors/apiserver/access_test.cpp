@@ -1,4 +1,4 @@
-#include "actors/apiserver/access.hpp"
+#include "actors/apiserver/auth/access.hpp"
 #include "tests/support/api_fixture.hpp"
 
 namespace troupe::actors::apiserver {

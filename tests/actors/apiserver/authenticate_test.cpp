@@ -1,4 +1,4 @@
-#include "actors/apiserver/authenticate.hpp"
+#include "actors/apiserver/auth/authenticate.hpp"
 #include "tests/support/api_fixture.hpp"
 
 namespace troupe::actors::apiserver {

@@ -1,4 +1,4 @@
-#include "actors/apiserver/authorize.hpp"
+#include "actors/apiserver/auth/authorize.hpp"
 #include "tests/support/api_fixture.hpp"
 
 namespace troupe::actors::apiserver {

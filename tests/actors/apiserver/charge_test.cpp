@@ -1,4 +1,4 @@
-#include "actors/controller/bindings.hpp"
+#include "actors/controller_manager/bindings.hpp"
 #include "tests/support/api_fixture.hpp"
 
 namespace troupe::actors::apiserver {

@@ -1,4 +1,4 @@
-#include "tests/actors/shards/scene.hpp"
+#include "tests/actors/store/shards/scene.hpp"
 #include "tests/support/api_fixture.hpp"
 #include <algorithm>
 #include <caf/scheduled_actor.hpp>

@@ -1,5 +1,5 @@
-#include "actors/apiserver/log_session.hpp"
-#include "actors/base/send.hpp"
+#include "actors/apiserver/sessions/log_session.hpp"
+#include "actors/framework/base/send.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/apiserver/node_link.hpp"
+#include "actors/apiserver/sessions/node_link.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::apiserver {

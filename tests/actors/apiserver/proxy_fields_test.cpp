@@ -1,4 +1,4 @@
-#include "actors/apiserver/proxy_fields.hpp"
+#include "actors/apiserver/sessions/proxy_fields.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::apiserver {

@@ -1,6 +1,6 @@
-#include "actors/apiserver/service_tokens.hpp"
-#include "actors/controller/bindings.hpp"
-#include "policies/defaulting/base64.hpp"
+#include "actors/apiserver/auth/service_tokens.hpp"
+#include "actors/controller_manager/bindings.hpp"
+#include "policies/text/base64.hpp"
 #include "tests/support/api_fixture.hpp"
 
 namespace troupe::actors::apiserver {

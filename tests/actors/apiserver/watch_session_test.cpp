@@ -1,4 +1,4 @@
-#include "actors/apiserver/watch_session.hpp"
+#include "actors/apiserver/sessions/watch_session.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
-#include "actors/base/send.hpp"
 #include "actors/dns/dns.hpp"
+#include "actors/framework/base/send.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::dns {

@@ -1,5 +1,5 @@
-#include "actors/base/environment.hpp"
-#include "actors/kubelet/directory_volumes.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/kubelet/volumes/directory_volumes.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "actors/base/send.hpp"
+#include "actors/framework/base/send.hpp"
 #include "fake_cluster.hpp"
 #include <caf/send.hpp>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/apiserver/interface.hpp"
-#include "actors/informer/interface.hpp"
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include <caf/actor.hpp>
 #include <functional>
 #include <map>

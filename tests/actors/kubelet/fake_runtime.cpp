@@ -1,5 +1,5 @@
 #include "tests/actors/kubelet/fake_runtime.hpp"
-#include "actors/base/error.hpp"
+#include "actors/framework/base/error.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>

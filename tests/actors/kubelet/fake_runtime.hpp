@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/spawn.hpp"
-#include "actors/runtime/interface.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/runtime/interface/interface.hpp"
 #include <caf/typed_response_promise.hpp>
 #include <map>
 #include <set>

@@ -1,5 +1,5 @@
-#include "actors/kubelet/pod_files.hpp"
-#include "actors/kubelet/volume_group.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/volumes/volume_group.hpp"
 #include "net/owned/directory.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>

@@ -1,4 +1,4 @@
-#include "actors/kubelet/http_fetch.hpp"
+#include "actors/kubelet/probes/http_fetch.hpp"
 #include "net/rpc/server.hpp"
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-#include "actors/base/probe.hpp"
-#include "actors/runtime/hollow.hpp"
+#include "actors/framework/base/probe.hpp"
+#include "actors/runtime/hollow/hollow.hpp"
 #include "tests/actors/kubelet/world.hpp"
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>

@@ -1,4 +1,4 @@
-#include "actors/kubelet/http_fetch.hpp"
+#include "actors/kubelet/probes/http_fetch.hpp"
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>

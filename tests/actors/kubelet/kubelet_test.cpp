@@ -1,4 +1,4 @@
-#include "actors/base/error.hpp"
+#include "actors/framework/base/error.hpp"
 #include "tests/actors/kubelet/world.hpp"
 #include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>

@@ -1,6 +1,6 @@
 #include "actors/kubelet/disk.hpp"
 #include "actors/kubelet/meter.hpp"
-#include "actors/runtime/hollow.hpp"
+#include "actors/runtime/hollow/hollow.hpp"
 #include "policies/api/json.hpp"
 #include "tests/support/actor_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "policies/node/image_pull.hpp"
+#include "policies/kubelet/images/image_pull.hpp"
 #include "tests/actors/kubelet/world.hpp"
 
 namespace troupe::actors::kubelet::testing {

@@ -1,7 +1,7 @@
 #include "tests/actors/kubelet/world.hpp"
-#include "actors/base/error.hpp"
-#include "actors/base/send.hpp"
-#include "actors/kubelet/pod.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/kubelet/pod/pod.hpp"
 #include <caf/send.hpp>
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/apiserver/client.hpp"
-#include "actors/directory/directory.hpp"
-#include "actors/events/recorder.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/directory/directory.hpp"
+#include "actors/framework/events/recorder.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "tests/actors/kubelet/fake_cluster.hpp"
 #include "tests/actors/kubelet/fake_runtime.hpp"

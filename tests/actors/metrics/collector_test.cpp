@@ -1,4 +1,4 @@
-#include "actors/base/send.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/metrics/collector.hpp"
 #include "tests/support/actor_fixture.hpp"
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
-#include "actors/metrics/instruments.hpp"
-#include "actors/metrics/process.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "actors/framework/metrics/process.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::actors::metrics {

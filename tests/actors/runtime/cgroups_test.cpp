@@ -1,4 +1,4 @@
-#include "actors/runtime/cgroups.hpp"
+#include "actors/runtime/embedded/cgroups.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>

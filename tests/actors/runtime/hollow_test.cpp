@@ -1,5 +1,5 @@
-#include "actors/base/inspect.hpp"
-#include "actors/runtime/hollow.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/runtime/hollow/hollow.hpp"
 #include "tests/actors/runtime/world.hpp"
 
 namespace troupe::actors::runtime {

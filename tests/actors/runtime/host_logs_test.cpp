@@ -1,4 +1,4 @@
-#include "actors/runtime/host_logs.hpp"
+#include "actors/runtime/interface/host_logs.hpp"
 #include <filesystem>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-#include "actors/runtime/files.hpp"
-#include "actors/runtime/image_store.hpp"
+#include "actors/runtime/images/image_store.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "tests/actors/runtime/archive.hpp"
 #include "tests/support/registry/registry.hpp"
 #include <filesystem>

@@ -1,6 +1,6 @@
-#include "actors/runtime/files.hpp"
-#include "actors/runtime/image_store.hpp"
-#include "actors/runtime/work_directory.hpp"
+#include "actors/runtime/embedded/work_directory.hpp"
+#include "actors/runtime/images/image_store.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "tests/actors/runtime/archive.hpp"
 #include <filesystem>
 #include <fmt/format.h>

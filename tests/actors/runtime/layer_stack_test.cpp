@@ -1,4 +1,4 @@
-#include "actors/runtime/layer_stack.hpp"
+#include "actors/runtime/images/layer_stack.hpp"
 #include "net/registry/digest.hpp"
 #include "tests/actors/runtime/archive.hpp"
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "actors/runtime/living.hpp"
+#include "actors/runtime/interface/living.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::runtime {

@@ -1,4 +1,4 @@
-#include "actors/runtime/log_rotation.hpp"
+#include "actors/runtime/embedded/log_rotation.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "actors/base/inspect.hpp"
+#include "actors/framework/base/inspect.hpp"
 #include "actors/runtime/pods.hpp"
 #include "fake_backend.hpp"
 #include "tests/actors/runtime/world.hpp"

@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/error.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/error.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/scheduler/test_coordinator.hpp>

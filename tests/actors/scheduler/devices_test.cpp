@@ -1,4 +1,4 @@
-#include "actors/base/send.hpp"
+#include "actors/framework/base/send.hpp"
 #include "policies/api/list_at.hpp"
 #include "tests/actors/scheduler/fixture.hpp"
 

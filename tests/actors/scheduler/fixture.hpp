@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/base/error.hpp"
-#include "actors/base/send.hpp"
-#include "actors/directory/directory.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/directory.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "tests/support/fake_api.hpp"
 #include <caf/actor_system_config.hpp>

@@ -1,8 +1,8 @@
 // Answers each line of JSON on standard input with one on standard output, for conformance.py and definitions.py.
 //   in:  {"expression": "x + 1", "variables": {"x": {"type": {"kind": "int"}, "value": 2}}, "strict": true, "checked":
 //   true} out: {"refused": "..."} or {"type": "int", "estimate": 2} with "error", or with "value" and "kind"
+#include "policies/api/cel/cel.hpp"
 #include "policies/api/json.hpp"
-#include "policies/cel/cel.hpp"
 #include <fmt/format.h>
 #include <iostream>
 

@@ -1,4 +1,4 @@
 add_executable(http_serve serve.cpp)
-target_link_libraries(http_serve PRIVATE troupe_flags net_http net_certificates fmt::fmt)
+target_link_libraries(http_serve PRIVATE troupe_flags net)
 add_executable(http_load load.cpp)
-target_link_libraries(http_load PRIVATE troupe_flags net_http fmt::fmt)
+target_link_libraries(http_load PRIVATE troupe_flags net)

@@ -1,4 +1,4 @@
-#include "actors/base/step_board.hpp"
+#include "actors/framework/base/step_board.hpp"
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
-#include "actors/base/atoms.hpp"
-#include "actors/base/spawn.hpp"
-#include "actors/base/trace.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/trace.hpp"
 #include <benchmark/benchmark.h>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -1,4 +1,3 @@
 find_package(benchmark REQUIRED)
 add_executable(metrics_bench reading_bench.cpp)
-_troupe_include_root(metrics_bench PUBLIC)
-target_link_libraries(metrics_bench PRIVATE troupe_flags actors_kubelet actors_runtime benchmark::benchmark_main)
+target_link_libraries(metrics_bench PRIVATE troupe_flags actors benchmark::benchmark_main)

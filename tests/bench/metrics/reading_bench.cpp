@@ -1,6 +1,6 @@
 #include "actors/kubelet/meter.hpp"
+#include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/pods.hpp"
-#include "actors/runtime/usage.hpp"
 #include <benchmark/benchmark.h>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -1,4 +1,3 @@
 find_package(benchmark REQUIRED)
 add_executable(scheduling_bench scheduling_bench.cpp)
-_troupe_include_root(scheduling_bench PUBLIC)
-target_link_libraries(scheduling_bench PRIVATE troupe_flags policies_scheduling benchmark::benchmark_main)
+target_link_libraries(scheduling_bench PRIVATE troupe_flags policies benchmark::benchmark_main)

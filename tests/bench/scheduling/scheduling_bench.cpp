@@ -1,5 +1,5 @@
-#include "policies/scheduling/algorithm.hpp"
-#include "policies/scheduling/scheduling_queue.hpp"
+#include "policies/scheduler/algorithm.hpp"
+#include "policies/scheduler/scheduling_queue.hpp"
 #include <benchmark/benchmark.h>
 #include <fmt/format.h>
 

@@ -1,6 +1,4 @@
 find_package(benchmark REQUIRED)
 add_executable(schema_bench schema_bench.cpp)
-_troupe_include_root(schema_bench PUBLIC)
-target_include_directories(schema_bench PRIVATE ${CMAKE_BINARY_DIR}/include/policies_schema_test)
-target_link_libraries(schema_bench PRIVATE troupe_flags policies_schema benchmark::benchmark_main)
+target_link_libraries(schema_bench PRIVATE troupe_flags policies benchmark::benchmark_main)
 target_compile_definitions(schema_bench PRIVATE TROUPE_TEST_DATA="${CMAKE_SOURCE_DIR}/tests/data")

@@ -1,9 +1,9 @@
 // What one request costs in decoding, encoding and selecting. Run the release build.
-#include "policies/schema/decode.hpp"
-#include "policies/schema/openapi.hpp"
-#include "policies/schema/protobuf.hpp"
-#include "policies/schema/type_loader.hpp"
-#include "tests/policies/schema/captures.hpp"
+#include "policies/api/schema/decode.hpp"
+#include "policies/api/schema/openapi.hpp"
+#include "policies/api/schema/protobuf.hpp"
+#include "policies/api/schema/type_loader.hpp"
+#include "tests/policies/api/schema/captures.hpp"
 #include <benchmark/benchmark.h>
 
 namespace {

@@ -1,5 +1,5 @@
-#include "actors/base/environment.hpp"
-#include "actors/store/store.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/store/member/store.hpp"
 #include <benchmark/benchmark.h>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

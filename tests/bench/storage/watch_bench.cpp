@@ -1,5 +1,5 @@
-#include "actors/store/store.hpp"
-#include "actors/store/watches.hpp"
+#include "actors/store/member/store.hpp"
+#include "actors/store/member/watches.hpp"
 #include <benchmark/benchmark.h>
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

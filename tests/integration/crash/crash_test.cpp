@@ -1,6 +1,6 @@
-#include "actors/kubelet/directory_volumes.hpp"
-#include "actors/runtime/files.hpp"
-#include "actors/runtime/user_map.hpp"
+#include "actors/kubelet/volumes/directory_volumes.hpp"
+#include "actors/runtime/embedded/user_map.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "tests/integration/crash/test_host.hpp"
 #include "tests/integration/crash/test_node.hpp"
 #include <fmt/format.h>

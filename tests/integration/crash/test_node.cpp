@@ -1,7 +1,7 @@
 #include "tests/integration/crash/test_node.hpp"
-#include "actors/kubelet/directory_volumes.hpp"
-#include "actors/kubelet/pod_files.hpp"
-#include "actors/runtime/files.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/volumes/directory_volumes.hpp"
+#include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include <csignal>

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/runtime/machine.hpp"
+#include "actors/runtime/embedded/machine.hpp"
 
 namespace troupe::crash {
 

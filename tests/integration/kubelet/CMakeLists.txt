@@ -1,5 +1,3 @@
-troupe_test(NAME integration_kubelet_test PCH actor
-  SOURCES ../../actors/kubelet/fake_cluster.cpp ../runtime/local_registry.cpp
-          ../runtime/machine_fixture.cpp embedded_test.cpp node_care_test.cpp registry_test.cpp security_test.cpp
-  LINKS actors_kubelet actors_runtime actors_informer actors_directory actors_events net_process OpenSSL::Crypto
-  LABELS integration)
+troupe_test(integration_kubelet_test ACTORS
+  EXTRA tests/actors/kubelet/fake_cluster.cpp tests/integration/runtime/local_registry.cpp tests/integration/runtime/machine_fixture.cpp
+  LINKS actors LABELS integration)

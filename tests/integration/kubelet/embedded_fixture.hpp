@@ -1,12 +1,12 @@
 #pragma once
 #include "../../actors/kubelet/fake_cluster.hpp"
 #include "../runtime/machine_fixture.hpp"
-#include "actors/directory/directory.hpp"
+#include "actors/framework/directory/directory.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"
-#include "actors/kubelet/pod_files.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
-#include "policies/oci/log_line.hpp"
+#include "policies/runtime/log_line.hpp"
 #include <caf/send.hpp>
 #include <filesystem>
 #include <fmt/format.h>

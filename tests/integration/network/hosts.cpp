@@ -1,5 +1,5 @@
 #include "hosts.hpp"
-#include "actors/network/machine.hpp"
+#include "actors/proxy/network/machine.hpp"
 #include "net/netlink/namespace.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/masquerade.hpp"

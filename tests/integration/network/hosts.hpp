@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/network/interface.hpp"
+#include "actors/proxy/network/interface.hpp"
 #include "net/nftables/ruleset.hpp"
 #include <functional>
 #include <gtest/gtest.h>

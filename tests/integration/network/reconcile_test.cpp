@@ -1,5 +1,5 @@
-#include "actors/network/machine.hpp"
-#include "actors/network/purge.hpp"
+#include "actors/proxy/network/machine.hpp"
+#include "actors/proxy/network/purge.hpp"
 #include "hosts.hpp"
 
 /// What is in the kernel, and that only what is ours is touched.

@@ -1,6 +1,6 @@
-#include "actors/base/send.hpp"
-#include "actors/network/routes.hpp"
-#include "actors/directory/directory.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/directory.hpp"
+#include "actors/proxy/network/routes.hpp"
 #include "hosts.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

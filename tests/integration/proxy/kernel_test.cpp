@@ -1,7 +1,7 @@
-#include "actors/base/send.hpp"
-#include "actors/directory/directory.hpp"
-#include "actors/proxy/kernel.hpp"
-#include "actors/proxy/proxy.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/directory.hpp"
+#include "actors/proxy/services/kernel.hpp"
+#include "actors/proxy/services/proxy.hpp"
 #include "network.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -1,9 +1,9 @@
 #include "actors/dns/service.hpp"
-#include "actors/proxy/purge.hpp"
+#include "actors/proxy/services/purge.hpp"
 #include "net/nftables/affinity.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "network.hpp"
-#include "policies/services/dns_index.hpp"
+#include "policies/dns/dns_index.hpp"
 #include <poll.h>
 
 namespace troupe::tests {

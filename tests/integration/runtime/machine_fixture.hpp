@@ -1,8 +1,8 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/base/error.hpp"
-#include "actors/runtime/embedded.hpp"
-#include "actors/runtime/interface.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/runtime/interface/embedded.hpp"
+#include "actors/runtime/interface/interface.hpp"
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 #include <chrono>

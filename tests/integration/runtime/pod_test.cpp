@@ -1,6 +1,6 @@
 #include "machine_fixture.hpp"
 #include "net/netlink/link.hpp"
-#include "policies/network/overlay.hpp"
+#include "policies/proxy/interface/overlay.hpp"
 #include <unistd.h>
 
 namespace troupe::actors::runtime {

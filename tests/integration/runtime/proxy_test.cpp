@@ -1,4 +1,4 @@
-#include "actors/runtime/image_store.hpp"
+#include "actors/runtime/images/image_store.hpp"
 #include "net/process/process.hpp"
 #include <cstdlib>
 #include <filesystem>

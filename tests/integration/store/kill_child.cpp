@@ -1,7 +1,7 @@
-#include "actors/base/environment.hpp"
-#include "actors/base/send.hpp"
-#include "actors/store/error.hpp"
-#include "actors/store/store.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/store/interface/error.hpp"
+#include "actors/store/member/store.hpp"
 #include "storage/engine/checksum.hpp"
 #include "tests/integration/store/workload.hpp"
 #include <caf/actor_system.hpp>

@@ -1,4 +1,1 @@
-troupe_test(NAME net_asio_test PCH none
-  SOURCES asio_test.cpp
-  LINKS net_asio
-  LABELS unit)
+troupe_test(net_asio_test LINKS net)

@@ -1,1 +1,1 @@
-troupe_test(NAME net_cri_test SOURCES client_test.cpp LINKS net_cri net_cri_stubs LABELS unit)
+troupe_test(net_cri_test LINKS net_grpc)

@@ -1,1 +1,1 @@
-troupe_test(NAME net_csi_test SOURCES client_test.cpp LINKS net_csi support_csi LABELS unit)
+troupe_test(net_csi_test LINKS net_grpc support_csi)

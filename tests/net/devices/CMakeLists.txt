@@ -1,1 +1,1 @@
-troupe_test(NAME net_devices_test SOURCES client_test.cpp LINKS net_devices support_devices LABELS unit)
+troupe_test(net_devices_test LINKS net_grpc support_devices)

@@ -1,3 +1,1 @@
-troupe_test(NAME net_haproxy_test
-  SOURCES configuration_test.cpp daemon_test.cpp servers_test.cpp
-  LINKS net_haproxy LABELS unit)
+troupe_test(net_haproxy_test LINKS net_adapters)

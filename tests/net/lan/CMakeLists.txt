@@ -1,1 +1,1 @@
-troupe_test(NAME net_lan_test SOURCES frames_test.cpp interfaces_test.cpp relay_test.cpp LINKS net_lan LABELS unit)
+troupe_test(net_lan_test LINKS net)

@@ -1,1 +1,1 @@
-troupe_test(NAME net_logind_test SOURCES shutdown_delay_test.cpp LINKS net_logind PkgConfig::SYSTEMD LABELS unit)
+troupe_test(net_logind_test LINKS net PkgConfig::SYSTEMD)

@@ -1,1 +1,1 @@
-troupe_test(NAME net_owned_test SOURCES directory_test.cpp process_test.cpp LINKS net_owned LABELS unit)
+troupe_test(net_owned_test LINKS net)

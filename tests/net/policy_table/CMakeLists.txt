@@ -1,1 +1,1 @@
-troupe_test(NAME net_policy_table_test SOURCES commands_test.cpp LINKS net_nftables net_policy_table LABELS unit)
+troupe_test(net_policy_table_test LINKS net_adapters)

@@ -1,1 +1,1 @@
-troupe_test(NAME net_process_test SOURCES background_test.cpp process_test.cpp LINKS net_process LABELS unit)
+troupe_test(net_process_test LINKS net)

@@ -1,4 +1,4 @@
-#include "policies/mutations/mutations.hpp"
+#include "policies/framework/mutations.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <cstdlib>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "tools/chaos/page.hpp"
+#include "tools/chaos/report/page.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::chaos {

@@ -1,4 +1,4 @@
-#include "actors/base/probe.hpp"
+#include "actors/framework/base/probe.hpp"
 #include "tools/chaos/scenario_file.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <cstdlib>

@@ -1,17 +1,8 @@
-troupe_test(NAME simulation_raft_test
-  SOURCES cluster.cpp faults.cpp network.cpp simulation_test.cpp
-  LINKS policies_mutations storage_raft
-  LABELS simulation)
+troupe_test(simulation_raft_test SOURCES cluster.cpp faults.cpp network.cpp simulation_test.cpp LINKS policies storage LABELS simulation)
 # It is the longest of its kind, and so begins first.
 set_tests_properties(simulation_raft_test PROPERTIES COST 1000)
 # Members that forget everything, and who keeps them together.
-troupe_test(NAME simulation_forgetful_test
-  SOURCES forgetful.cpp forgetful_faults.cpp forgetful_test.cpp forgetful_upkeep.cpp
-  LINKS policies_cluster storage_raft
-  LABELS simulation TIMEOUT 900)
-# Headers that other simulations use, too.
-add_library(simulation_chance INTERFACE)
-_troupe_include_root(simulation_chance INTERFACE)
+troupe_test(simulation_forgetful_test SOURCES forgetful.cpp forgetful_faults.cpp forgetful_test.cpp forgetful_upkeep.cpp LINKS policies storage LABELS simulation TIMEOUT 900)
 # The same with more seeds than anyone waits for.
 add_test(NAME simulation_raft_nightly COMMAND simulation_raft_test --gtest_filter=raft_simulation.keeps*)
 add_test(NAME simulation_forgetful_nightly COMMAND simulation_forgetful_test --gtest_filter=forgetful_members.*)

@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/cluster/autopilot.hpp"
-#include "policies/cluster/volatile_group.hpp"
+#include "policies/store/interface/autopilot.hpp"
+#include "policies/store/interface/volatile_group.hpp"
 #include "storage/raft/invariants.hpp"
 #include "storage/raft/memory_storage.hpp"
 #include "tests/simulation/raft/random.hpp"
@@ -89,7 +89,7 @@ private:
   void violated(std::string what);
   void note(const std::string& what);
 
-  // forgetful_upkeep.cpp: what `actors/shards` and the autopilot do
+  // forgetful_upkeep.cpp: what `actors/store/shards` and the autopilot do
   void change_record(process& p, record_change change, std::function<void(bool)> then);
   void spread_record();
   void learn(process& p, const cluster::volatile_group& record, std::uint64_t version);

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-// What `actors/shards` and the autopilot do, with the same decisions.
+// What `actors/store/shards` and the autopilot do, with the same decisions.
 namespace troupe::tests::simulation::forgetful {
 
 void world::change_record(process& p, record_change change, std::function<void(bool)> then) {

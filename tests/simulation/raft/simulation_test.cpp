@@ -1,4 +1,4 @@
-#include "policies/mutations/mutations.hpp"
+#include "policies/framework/mutations.hpp"
 #include "tests/simulation/raft/cluster.hpp"
 #include <cstdlib>
 #include <fmt/format.h>

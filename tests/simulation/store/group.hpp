@@ -1,7 +1,7 @@
 #pragma once
-#include "actors/base/environment.hpp"
-#include "actors/store/shard_files.hpp"
-#include "actors/store/store.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/store/member/shard_files.hpp"
+#include "actors/store/member/store.hpp"
 #include "tests/simulation/raft/random.hpp"
 #include "tests/simulation/store/history.hpp"
 #include <caf/actor_system.hpp>

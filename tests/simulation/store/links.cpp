@@ -1,6 +1,6 @@
-#include "actors/base/error.hpp"
-#include "actors/base/message.hpp"
-#include "actors/base/send.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/message.hpp"
+#include "actors/framework/base/send.hpp"
 #include "tests/simulation/store/group.hpp"
 #include <caf/send.hpp>
 

@@ -1,4 +1,4 @@
-#include "actors/base/message.hpp"
+#include "actors/framework/base/message.hpp"
 #include "tests/simulation/store/group.hpp"
 #include <algorithm>
 #include <caf/event_based_actor.hpp>

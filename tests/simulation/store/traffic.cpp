@@ -1,5 +1,5 @@
-#include "actors/base/error.hpp"
-#include "actors/base/message.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/message.hpp"
 #include "tests/simulation/store/group.hpp"
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>

@@ -1,1 +1,1 @@
-troupe_test(NAME storage_encryption_test SOURCES cipher_test.cpp LINKS storage_encryption)
+troupe_test(storage_encryption_test LINKS storage)

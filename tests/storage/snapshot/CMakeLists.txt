@@ -1,3 +1,1 @@
-troupe_test(NAME storage_snapshot_test
-  SOURCES chunk_test.cpp exporter_test.cpp importer_test.cpp
-  LINKS storage_snapshot storage_mvcc)
+troupe_test(storage_snapshot_test LINKS storage)

@@ -1,5 +1,5 @@
 #include "tools/backup/restore_cluster.hpp"
-#include "actors/store/shard_files.hpp"
+#include "actors/store/member/shard_files.hpp"
 #include "net/certificates/certificate.hpp"
 #include "storage/backup/writer.hpp"
 #include "tests/tools/store/scratch.hpp"

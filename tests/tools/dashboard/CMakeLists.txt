@@ -1,1 +1,1 @@
-troupe_test(NAME tools_dashboard_test SOURCES site_test.cpp LINKS tools_dashboard LABELS integration)
+troupe_test(tools_dashboard_test LINKS tools LABELS integration)

@@ -1,1 +1,1 @@
-troupe_test(NAME tools_image_test PCH actor SOURCES image_test.cpp LINKS tools_image net_process LABELS integration)
+troupe_test(tools_image_test ACTORS LINKS tools LABELS integration)

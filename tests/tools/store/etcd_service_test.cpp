@@ -1,6 +1,6 @@
 #include "tools/store/etcd_service.hpp"
-#include "actors/store/shard_files.hpp"
-#include "actors/store/store.hpp"
+#include "actors/store/member/shard_files.hpp"
+#include "actors/store/member/store.hpp"
 #include "net/certificates/certificate.hpp"
 #include "net/etcd/client.hpp"
 #include "tests/tools/store/scratch.hpp"

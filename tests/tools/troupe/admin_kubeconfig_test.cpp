@@ -1,4 +1,4 @@
-#include "policies/documents/document.hpp"
+#include "policies/api/documents/document.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
 #include <filesystem>

@@ -1,6 +1,6 @@
 #include "tools/troupe/discovery.hpp"
-#include "actors/join/answering.hpp"
-#include "policies/joining/join_string.hpp"
+#include "actors/cluster/join/answering.hpp"
+#include "policies/cluster/join/join_string.hpp"
 #include <CLI/CLI.hpp>
 #include <boost/asio/post.hpp>
 #include <filesystem>

@@ -1,9 +1,9 @@
 #pragma once
-#include "actors/cluster/config.hpp"
+#include "actors/cluster/assembly/config.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "net/http/server.hpp"
-#include "policies/joining/messages.hpp"
+#include "policies/cluster/join/messages.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/version.hpp"
 #include <filesystem>

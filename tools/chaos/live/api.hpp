@@ -1,7 +1,7 @@
 #pragma once
 #include "net/http/client.hpp"
 #include "policies/api/json.hpp"
-#include "tools/bench/kubeconfig.hpp"
+#include "tools/client/kubeconfig.hpp"
 #include <chrono>
 #include <condition_variable>
 #include <deque>

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/runtime/living.hpp"
+#include "actors/runtime/interface/living.hpp"
 #include "policies/api/json.hpp"
 #include <string>
 #include <utility>

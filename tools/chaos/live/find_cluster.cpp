@@ -1,8 +1,8 @@
 #include "net/http/loop.hpp"
 #include "tools/bench/api_client.hpp"
-#include "tools/chaos/interrupt.hpp"
 #include "tools/chaos/live/live_run.hpp"
 #include "tools/chaos/live/load_space.hpp"
+#include "tools/chaos/report/interrupt.hpp"
 #include <fmt/format.h>
 
 // The cluster of a run that makes none, and the place for the load in any.

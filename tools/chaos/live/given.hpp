@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/chaos/scenario.hpp"
+#include "policies/diagnostics/chaos/scenario.hpp"
 #include "tools/chaos/live/order_path.hpp"
 #include <vector>
 

@@ -1,5 +1,5 @@
 #include "tools/chaos/live/keeper.hpp"
-#include "actors/runtime/cgroups.hpp"
+#include "actors/runtime/embedded/cgroups.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/mounts.hpp"
 #include "net/owned/process.hpp"

@@ -1,8 +1,8 @@
 #include "tools/chaos/live/live_run.hpp"
 #include "net/http/loop.hpp"
-#include "policies/chaos/faults.hpp"
+#include "policies/diagnostics/chaos/faults.hpp"
 #include "tools/bench/api_client.hpp"
-#include "tools/chaos/interrupt.hpp"
+#include "tools/chaos/report/interrupt.hpp"
 #include <algorithm>
 #include <csignal>
 #include <filesystem>

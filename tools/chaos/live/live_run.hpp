@@ -1,14 +1,14 @@
 #pragma once
-#include "policies/chaos/chance.hpp"
-#include "policies/chaos/history.hpp"
-#include "policies/chaos/scenario.hpp"
+#include "policies/diagnostics/chaos/chance.hpp"
+#include "policies/diagnostics/chaos/history.hpp"
+#include "policies/diagnostics/chaos/scenario.hpp"
 #include "tools/chaos/live/api.hpp"
 #include "tools/chaos/live/evidence.hpp"
 #include "tools/chaos/live/given.hpp"
 #include "tools/chaos/live/hosts.hpp"
 #include "tools/chaos/live/past.hpp"
 #include "tools/chaos/live/rest.hpp"
-#include "tools/chaos/report.hpp"
+#include "tools/chaos/report/report.hpp"
 #include <map>
 #include <set>
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "policies/chaos/history.hpp"
+#include "policies/diagnostics/chaos/history.hpp"
 
 /// What lists of one revision after another tell: the same as a watch. A server that starts anew has forgotten what its
 /// watches would have told; the store has not.

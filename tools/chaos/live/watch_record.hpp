@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/chaos/history.hpp"
+#include "policies/diagnostics/chaos/history.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>

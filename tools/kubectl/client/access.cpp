@@ -1,6 +1,6 @@
 #include "tools/kubectl/client/access.hpp"
 #include "net/http/target.hpp"
-#include "policies/kubectl/manifests.hpp"
+#include "policies/api/cli/manifests.hpp"
 #include <unistd.h>
 
 namespace troupe::tools::kubectl {

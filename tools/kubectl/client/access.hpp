@@ -1,7 +1,7 @@
 #pragma once
 #include "net/http/headers.hpp"
 #include "net/tls/context.hpp"
-#include "policies/kubectl/client_config.hpp"
+#include "policies/api/cli/client_config.hpp"
 #include "tools/kubectl/client/system.hpp"
 
 namespace troupe::tools::kubectl {

@@ -1,9 +1,9 @@
 #include "tools/kubectl/client/printer.hpp"
-#include "policies/kubectl/go_template.hpp"
-#include "policies/kubectl/jsonpath.hpp"
-#include "policies/kubectl/tab_writer.hpp"
-#include "policies/kubectl/three_way.hpp"
-#include "policies/kubectl/yaml_output.hpp"
+#include "policies/api/cli/go_template.hpp"
+#include "policies/api/cli/jsonpath.hpp"
+#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/three_way.hpp"
+#include "policies/api/cli/yaml_output.hpp"
 
 namespace troupe::tools::kubectl {
 

@@ -1,7 +1,7 @@
 #include "tools/kubectl/client/selection.hpp"
 #include "net/http/target.hpp"
+#include "policies/api/cli/manifests.hpp"
 #include "policies/api/selector.hpp"
-#include "policies/kubectl/manifests.hpp"
 #include <algorithm>
 #include <thread>
 #include <unistd.h>

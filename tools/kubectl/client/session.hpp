@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/kubectl/resource_types.hpp"
+#include "policies/api/cli/resource_types.hpp"
 #include "tools/kubectl/client/connection.hpp"
 
 namespace troupe::tools::kubectl {

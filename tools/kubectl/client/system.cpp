@@ -1,7 +1,7 @@
 #include "tools/kubectl/client/system.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
-#include "policies/kubectl/tab_writer.hpp"
+#include "policies/api/cli/tab_writer.hpp"
 #include <algorithm>
 #include <cstring>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 #pragma once
+#include "policies/api/cli/failure.hpp"
+#include "policies/api/cli/flags.hpp"
 #include "policies/api/time.hpp"
-#include "policies/kubectl/failure.hpp"
-#include "policies/kubectl/flags.hpp"
 
 /// The command-line client. What goes wrong is thrown as a `failure`, and told by `run`.
 namespace troupe::tools::kubectl {

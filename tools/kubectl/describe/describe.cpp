@@ -1,6 +1,6 @@
 #include "tools/kubectl/describe/describe.hpp"
-#include "policies/kubectl/table_output.hpp"
-#include "policies/patch/go_text.hpp"
+#include "policies/api/cli/table_output.hpp"
+#include "policies/api/patch/go_text.hpp"
 #include "tools/kubectl/describe/page.hpp"
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "tools/kubectl/describe/page.hpp"
-#include "policies/kubectl/tab_writer.hpp"
-#include "policies/kubectl/three_way.hpp"
+#include "policies/api/cli/tab_writer.hpp"
+#include "policies/api/cli/three_way.hpp"
 #include <algorithm>
 #include <ctime>
 

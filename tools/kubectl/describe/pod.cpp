@@ -1,5 +1,5 @@
+#include "policies/api/cli/table_output.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/kubectl/table_output.hpp"
 #include "tools/kubectl/describe/page.hpp"
 #include <algorithm>
 

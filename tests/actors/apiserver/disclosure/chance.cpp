@@ -1,5 +1,5 @@
 #include "tests/actors/apiserver/disclosure/chance.hpp"
-#include "policies/defaulting/base64.hpp"
+#include "policies/text/base64.hpp"
 #include <array>
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "policies/mutations/mutations.hpp"
+#include "policies/framework/mutations.hpp"
 #include "tests/actors/apiserver/disclosure/chance.hpp"
 #include "tests/support/api_fixture.hpp"
 #include "tests/support/offline.hpp"

@@ -1,5 +1,5 @@
 #include "tests/actors/apiserver/disclosure/oracle.hpp"
-#include "policies/defaulting/base64.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>

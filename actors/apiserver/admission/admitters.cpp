@@ -1,0 +1,46 @@
+#include "actors/apiserver/admission/admitters.hpp"
+#include "actors/framework/informer/apply.hpp"
+
+namespace troupe::actors::apiserver {
+
+const policies::schema::descriptor* admitter::wanted_version(const policies::webhooks::subject& of,
+                                                             const policies::schema::registry& types) const {
+  return hook ? hook->wanted_version(of, types) : policy->wanted_version(of, types);
+}
+
+bool admitter::selects(const policies::webhooks::subject& of, const api::object* object, const api::object* old,
+                       const api::object* home) const {
+  return hook ? hook->selects(of, object, old, home) : policy->selects(of, object, old, home);
+}
+
+bool admitter::reinvoked() const {
+  return api::string_at(hook ? hook->declared() : policy->rules->spec, {"reinvocationPolicy"}) == "IfNeeded";
+}
+
+/// Policies, their bindings and webhooks: first the mutating ones.
+const std::vector<api::group_resource>& admitter_view::types() {
+  namespace policy = policies::admission_policy;
+  static const std::vector<api::group_resource> all{
+      policy::mutating_type,   policy::mutating_bindings_type,   policies::webhooks::mutating_type,
+      policy::validating_type, policy::validating_bindings_type, policies::webhooks::validating_type};
+  return all;
+}
+
+void admitter_view::apply(const informer::update& update) {
+  informer::apply(brought[update.type], update);
+  const bool mutates = update.type.resource.starts_with("mutating");
+  auto table = [&](std::size_t place) {
+    const auto found = brought.find(types()[place + (mutates ? 0 : types().size() / 2)]);
+    return found == brought.end() ? api::object_table() : found->second;
+  };
+  auto& all = mutates ? mutating : validating;
+  std::vector<policies::admission_policy::bound_policy_ptr> before;
+  for (auto& each : std::exchange(all, {}))
+    if (each.policy) before.push_back(each.policy);
+  for (auto& each : policies::admission_policy::bind_policies(table(0), table(1), before))
+    all.push_back({nullptr, each});
+  for (auto& each : policies::webhooks::webhooks_of(table(2)))
+    all.push_back({each, nullptr});
+}
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,49 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "policies/apiserver/audit/event.hpp"
+#include <atomic>
+#include <caf/actor.hpp>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace troupe::actors::audit {
+
+/// Between the requests of a process and the writer of its log: events wait here, up to a bound. Thread safe, and never
+/// blocks who adds one.
+class journal {
+public:
+  /// Events of so many bytes may wait; more are dropped and counted.
+  static constexpr std::size_t bytes_max = 64 << 20;
+
+  journal(policies::audit::policy rules, environment_ptr env, std::size_t most = bytes_max)
+      : rules_(std::move(rules)), env_(std::move(env)), most_(most) {}
+
+  [[nodiscard]] const policies::audit::policy& rules() const noexcept { return rules_; }
+  [[nodiscard]] api::time_point now() const { return env_->now(); }
+
+  void add(policies::audit::event e);
+  /// Who writes from now on; it gets `tick_atom` when there is something, and takes it.
+  void serve(const caf::actor& writer);
+  [[nodiscard]] std::vector<policies::audit::event> take();
+  /// Events that could not be written.
+  void failed(std::uint64_t events) noexcept { lost_ += events; }
+  /// Events that did not get into the log.
+  [[nodiscard]] std::uint64_t lost() const noexcept { return lost_; }
+  /// Two counters of `/metrics`, with the names of kube-apiserver.
+  [[nodiscard]] std::string metrics() const;
+
+private:
+  const policies::audit::policy rules_;
+  const environment_ptr env_;
+  const std::size_t most_;
+  std::atomic<std::uint64_t> noted_{0}, lost_{0};
+  std::mutex mutex_;
+  std::vector<policies::audit::event> waiting_; // guarded by mutex_, as are the next two
+  std::size_t bytes_ = 0;
+  caf::actor writer_;
+};
+using journal_ptr = std::shared_ptr<journal>;
+
+} // namespace troupe::actors::audit

@@ -1,0 +1,24 @@
+#pragma once
+#include "actors/framework/informer/dated.hpp"
+#include "policies/apiserver/authorization/role_index.hpp"
+#include <map>
+#include <set>
+#include <vector>
+
+namespace troupe::actors::apiserver {
+
+/// A worker's copy of who may do what, kept by the informers of roles and bindings.
+struct access_view {
+  /// The types whose informers feed it.
+  [[nodiscard]] static const std::vector<api::group_resource>& types();
+  [[nodiscard]] static bool takes(const api::group_resource& type);
+  void apply(const informer::update& update);
+  /// Every type has been brought once; before, a refusal may be wrong.
+  [[nodiscard]] bool complete() const { return known.size() == types().size(); }
+
+  policies::authorization::role_index roles;
+  std::set<api::group_resource> known;
+  std::map<api::group_resource, informer::dated_informer_actor> informers; ///< to be asked how far they are
+};
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,265 @@
+#include "actors/apiserver/node_api/excerpts.hpp"
+#include "actors/apiserver/node_api/gateway_copies.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/dated.hpp"
+#include "policies/proxy/gateway/served_gateway.hpp"
+#include "policies/proxy/interface/peer.hpp"
+#include "policies/proxy/interface/served_ingress.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <set>
+
+namespace troupe::actors::node_api {
+
+namespace {
+
+using source_tables = std::vector<api::object_table>;
+
+/// How the objects of a type are made: each from the object with its key in the first source.
+struct recipe {
+  api::group_resource type;
+  std::vector<api::group_resource> sources;
+  /// False: there are no objects.
+  bool (*wanted)(const source_tables&);
+  /// The objects of the first source that a change in another one concerns.
+  std::vector<api::object_ptr> (*concerned)(const source_tables&, std::size_t source, const api::object&);
+  std::optional<api::json::object> (*make)(const source_tables&, const api::object&);
+};
+
+std::vector<api::object_ptr> concerned_ingresses(const source_tables& from, std::size_t source,
+                                                 const api::object& changed) {
+  std::vector<api::object_ptr> out;
+  if (source == 1) {
+    for (auto& each : from[0])
+      out.push_back(each);
+  } else {
+    out = from[0].in_namespace(changed.ns());
+    std::erase_if(out, [&](auto& each) { return !policies::ingress::uses_secret(*each, changed.name()); });
+  }
+  return out;
+}
+
+const std::vector<recipe>& recipes() {
+  static const std::vector<recipe> all{
+      {policies::network_policy::peers_type,
+       {{"", "pods"}, policies::network_policy::policies_type},
+       [](const source_tables& from) { return !from[1].empty(); },
+       [](const source_tables&, std::size_t, const api::object&) { return std::vector<api::object_ptr>{}; },
+       [](const source_tables&, const api::object& pod) { return policies::network_policy::peer_of(pod); }},
+      {policies::ingress::served_type,
+       {policies::ingress::ingresses_type, policies::ingress::classes_type, {"", "secrets"}},
+       [](const source_tables& from) { return !from[0].empty(); },
+       concerned_ingresses,
+       [](const source_tables& from, const api::object& ingress) {
+         return policies::ingress::served_copy(ingress, from[1], from[2]);
+       }}};
+  return all;
+}
+
+struct excerpts_state {
+  static inline const char* name = "excerpts";
+  using self_pointer = stateful<excerpts_state>*;
+  explicit excerpts_state(self_pointer s) : self(s) {}
+
+  void follow(const api::group_resource& type);
+  void changed(const informer::update& u);
+  void remake(const api::object_key& key, std::vector<informer::change>& changes);
+  void keep(const api::object_key& key, std::optional<api::json::object> body, std::vector<informer::change>& changes);
+  void types_changed(const policies::schema::registry& types);
+  void remake_gateways();
+  void publish(std::vector<informer::change> changes);
+  void greet(const caf::actor& subscriber) const;
+  void read(std::size_t source, response_promise<std::int64_t> answer);
+  [[nodiscard]] bool synced() const { return greeted; }
+
+  self_pointer self;
+  directory::directory_actor directory;
+  const recipe* how = nullptr;
+  std::optional<gateway_copies> gateways;                ///< among the served ingresses
+  bool gateways_due = false;                             ///< a message to remake them is under way
+  bool greeted = false;                                  ///< all sources have been seen, and subscribers told
+  std::vector<informer::dated_informer_actor> informers; ///< of the sources
+  source_tables from;
+  std::set<std::size_t> seen; ///< sources whose first update is in
+  bool wanted = false;
+  api::object_table objects;
+  std::int64_t revision = 1; ///< counts the updates
+  std::vector<caf::actor> subscribers;
+};
+
+void excerpts_state::follow(const api::group_resource& type) {
+  dependencies(self, directory).follow(type.text(), {}, [this, type](const caf::strong_actor_ptr& provider) {
+    for (std::size_t i = 0; i < informers.size(); ++i)
+      if (how->sources[i] == type) informers[i] = caf::actor_cast<informer::dated_informer_actor>(provider);
+  });
+}
+
+void excerpts_state::remake(const api::object_key& key, std::vector<informer::change>& changes) {
+  auto original = wanted ? from[0].find(key) : nullptr;
+  keep(key, original ? how->make(from, *original) : std::nullopt, changes);
+}
+
+void excerpts_state::keep(const api::object_key& key, std::optional<api::json::object> body,
+                          std::vector<informer::change>& changes) {
+  auto before = objects.find(key);
+  if (!body) {
+    if (before) changes.push_back({before, {}});
+    return objects.erase(key);
+  }
+  // Filtered caches count on from the highest revision, and need room for that.
+  auto sum = static_cast<std::int64_t>(std::hash<std::string>{}(api::json::serialize(*body)) >> 2) + 1;
+  if (before && before->revision() == sum) return;
+  auto after = api::object::make(std::move(*body), sum);
+  objects.put(after);
+  changes.push_back({before, after});
+}
+
+void excerpts_state::changed(const informer::update& u) {
+  auto source = static_cast<std::size_t>(std::ranges::find(how->sources, u.type) - how->sources.begin());
+  if (gateways) {
+    gateways->changed(u);
+    // Changes come in bursts: all that wait in the mailbox make one round.
+    if (gateways->stale() && !std::exchange(gateways_due, true)) self->send(self, run_atom::value);
+  }
+  if (source == from.size()) return;
+  informer::apply(from[source], u);
+  seen.insert(source);
+  if (seen.size() < from.size()) return;
+  bool was_wanted = std::exchange(wanted, how->wanted(from));
+  std::vector<informer::change> changes;
+  if (u.replace || wanted != was_wanted) {
+    for (auto& table : {api::object_table(objects), wanted ? from[0] : api::object_table{}})
+      for (auto& each : table)
+        if (!each->name().starts_with(policies::gateway::copy_prefix)) remake(each->key(), changes);
+  } else if (wanted) {
+    for (auto& c : u.changes) {
+      auto& any = c.after ? c.after : c.before;
+      for (auto& each : source == 0 ? std::vector{any.pointer()} : how->concerned(from, source, *any))
+        remake(each->key(), changes);
+    }
+  }
+  publish(std::move(changes));
+}
+
+/// The informer of Secrets, which is followed already, greets a second time.
+void excerpts_state::types_changed(const policies::schema::registry& types) {
+  for (auto& type : gateways->types_changed(types))
+    follow(type);
+  remake_gateways();
+}
+
+void excerpts_state::remake_gateways() {
+  std::vector<informer::change> changes;
+  if (gateways && gateways->stale() && gateways->synced()) {
+    auto copies = gateways->make();
+    for (auto& each : api::object_table(objects))
+      if (each->name().starts_with(policies::gateway::copy_prefix) && !copies.contains(each->key()))
+        keep(each->key(), std::nullopt, changes);
+    for (auto& [key, body] : copies)
+      keep(key, std::move(body), changes);
+  }
+  publish(std::move(changes));
+}
+
+/// Nothing is told before all is known: a proxy that runs would lose what is missing.
+void excerpts_state::publish(std::vector<informer::change> changes) {
+  if (!greeted) {
+    greeted = seen.size() == from.size() && (!gateways || (gateways->synced() && !gateways->stale()));
+    if (!greeted) return;
+    for (auto& each : subscribers)
+      greet(each);
+  } else if (!changes.empty()) {
+    auto message = share(informer::update{how->type, false, ++revision, std::move(changes), objects});
+    for (auto& each : subscribers)
+      actors::notify(each, changed_atom::value, message);
+  }
+}
+
+void excerpts_state::greet(const caf::actor& subscriber) const {
+  informer::update first{how->type, true, revision, {}, objects};
+  for (auto& each : objects)
+    first.changes.push_back({{}, each});
+  actors::notify(subscriber, changed_atom::value, share(std::move(first)));
+}
+
+/// Answers when every source has told what was committed before the question.
+void excerpts_state::read(std::size_t source, response_promise<std::int64_t> answer) {
+  if (source == informers.size()) {
+    remake_gateways();
+    answer.deliver(revision);
+  } else if (!synced() || !informers[source]) {
+    answer.deliver(make_error(errc::unavailable, how->type.text()));
+  } else {
+    self->request(informers[source], caf::timespan{std::chrono::seconds(4)}, read_atom::value, std::int64_t{-1})
+        .then([=, this](std::int64_t) { read(source + 1, answer); },
+              [=](caf::error& e) mutable { answer.deliver(std::move(e)); });
+  }
+}
+
+caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_actor directory,
+                       api::group_resource type) {
+  auto& s = self->state;
+  s.how = &*std::ranges::find(recipes(), type, &recipe::type);
+  s.directory = directory;
+  if (type == policies::ingress::served_type) {
+    s.gateways.emplace();
+    dependencies(self, directory).subscribe(types::types_role);
+  }
+  s.from.resize(s.how->sources.size());
+  s.informers.resize(s.how->sources.size());
+  self->set_down_handler([self](caf::down_msg& down) {
+    std::erase_if(self->state.subscribers, [&](auto& each) { return each.address() == down.source; });
+  });
+  for (auto& source : s.how->sources)
+    s.follow(source);
+  self->send(directory, offer_atom::value, "informer/" + type.text(), caf::actor_cast<caf::strong_actor_ptr>(self));
+  tell_state(self, [self] {
+    auto& state = self->state;
+    return api::json::object{{"type", state.how->type.text()},
+                             {"synced", state.synced()},
+                             {"objects", state.objects.size()},
+                             {"subscribers", state.subscribers.size()}};
+  });
+  return {
+      [self](watch_atom, const caf::actor& subscriber, const std::string&) {
+        self->monitor(subscriber);
+        self->state.subscribers.push_back(subscriber);
+        if (self->state.synced()) self->state.greet(subscriber);
+      },
+      [self](read_atom, std::int64_t) -> caf::result<std::int64_t> {
+        auto answer = self->make_promise<std::int64_t>();
+        self->state.read(0, answer);
+        return answer;
+      },
+      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
+      [self](run_atom) {
+        self->state.gateways_due = false;
+        self->state.remake_gateways();
+      },
+  };
+}
+
+} // namespace
+
+const std::vector<api::group_resource>& excerpt_types() {
+  static const std::vector<api::group_resource> all{policies::network_policy::peers_type,
+                                                    policies::ingress::served_type};
+  return all;
+}
+
+bool is_excerpt(const api::group_resource& type) {
+  return std::ranges::find(excerpt_types(), type) != excerpt_types().end();
+}
+
+caf::actor spawn_excerpts(caf::local_actor& parent, const directory::directory_actor& directory,
+                          const api::group_resource& type) {
+  return parent.spawn(excerpts, directory, type);
+}
+
+} // namespace troupe::actors::node_api

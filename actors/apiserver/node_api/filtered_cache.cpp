@@ -1,0 +1,195 @@
+#include "actors/apiserver/node_api/filtered_cache.hpp"
+#include "actors/apiserver/node_api/excerpts.hpp"
+#include "actors/apiserver/node_api/references.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "actors/framework/informer/dated.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+/// The side of the sources, and the table of events.
+namespace troupe::actors::node_api {
+
+using watch_cache::cached_event;
+using watch_cache::event_type;
+
+std::string filtered_cache_state::source_role() const {
+  return config.sees == sight::by_reference ? "references" : "informer/" + config.type.text();
+}
+
+caf::error filtered_cache_state::unavailable() const { return make_error(errc::unavailable, config.type.text()); }
+
+void filtered_cache_state::source_changed(const caf::strong_actor_ptr& player) {
+  source = player;
+  synced = false;
+  // Watches go on when the next source has brought everything; meanwhile nothing is told.
+  if (!player) return expire_all();
+  auto me = caf::actor_cast<caf::actor>(self);
+  if (config.sees == sight::by_reference)
+    self->send(caf::actor_cast<references_actor>(player), watch_atom::value, config.type.resource, me, config.node);
+  else
+    self->send(caf::actor_cast<informer::informer_actor>(player), watch_atom::value, me,
+               config.sees == sight::own_pods ? config.node : std::string{});
+}
+
+void filtered_cache_state::changed(const informer::update& u) {
+  if (u.type != config.type) return;
+  if (u.replace && !std::exchange(started, true)) {
+    informer::apply(objects, u);
+    oldest = newest = u.revision;
+  } else if (u.replace) {
+    api::object_table next;
+    informer::apply(next, u);
+    std::vector<object_handle> gone;
+    for (auto& before : objects)
+      if (!next.find(before->key())) gone.emplace_back(before);
+    for (auto& before : gone)
+      record({before, {}});
+    for (auto& after : next)
+      if (auto before = objects.find(after->key()); !before || before->revision() != after->revision())
+        record({before, after});
+  } else {
+    for (auto& c : u.changes)
+      record(c);
+  }
+  if (u.replace) synced = true;
+  // References date an update by the type's own revision, which may be behind what has been told.
+  newest = std::max(newest, u.revision);
+  // One update may be longer than the history. Who has credit left then would wait for ever, as it grants no more.
+  for (auto at = subscriptions.begin(); at != subscriptions.end();) {
+    if (at->credit == 0 || at->sent >= oldest) {
+      send_events(*at++);
+      continue;
+    }
+    auto late = std::move(*at);
+    at = subscriptions.erase(at);
+    expire(late);
+    leave(late.subscriber);
+  }
+}
+
+void filtered_cache_state::record(const informer::change& c) {
+  auto& any = c.after ? c.after : c.before;
+  if (!any) return;
+  auto had = objects.find(any->key());
+  if (!c.after && !had) return;
+  auto type = !c.after ? event_type::removed : had ? event_type::modified : event_type::added;
+  // The node's informer knows what was there before; it is not sent again.
+  newest = std::max(c.after ? c.after->revision() : 0, newest + 1);
+  events.push_back(
+      std::make_shared<const cached_event>(type, object_handle{}, c.after ? c.after : object_handle{had}, newest));
+  if (c.after)
+    objects.put(c.after);
+  else
+    objects.erase(any->key());
+  while (events.size() > config.limits.history_max) {
+    oldest = events.front()->revision;
+    events.pop_front();
+  }
+}
+
+void filtered_cache_state::expire(const subscription& s) {
+  watch_cache::event_batch last;
+  last.id = s.id;
+  last.revision = s.sent;
+  last.ended = watch_cache::event_batch::end::expired;
+  actors::notify(s.subscriber, event_atom::value, share(std::move(last)));
+}
+
+void filtered_cache_state::expire_all() {
+  for (auto& s : std::exchange(subscriptions, {})) {
+    expire(s);
+    leave(s.subscriber);
+  }
+}
+
+void filtered_cache_state::when_reached(std::int64_t at_least, std::function<void()> serve, on_failure fail) {
+  if (!available()) return fail(unavailable());
+  if (at_least == 0) return serve();
+  if (waiting >= config.limits.reads_max) return fail(make_error(errc::overloaded, config.type.text()));
+  ++waiting;
+  auto reached = [=, this](std::int64_t revision) {
+    --waiting;
+    if (!available()) return fail(unavailable());
+    newest = std::max(newest, revision);
+    if (at_least > revision) return fail(make_error(errc::future_revision, config.type.text()));
+    serve();
+  };
+  auto failed = [=, this](caf::error&) {
+    --waiting;
+    fail(unavailable());
+  };
+  // Whatever is asked for: what is committed now is enough, or the revision does not exist. All updates up to it have
+  // come by the time of the answer.
+  constexpr auto committed = std::int64_t{-1};
+  auto timeout = config.limits.read_timeout;
+  if (config.sees == sight::by_reference)
+    self->request(caf::actor_cast<references_actor>(source), timeout, read_atom::value, config.type.resource, committed)
+        .then(reached, failed);
+  else
+    self->request(caf::actor_cast<informer::dated_informer_actor>(source), timeout, read_atom::value, committed)
+        .then(reached, failed);
+}
+
+namespace {
+
+api::json::object describe(const filtered_cache_state& s) {
+  constexpr std::string_view sights[] = {"everything", "ownPods", "byReference"};
+  return {{"node", s.config.node},
+          {"type", s.config.type.text()},
+          {"sees", sights[static_cast<std::size_t>(s.config.sees)]},
+          {"source", bool(s.source)},
+          {"watchCache", s.cache_is_there},
+          {"synced", s.synced},
+          {"revision", s.newest},
+          {"resumableFrom", s.oldest},
+          {"objects", s.objects.size()},
+          {"events", s.events.size()},
+          {"readsWaiting", s.waiting},
+          {"watches", listed(s.subscriptions, [](auto& w) {
+             return api::json::object{
+                 {"subscriber", w.subscriber.id()}, {"id", w.id}, {"sentUpTo", w.sent}, {"credit", w.credit}};
+           })}};
+}
+
+} // namespace
+
+filtered_cache_actor::behavior_type filtered_cache(filtered_cache_state::self_pointer self,
+                                                   filtered_cache_config config, directory::directory_actor directory) {
+  auto& s = self->state;
+  s.config = std::move(config);
+  self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
+  s.cache_is_there = is_excerpt(s.config.type); // These have none that could go away.
+  const dependencies needs(self, directory);
+  if (!s.cache_is_there)
+    needs.watch("watch_cache/" + s.config.type.text(), [&s](const caf::strong_actor_ptr& cache) {
+      s.cache_is_there = static_cast<bool>(cache);
+      if (!cache) s.expire_all();
+    });
+  needs.watch(s.source_role(), [&s](const caf::strong_actor_ptr& source) { s.source_changed(source); });
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
+        return self->state.read({ns, name}, at_least);
+      },
+      [=](list_atom, const shared<watch_cache::list_query>& query) { return self->state.list(*query); },
+      [=](watch_atom, const shared<watch_cache::watch_query>& query, const caf::actor& subscriber) {
+        return self->state.watch(*query, subscriber);
+      },
+      [=](cancel_atom, std::uint64_t id, const caf::actor& subscriber) {
+        self->state.cancel(id, subscriber.address());
+      },
+      [=](credit_atom, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
+        self->state.credit(id, subscriber.address(), batches);
+      },
+      [=](event_atom, const shared<store::event_batch>&) {},
+      [=](tick_atom) {},
+      [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+  };
+}
+
+} // namespace troupe::actors::node_api

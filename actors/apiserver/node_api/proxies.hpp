@@ -1,0 +1,53 @@
+#pragma once
+#include "actors/apiserver/node_api/filtered_cache.hpp"
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/watch/interface.hpp"
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::actors::node_api {
+
+/// What a worker node sees as a watch cache. Looks at what comes from the node before a filtered cache gets it:
+/// arguments that are missing, subscribers that live elsewhere (a node must not make others receive its events), and
+/// messages that are none of a reader's are refused.
+struct cache_proxy_state {
+  static inline const char* name = "cache_proxy";
+  using self_pointer = stateful<cache_proxy_state, watch_cache::watch_cache_actor::base>*;
+  explicit cache_proxy_state(self_pointer s) : self(s) {}
+  /// Whether the subscriber lives where the message comes from.
+  [[nodiscard]] bool belongs_to_sender(const caf::actor& subscriber) const;
+
+  self_pointer self;
+  filtered_cache_actor behind;
+  caf::timespan timeout{0};
+};
+
+/// `cache_proxy(self, config, directory)`. Makes its filtered cache; both end together.
+watch_cache::watch_cache_actor::behavior_type
+cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, directory::directory_actor directory);
+
+/// What a worker node sees as the API server.
+struct api_proxy_state {
+  static inline const char* name = "api_proxy";
+  using self_pointer = stateful<api_proxy_state, apiserver::apiserver_actor::base>*;
+  using answer = response_promise<shared<apiserver::reply>>;
+  explicit api_proxy_state(self_pointer s) : self(s) {}
+  caf::result<shared<apiserver::reply>> pass(const shared<apiserver::call>& given);
+  void find_api(const shared<apiserver::call>& c, answer promise);
+  void forward(const shared<apiserver::call>& c, answer promise);
+  void finish(answer& promise, shared<apiserver::reply> r);
+
+  self_pointer self;
+  std::string node;
+  node_api_config limits;
+  directory::directory_actor directory;
+  apiserver::apiserver_actor api; ///< null until the first call, and after the end of the one before
+  std::size_t under_way = 0;
+};
+
+/// `api_proxy(self, node, limits, directory)`. Gives each call the node's identity and bounds those under way.
+apiserver::apiserver_actor::behavior_type api_proxy(api_proxy_state::self_pointer self, std::string node,
+                                                    node_api_config limits, directory::directory_actor directory);
+
+} // namespace troupe::actors::node_api

@@ -1,0 +1,46 @@
+#pragma once
+#include "actors/framework/base/atoms.hpp"
+#include "net/http/client.hpp"
+#include "net/http/responder.hpp"
+#include "policies/apiserver/routing/destination.hpp"
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_actor.hpp>
+
+namespace troupe::actors::outbound {
+
+/// A request of the API server to a webhook, or to the server of an API service.
+struct call {
+  policies::routing::destination to;
+  net::http::client_request request; ///< its target is what follows the destination's own path
+};
+
+/// A POST of JSON, as all webhooks get it.
+[[nodiscard]] call review(policies::routing::destination to, std::string body, std::chrono::seconds timeout);
+
+struct answer {
+  int status = 0;          ///< 0: none came
+  std::string body;        ///< or why none came
+  std::string reason = {}; ///< where a Service has no server: the reason for the condition of an APIService
+
+  /// The body of a success, or what went wrong.
+  [[nodiscard]] tl::expected<std::string, std::string> success() const;
+};
+
+/// Sends the requests of this process to other servers. Directory role: "outbound".
+using outbound_actor = caf::typed_actor<
+    /// Always answered, at the latest after the request's timeout.
+    caf::replies_to<call_atom, call>::with<answer>,
+    /// Passes the answer on to a client as it comes, however long it is. With the field `Upgrade`, the two are joined
+    /// if the server agrees.
+    caf::reacts_to<http_atom, call, net::http::responder>>;
+
+inline constexpr std::string_view outbound_role = "outbound";
+
+/// How long to wait for the answer to a call.
+[[nodiscard]] inline caf::timespan patience_for(const call& c) { return c.request.timeout + std::chrono::seconds(1); }
+
+} // namespace troupe::actors::outbound
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::outbound::answer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::http::responder)

@@ -1,0 +1,79 @@
+#pragma once
+#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/apiserver/outbound/tunnel.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "net/curl/client.hpp"
+#include <map>
+#include <set>
+
+namespace troupe::actors::outbound {
+
+struct outbound_config {
+  /// What the API server shows to servers that take its word on who a user is.
+  std::string front_proxy_certificate, front_proxy_key;
+  /// A host that runs no containers has no routes to pods: its requests go by way of their kubelets.
+  bool reaches_pods = true;
+};
+
+struct outbound_state {
+  static inline const char* name = "outbound";
+  using self_pointer = stateful<outbound_state>*;
+  explicit outbound_state(self_pointer s) : self(s) {}
+  ~outbound_state();
+
+  /// One request on its way.
+  struct job {
+    call what;
+    net::http::stream_callbacks back; ///< may run on any thread
+    std::function<void(const policies::routing::unreachable&)> refuse;
+    hand_over upgraded{}; ///< empty unless the request asks for another protocol
+    net::http::canceller cancel{};
+    std::string text{}; ///< `Post "https://…"`, as errors begin
+  };
+  struct pooled {
+    std::shared_ptr<net::http::client> client;
+    std::chrono::steady_clock::time_point used;
+  };
+  struct cached_context {
+    net::tls::context context;
+    std::chrono::steady_clock::time_point used;
+  };
+
+  void collect(call what, untyped_promise promise);
+  void pass_on(call what, const net::http::responder& to);
+  std::uint64_t add(job next);
+  void start(std::uint64_t id);
+  void send_to_url(job& j);
+  void send(job& j, const policies::routing::service_end& end, const std::string& server_name);
+  void changed(const informer::update& u);
+  void end(std::uint64_t id, const answer& with);
+  /// Drops unused clients and TLS contexts, such as those of deleted webhooks. Runs on a timer while there are any.
+  void sweep();
+  void schedule_sweep();
+  [[nodiscard]] tl::expected<net::tls::context, std::string> tls_for(const policies::routing::destination& to);
+
+  self_pointer self;
+  environment_ptr env;
+  directory::directory_actor directory;
+  outbound_config config;
+  std::map<api::group_resource, api::object_table> tables; ///< services and their slices, once they were brought
+  bool following = false;                                  ///< from the first request for a Service on
+  std::map<std::uint64_t, job> jobs;
+  std::map<std::uint64_t, untyped_promise> promises;
+  std::set<std::uint64_t> waiting; ///< for the tables
+  std::uint64_t last_id = 0;
+  bool sweep_scheduled = false;
+  std::shared_ptr<net::http::loop> io; ///< has a thread from the first request on
+  std::map<std::string, cached_context> contexts;
+  std::map<std::string, pooled> clients;       ///< for Services
+  std::optional<net::curl::client> url_client; ///< for URLs; has a thread from the first request on
+};
+
+/// Plays `outbound_actor`.
+caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
+                       outbound_config config);
+
+} // namespace troupe::actors::outbound

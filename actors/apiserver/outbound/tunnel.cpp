@@ -1,0 +1,147 @@
+#include "actors/apiserver/outbound/tunnel.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/node/kubelet.hpp"
+#include "net/http/h1_encode.hpp"
+
+namespace troupe::actors::outbound {
+
+namespace {
+namespace h1 = net::http::h1;
+
+/// More bytes than these waiting for an upgraded client hold the server back.
+constexpr std::size_t client_backlog_max = 256 << 10;
+} // namespace
+
+void tunnel_state::open(const caf::strong_actor_ptr& kubelet) {
+  streams::request wanted;
+  wanted.what = streams::kind::port_forward;
+  wanted.ns = config->ns;
+  wanted.pod = config->end.pod;
+  wanted.uid = config->end.pod_uid;
+  wanted.container = config->end.host;
+  wanted.port = config->end.port;
+  self->request(caf::actor_cast<kubelet::kubelet_actor>(kubelet), config->request.timeout, open_atom::value,
+                share(std::move(wanted)), caf::actor_cast<caf::actor>(self))
+      .then(
+          [this](const caf::actor& opened) {
+            peer = opened;
+            self->monitor(peer);
+            auto& request = config->request;
+            const auto none = std::make_shared<const std::string>();
+            auto& text = *(request.body ? request.body : none);
+            request.fields.set("Connection", config->upgraded ? "Upgrade" : "close");
+            tls = std::make_unique<net::tls::carried>(config->tls, config->server_name);
+            if (!tls->send(h1::encode_request(request.method, request.target, config->server_name, request.fields,
+                                              {text.size()}) +
+                           text))
+              return finish(tls->error());
+            push();
+          },
+          [this](caf::error& e) { finish(text_of(e)); });
+}
+
+void tunnel_state::push() {
+  input.push(tls->output());
+  while (auto bytes = input.next())
+    self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+  if (!client || paused == input.full()) return;
+  paused = input.full();
+  paused ? client->pause() : client->resume();
+}
+
+void tunnel_state::received(const std::string& bytes) {
+  std::string plain;
+  if (!tls->received(bytes, plain) && plain.empty()) return finish(tls->error());
+  push(); // The handshake goes both ways.
+  owed += static_cast<std::uint32_t>(bytes.size());
+  read(plain);
+  if (!client || client->pending() < client_backlog_max) give_credit();
+}
+
+void tunnel_state::give_credit() {
+  if (owed > 0) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+}
+
+void tunnel_state::join_client(const net::http::headers& fields) {
+  client = config->upgraded(fields);
+  if (!client) return finish("the client disconnected");
+  auto tell = [me = self->address()](auto... message) {
+    if (auto alive = caf::actor_cast<caf::actor>(me)) actors::notify(alive, std::move(message)...);
+  };
+  client->on_drained([tell] { tell(tick_atom::value); });
+  client->start([tell](std::string_view bytes) { tell(write_atom::value, std::string(bytes)); },
+                [tell] { tell(exited_atom::value); });
+}
+
+void tunnel_state::from_client(const std::string& plain) {
+  if (!tls->send(plain)) return finish(tls->error());
+  push();
+}
+
+void tunnel_state::read(std::string_view plain) {
+  while (config && !body && !plain.empty()) {
+    if (client) return void(client->write(std::string(plain)));
+    auto text = heads.feed(plain);
+    if (text && text->empty()) return;
+    auto head =
+        text.and_then([this](auto whole) { return h1::parse_response(whole, config->request.method == "HEAD"); });
+    if (!head) return finish(std::string(head.error().message));
+    if (head->status == 101 && config->upgraded) join_client(head->fields);
+    if (head->status < 200) continue;
+    body.emplace(head->framing, head->content_length);
+    config->back.on_head(head->status, head->fields);
+  }
+  while (body) {
+    auto piece = body->feed(plain);
+    if (!piece) return finish(std::string(piece.error().message));
+    if (piece->state == h1::body_reader::state::more) return;
+    if (piece->state == h1::body_reader::state::done) return finish(std::nullopt);
+    config->back.on_data(piece->data);
+  }
+}
+
+void tunnel_state::peer_ended() {
+  finish(body && body->complete_at_end() ? std::nullopt : std::optional(complaint.empty() ? "EOF" : complaint));
+}
+
+void tunnel_state::finish(std::optional<std::string> failure) {
+  if (!config) return;
+  auto tell = std::move(config->back.on_end);
+  config.reset();
+  if (client) client->close();
+  tell(failure ? std::optional(net::http::client_error{net::http::client_errc::closed, *failure}) : std::nullopt);
+  self->quit();
+}
+
+caf::behavior tunnel(tunnel_state::self_pointer self, directory::directory_actor directory, tunnel_config config) {
+  const auto node = config.end.node;
+  const caf::timespan timeout = config.request.timeout;
+  self->state.config.emplace(std::move(config));
+  self->set_down_handler([=](caf::down_msg&) { self->state.finish("lost the connection to node " + node); });
+  self->request(directory, timeout, lookup_atom::value, "kubelet/" + node)
+      .then([=](const caf::strong_actor_ptr& kubelet) { self->state.open(kubelet); },
+            [=](caf::error&) { self->state.finish("the kubelet of node " + node + " is not connected"); });
+  tell_state(self, [=] { return api::json::object{{"node", node}, {"answered", self->state.body.has_value()}}; });
+  return {
+      [=](data_atom, streams::channel from, const std::string& bytes) {
+        if (from == streams::channel::status)
+          self->state.complaint += bytes;
+        else if (self->state.tls)
+          self->state.received(bytes);
+      },
+      [=](close_atom, streams::channel which) {
+        if (which == streams::channel::out || which == streams::channel::status) self->state.peer_ended();
+      },
+      [=](credit_atom, std::uint32_t bytes) {
+        self->state.input.grant(bytes);
+        self->state.push();
+      },
+      [=](write_atom, const std::string& plain) { self->state.from_client(plain); },
+      [=](tick_atom) { self->state.give_credit(); },
+      [=](exited_atom) { self->state.finish(std::nullopt); },
+  };
+}
+
+} // namespace troupe::actors::outbound

@@ -1,0 +1,255 @@
+#include "actors/apiserver/sessions/proxy_session.hpp"
+#include "actors/apiserver/interface/render.hpp"
+#include "actors/apiserver/sessions/client_end.hpp"
+#include "actors/apiserver/sessions/proxy_fields.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "net/http/h1_encode.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+namespace http = net::http;
+
+/// More bytes than these waiting for the client hold the server behind the proxy back.
+constexpr std::size_t unread_high = 256 * 1024;
+/// Larger pages go as they are.
+constexpr std::size_t page_max = 8 << 20;
+
+/// Certificates of pods are their own affair.
+const net::tls::context& trusting() {
+  static const auto settings = *net::tls::context::client({.verify = false});
+  return settings;
+}
+
+bool reads_only(std::string_view method) { return method == "GET" || method == "HEAD"; }
+
+} // namespace
+
+void proxy_session_state::reach(const policies::routing::proxy_address& to, bool on_node) {
+  auto& x = *config.session.exchange;
+  upgrade = x.request.fields.has_token("connection", "upgrade") && x.responder.can_upgrade();
+  if (target.empty() && !upgrade && reads_only(x.request.method)) {
+    // Relative links of the first page need the slash.
+    auto fields = answer_headers("text/plain; charset=utf-8");
+    fields.set("Location", prefix + "/" + (x.request.query.empty() ? "" : "?" + x.request.query));
+    x.responder.respond(301, std::move(fields), std::string{});
+    return self->quit();
+  }
+  links.emplace(prefix, fmt::format("{}:{}", to.ip, to.port), std::string(x.request.fields.find("host")));
+  x.responder.on_close(ending_of(caf::actor_cast<caf::actor_addr>(self)));
+  streams::request wanted;
+  wanted.what = streams::kind::port_forward;
+  wanted.container = to.ip;
+  wanted.port = to.port;
+  auto then = [this](caf::actor node_end) {
+    peer = std::move(node_end);
+    self->monitor(peer);
+    ask();
+  };
+  auto otherwise = [this](const api::status& s) { fail_to_reach(s.message); };
+  if (on_node) return ask_kubelet(self, config.session, to.pod, std::move(wanted), then, otherwise);
+  wanted.ns = config.session.request.what.ns;
+  wanted.pod = to.pod;
+  open_kubelet(self, config.session, std::move(wanted), then, otherwise);
+}
+
+void proxy_session_state::ask() {
+  auto& x = config.session.exchange->request;
+  auto& text = config.session.request.what.body;
+  if (secure) tls = std::make_unique<net::tls::carried>(trusting());
+  http::h1::outgoing_body framing;
+  if (!text.empty() || x.method == "POST" || x.method == "PUT" || x.method == "PATCH") framing.length = text.size();
+  auto where = (target.empty() ? "/" : target) + (x.query.empty() ? "" : "?" + x.query);
+  send(http::h1::encode_request(x.method, where, "localhost", request_fields_behind(x, prefix + target, upgrade),
+                                framing));
+  send(std::exchange(text, {}));
+}
+
+void proxy_session_state::send(std::string_view plain) {
+  if (!tls)
+    input.push(std::string(plain));
+  else if (!tls->send(plain))
+    return fail_to_reach(tls->error());
+  push();
+}
+
+void proxy_session_state::push() {
+  if (tls) input.push(tls->output());
+  while (auto bytes = input.next())
+    self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+  if (input.empty() && std::exchange(client_ended, false)) self->send(peer, close_atom::value, streams::channel::in);
+  if (!client || paused == input.full()) return;
+  paused = input.full();
+  if (paused)
+    client->pause();
+  else
+    client->resume();
+}
+
+void proxy_session_state::from_node(streams::channel from, const std::string& bytes) {
+  if (from == streams::channel::status) {
+    failure += bytes;
+    return;
+  }
+  owed += static_cast<std::uint32_t>(bytes.size());
+  if (!tls) {
+    read_answer(bytes);
+  } else {
+    std::string plain;
+    if (!tls->received(bytes, plain) && plain.empty()) return fail_to_reach(tls->error());
+    push(); // The handshake goes both ways.
+    read_answer(plain);
+  }
+  if (!over && (client ? client->pending() : stream.pending()) < unread_high) drained();
+}
+
+void proxy_session_state::read_answer(std::string_view plain) {
+  while (!plain.empty() && !over) {
+    if (client) return (void)client->write(std::string(plain));
+    if (!head) read_head(plain);
+    // An answer may end with its head.
+    if (head && !client && !over) read_body(plain);
+  }
+}
+
+void proxy_session_state::read_head(std::string_view& plain) {
+  auto text = heads.feed(plain);
+  if (!text) return fail_to_reach(text.error().message);
+  if (text->empty()) return;
+  auto parsed = http::h1::parse_response(*text, config.session.exchange->request.method == "HEAD");
+  if (!parsed) return fail_to_reach(parsed.error().message);
+  if (parsed->status < 200 && parsed->status != 101) return;
+  head = std::move(*parsed);
+  if (head->status == 101 && upgrade) return join_client(std::exchange(plain, {}));
+  if (head->status == 101 || (upgrade && head->status < 400)) {
+    api::status s;
+    s.message = fmt::format("invalid upgrade response: status code {}", head->status);
+    return fail(s);
+  }
+  body = http::h1::body_reader(head->framing, head->content_length);
+  auto type = head->fields.find("content-type");
+  const bool html = type.substr(0, type.find(';')) == "text/html" && !head->fields.contains("location") &&
+                    !head->fields.contains("content-encoding") && head->framing != http::h1::framing::none;
+  if (html)
+    page.emplace();
+  else
+    begin_answer();
+}
+
+void proxy_session_state::begin_answer() {
+  auto& x = *config.session.exchange;
+  stream = x.responder.stream(head->status, answer_fields_before(head->fields, *links, false));
+  auto me = caf::actor_cast<caf::actor_addr>(self);
+  stream.on_close(ending_of(me));
+  stream.on_drained([me] { tell(me, tick_atom::value); });
+  if (page) stream.write(*std::exchange(page, std::nullopt));
+}
+
+void proxy_session_state::read_body(std::string_view& plain) {
+  for (;;) {
+    auto piece = body.feed(plain);
+    if (!piece) return fail_to_reach(piece.error().message);
+    using state = http::h1::body_reader::state;
+    if (piece->state == state::more) return;
+    if (piece->state == state::done) return finish();
+    if (page) {
+      page->append(piece->data);
+      if (page->size() > page_max) begin_answer();
+    } else if (!stream.write(std::string(piece->data))) {
+      over = true;
+      return self->quit();
+    }
+  }
+}
+
+void proxy_session_state::join_client(std::string_view early) {
+  auto me = caf::actor_cast<caf::actor_addr>(self);
+  client = config.session.exchange->responder.upgrade(answer_fields_before(head->fields, *links, true));
+  if (!client) return self->quit();
+  if (!early.empty()) client->write(std::string(early));
+  client->on_drained([me] { tell(me, tick_atom::value); });
+  client->start([me](std::string_view bytes) { tell(me, write_atom::value, std::string(bytes)); },
+                [me] { tell(me, exited_atom::value); });
+}
+
+void proxy_session_state::drained() {
+  if (owed > 0 && peer) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+}
+
+void proxy_session_state::finish() {
+  over = true;
+  if (page)
+    config.session.exchange->responder.respond(head->status, answer_fields_before(head->fields, *links, false),
+                                               links->page(*page));
+  else if (client)
+    client->close();
+  else
+    stream.finish();
+  self->quit();
+}
+
+void proxy_session_state::node_ended() {
+  if (over) return;
+  if (client || (head && body.complete_at_end())) return finish();
+  fail_to_reach(failure.empty() ? "EOF" : failure);
+}
+
+void proxy_session_state::fail(const api::status& s) {
+  over = true;
+  if (stream)
+    stream.abort();
+  else // Without Retry-After, at which kubectl would ask ten times: it is not this server that is busy.
+    config.session.exchange->responder.respond(s.code, answer_headers("application/json"),
+                                               api::json::serialize(s.document()));
+  self->quit();
+}
+
+void proxy_session_state::fail_to_reach(std::string_view why) {
+  if (upgrade) {
+    api::status s;
+    s.message = fmt::format("error dialing backend: {}", why);
+    return fail(s);
+  }
+  fail(api::service_unavailable(fmt::format("error trying to reach service: {}", why)));
+}
+
+namespace {
+
+api::json::object describe(const proxy_session_state& s) {
+  auto out = describe(s.config.session);
+  out["path"] = s.target;
+  out["kubeletEnd"] = s.peer ? s.peer.id() : 0;
+  out["status"] = s.head ? s.head->status : 0;
+  out["upgraded"] = bool(s.client);
+  out["owedBytes"] = s.owed;
+  return out;
+}
+
+} // namespace
+
+caf::behavior proxy_session(proxy_session_state::self_pointer self, proxy_config config) {
+  self->state.config = std::move(config);
+  self->set_down_handler([=](caf::down_msg&) {
+    if (self->state.client) self->state.client->abort();
+    self->state.fail_to_reach(node_lost_message);
+  });
+  self->state.open();
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [=](data_atom, streams::channel from, const std::string& bytes) { self->state.from_node(from, bytes); },
+      [=](close_atom, streams::channel which) {
+        if (which == streams::channel::out || which == streams::channel::status) self->state.node_ended();
+      },
+      [=](credit_atom, std::uint32_t bytes) {
+        self->state.input.grant(bytes);
+        self->state.push();
+      },
+      [=](write_atom, const std::string& bytes) { self->state.send(bytes); },
+      [=](tick_atom) { self->state.drained(); },
+      [=](exited_atom) { self->quit(); },
+  };
+}
+
+} // namespace troupe::actors::apiserver

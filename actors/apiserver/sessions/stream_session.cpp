@@ -1,0 +1,174 @@
+#include "actors/apiserver/sessions/stream_session.hpp"
+#include "actors/framework/base/inspect.hpp"
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+namespace wire = net::streams;
+
+/// What the client does becomes mail of the session.
+wire::remote_callbacks callbacks_of(const caf::actor_addr& me) {
+  wire::remote_callbacks c;
+  c.on_data = [me](wire::channel from, std::string_view bytes) {
+    tell(me, write_atom::value, static_cast<streams::channel>(from), std::string(bytes));
+  };
+  c.on_end = [me](wire::channel from) { tell(me, stop_atom::value, static_cast<streams::channel>(from)); };
+  c.on_close = [me] { tell(me, exited_atom::value); };
+  return c;
+}
+
+/// Sends a failure Status. Dropping the connection is not enough: SPDY clients would exit with code 0.
+void report_lost_node(stream_session_state& s) {
+  s.remote->finish(api::json::serialize(api::internal_error(node_lost_message).document()));
+  s.self->quit();
+}
+
+} // namespace
+
+void stream_session_state::refuse(const api::status& s) {
+  respond_status(config.exchange->responder, s);
+  self->quit();
+}
+
+void stream_session_state::open() {
+  auto parsed = stream_request_of(config.request);
+  if (!parsed) return refuse(parsed.error());
+  wanted = std::move(*parsed);
+  open_kubelet(
+    self, config, wanted,
+    [this](caf::actor node_end) {
+      peer = std::move(node_end);
+      self->monitor(peer);
+      upgrade();
+    },
+    [this](api::status s) { refuse(s); });
+}
+
+void stream_session_state::upgrade() {
+  auto me = caf::actor_cast<caf::actor_addr>(self);
+  wire::remote_acceptor acceptor;
+  acceptor.on_ready = [me](wire::remote_streams_ptr ready) {
+    ready->on_drained([me] { tell(me, tick_atom::value); });
+    tell(me, start_atom::value, std::move(ready));
+    return callbacks_of(me);
+  };
+  acceptor.on_failed = [me](std::string_view) { tell(me, exited_atom::value); };
+  auto ok = wire::accept_remote(config.exchange->request, config.exchange->responder,
+                                {wanted.in, wanted.out, wanted.err, wanted.tty}, std::move(acceptor));
+  if (ok) return;
+  respond_refusal(config.exchange->responder, ok.error());
+  self->quit();
+}
+
+void stream_session_state::from_node(streams::channel to, const std::string& bytes) {
+  if (to == streams::channel::status) {
+    status += bytes;
+    return;
+  }
+  if (settling) {
+    early.emplace_back(to, bytes);
+    return;
+  }
+  auto pending = remote->write(static_cast<wire::channel>(to), bytes);
+  if (!pending) return self->quit();
+  owed += static_cast<std::uint32_t>(bytes.size());
+  if (*pending < pending_high) drained();
+}
+
+void stream_session_state::drained() {
+  if (owed > 0 && peer) self->send(peer, credit_atom::value, std::exchange(owed, 0));
+}
+
+void stream_session_state::node_closed(streams::channel which) {
+  if (which != streams::channel::status) return;
+  if (settling) { // Ended before the client was ready: keep the answer for then.
+    early.emplace_back(streams::channel::status, std::string{});
+    return;
+  }
+  remote->finish(status.empty() ? R"({"metadata":{},"status":"Success"})" : status);
+  self->quit();
+}
+
+void stream_session_state::start(const net::streams::remote_streams_ptr& ready) {
+  remote = ready;
+  auto wait = remote->settling_time();
+  if (wait.count() == 0) settled();
+  else self->delayed_send(self, wait, open_atom::value);
+}
+
+void stream_session_state::settled() {
+  if (!remote || !std::exchange(settling, false)) return;
+  remote->greet();
+  for (auto& [to, bytes] : std::exchange(early, {}))
+    if (to == streams::channel::status) return node_closed(to);
+    else from_node(to, bytes);
+  if (node_gone) report_lost_node(*this);
+}
+
+void stream_session_state::from_client(streams::channel from, std::string bytes) {
+  settled();
+  if (!peer) return;
+  // The new size of a terminal overtakes what was typed before it.
+  if (from != streams::channel::in) return self->send(peer, data_atom::value, from, std::move(bytes));
+  input.push(std::move(bytes));
+  send_input();
+}
+
+void stream_session_state::send_input() {
+  while (auto bytes = input.next()) self->send(peer, data_atom::value, streams::channel::in, std::move(*bytes));
+  if (input.empty() && std::exchange(input_ended, false)) self->send(peer, close_atom::value, streams::channel::in);
+  if (!remote || paused == input.full()) return;
+  paused = input.full();
+  if (paused) remote->pause();
+  else remote->resume();
+}
+
+void stream_session_state::client_closed(streams::channel which) {
+  settled();
+  if (!peer) return;
+  if (which != streams::channel::in) return self->send(peer, close_atom::value, which);
+  input_ended = true;
+  send_input();
+}
+
+namespace {
+
+api::json::object describe(const stream_session_state& s) {
+  auto out = describe(s.config);
+  out["kubeletEnd"] = s.peer ? s.peer.id() : 0;
+  out["clientReady"] = !s.settling;
+  out["clientPaused"] = s.paused;
+  out["inputWaits"] = !s.input.empty();
+  out["outputWaits"] = s.early.size();
+  out["owedBytes"] = s.owed;
+  return out;
+}
+
+} // namespace
+
+caf::behavior stream_session(stream_session_state::self_pointer self, session_config config) {
+  self->state.config = std::move(config);
+  self->set_down_handler([=](caf::down_msg&) {
+    self->state.node_gone = true;
+    if (!self->state.settling) report_lost_node(self->state);
+  });
+  self->state.open();
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+    [=](start_atom, const wire::remote_streams_ptr& ready) { self->state.start(ready); },
+    [=](open_atom) { self->state.settled(); },
+    [=](data_atom, streams::channel to, const std::string& bytes) { self->state.from_node(to, bytes); },
+    [=](close_atom, streams::channel which) { self->state.node_closed(which); },
+    [=](credit_atom, std::uint32_t bytes) {
+      self->state.input.grant(bytes);
+      self->state.send_input();
+    },
+    [=](write_atom, streams::channel from, std::string& bytes) { self->state.from_client(from, std::move(bytes)); },
+    [=](stop_atom, streams::channel from) { self->state.client_closed(from); },
+    [=](tick_atom) { self->state.drained(); },
+    [=](exited_atom) { self->quit(); },
+  };
+}
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,291 @@
+#include "actors/apiserver/sessions/watch_session.hpp"
+#include "actors/apiserver/operation.hpp"
+#include "actors/apiserver/sessions/client_end.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "policies/apiserver/routing/watch_frame.hpp"
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+using watch_cache::event_type;
+
+constexpr std::uint64_t watch_number = 1;
+/// Batches of events that wait here for the client; the cache keeps the later ones.
+constexpr std::uint32_t batches_max = 2 * watch_session_state::portion;
+constexpr auto bookmark_interval = caf::timespan{std::chrono::minutes(1)};
+
+} // namespace
+
+bool watch_session_state::plain() const noexcept {
+  using representation = policies::routing::representation;
+  auto& form = config.request.how.form;
+  return form.what == representation::shape::object && form.bytes != representation::encoding::protobuf &&
+         !config.type->convert;
+}
+
+bool watch_session_state::binary() const noexcept {
+  return config.request.how.form.bytes == policies::routing::representation::encoding::protobuf;
+}
+
+bool watch_session_state::open_stream() {
+  if (over || stream) return !over;
+  auto me = caf::actor_cast<caf::actor_addr>(self);
+  auto& x = *config.exchange;
+  auto fields = answer_headers(binary() ? "application/vnd.kubernetes.protobuf;stream=watch" : "application/json");
+  auto begun = net::streams::long_answer::events(x.request, x.responder, std::move(fields), !binary(), ending_of(me));
+  if (!begun) {
+    respond_refusal(x.responder, begun.error());
+    over = true;
+    self->quit();
+    return false;
+  }
+  stream = std::move(*begun);
+  stream.on_drained([me, waits = waits] {
+    if (waits->exchange(false)) tell(me, write_atom::value);
+  });
+  return true;
+}
+
+void watch_session_state::open() {
+  if (config.after > 0 && !config.send_initial.value_or(false)) return follow(config.after);
+  watch_cache::list_query query;
+  query.where = {config.type->namespaced ? config.request.what.ns : "", config.request.what.name};
+  query.at_least = config.after;
+  const bool from_now = !config.send_initial.value_or(true);
+  if (from_now) query.limit = 1; // Only the revision is wanted.
+  self->request(config.cache, config.context->read_timeout, list_atom::value, share(std::move(query)))
+      .then(
+          [=, this](const shared<watch_cache::list_result>& found) {
+            from_now ? follow(found->revision) : show_initial(found);
+          },
+          [this](caf::error& e) {
+            respond_status(config.exchange->responder, api::timeout(text_of(e), 1));
+            self->quit();
+          });
+}
+
+void watch_session_state::show_initial(const shared<watch_cache::list_result>& found) {
+  if (!open_stream()) return;
+  initial = found;
+  // At once, so that the cache keeps what happens while the client reads.
+  follow(found->revision);
+  go_on();
+}
+
+void watch_session_state::follow(std::int64_t after) {
+  watch_cache::watch_query query;
+  query.id = watch_number;
+  query.where = {config.type->namespaced ? config.request.what.ns : "", config.request.what.name};
+  query.after = after;
+  query.credit = batches_max;
+  self->request(config.cache, config.context->read_timeout, watch_atom::value, share(std::move(query)),
+                caf::actor_cast<caf::actor>(self))
+      .then([this](std::int64_t) { open_stream(); },
+            [this](caf::error& e) {
+              if (!open_stream()) return;
+              if (code_of(e) != errc::compacted) return error(api::timeout(text_of(e), 1));
+              auto context = text_of(e);
+              auto detail = context.substr(context.rfind(": ") + 2);
+              error(api::expired("too old resource version: " + detail));
+            });
+}
+
+void watch_session_state::go_on() {
+  while (!over && flush() && (initial || !batches.empty()) && (!config.type->custom || prepare_next()))
+    initial ? next_initial() : next_event();
+}
+
+void watch_session_state::next_initial() {
+  if (told < initial->items.size()) {
+    auto object = shown(initial->items[told++]);
+    if (config.filter.matches(*config.type, *object)) write_object(event_type::added, object);
+    return;
+  }
+  auto revision = initial->revision;
+  initial = {};
+  told = 0;
+  prepared = false;
+  if (config.send_initial && config.bookmarks) bookmark(revision, true);
+}
+
+void watch_session_state::next_event() {
+  auto batch = batches.front();
+  if (batch->ended != watch_cache::event_batch::end::open)
+    return error(api::expired("The resourceVersion for the provided watch is too old."));
+  if (told < batch->events.size()) return event(*batch->events[told++]);
+  batches.pop_front();
+  told = 0;
+  prepared = false;
+  if (batch->events.empty()) return bookmark(batch->revision, false);
+  if (auto credit = used.taken())
+    self->send(config.cache, credit_atom::value, watch_number, caf::actor_cast<caf::actor>(self), credit);
+}
+
+void watch_session_state::write(std::shared_ptr<const std::string> next) {
+  // What the cache has past the wanted revision comes before its answer that the watch has begun.
+  if (!open_stream()) return;
+  frame = std::move(next);
+  flush();
+}
+
+bool watch_session_state::flush() {
+  if (!frame) return true;
+  if (!config.pace.may_write(frame->size(), stream.pending(), config.exchange->responder.unread_of_all())) {
+    wait_for_client();
+    return false;
+  }
+  written += frame->size();
+  if (stream.write(std::exchange(frame, nullptr))) return true;
+  over = true;
+  self->quit();
+  return false;
+}
+
+void watch_session_state::wait_for_client() {
+  waits->store(true);
+  // It may have taken the last byte just before that.
+  if (stream.pending() == 0 && waits->exchange(false)) tell(caf::actor_cast<caf::actor_addr>(self), write_atom::value);
+  if (std::exchange(looking, true)) return;
+  idle = {};
+  taken = written - stream.pending();
+  self->delayed_send(self, caf::timespan{config.pace.look}, status_atom::value);
+}
+
+void watch_session_state::look_at_client() {
+  looking = false;
+  if (!frame) return;
+  if (stream.pending() == 0) return go_on();
+  auto now = written - stream.pending();
+  idle = now == taken ? idle + config.pace.look : std::chrono::seconds(0);
+  taken = now;
+  if (config.pace.gives_up(idle, config.exchange->responder.unread_of_all())) return give_up();
+  looking = true;
+  self->delayed_send(self, caf::timespan{config.pace.look}, status_atom::value);
+}
+
+void watch_session_state::give_up() {
+  over = true;
+  config.exchange->responder.give_up();
+  stream.abort();
+  self->quit();
+}
+
+void watch_session_state::write_object(event_type seen_as, const object_handle& object) {
+  auto document = render_event_object(object, *config.type, config.request.how, config.context->env->now());
+  write(encode(watch_cache::text(seen_as), *document));
+}
+
+std::shared_ptr<const std::string> watch_session_state::encode(std::string_view word, std::string_view document) const {
+  auto out = std::make_shared<std::string>();
+  if (binary()) {
+    *out = policies::routing::encode_watch_frame(word, document);
+  } else {
+    out->reserve(document.size() + 40);
+    out->append(R"({"type":")").append(word).append(R"(","object":)").append(document).append("}\n");
+  }
+  return out;
+}
+
+void watch_session_state::event(const watch_cache::cached_event& e) {
+  auto& type = *config.type;
+  bool all = config.filter.selects_everything();
+  auto in = [&](const object_handle& o) { return o && (all || config.filter.matches(type, *shown(o))); };
+  bool was = e.type != event_type::added && in(e.before);
+  bool is = e.type != event_type::removed && in(e.after);
+  if (!was && !is) return;
+  auto seen_as = !was ? event_type::added : is ? event_type::modified : event_type::removed;
+  if (plain() && !type.custom) return write(e.frame(seen_as));
+  // What has left the selection is shown as it was last, at the revision of the event.
+  const bool left = !is && e.type != event_type::removed;
+  const auto object = left
+                          ? object_handle(api::object::make(api::json::object(shown(e.before)->body(), {}), e.revision))
+                          : shown(e.after);
+  if (plain() && object.pointer() == e.after.pointer()) return write(e.frame(seen_as));
+  write_object(seen_as, object);
+}
+
+void watch_session_state::bookmark(std::int64_t revision, bool initial_end) {
+  auto& kind = config.type->gvk;
+  api::json::object metadata{{"resourceVersion", std::to_string(revision)}, {"creationTimestamp", nullptr}};
+  if (initial_end) metadata["annotations"] = {{"k8s.io/initial-events-end", "true"}};
+  api::json::object object{{"kind", kind.kind}, {"apiVersion", kind.api_version()}, {"metadata", std::move(metadata)}};
+  using shape = policies::routing::representation::shape;
+  if (config.request.how.form.what == shape::partial_metadata) {
+    object["kind"] = "PartialObjectMetadata";
+    object["apiVersion"] = config.request.how.form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1";
+  }
+  if (config.request.how.form.what == shape::table)
+    object = {{"kind", "Table"},
+              {"apiVersion", "meta.k8s.io/v1"},
+              {"metadata", {{"resourceVersion", std::to_string(revision)}}},
+              {"columnDefinitions", api::json::array{}},
+              {"rows", api::json::array{}}};
+  if (!binary()) return write(encode("BOOKMARK", api::json::serialize(object)));
+  auto now = config.context->env->now();
+  write(encode("BOOKMARK",
+               *render_event_object(api::object::make(std::move(object)), *config.type, config.request.how, now)));
+}
+
+void watch_session_state::error(const api::status& s) {
+  if (!open_stream()) return;
+  auto object = api::object::make(s.document());
+  auto now = config.context->env->now();
+  // Past all that waits: the client has to list again anyway.
+  stream.write(encode("ERROR", *render(reply{.object = object}, nullptr, false, config.request.how, now)));
+  close();
+}
+
+void watch_session_state::close() {
+  // A watch whose time is over before the first event is an empty one.
+  if (!open_stream()) return;
+  over = true;
+  stream.finish();
+  self->quit();
+}
+
+namespace {
+
+api::json::object describe(const watch_session_state& s) {
+  auto& what = s.config.request.what;
+  return {{"user", what.who.name},
+          {"type", what.type().text()},
+          {"namespace", what.ns},
+          {"name", what.name},
+          {"everything", s.config.filter.selects_everything()},
+          {"after", s.config.after},
+          {"cache", s.config.cache ? s.config.cache.id() : 0},
+          {"answered", bool(s.stream)},
+          {"unsentBytes", s.stream.pending()},
+          {"waitsForClient", bool(s.frame)},
+          {"batchesWait", s.batches.size()}};
+}
+
+} // namespace
+
+caf::behavior watch_session(watch_session_state::self_pointer self, watch_config config) {
+  auto& s = self->state;
+  s.config = std::move(config);
+  s.open();
+  self->delayed_send(self, s.config.timeout, stop_atom::value);
+  if (s.config.bookmarks) self->delayed_send(self, bookmark_interval, tick_atom::value);
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [=](event_atom, const shared<watch_cache::event_batch>& batch) {
+        self->state.batches.push_back(batch);
+        self->state.go_on();
+      },
+      [=](write_atom) { self->state.go_on(); },
+      [=](status_atom) { self->state.look_at_client(); },
+      [=](tick_atom) {
+        auto& state = self->state;
+        self->send(state.config.cache, credit_atom::value, watch_number, caf::actor_cast<caf::actor>(self),
+                   std::uint32_t{0});
+        self->delayed_send(self, bookmark_interval, tick_atom::value);
+      },
+      [=](stop_atom) { self->state.close(); },
+  };
+}
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,88 @@
+#pragma once
+#include "actors/apiserver/http.hpp"
+#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/framework/base/credit.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/watch/interface.hpp"
+#include "net/streams/long_answer.hpp"
+#include "policies/apiserver/pipeline/paging.hpp"
+#include "policies/apiserver/pipeline/watch_pace.hpp"
+#include <atomic>
+#include <chrono>
+#include <deque>
+#include <map>
+
+namespace troupe::actors::apiserver {
+
+/// What one watch needs; made by the worker that took the request.
+struct watch_config {
+  http_call request;
+  policies::schema::descriptor_ptr type;
+  policies::pipeline::list_filter filter;
+  std::int64_t after = -1;        ///< -1: from now, with what there is first; 0: the same from any state; else resume
+  std::optional<bool> send_initial; ///< `sendInitialEvents`; without a word, `after` says what comes first
+  bool bookmarks = false;           ///< one of them, with an annotation, ends what comes first if it was asked for
+  caf::timespan timeout{std::chrono::minutes(30)};
+  watch_cache::watch_cache_actor cache;
+  context_ptr context;
+  http_exchange_ptr exchange;
+  policies::pipeline::watch_pace pace{};
+  outbound::outbound_actor outside{}; ///< for a conversion webhook
+};
+
+/// One watch of one client: filters and encodes events and passes them to the connection, at the client's pace. Of what
+/// waits, only one event is encoded; the others are those that the cache has. A client that takes nothing for long is
+/// cut off.
+struct watch_session_state {
+  static inline const char* name = "watch";
+  using self_pointer = stateful<watch_session_state>*;
+  explicit watch_session_state(self_pointer s) : self(s) {}
+
+  void open();
+  void show_initial(const shared<watch_cache::list_result>& found);
+  void follow(std::int64_t after);
+  /// Tells what is there to be told until the client has enough of it.
+  void go_on();
+  /// Of a custom resource: whether what is told next can be shown now. If not, the watch goes on when it can, or ends.
+  [[nodiscard]] bool prepare_next();
+  /// As the client's version has it.
+  [[nodiscard]] object_handle shown(const object_handle& stored) const;
+  void next_initial();
+  void next_event();
+  void event(const watch_cache::cached_event& e);
+  void write_object(watch_cache::event_type seen_as, const object_handle& object);
+  void bookmark(std::int64_t revision, bool initial_end);
+  void error(const api::status& s);
+  /// False if the client was refused or has gone; then this actor ends.
+  bool open_stream();
+  void write(std::shared_ptr<const std::string> frame);
+  /// Writes the frame that waits, if any; false if it has to wait on.
+  bool flush();
+  void wait_for_client();
+  void look_at_client();
+  void close();
+  void give_up();
+  [[nodiscard]] std::shared_ptr<const std::string> encode(std::string_view word, std::string_view document) const;
+  [[nodiscard]] bool plain() const noexcept;
+  [[nodiscard]] bool binary() const noexcept;
+
+  self_pointer self;
+  static constexpr std::uint32_t portion = 8; ///< of the batches that the cache may send ahead
+  watch_config config;
+  credit_portions used{portion};
+  net::streams::long_answer stream;
+  shared<watch_cache::list_result> initial;             ///< what comes first; null when all of it was told
+  std::deque<shared<watch_cache::event_batch>> batches; ///< not told yet; bounded by the cache's credit
+  std::size_t told = 0;                                 ///< of `initial`, then of the first of `batches`
+  std::shared_ptr<const std::string> frame;             ///< waits for the client
+  std::shared_ptr<std::atomic<bool>> waits = std::make_shared<std::atomic<bool>>(false); ///< to hear when it has read
+  std::map<const api::object*, object_handle> converted; ///< by a webhook, of `initial` or of the first of `batches`
+  bool converting = false, prepared = false;             ///< of these
+  bool looking = false, over = false;                                                    ///< its timer runs; it ends
+  std::uint64_t written = 0, taken = 0; ///< bytes; `taken`: as last seen
+  std::chrono::seconds idle{0};         ///< since the client took something
+};
+
+caf::behavior watch_session(watch_session_state::self_pointer self, watch_config config);
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,122 @@
+#include "actors/apiserver/types/aggregator.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "policies/api/schema/decode.hpp"
+#include "policies/framework/controller/plan.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::types {
+
+namespace {
+
+using namespace std::chrono_literals;
+namespace controllers = policies::controllers;
+
+const apiserver::resource_path api_services{"apiregistration.k8s.io", "v1", "apiservices"};
+constexpr caf::timespan check_period = 15s, first_retry = 250ms;
+constexpr unsigned doublings_max = 4;
+
+bool is_local(const api::object& service) { return !service.spec().contains("service"); }
+
+} // namespace
+
+void aggregator_state::changed(const informer::update& u) {
+  if (u.replace) all.clear();
+  for (auto& c : u.changes) {
+    if (!c.after) {
+      all.erase(std::string(c.before->name()));
+      continue;
+    }
+    const std::string service(c.after->name());
+    auto before = std::exchange(all[service].known.service, c.after);
+    if (!before || before->spec() != c.after->spec()) check(service);
+  }
+  publish();
+}
+
+void aggregator_state::publish() {
+  remote_set now;
+  for (auto& [service, e] : all)
+    if (!is_local(*e.known.service)) now.groups.push_back(e.known);
+  self->send(types, changed_atom::value, std::move(now));
+}
+
+void aggregator_state::check_again(const std::string& service, caf::timespan delay) {
+  self->delayed_send(self, delay, tick_atom::value, service, all.at(service).round = ++rounds);
+}
+
+void aggregator_state::check(const std::string& service) {
+  auto& e = all.at(service);
+  if (!api || !outside) return check_again(service, first_retry);
+  const auto round = e.round = ++rounds;
+  if (is_local(*e.known.service))
+    return write_status(*e.known.service, {"Available", "True", "Local", "Local APIServices are always available"});
+  outbound::call asked{policies::routing::destination_of(*e.known.service),
+                       {.target = fmt::format("/apis/{}/{}", e.known.group(), e.known.version()),
+                        .fields = {{"Accept", "application/json"},
+                                   {"X-Remote-User", "system:kube-aggregator"},
+                                   {"X-Remote-Group", "system:masters"}},
+                        .timeout = 5s}};
+  auto take = [=, this](const outbound::answer& got) {
+    if (auto found = all.find(service); found != all.end() && found->second.round == round) checked(service, got);
+  };
+  self->request(outside, outbound::patience_for(asked), call_atom::value, asked)
+      .then(take, [take](caf::error& failure) {
+        take({0, text_of(failure)});
+      });
+}
+
+void aggregator_state::checked(const std::string& service, const outbound::answer& got) {
+  auto& e = all.at(service);
+  const auto body = got.success();
+  std::shared_ptr<const api::json::object> resources;
+  if (body) {
+    auto listed = policies::schema::parse_document(policies::schema::body_format::json, *body);
+    resources = std::make_shared<const api::json::object>(listed && listed->is_object() ? listed->get_object()
+                                                                                        : api::json::object());
+    write_status(*e.known.service, {"Available", "True", "Passed", "all checks passed"});
+  } else {
+    const bool asked = got.reason.empty();
+    write_status(*e.known.service, {"Available", "False", asked ? "FailedDiscoveryCheck" : got.reason,
+                                    (asked ? "failing or missing response: " : "") + body.error()});
+  }
+  e.failures = body ? 0 : e.failures + 1;
+  check_again(service, body ? check_period : first_retry * (1U << std::min(e.failures, doublings_max)));
+  if (resources && e.known.resources ? *resources == *e.known.resources : resources == e.known.resources) return;
+  e.known.resources = std::move(resources);
+  publish();
+}
+
+/// A write that fails is made again at the next check.
+void aggregator_state::write_status(const api::object& service, const controllers::condition_change& available) {
+  auto body = controllers::editable(service);
+  if (!api || !controllers::set_condition(api::ensure_object(body, {"status"}), available, env->now())) return;
+  actors::notify(api, call_atom::value, apiserver::update(apiserver::admin(), api_services, std::move(body), "status"));
+}
+
+caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
+                         types_actor types) {
+  self->state.env = std::move(env);
+  self->state.types = std::move(types);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", self->state.api);
+  needs.bind(outbound::outbound_role, self->state.outside);
+  needs.follow("apiservices.apiregistration.k8s.io");
+  tell_state(self, [self] {
+    return api::json::object{{"services", listed(self->state.all, [](auto& each) {
+                                return api::json::object{{"name", each.first}, {"failures", each.second.failures}};
+                              })}};
+  });
+  return {
+      [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [=](tick_atom, const std::string& service, std::uint64_t round) {
+        auto found = self->state.all.find(service);
+        if (found != self->state.all.end() && found->second.round == round) self->state.check(service);
+      },
+  };
+}
+
+} // namespace troupe::actors::types

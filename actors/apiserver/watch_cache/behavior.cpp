@@ -1,0 +1,78 @@
+#include "actors/apiserver/watch_cache/state.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include <caf/actor_cast.hpp>
+
+namespace troupe::actors::watch_cache {
+
+namespace {
+
+api::json::object describe(const watch_cache_state& s) {
+  return {{"type", s.config.type.text()},
+          {"shard", s.here.shard},
+          {"loaded", s.loaded},
+          {"revision", s.data.revision()},
+          {"resumableFrom", s.data.oldest()},
+          {"objects", s.data.size()},
+          {"events", s.data.events()},
+          {"readsWaiting", s.waiting.size() + s.unanchored.size()},
+          {"watches", listed(s.subscriptions, [](auto& w) {
+             return api::json::object{{"subscriber", w.subscriber.id()},
+                                      {"id", w.id},
+                                      {"sentUpTo", w.sent},
+                                      {"credit", w.credit}};
+           })}};
+}
+
+} // namespace
+
+watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer self, watch_cache_config config,
+                                             directory::directory_actor directory) {
+  auto& s = self->state;
+  s.data = history(config.type, config.history_capacity, config.cipher);
+  s.config = std::move(config);
+  s.directory = directory;
+  s.objects = metrics::instruments::instance().count(
+      {"apiserver_storage_objects", "gauge",
+       "[STABLE] Number of stored objects at the time of last check split by kind."},
+      {{"resource", s.config.type.text()}});
+  self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
+  // Watchers must not wait for the events of a cache that has failed, or whose type was deleted.
+  self->set_exception_handler([=](caf::scheduled_actor* failed, std::exception_ptr& thrown) {
+    self->state.expire_all();
+    return on_exception(failed, thrown);
+  });
+  self->set_exit_handler([=](caf::exit_msg& exit) {
+    auto& state = self->state;
+    if (state.config.env && !state.config.env->types()->find_stored(state.config.type)) state.expire_all();
+    caf::scheduled_actor::default_exit_handler(self, exit);
+  });
+  s.placed = !s.config.sharded;
+  s.follow_shards(shards::shard_map{});
+  if (s.config.sharded)
+    dependencies(self, directory).subscribe(shards::shards_role, [&s](const caf::strong_actor_ptr& provider) {
+      s.shards = caf::actor_cast<shards::shards_actor>(provider);
+    });
+  s.forget_old();
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+    [=](read_atom, const std::string& ns, const std::string& name, std::int64_t at_least) {
+      return self->state.read({ns, name}, at_least);
+    },
+    [=](list_atom, const shared<list_query>& query) { return self->state.list(query); },
+    [=](watch_atom, const shared<watch_query>& query, const caf::actor& subscriber) {
+      return self->state.watch(*query, subscriber);
+    },
+    [=](cancel_atom, std::uint64_t id, const caf::actor& subscriber) { self->state.cancel(id, subscriber.address()); },
+    [=](credit_atom, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
+      self->state.credit(id, subscriber.address(), batches);
+    },
+    [=](event_atom, const shared<store::event_batch>& batch) { self->state.events(*batch); },
+    [=](tick_atom) { self->state.tick(); },
+    [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map_changed(map); },
+    [=](retry_atom, std::uint64_t of) { self->state.retry(of); },
+    [=](remove_atom) { self->state.forget_old(); },
+  };
+}
+
+} // namespace troupe::actors::watch_cache

@@ -1,0 +1,115 @@
+#include "actors/apiserver/watch_cache/history.hpp"
+#include <algorithm>
+
+namespace troupe::actors::watch_cache {
+
+namespace mvcc = storage::mvcc;
+
+void history::load(const std::vector<mvcc::key_value_ptr>& kvs, std::int64_t revision) {
+  objects_.clear();
+  sizes_.clear();
+  events_.clear();
+  earlier_bytes_ = 0;
+  for (auto& kv : kvs)
+    if (auto object = shards::object_of(cipher_, *kv))
+      objects_.insert_or_assign(api::parse_storage_key(type_, kv->key), stored{{std::move(object)}, kv->value->size()});
+  for (auto& each : objects_) ++sizes_[each.first.ns];
+  revision_ = oldest_ = revision;
+}
+
+void history::apply(const std::vector<mvcc::event>& events, std::int64_t revision) {
+  // Before the new ones come, so that all who keep up get them.
+  while (earlier_bytes_ > earlier_bytes_max && events_.size() > events_spared) drop_oldest();
+  for (auto& e : events) apply_one(e);
+  revision_ = std::max(revision_, revision);
+  while (events_.size() > capacity_) drop_oldest();
+}
+
+void history::forget(std::int64_t revision) {
+  while (!events_.empty() && events_.front().event->revision <= revision) drop_oldest();
+}
+
+void history::keep(cached_event_ptr event, std::size_t earlier_bytes) {
+  earlier_bytes_ += earlier_bytes;
+  events_.push_back({std::move(event), earlier_bytes});
+}
+
+void history::drop_oldest() {
+  oldest_ = events_.front().event->revision;
+  earlier_bytes_ -= events_.front().earlier_bytes;
+  events_.pop_front();
+}
+
+void history::apply_one(const mvcc::event& e) {
+  auto key = api::parse_storage_key(type_, e.kv->key);
+  auto at = objects_.find(key);
+  auto [before, bytes_before] = at == objects_.end() ? stored{} : at->second;
+  if (e.type == mvcc::event_type::removal) {
+    if (!before) return;
+    // Watchers see the last state under the revision of its removal (API concepts, watch).
+    object_handle last{api::object::make(api::json::object(before->body()), e.kv->mod_revision)};
+    objects_.erase(at);
+    if (auto size = sizes_.find(key.ns); --size->second == 0) sizes_.erase(size);
+    keep(std::make_shared<const cached_event>(event_type::removed, std::move(before), std::move(last),
+                                              e.kv->mod_revision),
+         2 * bytes_before);
+    return;
+  }
+  object_handle after{shards::object_of(cipher_, *e.kv)};
+  if (!after) return; // Not written by an API server; nothing can be shown of it.
+  auto kind = before ? event_type::modified : event_type::added;
+  if (at == objects_.end()) {
+    ++sizes_[key.ns];
+    objects_.emplace(std::move(key), stored{after, e.kv->value->size()});
+  } else {
+    at->second = {after, e.kv->value->size()};
+  }
+  keep(std::make_shared<const cached_event>(kind, std::move(before), std::move(after), e.kv->mod_revision),
+       bytes_before);
+}
+
+object_handle history::find(const api::object_key& key) const {
+  auto at = objects_.find(key);
+  return at == objects_.end() ? object_handle{} : at->second.object;
+}
+
+std::pair<std::vector<object_handle>, std::size_t> history::list(const scope& where, std::size_t limit) const {
+  std::vector<object_handle> out;
+  if (!where.ns.empty() && !where.name.empty()) {
+    if (auto one = find({where.ns, where.name})) out.push_back(std::move(one));
+    return {std::move(out), 0};
+  }
+  auto at = objects_.lower_bound({where.ns, ""});
+  auto end = where.ns.empty() ? objects_.end() : objects_.lower_bound({where.ns + '\0', ""});
+  std::size_t size = 0; ///< of what is in scope, unless that is one name in all namespaces
+  if (where.name.empty()) {
+    auto known = sizes_.find(where.ns);
+    size = where.ns.empty() ? objects_.size() : known == sizes_.end() ? 0 : known->second;
+    out.reserve(limit > 0 ? std::min(limit, size) : size);
+  }
+  for (; at != end; ++at) {
+    if (!where.name.empty() && at->first.name != where.name) continue;
+    if (limit > 0 && out.size() == limit) break;
+    out.push_back(at->second.object);
+  }
+  if (at == end) return {std::move(out), 0};
+  if (where.name.empty()) return {std::move(out), size - limit};
+  auto more = std::count_if(at, end, [&](auto& e) { return e.first.name == where.name; });
+  return {std::move(out), static_cast<std::size_t>(more)};
+}
+
+std::vector<cached_event_ptr> history::after(std::int64_t& revision, const scope& where, std::size_t limit) const {
+  std::vector<cached_event_ptr> out;
+  auto at = std::upper_bound(events_.begin(), events_.end(), revision,
+                             [](std::int64_t r, const kept_event& e) { return r < e.event->revision; });
+  for (; at != events_.end(); ++at) {
+    // A transaction may change several objects: its events leave together, or a watch resumed between them loses some.
+    if (out.size() >= limit && at->event->revision != revision) return out;
+    revision = at->event->revision;
+    if (where.contains(*at->event->after)) out.push_back(at->event);
+  }
+  revision = std::max(revision, revision_);
+  return out;
+}
+
+} // namespace troupe::actors::watch_cache

@@ -1,0 +1,70 @@
+#pragma once
+#include "actors/framework/watch/interface.hpp"
+#include "actors/store/interface/values.hpp"
+#include <deque>
+#include <map>
+#include <optional>
+#include <string_view>
+
+namespace troupe::actors::watch_cache {
+
+/// The objects of one type as the store's events build them, and the latest of these events. Knows no actor.
+class history {
+public:
+  /// The limit on earlier versions that only events keep, as stored text; in memory they take about three times as
+  /// much. It spares the latest events, so that watchers of large objects need not list again and again.
+  static constexpr std::size_t earlier_bytes_max = 32 << 20, events_spared = 32;
+
+  /// At most `capacity` events are kept.
+  explicit history(api::group_resource type, std::size_t capacity, shards::cipher_ptr cipher = nullptr)
+    : type_(std::move(type)), capacity_(capacity), cipher_(std::move(cipher)) {}
+
+  /// Starts anew from a range read at `revision`: older events are forgotten.
+  void load(const std::vector<storage::mvcc::key_value_ptr>& kvs, std::int64_t revision);
+  /// Takes over the store's events up to `revision`, in order.
+  void apply(const std::vector<storage::mvcc::event>& events, std::int64_t revision);
+
+  /// Drops the events up to `revision`; the objects stay.
+  void forget(std::int64_t revision);
+
+  /// Everything up to here is in.
+  [[nodiscard]] std::int64_t revision() const noexcept { return revision_; }
+  /// A watch can resume after this revision or any later one.
+  [[nodiscard]] std::int64_t oldest() const noexcept { return oldest_; }
+  [[nodiscard]] std::size_t size() const noexcept { return objects_.size(); }
+  [[nodiscard]] std::size_t events() const noexcept { return events_.size(); }
+  [[nodiscard]] object_handle find(const api::object_key& key) const;
+  /// At most `limit` objects in order, 0 for all, and how many more there are.
+  [[nodiscard]] std::pair<std::vector<object_handle>, std::size_t> list(const scope& where,
+                                                                        std::size_t limit = 0) const;
+  /// Up to `limit` events after `revision` in scope. Moves `revision` to that of the last event looked at, or to
+  /// the newest one if all were.
+  [[nodiscard]] std::vector<cached_event_ptr> after(std::int64_t& revision, const scope& where,
+                                                    std::size_t limit) const;
+
+private:
+  struct stored {
+    object_handle object;
+    std::size_t bytes = 0;
+  };
+  struct kept_event {
+    cached_event_ptr event;
+    std::size_t earlier_bytes = 0;
+  };
+
+  void apply_one(const storage::mvcc::event& e);
+  void keep(cached_event_ptr event, std::size_t earlier_bytes);
+  void drop_oldest();
+
+  api::group_resource type_;
+  std::size_t capacity_;
+  shards::cipher_ptr cipher_;
+  std::map<api::object_key, stored> objects_;
+  std::map<std::string, std::size_t, std::less<>> sizes_; ///< objects by namespace
+  std::deque<kept_event> events_; ///< by revision
+  std::size_t earlier_bytes_ = 0; ///< of all events
+  std::int64_t revision_ = 0;
+  std::int64_t oldest_ = 0;
+};
+
+} // namespace troupe::actors::watch_cache

@@ -1,0 +1,131 @@
+#include "actors/cloud_controller/remote_provider.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "net/http/client.hpp"
+#include "net/http/loop.hpp"
+#include "policies/cloud_controller/protocol.hpp"
+#include <charconv>
+#include <fstream>
+#include <sstream>
+
+namespace troupe::actors::cloud {
+
+namespace {
+
+std::string failed_answer(std::string_view why) { return api::json::serialize(api::json::object{{"error", why}}); }
+
+/// Empty if it cannot be read.
+std::string trimmed_file(const std::string& path) {
+  std::ostringstream bytes;
+  bytes << std::ifstream(path).rdbuf();
+  auto text = std::move(bytes).str();
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
+  return text;
+}
+
+struct remote_state {
+  static inline const char* name = "remote_provider";
+  using self_pointer = stateful<remote_state>*;
+  explicit remote_state(self_pointer s) : self(s) {}
+  ~remote_state() {
+    if (client) client->close();
+    if (io) io->stop();
+  }
+
+  tl::expected<void, std::string> make_client() {
+    if (client) return {};
+    net::http::client_config to{.host = config.url.host, .port = config.url.port, .body_bytes_max = 16 << 20};
+    if (config.url.tls) {
+      const auto authorities = config.ca_file.empty() ? std::string() : trimmed_file(config.ca_file);
+      if (!config.ca_file.empty() && authorities.empty())
+        return tl::unexpected("the CA file is empty or unreadable: " + config.ca_file);
+      auto context = net::tls::context::client({.ca_pem = authorities});
+      if (!context) return tl::unexpected(context.error());
+      to.tls = std::move(*context);
+    }
+    io = net::http::loop::start("cloud");
+    client = net::http::client::make(io, std::move(to));
+    return {};
+  }
+
+  void send(const std::string& operation, const std::string& document) {
+    auto promise = self->make_untyped_promise();
+    if (auto made = make_client(); !made) return promise.deliver(failed_answer(made.error()));
+    net::http::client_request request{.method = "POST",
+                                      .target = config.url.path + "/v1/" + operation,
+                                      .fields = {{"Content-Type", "application/json"}},
+                                      .body = std::make_shared<const std::string>(document),
+                                      .timeout = timeout};
+    if (!config.token_file.empty()) {
+      const auto token = trimmed_file(config.token_file);
+      if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; }))
+        return promise.deliver(failed_answer(config.token_file + " does not contain a valid token"));
+      request.fields.add("Authorization", "Bearer " + token);
+    }
+    open.emplace(++last, std::pair(operation, std::move(promise)));
+    client->send(std::move(request), [weak = self->address(), number = last](auto got) {
+      auto text = got ? answer_of_http(got->status, got->fields.find("Retry-After"), std::move(got->body))
+                      : failed_answer("no response from the provider: " + got.error().message);
+      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, data_atom::value, number, text);
+    });
+  }
+
+  void answered(std::uint64_t number, const std::string& text) {
+    auto asked = open.extract(number);
+    if (!asked) return;
+    auto& [operation, promise] = asked.mapped();
+    if (operation == policies::cloud::operation::describe)
+      timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
+          policies::cloud::facts_of(policies::cloud::read_answer(operation, text).body).timeout);
+    promise.deliver(text);
+  }
+
+  self_pointer self;
+  remote_config config;
+  std::shared_ptr<net::http::loop> io;
+  std::shared_ptr<net::http::client> client;
+  std::chrono::milliseconds timeout{30'000}; ///< after which the controller waits no longer either
+  std::map<std::uint64_t, std::pair<std::string, untyped_promise>> open; ///< with their operations
+  std::uint64_t last = 0;
+};
+
+caf::behavior remote_provider(remote_state::self_pointer self, directory::directory_actor directory,
+                              remote_config config) {
+  self->state.config = std::move(config);
+  self->send(directory, offer_atom::value, std::string(provider_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  tell_state(self, [self] {
+    auto& s = self->state;
+    return api::json::object{{"host", s.config.url.host}, {"port", s.config.url.port}, {"requests", s.open.size()}};
+  });
+  return {[self](call_atom, const std::string& operation, const std::string& document) {
+            self->state.send(operation, document);
+          },
+          [self](data_atom, std::uint64_t number, const std::string& text) { self->state.answered(number, text); },
+          [](watch_atom, const caf::actor&) {}};
+}
+
+} // namespace
+
+std::string answer_of_http(int status, std::string_view retry_after, std::string body) {
+  if (status == 200) return body;
+  api::json::error_code wrong;
+  auto parsed = api::json::parse(body, wrong);
+  api::json::object out;
+  if (!api::string_at(parsed, {"error"}).empty())
+    out = std::move(parsed.get_object());
+  else
+    out["error"] = fmt::format("the provider responded with HTTP status {}", status);
+  unsigned seconds = 1;
+  const bool told =
+      std::from_chars(retry_after.data(), retry_after.data() + retry_after.size(), seconds).ec == std::errc{};
+  if (told || status == 429) out.emplace("retryAfterSeconds", seconds);
+  return api::json::serialize(out);
+}
+
+caf::actor spawn_remote_provider(caf::local_actor& parent, const directory::directory_actor& directory,
+                                 const remote_config& config) {
+  return parent.spawn(remote_provider, directory, config);
+}
+
+} // namespace troupe::actors::cloud

@@ -1,0 +1,63 @@
+#pragma once
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "policies/framework/node_record.hpp"
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+
+namespace troupe::actors::cluster {
+
+struct api_endpoints_config {
+  std::uint64_t node_id = 1;  ///< of this node, which serves as long as this runs
+  api::json::object service;  ///< is made again when somebody deletes it; empty: none
+  /// A process that is not there is left out after this time; one that has not been seen yet, after the longer one.
+  caf::timespan missing_limit{std::chrono::seconds(1)}, unseen_limit{std::chrono::seconds(10)};
+  caf::timespan call_timeout{std::chrono::seconds(5)}, retry_delay{std::chrono::seconds(1)},
+    retry_delay_max{std::chrono::seconds(30)}, restore_delay{std::chrono::seconds(2)};
+};
+
+struct api_endpoints_state {
+  static inline const char* name = "api_endpoints";
+  using self_pointer = stateful<api_endpoints_state>*;
+  explicit api_endpoints_state(self_pointer s) : self(s) {}
+
+  void watch_node(std::uint64_t id);
+  void members_changed(const std::vector<policies::cluster::node_record>& nodes);
+  /// Compares what should be with what is, and writes the difference.
+  void reconcile();
+  void read();
+  void plan(const apiserver::reply& endpoints, const apiserver::reply& slices);
+  void write_next();
+  void ended(bool good);
+  /// Watches over the service.
+  void services_changed(const informer::update& u);
+  void restore_service();
+  void later(caf::timespan after);
+  void arm_missing();
+
+  self_pointer self;
+  directory::directory_actor directory;
+  api_endpoints_config config;
+  apiserver::apiserver_actor api;
+  std::map<std::uint64_t, policies::cluster::node_record> nodes; ///< those that serve the API
+  std::set<std::uint64_t> watched;
+  std::map<std::uint64_t, std::chrono::steady_clock::time_point> missing; ///< node and when it is left out
+  std::deque<shared<apiserver::call>> calls;
+  bool busy = false, again = false;
+  bool service_there = true, restoring = false;
+  caf::timespan retry_delay{0};
+  std::optional<std::chrono::steady_clock::time_point> armed; ///< when the newest timer fires
+  std::uint64_t timer = 0; ///< number of the newest timer; others are void
+};
+
+/// `api_endpoints(self, directory, config)`: keeps the endpoints of the service `kubernetes` like the API servers whose
+/// processes live, and the service itself. Runs once in a cluster.
+caf::behavior api_endpoints(api_endpoints_state::self_pointer self, directory::directory_actor directory,
+                            api_endpoints_config config);
+
+} // namespace troupe::actors::cluster

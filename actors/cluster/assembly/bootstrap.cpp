@@ -1,0 +1,226 @@
+#include "actors/cluster/assembly/bootstrap.hpp"
+#include "actors/cluster/assembly/new_store.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "policies/api/storage/storage.hpp"
+#include "policies/cluster/api_servers.hpp"
+#include "policies/proxy/interface/served_ingress.hpp"
+#include "policies/proxy/interface/subnet.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+namespace json = api::json;
+
+constexpr auto call_timeout = caf::timespan{std::chrono::seconds(5)};
+constexpr auto retry_delay = caf::timespan{std::chrono::milliseconds(50)};
+
+json::object meta(std::string_view name, std::string_view ns = {}) {
+  json::object out{{"name", name}};
+  if (!ns.empty()) out["namespace"] = ns;
+  return out;
+}
+
+json::object namespace_named(std::string_view name) {
+  return {{"apiVersion", "v1"}, {"kind", "Namespace"}, {"metadata", meta(name)}};
+}
+
+std::string first_address(std::string_view cidr) {
+  // The first address of the range belongs to the `kubernetes` service: "10.96.0.0/16" gives 10.96.0.1.
+  return policies::services::to_text(policies::network::parse_subnet(cidr).value().first_host());
+}
+
+json::object dns_service(const cluster_config& c) {
+  auto metadata = meta("kube-dns", "kube-system");
+  metadata["labels"] = {
+      {"k8s-app", "kube-dns"}, {"kubernetes.io/cluster-service", "true"}, {"kubernetes.io/name", "CoreDNS"}};
+  return {{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", std::move(metadata)},
+          {"spec", {{"type", "ClusterIP"}, {"clusterIP", c.dns_address},
+                    {"ports", {{{"name", "dns"}, {"port", 53}, {"protocol", "UDP"}},
+                               {{"name", "dns-tcp"}, {"port", 53}, {"protocol", "TCP"}}}}}}};
+}
+
+json::object priority_class(std::string_view name, std::int64_t value, std::string_view description) {
+  return {{"apiVersion", "scheduling.k8s.io/v1"}, {"kind", "PriorityClass"}, {"metadata", meta(name)}, {"value", value},
+          {"description", description}};
+}
+
+/// Claims that ask for no other class get a directory on the node of their first pod.
+json::object local_class() {
+  auto metadata = meta("local");
+  metadata["annotations"] = {{"storageclass.kubernetes.io/is-default-class", "true"}};
+  return {{"apiVersion", "storage.k8s.io/v1"}, {"kind", "StorageClass"}, {"metadata", std::move(metadata)},
+          {"provisioner", policies::volumes::local_provisioner}, {"reclaimPolicy", "Delete"},
+          {"volumeBindingMode", "WaitForFirstConsumer"}, {"allowVolumeExpansion", true}};
+}
+
+json::object service_range(const cluster_config& c) {
+  return {{"apiVersion", "networking.k8s.io/v1"}, {"kind", "ServiceCIDR"}, {"metadata", meta("kubernetes")},
+          {"spec", {{"cidrs", json::array{c.service_cidr}}}}};
+}
+
+/// From which the servers of API services learn whom to believe.
+json::object extension_authentication(const trusted_authorities& trusted) {
+  return {{"apiVersion", "v1"}, {"kind", "ConfigMap"},
+          {"metadata", meta("extension-apiserver-authentication", "kube-system")},
+          {"data", {{"client-ca-file", trusted.clients}, {"requestheader-client-ca-file", trusted.front_proxy},
+                    {"requestheader-allowed-names", R"(["front-proxy-client"])"},
+                    {"requestheader-username-headers", R"(["X-Remote-User"])"},
+                    {"requestheader-uid-headers", R"(["X-Remote-Uid"])"},
+                    {"requestheader-group-headers", R"(["X-Remote-Group"])"},
+                    {"requestheader-extra-headers-prefix", R"(["X-Remote-Extra-"])"}}}};
+}
+
+const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", "v1", "services"},
+  endpoint_type{"", "v1", "endpoints"}, slice_type{"discovery.k8s.io", "v1", "endpointslices"},
+  priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
+  service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"},
+  ingress_classes{"networking.k8s.io", "v1", "ingressclasses"};
+
+std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trusted_authorities& trusted) {
+  using apiserver::create;
+  auto who = apiserver::admin();
+  std::deque<shared<apiserver::call>> out;
+  for (auto ns : {"kube-system", "kube-public", "kube-node-lease", "default"})
+    out.push_back(create(who, namespaces, namespace_named(ns)));
+  out.push_back(create(who, priority_classes, priority_class("system-node-critical", 2000001000,
+    "Used for system critical pods that must not be moved from their current node.")));
+  out.push_back(create(who, priority_classes, priority_class("system-cluster-critical", 2000000000,
+    "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.")));
+  out.push_back(create(who, service_ranges, service_range(c)));
+  out.push_back(create(who, storage_classes, local_class()));
+  out.push_back(create(who, ingress_classes, policies::ingress::own_class(true)));
+  out.push_back(create(who, services, kubernetes_service(c)));
+  out.push_back(create(who, services, dns_service(c)));
+  if (!trusted.front_proxy.empty())
+    out.push_back(create(who, {"", "v1", "configmaps"}, extension_authentication(trusted)));
+  // The first ones; `api_endpoints` keeps them.
+  std::vector<policies::cluster::api_server> servers{{c.node_ip, c.api_port}};
+  out.push_back(create(who, endpoint_type, policies::cluster::api_endpoints(servers)));
+  for (auto& slice : policies::cluster::api_endpoint_slices(servers))
+    out.push_back(create(who, slice_type, std::move(slice)));
+  return out;
+}
+
+} // namespace
+
+json::object kubernetes_service(const cluster_config& c) {
+  auto metadata = meta("kubernetes", "default");
+  metadata["labels"] = {{"component", "apiserver"}, {"provider", "kubernetes"}};
+  return {{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", std::move(metadata)},
+          {"spec", {{"type", "ClusterIP"}, {"clusterIP", first_address(c.service_cidr)}, {"sessionAffinity", "None"},
+                    {"ports", {{{"name", "https"}, {"port", 443}, {"protocol", "TCP"}, {"targetPort", c.api_port}}}}}}};
+}
+
+void bootstrap_state::again() { self->delayed_send(self, retry_delay, retry_atom::value); }
+
+/// A creation asks first: an existing service would be refused for the address that it holds itself.
+void bootstrap_state::look() {
+  auto call = calls.front();
+  auto probe = *call;
+  probe.what = apiserver::verb::get;
+  probe.name = call->object->name();
+  probe.object = {};
+  self->request(api, call_timeout, call_atom::value, share(std::move(probe)))
+    .then(
+      [this](const shared<apiserver::reply>& r) {
+        bool storage_class = calls.front()->type() == policies::volumes::classes_type;
+        bool ingress_class = calls.front()->type() == policies::ingress::classes_type;
+        if (r->code == 404) return storage_class || ingress_class ? look_for_default(ingress_class) : make();
+        if (!r->ok()) return again();
+        calls.pop_front();
+        next();
+      },
+      [this](caf::error&) { again(); });
+}
+
+/// Where somebody has chosen another default class, there is none to be made; that of ingresses is made without the
+/// mark.
+void bootstrap_state::look_for_default(bool of_ingresses) {
+  auto all = apiserver::list(apiserver::admin(), of_ingresses ? ingress_classes : storage_classes);
+  self->request(api, call_timeout, call_atom::value, all)
+    .then(
+      [this, of_ingresses](const shared<apiserver::reply>& r) {
+        if (!r->ok()) return again();
+        if (of_ingresses) {
+          bool first = std::ranges::none_of(r->items, [](auto& each) { return policies::ingress::is_default(*each); });
+          calls.front() = apiserver::create(apiserver::admin(), ingress_classes, policies::ingress::own_class(first));
+          return make();
+        }
+        api::object_table present;
+        for (auto& each : r->items) present.put(each.pointer());
+        if (!policies::volumes::default_class(present)) return make();
+        calls.pop_front();
+        next();
+      },
+      [this](caf::error&) { again(); });
+}
+
+void bootstrap_state::next() {
+  if (!api || !started) return;
+  if (calls.empty()) {
+    done();
+    return self->quit();
+  }
+  look();
+}
+
+void bootstrap_state::make() {
+  auto call = calls.front();
+  self->request(api, call_timeout, call_atom::value, call)
+    .then(
+      [this](const shared<apiserver::reply>& r) {
+        if (!r->ok() && r->reason() != "AlreadyExists") {
+          // Caches come up in any order, and a slice is refused only while something is still missing.
+          spdlog::debug("bootstrap: call_failed code={} message=\"{}\"", r->code, r->message());
+          if (r->code >= 500 || r->code == 403 || r->code == 404) return again();
+          spdlog::error("bootstrap: object_refused message=\"{}\"", r->message());
+        }
+        calls.pop_front();
+        next();
+      },
+      [this](caf::error&) { again(); });
+}
+
+namespace {
+
+json::object describe(const bootstrap_state& s) {
+  return {{"apiServer", bool(s.api)}, {"left", listed(s.calls, [](auto& c) {
+             return json::object{{"type", c->type().text()}, {"name", c->object->name()}};
+           })}};
+}
+
+} // namespace
+
+caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
+                        std::function<void()> done, environment_ptr env, trusted_authorities trusted) {
+  self->state.calls = calls_of(config, trusted);
+  self->state.done = std::move(done);
+  dependencies(self, directory).watch("apiserver", [self](const caf::strong_actor_ptr& provider) {
+    const bool first = !self->state.api;
+    self->state.api = caf::actor_cast<apiserver::apiserver_actor>(provider);
+    if (first) self->state.next();
+  });
+  self->state.started = !env;
+  auto begin = [to = caf::actor_cast<caf::actor_addr>(self)] {
+    if (auto me = caf::actor_cast<caf::actor>(to)) actors::notify(me, start_atom::value);
+  };
+  if (env) self->spawn<caf::linked>(new_store, env, directory, begin);
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+    [=](retry_atom) { self->state.next(); },
+    [=](start_atom) {
+      self->state.started = true;
+      self->state.next();
+    },
+  };
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,45 @@
+#pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include <deque>
+#include <functional>
+
+namespace troupe::actors::cluster {
+
+/// As PEM: who signs the certificates of users, and who that of the API server as a front proxy; the latter may be
+/// empty.
+struct trusted_authorities {
+  std::string clients, front_proxy;
+};
+
+/// The service `kubernetes` in the namespace `default`, by which pods reach the API.
+[[nodiscard]] api::json::object kubernetes_service(const cluster_config& c);
+
+/// Makes the objects that every cluster has: the system namespaces, the `kubernetes` service with its endpoints, the
+/// `kube-dns` service, the system priority classes, the ingress class, and a default storage class unless there is
+/// another one. Existing ones stay as they are. Ends when all are there.
+struct bootstrap_state {
+  static inline const char* name = "bootstrap";
+  using self_pointer = stateful<bootstrap_state>*;
+  explicit bootstrap_state(self_pointer s) : self(s) {}
+  void next();
+  void look();
+  void make();
+  void look_for_default(bool of_ingresses);
+  void again();
+
+  self_pointer self;
+  apiserver::apiserver_actor api;
+  std::deque<shared<apiserver::call>> calls;
+  bool started = false; ///< it is decided whether values of the store are encrypted
+  std::function<void()> done;
+};
+
+/// With an environment it first decides on encryption, if the cluster is new.
+caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config config, directory::directory_actor directory,
+                        std::function<void()> done, environment_ptr env, trusted_authorities trusted);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,34 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/shards.hpp"
+#include <functional>
+
+namespace troupe::actors::cluster {
+
+/// Decides on encryption for a new cluster, before anything can be in it: Secrets are encrypted from the first one on.
+/// A store with a namespace stays as it is. Ends when the API server's process knows what holds.
+struct new_store_state {
+  static inline const char* name = "new_store";
+  using self_pointer = stateful<new_store_state>*;
+  explicit new_store_state(self_pointer s) : self(s) {}
+  void look();
+  void encrypt(const policies::cluster::shard_map& map, bool there, store::mvcc::revision revision);
+  void again();
+  void finish();
+
+  self_pointer self;
+  store::store_actor store;
+  shards::shards_actor shards;
+  random_source random;
+  bool busy = false;
+  std::function<void()> done;
+};
+
+/// `new_store(self, env, directory, done)`.
+caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
+                        std::function<void()> done);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,107 @@
+#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/proxy/network/machine.hpp"
+#include "actors/runtime/cri/cri.hpp"
+#include "actors/runtime/interface/embedded.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include <algorithm>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+namespace troupe::actors::cluster {
+
+namespace files = runtime::files;
+
+namespace {
+
+constexpr std::uint32_t pod_mtu_max = 9000; // Jumbo frames; the loopback device, whose MTU is larger, is no way out.
+
+runtime::embedded_config embedded_of(const cluster_config& c) {
+  runtime::embedded_config r;
+  r.data_dir = c.data_dir;
+  r.run_dir = c.run_dir;
+  r.instance = c.instance;
+  r.pod_cidr = c.pod_cidr;
+  r.image_pulls = c.image_pulls_max;
+  r.cluster_cidrs = {c.cluster_cidr, c.service_cidr};
+  return r;
+}
+
+/// Apart from the state of the embedded runtime, so that each finds its own.
+cri::cri_config cri_of(const cluster_config& c, std::string endpoint) {
+  cri::cri_config out{std::move(endpoint), embedded_of(c)};
+  out.node.run_dir = c.run_dir + "/cri";
+  return out;
+}
+
+/// Says which runtime the pods are in.
+std::string endpoint_file(const cluster_config& c) { return c.run_dir + "/cri-endpoint"; }
+
+void leave_others(const cluster_config& c) {
+  const auto before = files::read(endpoint_file(c)).value_or("");
+  const bool embedded = c.runtime == runtime_kind::embedded;
+  std::vector<std::string> left;
+  if (embedded ? !before.empty() : !before.empty() && before != c.runtime_endpoint)
+    left = cri::purge(cri_of(c, before));
+  if (!embedded && before.empty() && !files::names(c.run_dir + "/s").empty())
+    left = runtime::purge(embedded_of(c), false);
+  for (auto& one : left)
+    spdlog::warn("runtime: left_behind what=\"{}\"", one);
+  if (embedded)
+    ::unlink(endpoint_file(c).c_str());
+  else if (auto made = files::make_directories(c.run_dir); made)
+    (void)files::write(endpoint_file(c), c.runtime_endpoint);
+}
+
+} // namespace
+
+bool runs_containers(const cluster_config& c) { return c.worker && c.runtime != runtime_kind::hollow; }
+
+runtime_name name_of_runtime(const cluster_config& c) {
+  if (c.runtime != runtime_kind::cri) return {.handlers = runtime::handlers_of_machine(embedded_of(c))};
+  auto found = cri::identify(c.runtime_endpoint);
+  return {found.name, found.name + "://" + found.version, std::move(found.handlers), found.groups_policy};
+}
+
+runtime::handles spawn_runtime(caf::actor_system& system, environment_ptr env, const cluster_config& c) {
+  if (c.runtime == runtime_kind::cri)
+    if (auto why = cri::complaint(c.runtime_endpoint); !why.empty()) {
+      spdlog::warn("runtime: not_there why=\"{}\"", why);
+      return {};
+    }
+  leave_others(c);
+  auto mtu = std::min(network::pod_mtu(c.instance, c.node_ip), pod_mtu_max);
+  if (c.runtime == runtime_kind::cri) {
+    auto config = cri_of(c, c.runtime_endpoint);
+    config.node.mtu = mtu;
+    return cri::spawn_cri(system, std::move(env), std::move(config));
+  }
+  auto config = embedded_of(c);
+  config.mtu = mtu;
+  return runtime::spawn_embedded(system, std::move(env), std::move(config));
+}
+
+std::string runtime_problem(const cluster_config& c) {
+  if (!runs_containers(c)) return {};
+  if (c.runtime == runtime_kind::cri) return cri::complaint(c.runtime_endpoint);
+  for (auto& condition : runtime::probe_machine(embedded_of(c)))
+    if (condition.fatal) return std::move(condition.message);
+  return {};
+}
+
+void end_containers(const cluster_config& c) {
+  if (c.runtime != runtime_kind::cri)
+    runtime::end_containers(embedded_of(c));
+  else if (cri::complaint(c.runtime_endpoint).empty()) // The call would wait forever for a runtime that is down.
+    cri::end_containers(cri_of(c, c.runtime_endpoint));
+}
+
+std::vector<std::string> purge_runtime(const cluster_config& c, bool images) {
+  std::vector<std::string> left;
+  if (c.runtime == runtime_kind::cri) left = cri::purge(cri_of(c, c.runtime_endpoint));
+  // Also after another runtime: images may lie there.
+  auto rest = runtime::purge(embedded_of(c), images);
+  left.insert(left.end(), rest.begin(), rest.end());
+  return left;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,36 @@
+#pragma once
+#include "actors/cluster/backup/interface.hpp"
+#include "actors/cluster/backup/session.hpp"
+#include "policies/cluster/join/identity.hpp"
+#include <caf/typed_event_based_actor.hpp>
+#include <set>
+
+namespace troupe::actors::backup {
+
+struct backup_config {
+  policies::joining::cluster_identity identity; ///< with the keys
+  session_config session;                       ///< `about` is made from the identity
+  std::size_t sessions_max = 2;                 ///< at a time; each has a thread, and keeps the disk from being cleared
+  std::function<outlet_ptr(const apiserver::http_exchange_ptr&)> answer = answer_to;
+};
+
+struct backup_state {
+  static inline const char* name = "backup";
+  using self_pointer = stateful<backup_state, backup_actor::base>*;
+  explicit backup_state(self_pointer s) : self(s) {}
+
+  void serve(const apiserver::http_exchange_ptr& x, const apiserver::user& who);
+  void stop(caf::error why);
+
+  self_pointer self;
+  backup_config config;
+  environment_ptr env;
+  directory::directory_actor directory;
+  std::set<caf::actor> sessions;
+};
+
+/// `backup(self, env, directory, config)`.
+backup_actor::behavior_type backup(backup_state::self_pointer self, environment_ptr env,
+                                   directory::directory_actor directory, backup_config config);
+
+} // namespace troupe::actors::backup

@@ -1,0 +1,30 @@
+#pragma once
+#include "actors/store/interface/channels.hpp"
+#include "net/link/connection.hpp"
+#include <caf/node_id.hpp>
+#include <map>
+#include <mutex>
+
+namespace troupe::actors::link {
+
+/// The channels of this process: each link to a control-plane node is one, as long as it lasts.
+class channels final : public store::channels, public std::enable_shared_from_this<channels> {
+public:
+  void open(const store::member_actor& member) override;
+  [[nodiscard]] bool carry(const store::member_actor& to, const storage::raft::envelope& message,
+                           bool may_wait) override;
+
+  /// For the links actor: what such a peer may be heard by, and that the link to its process is up or down.
+  [[nodiscard]] net::link::hearer hearer();
+  void joined(const caf::node_id& process, net::link::channel_ptr link);
+  void left(const caf::node_id& process);
+
+private:
+  void arrived(std::uint64_t to, std::string_view said);
+
+  std::mutex mutex_;
+  std::map<caf::node_id, net::link::channel_ptr> links_;
+  std::map<std::uint64_t, caf::weak_actor_ptr> members_; ///< by actor id
+};
+
+} // namespace troupe::actors::link

@@ -1,0 +1,74 @@
+#include "actors/cluster/link/transport.hpp"
+#include "actors/framework/base/send.hpp"
+#include <cstring>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <sstream>
+
+namespace troupe::actors::link {
+
+tl::expected<std::shared_ptr<transport>, std::string>
+transport::open(net::link::endpoint_config config, std::function<void(net::link::connection_ptr)> visited) {
+  auto out = std::make_shared<transport>();
+  auto e = net::link::endpoint::start(std::move(config), [d = out.get(), visited](net::link::connection_ptr c) {
+    if (c->speaks_http()) return visited ? visited(std::move(c)) : c->close();
+    if (auto m = d->minder())
+      actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(c)), std::uint64_t{0});
+  });
+  if (!e) return tl::make_unexpected(e.error());
+  out->endpoint_ = std::move(*e);
+  return out;
+}
+
+transport::~transport() { stop(); }
+
+void transport::stop() {
+  if (endpoint_) endpoint_->stop();
+  set({});
+}
+
+void transport::set(links_actor minder) {
+  std::lock_guard guard(mutex_);
+  minder_ = std::move(minder);
+}
+
+links_actor transport::minder() const {
+  std::lock_guard guard(mutex_);
+  return minder_;
+}
+
+void transport::dial(const std::string& address, std::uint16_t port, std::uint64_t node) {
+  endpoint_->dial(address, port, [this, node](tl::expected<net::link::connection_ptr, std::string> c) {
+    auto m = minder();
+    if (!m) return;
+    if (c)
+      actors::notify(m, open_atom::value, net::link::channel_ptr(std::move(*c)), node);
+    else
+      actors::notify(m, open_atom::value, c.error(), node);
+  });
+}
+
+tl::expected<node_list, std::string> load_nodes(const std::string& file) {
+  std::ifstream in(file);
+  if (!in) return node_list{};
+  std::stringstream text;
+  text << in.rdbuf();
+  auto out = policies::cluster::decode_nodes(text.str());
+  if (!out) return tl::make_unexpected(fmt::format("{}: {}", file, out.error()));
+  return out;
+}
+
+tl::expected<void, std::string> save_nodes(const std::string& file, const node_list& nodes) {
+  auto fresh = file + ".new";
+  std::ofstream out(fresh, std::ios::trunc);
+  out << policies::cluster::encode(nodes) << "\n";
+  out.close();
+  std::error_code error;
+  if (out) std::filesystem::rename(fresh, file, error);
+  if (!out || error)
+    return tl::make_unexpected(fmt::format("write {}: {}", file, error ? error.message() : std::strerror(errno)));
+  return {};
+}
+
+} // namespace troupe::actors::link

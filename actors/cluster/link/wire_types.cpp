@@ -1,0 +1,58 @@
+#include "actors/cluster/interface/links.hpp"
+#include "actors/cluster/link/middleman.hpp"
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/node/kubelet.hpp"
+#include "actors/framework/streams/interface.hpp"
+#include "actors/framework/watch/interface.hpp"
+#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/peer.hpp"
+#include "storage/raft/messages.hpp"
+#include <caf/actor_system_config.hpp>
+#include <typeindex>
+
+namespace troupe::actors::link {
+
+namespace {
+
+/// CAF's `add_message_type` adds vectors and streams of the type as well: nobody sends them, and they are two thirds of
+/// the code.
+template <class T> void add(caf::actor_system_config& c, const char* name) {
+  const std::type_index type(typeid(T));
+  c.type_names_by_rtti.emplace(type, name);
+  c.value_factories_by_name.emplace(name, &caf::make_type_erased_value<T>);
+  c.value_factories_by_rtti.emplace(type, &caf::make_type_erased_value<T>);
+}
+
+void add_store(caf::actor_system_config& c) {
+  add<shared<store::mvcc::txn_request>>(c, "troupe/txn");
+  add<shared<store::mvcc::txn_response>>(c, "troupe/txn_answer");
+  add<shared<store::mvcc::range_request>>(c, "troupe/range");
+  add<shared<store::mvcc::range_response>>(c, "troupe/range_answer");
+  add<shared<store::watch_request>>(c, "troupe/watch");
+  add<shared<store::event_batch>>(c, "troupe/events");
+  add<shared<store::command_request>>(c, "troupe/command");
+  add<shared<store::command_response>>(c, "troupe/command_answer");
+  add<shared<storage::raft::envelope>>(c, "troupe/raft");
+  add<store::store_status>(c, "troupe/store_status");
+  add<shared<store::snapshot_piece>>(c, "troupe/snapshot_piece");
+  add<store::subscriber_actor>(c, "troupe/subscriber");
+}
+
+} // namespace
+
+void add_wire_types(caf::actor_system_config& c) {
+  add_store(c);
+  add<object_handle>(c, "troupe/object");
+  add<shared<apiserver::call>>(c, "troupe/call");
+  add<shared<apiserver::reply>>(c, "troupe/reply");
+  add<shared<watch_cache::list_query>>(c, "troupe/list_query");
+  add<shared<watch_cache::list_result>>(c, "troupe/list_result");
+  add<shared<watch_cache::watch_query>>(c, "troupe/watch_query");
+  add<shared<watch_cache::event_batch>>(c, "troupe/event_batch");
+  add<shared<streams::request>>(c, "troupe/stream");
+  add<streams::channel>(c, "troupe/channel");
+  add<shared<node_list>>(c, "troupe/roster");
+  add<std::vector<link_view>>(c, "troupe/link_views");
+}
+
+} // namespace troupe::actors::link

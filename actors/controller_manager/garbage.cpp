@@ -1,0 +1,204 @@
+#include "actors/controller_manager/garbage.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/controller/steps.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "policies/api/schema/registry.hpp"
+#include <caf/actor_cast.hpp>
+#include <caf/actor_clock.hpp>
+#include <spdlog/spdlog.h>
+#include <utility>
+
+namespace troupe::actors::controller {
+
+namespace {
+
+constexpr std::size_t in_work_max = 32, lookups_max = 8;
+/// So many objects are looked at for one message.
+constexpr std::size_t looks_in_turn = 1024;
+
+/// Where an owner is read: its type by kind, its namespace if it has one. Nowhere if the type is not served, or if the
+/// owner has a namespace and the dependent has none.
+std::optional<std::pair<apiserver::resource_path, api::object_key>> place_of(const policies::schema::registry& types,
+                                                                             const controllers::owner_reference& o,
+                                                                             const std::string& ns) {
+  auto* type = types.find(api::group_version_kind::parse(o.api_version, o.kind));
+  if (!type || !type->stored() || (type->namespaced && ns.empty())) return std::nullopt;
+  return std::pair{apiserver::resource_path{type->gvk.group, type->gvk.version, type->resource.resource},
+                   api::object_key{type->namespaced ? ns : "", o.name}};
+}
+
+} // namespace
+
+/// Events have no dependents and are nobody's; they end by their own time.
+void garbage_state::types_changed(const policies::schema::registry& types) {
+  std::set<api::group_resource> now;
+  for (auto& type : types.all())
+    if (type.stored() && type.storage != api::group_resource{"", "events"}) now.insert(type.storage);
+  types_known = types.complete();
+  for (auto& type : now)
+    if (!expected.contains(type)) dependencies(self, directory).follow(type.text());
+  for (auto& type : expected)
+    if (!now.contains(type)) dependencies(self, directory).forget("informer/" + type.text());
+  expected = std::move(now);
+  std::erase_if(seen, [this](auto& type) { return !expected.contains(type); });
+  pump();
+}
+
+void garbage_state::changed(const informer::update& u) {
+  auto add_all = [this](const std::vector<std::string>& uids) {
+    for (auto& uid : uids) queue.add(uid);
+  };
+  for (auto& c : u.changes) {
+    if (c.after) {
+      add_all(graph.put(u.type, c.after));
+    } else {
+      auto concerned = graph.erase(*c.before);
+      for (auto& uid : concerned)
+        if (!graph.has_dependents(uid)) absent.erase(uid); // Nobody asks for it any more.
+      add_all(concerned);
+    }
+  }
+  if (expected.contains(u.type)) seen.insert(u.type);
+  pump();
+}
+
+void garbage_state::pump() {
+  // With a type missing, owners would look gone that are only not known yet. Where nothing is to be done, `work` ends
+  // at once and comes back here: the loop below takes the next one.
+  if (pumping || !types_known || seen.size() < expected.size() || !api) return;
+  pumping = true;
+  auto now = self->clock().now();
+  std::size_t begun = 0;
+  while (in_work < in_work_max && begun < looks_in_turn) {
+    auto uid = queue.take(now);
+    if (!uid) break;
+    ++in_work;
+    ++begun;
+    work(*uid);
+  }
+  pumping = false;
+  // Others have their turn before the rest.
+  if (begun == looks_in_turn && !std::exchange(continuing, true)) self->send(self, run_atom::value);
+  if (auto due = queue.next_due(); due && !armed) {
+    armed = true;
+    self->delayed_send(self,
+                       std::chrono::duration_cast<caf::timespan>(std::max(*due - now, policies::queueing::duration{0})),
+                       tick_atom::value);
+  }
+}
+
+void garbage_state::work(const std::string& uid) {
+  auto decided = controllers::plan_garbage({graph, absent}, uid);
+  if (!decided.verify.empty()) {
+    auto* node = graph.find(uid);
+    return verify(uid, std::move(decided.verify), node ? std::string(node->object->ns()) : std::string{});
+  }
+  run(uid, std::make_shared<const controllers::plan>(std::move(decided.steps)), 0);
+}
+
+void garbage_state::verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns) {
+  // One object can name thousands of owners, whose lookups must not crowd out the requests of other clients.
+  const auto rest = std::make_shared<std::vector<controllers::owner_reference>>(std::exchange(owners, {}));
+  for (; !rest->empty() && owners.size() < lookups_max; rest->pop_back())
+    owners.push_back(std::move(rest->back()));
+  auto open = std::make_shared<std::size_t>(owners.size());
+  auto failed = std::make_shared<bool>(false);
+  auto one_done = [=, this] {
+    if (--*open > 0) return;
+    if (*failed) return done(uid, false);
+    rest->empty() ? work(uid) : verify(uid, std::move(*rest), ns);
+  };
+  for (auto& owner : owners) {
+    auto place = place_of(*env->types(), owner, ns);
+    if (!place) {
+      // Nobody knows whether such an owner exists: its dependents are left alone.
+      *failed = true;
+      one_done();
+      continue;
+    }
+    self->request(api, config.call_timeout, call_atom::value,
+                  apiserver::get(apiserver::component("system:kube-controller-manager"), place->first, place->second))
+      .then(
+        [=, this](const shared<apiserver::reply>& r) {
+          if (r->code == 404 || (r->ok() && r->object->uid() != owner.uid)) absent.add(owner, ns);
+          else
+            *failed = true; // It is there: the informer will show it, and then the graph knows.
+          one_done();
+        },
+        [=](caf::error&) {
+          *failed = true;
+          one_done();
+        });
+  }
+}
+
+void garbage_state::run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch) {
+  if (batch >= p->batches.size()) return done(uid, true);
+  auto open = std::make_shared<std::size_t>(p->batches[batch].size());
+  auto ok = std::make_shared<bool>(true);
+  for (auto& s : p->batches[batch])
+    self->request(api, config.call_timeout, call_atom::value, call_of(*env->types(), s))
+      .then(
+        [=, this](const shared<apiserver::reply>& r) {
+          if (!is_success(s, *r)) *ok = false;
+          if (--*open == 0) *ok ? run(uid, p, batch + 1) : done(uid, false);
+        },
+        [=, this](caf::error&) {
+          *ok = false;
+          if (--*open == 0) done(uid, false);
+        });
+}
+
+void garbage_state::done(const std::string& uid, bool ok) {
+  --in_work;
+  if (ok) queue.forget(uid);
+  else queue.retry(uid, self->clock().now());
+  queue.done(uid);
+  pump();
+}
+
+namespace {
+
+api::json::object describe(const garbage_state& s) {
+  auto now = s.self->clock().now();
+  return {{"apiServer", bool(s.api)},
+          {"synced", s.seen.size() == s.expected.size()},
+          {"ownersGone", s.absent.size()},
+          {"ready", s.queue.ready()},
+          {"inWork", s.in_work},
+          {"later", listed(s.queue.later(), [&](auto& each) {
+             return api::json::object{{"uid", each.second},
+                                      {"failures", s.queue.failures(each.second)},
+                                      {"dueInMs", milliseconds_between(now, each.first)}};
+           })}};
+}
+
+} // namespace
+
+caf::behavior garbage_collector(garbage_state::self_pointer self, environment_ptr env,
+                                directory::directory_actor directory, controller_config config) {
+  auto& s = self->state;
+  s.env = std::move(env);
+  s.config = config;
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api, [&s] { s.pump(); });
+  s.directory = directory;
+  s.types_changed(*s.env->types());
+  needs.subscribe(types::types_role);
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
+      [=](tick_atom) {
+        self->state.armed = false;
+        self->state.pump();
+      },
+      [=](run_atom) {
+        self->state.continuing = false;
+        self->state.pump();
+      },
+  };
+}
+
+} // namespace troupe::actors::controller

@@ -1,0 +1,41 @@
+#pragma once
+#include "actors/framework/controller/controller.hpp"
+#include "policies/controller_manager/garbage_collector/garbage.hpp"
+
+namespace troupe::actors::controller {
+
+/// The garbage collector: the graph of owners over all types, worked off by uid. Its plans may first ask the API server
+/// whether an owner that no informer shows is really gone.
+struct garbage_state {
+  static inline const char* name = "garbage_collector";
+  using self_pointer = stateful<garbage_state>*;
+  explicit garbage_state(self_pointer s) : self(s) {}
+
+  void changed(const informer::update& u);
+  void types_changed(const policies::schema::registry& types);
+  void pump();
+  void work(const std::string& uid);
+  void verify(const std::string& uid, std::vector<controllers::owner_reference> owners, std::string ns);
+  void run(const std::string& uid, std::shared_ptr<const controllers::plan> p, std::size_t batch);
+  void done(const std::string& uid, bool ok);
+
+  self_pointer self;
+  environment_ptr env;
+  controller_config config;
+  directory::directory_actor directory;
+  apiserver::apiserver_actor api;
+  controllers::owner_graph graph;
+  controllers::absent_owners absent;
+  std::set<api::group_resource> seen, expected;
+  policies::queueing::retry_queue<std::string> queue;
+  std::size_t in_work = 0;
+  bool armed = false;
+  bool types_known = true; ///< false: more are expected when the server has read all of its types
+  bool pumping = false;    ///< uids are being taken from the queue
+  bool continuing = false; ///< a message to go on with the queue is under way
+};
+
+caf::behavior garbage_collector(garbage_state::self_pointer self, environment_ptr env,
+                                directory::directory_actor directory, controller_config config);
+
+} // namespace troupe::actors::controller

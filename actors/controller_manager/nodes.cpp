@@ -1,0 +1,217 @@
+#include "actors/controller_manager/bindings.hpp"
+#include "policies/controller_manager/interface/taint_eviction.hpp"
+#include "policies/controller_manager/node/node_eviction.hpp"
+#include "policies/controller_manager/node/pod_gc.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::controller {
+
+namespace {
+
+const api::group_resource leases{"coordination.k8s.io", "leases"};
+/// The collector looks at the cluster as a whole: one key.
+const api::object_key whole_cluster{"", "cluster"};
+/// The node controller looks at all zones together, beside each node. Nodes have no namespace.
+const api::object_key all_zones{"zones", "all"};
+
+std::string_view ready_status(const object_handle& node) {
+  auto* c = node ? controllers::condition(node->status(), "Ready") : nullptr;
+  return c ? api::string_at(*c, {"status"}) : std::string_view();
+}
+
+bool same_taints(const object_handle& a, const object_handle& b) {
+  auto *x = api::find(a->spec(), {"taints"}), *y = api::find(b->spec(), {"taints"});
+  return x && y ? *x == *y : x == y;
+}
+
+std::string_view node_of(const api::object& pod) { return api::string_at(pod.spec(), {"nodeName"}); }
+
+/// Which pods a node has, so that a change of one node is no walk over all pods.
+class pods_of_nodes {
+public:
+  void note(const api::object& pod) {
+    if (auto node = node_of(pod); !node.empty()) keys_[std::string(node)].insert(pod.key());
+  }
+  void forget(const api::object& pod) { drop(node_of(pod), pod.key()); }
+
+  /// Pods that went while nobody looked are forgotten on the way.
+  void enqueue_all(std::string_view node, const api::object_table& living, const enqueue& add) {
+    auto found = keys_.find(node);
+    if (found == keys_.end()) return;
+    for (auto& key : std::vector(found->second.begin(), found->second.end())) {
+      auto pod = living.find(key);
+      if (pod && node_of(*pod) == node) add(key);
+      else drop(node, key);
+    }
+  }
+
+  /// The pods of one node as a table of their own.
+  [[nodiscard]] api::object_table of(std::string_view node, const api::object_table& living) {
+    api::object_table out;
+    enqueue_all(node, living, [&](auto& key) { out.put(living.find(key)); });
+    return out;
+  }
+
+private:
+  void drop(std::string_view node, const api::object_key& key) {
+    auto found = keys_.find(node);
+    if (found != keys_.end() && found->second.erase(key) && found->second.empty()) keys_.erase(found);
+  }
+  std::map<std::string, std::set<api::object_key>, std::less<>> keys_;
+};
+
+/// The node controller's memory. What was seen of a node is its own observation.
+struct node_controller {
+  node_control config;
+  controllers::node_watch watch;
+  pods_of_nodes bound;
+  std::map<api::object_key, object_handle> gone; ///< of which nobody was told yet
+  std::optional<api::time_point> begun;
+  std::map<std::string, controllers::zone_state> told; ///< states that the log knows
+  bool told_stop = false;
+
+  void changed(const api::group_resource& type, const informer::change& c, const enqueue& add) {
+    auto& any = c.after ? c.after : c.before;
+    if (type == pods) return c.after ? bound.note(*c.after) : bound.forget(*c.before);
+    if (type == leases && any->ns() == "kube-node-lease") return add({"", std::string(any->name())});
+    if (type != nodes) return;
+    if (!c.after) {
+      watch.health.erase(any->key());
+      gone[any->key()] = any;
+    }
+    add(any->key());
+    if (!c.before || !c.after || ready_status(c.before) != ready_status(c.after) || !same_taints(c.before, c.after))
+      add(all_zones);
+  }
+
+  controllers::plan plan(const tables& view, const api::object_key& key, api::time_point now) {
+    if (key == all_zones) return plan_zones(view, now);
+    watch.look(now, config.lifecycle);
+    auto node = view.of(nodes).find(key);
+    auto left = gone.extract(key);
+    if (!node) {
+      controllers::plan out;
+      if (left) out.events.push_back(controllers::removing_event(left.mapped()));
+      return out;
+    }
+    auto own_pods = bound.of(key.name, view.of(pods));
+    controllers::node_lifecycle_view v{view.of(nodes), view.of(leases), own_pods, config.lifecycle};
+    auto known = watch.health.find(key);
+    auto latest = controllers::observe(v, key, known == watch.health.end() ? nullptr : &known->second, now);
+    bool fresh = known == watch.health.end() && created_since(*node, *watch.since);
+    watch.health[key] = latest;
+    auto out = controllers::plan_node_lifecycle(v, key, latest, now);
+    if (fresh) out.events.push_back(controllers::registered_event(node));
+    return out;
+  }
+
+  /// A new holder need not greet all nodes again.
+  static bool created_since(const api::object& node, api::time_point since) {
+    constexpr auto doubt = std::chrono::seconds(10);
+    auto created = api::parse_time(api::string_at(node.metadata(), {"creationTimestamp"}));
+    return created && *created + doubt >= since;
+  }
+
+  controllers::plan plan_zones(const tables& view, api::time_point now) {
+    auto out = controllers::plan_node_eviction({view.of(nodes), view.of(leases), view.of(pods), config.lifecycle},
+                                               config.rates, watch, now);
+    if (!begun) begun = now;
+    // Until nodes have reported for the first time, nobody learns anything from their states.
+    if (*begun + config.lifecycle.grace <= now) tell_zones();
+    return out;
+  }
+
+  void tell_zones() {
+    std::erase_if(told, [this](auto& each) { return !watch.zones.contains(each.first); });
+    for (auto& [name, zone] : watch.zones) {
+      auto& state = told[name];
+      if (std::exchange(state, zone.state) == zone.state) continue;
+      spdlog::warn("controller: zone_state zone=\"{}\" state={} nodes={} unhealthy={} evictions_per_s={}", name,
+                   text(zone.state), zone.census.nodes, zone.census.unhealthy, watch.all_disrupted ? 0 : zone.rate);
+    }
+    if (std::exchange(told_stop, watch.all_disrupted) != watch.all_disrupted)
+      spdlog::warn("controller: evictions state={}", told_stop ? "stopped: no node is ready" : "resumed");
+  }
+};
+
+} // namespace
+
+binding node_lifecycle(const node_control& config) {
+  auto self = std::make_shared<node_controller>();
+  self->config = config;
+  return {.name = "node",
+          .types = {nodes, leases, pods},
+          .keys = [self](const api::group_resource& type, const informer::change& c, const tables&,
+                         const enqueue& add) { self->changed(type, c, add); },
+          .plan = [self](const tables& view, const api::object_key& key,
+                         api::time_point now) { return self->plan(view, key, now); }};
+}
+
+binding taint_eviction(const controllers::node_lifecycle_config& config) {
+  struct memory {
+    pods_of_nodes bound;
+    std::optional<api::time_point> settled;
+    std::set<api::object_key> waiting; ///< pods that are to be deleted later
+  };
+  auto known = std::make_shared<memory>();
+  return {
+      .name = "taint-eviction",
+      .types = {pods, nodes},
+      .keys =
+          [known](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+            if (type == pods) {
+              if (!c.after) {
+                known->waiting.erase(c.before->key());
+                return known->bound.forget(*c.before);
+              }
+              known->bound.note(*c.after);
+              if (!node_of(*c.after).empty()) add(c.after->key());
+              return;
+            }
+            if (!c.after || (c.before && same_taints(c.before, c.after))) return;
+            known->bound.enqueue_all(c.after->name(), view.of(pods), add);
+          },
+      .plan =
+          [known, config](const tables& view, const api::object_key& key, api::time_point now) {
+            // Nodes that are back have told it by then, and lost their taints.
+            if (!known->settled) known->settled = now + config.grace;
+            bool waits = known->waiting.erase(key) > 0;
+            auto out =
+                controllers::plan_taint_eviction({view.of(pods), view.of(nodes), *known->settled, waits}, key, now);
+            if (out.requeue_after) known->waiting.insert(key);
+            return out;
+          }};
+}
+
+binding pod_gc() {
+  struct memory {
+    controllers::missing_nodes missing;
+    api::time_point last;
+  };
+  auto known = std::make_shared<memory>();
+  return {.name = "pod-garbage-collector",
+          .types = {pods, nodes},
+          .keys =
+              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+                // What else happens to a node is no reason to walk over all pods.
+                if (type == nodes && (!c.before || !c.after)) return add(whole_cluster);
+                if (type != pods || !c.after) return;
+                // A pod that was deleted before it was bound has no kubelet that would finish it, nor has one whose
+                // node is gone.
+                auto node = node_of(*c.after);
+                if (node.empty() ? c.after->deleting() : !view.of(nodes).find({"", std::string(node)}))
+                  add(whole_cluster);
+              },
+          .plan =
+              [known](const tables& view, const api::object_key&, api::time_point now) {
+                controllers::pod_gc_view v{view.of(pods), view.of(nodes)};
+                // Who stood still does not know what came back since.
+                if (now < known->last || now - known->last > 2 * v.config.period) known->missing.clear();
+                known->last = now;
+                known->missing = controllers::observe_missing(v, known->missing, now);
+                return controllers::plan_pod_gc(v, known->missing, now);
+              }};
+}
+
+} // namespace troupe::actors::controller

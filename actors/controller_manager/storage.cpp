@@ -1,0 +1,120 @@
+#include "policies/api/storage/storage.hpp"
+#include "actors/controller_manager/bindings.hpp"
+#include "policies/controller_manager/volume/ephemeral_claims.hpp"
+#include "policies/controller_manager/volume/persistent_volume.hpp"
+#include "policies/controller_manager/volume/storage_protection.hpp"
+
+namespace troupe::actors::controller {
+
+namespace {
+
+namespace volumes = policies::volumes;
+
+/// Claims that have no volume yet, of one class or, with an empty name, of any.
+void enqueue_waiting_claims(const tables& view, std::string_view class_name, const enqueue& add) {
+  for (auto& claim : view.of(volumes::claims_type))
+    if (!volumes::is_bound(*claim) && (volumes::class_of(*claim) == class_name || volumes::leaves_class_open(*claim)))
+      add(claim->key());
+}
+
+void claim_changed(const informer::change& c, const tables& view, const enqueue& add) {
+  auto& any = c.after ? c.after : c.before;
+  add(any->key());
+  if (auto name = api::string_at(any->spec(), {"volumeName"}); !name.empty()) return add({"", std::string(name)});
+  // One that went before it named its volume: that still refers to it.
+  if (c.after) return;
+  for (auto& volume : view.of(volumes::volumes_type))
+    if (volumes::belongs_to(*volume, *any)) add(volume->key());
+}
+
+void volume_changed(const informer::change& c, const tables& view, const enqueue& add) {
+  auto& any = c.after ? c.after : c.before;
+  add(any->key());
+  for (auto& version : {c.before, c.after})
+    if (auto* reference = version ? api::object_at(version->spec(), {"claimRef"}) : nullptr)
+      add({std::string(api::string_at(*reference, {"namespace"})), std::string(api::string_at(*reference, {"name"}))});
+  bool free = c.after && !api::find(c.after->spec(), {"claimRef"});
+  if (free && api::string_at(c.after->status(), {"phase"}) == "Available")
+    enqueue_waiting_claims(view, volumes::class_of(*c.after), add);
+}
+
+/// Of a node that comes back or goes for good the volumes can be seen to.
+void node_changed(const informer::change& c, const tables& view, const enqueue& add) {
+  if (c.before && c.after && controllers::is_node_ready(c.before) == controllers::is_node_ready(c.after)) return;
+  auto name = (c.after ? c.after : c.before)->name();
+  for (auto& volume : view.of(volumes::volumes_type))
+    if (volumes::is_local(*volume) && volumes::node_of(*volume) == name &&
+        api::string_at(volume->status(), {"phase"}) != "Bound")
+      add(volume->key());
+}
+
+} // namespace
+
+binding claim_protection() {
+  static const api::group_resource claims{"", "persistentvolumeclaims"};
+  return {
+      .name = "pvc-protection",
+      .types = {claims, pods},
+      .keys =
+          [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+            if (type == claims) return own_key(c, add);
+            for (auto& key : controllers::claims_of(c.before ? *c.before : *c.after))
+              if (auto claim = view.of(claims).find(key); claim && claim->deleting()) add(key);
+          },
+      .plan = [](const tables& view, const api::object_key& key,
+                 api::time_point) { return controllers::plan_claim_protection(view.of(claims), view.of(pods), key); },
+      .keys_of = claims};
+}
+
+binding volume_protection() {
+  static const api::group_resource volumes{"", "persistentvolumes"};
+  return {.name = "pv-protection",
+          .types = {volumes},
+          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
+                     const enqueue& add) { own_key(c, add); },
+          .plan = [](const tables& view, const api::object_key& key,
+                     api::time_point) { return controllers::plan_volume_protection(view.of(volumes), key); }};
+}
+
+/// Its keys are those of claims, and of volumes, which have no namespace.
+binding persistent_volumes() {
+  return {.name = "persistentvolume",
+          .types = {volumes::claims_type, volumes::volumes_type, volumes::classes_type, nodes},
+          .keys =
+              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+                if (type == volumes::claims_type) return claim_changed(c, view, add);
+                if (type == volumes::volumes_type) return volume_changed(c, view, add);
+                if (type == nodes) return node_changed(c, view, add);
+                enqueue_waiting_claims(view, (c.after ? c.after : c.before)->name(), add);
+              },
+          .plan =
+              [](const tables& view, const api::object_key& key, api::time_point now) {
+                controllers::storage_view v{view.of(volumes::claims_type), view.of(volumes::volumes_type),
+                                            view.of(volumes::classes_type), view.of(nodes)};
+                return key.ns.empty() ? controllers::plan_persistent_volume(v, key)
+                                      : controllers::plan_persistent_claim(v, key, now);
+              }};
+}
+
+binding ephemeral_volumes() {
+  return {.name = "ephemeral-volume",
+          .types = {pods, volumes::claims_type},
+          .keys =
+              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+                if (type == pods) {
+                  if (c.after && controllers::has_ephemeral_volumes(*c.after)) add(c.after->key());
+                  return;
+                }
+                // The pod's next claim has the name of the one that went.
+                if (c.after || !c.before->controller_owner()) return;
+                api::object_key owner{std::string(c.before->ns()),
+                                      std::string(api::string_at(*c.before->controller_owner(), {"name"}))};
+                if (view.of(pods).find(owner)) add(owner);
+              },
+          .plan =
+              [](const tables& view, const api::object_key& key, api::time_point) {
+                return controllers::plan_ephemeral_claims(view.of(pods), view.of(volumes::claims_type), key);
+              }};
+}
+
+} // namespace troupe::actors::controller

@@ -1,0 +1,147 @@
+#include "actors/diagnostics/chaos/chaos.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/trace.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::chaos {
+
+namespace json = api::json;
+namespace chaos_rules = policies::chaos;
+using chaos_rules::fault_kind;
+using std::chrono::milliseconds;
+
+namespace {
+
+constexpr std::size_t faults_max = 32; ///< at a time
+
+std::chrono::steady_clock::time_point now(chaos_state::self_pointer self) { return self->system().clock().now(); }
+
+} // namespace
+
+void chaos_state::adjust() const {
+  std::int64_t error = 0, slowest = 0;
+  bool failing = false;
+  for (auto& [number, f] : under_way) {
+    if (f.what.what == fault_kind::skew) error += f.what.amount_ms;
+    if (f.what.what == fault_kind::slow_disk) slowest = std::max(slowest, f.what.amount_ms);
+    failing = failing || f.what.what == fault_kind::failing_sync;
+  }
+  if (!config.where) return;
+  config.where->clock_error_ms = error;
+  config.where->disk->slow_ms = static_cast<std::uint32_t>(slowest);
+  config.where->disk->failing = failing;
+}
+
+void chaos_state::slow_actors(const chaos_rules::order& what, milliseconds each) const {
+  std::vector<std::uint64_t> chosen;
+  for (auto& row : probe_table::instance().rows())
+    if (row.name == what.actor) chosen.push_back(row.id);
+  for (auto& a : probe_table::instance().actors_of(self->system()))
+    if (std::find(chosen.begin(), chosen.end(), a->id()) != chosen.end())
+      static_cast<void>(slow(caf::actor_cast<caf::actor>(a), each, milliseconds(what.for_ms)));
+}
+
+chaos_state::outcome chaos_state::begin(const chaos_rules::order& what, const std::string& by) {
+  if (under_way.size() >= faults_max)
+    return tl::unexpected(fmt::format("too many active faults (the limit is {})", faults_max));
+  if (std::find(what.addresses.begin(), what.addresses.end(), config.node_ip) != what.addresses.end())
+    return tl::unexpected(std::string("the node cannot be partitioned from a node that has the same IP address"));
+  auto number = ++last;
+  milliseconds time(what.for_ms);
+  outcome done;
+  const bool ways = chaos_rules::of_ways(what.what);
+  const bool late = ways || what.what == fault_kind::crash || what.what == fault_kind::pause;
+  if (what.what == fault_kind::container_kill) done = config.how.kill_container(chance);
+  // Whether it may cut anything is known before it does.
+  if (ways) done = config.how.mend(number);
+  if (!done) return done;
+  spdlog::warn("chaos: begins fault=\"{}\" by=\"{}\"", chaos_rules::describe(what), by);
+  if (what.what == fault_kind::container_kill) return {};
+  under_way.emplace(number, fault{what, by, now(self) + time + (late ? config.farewell : milliseconds(0))});
+  if (late) {
+    self->delayed_send(self, config.farewell, start_atom::value, number);
+    return {};
+  }
+  if (what.what == fault_kind::slow_actor) slow_actors(what, milliseconds(what.amount_ms));
+  adjust();
+  self->delayed_send(self, time, stop_atom::value, number);
+  return {};
+}
+
+void chaos_state::begin_late(std::uint64_t number) {
+  auto f = under_way.find(number);
+  if (f == under_way.end()) return; // Healed before it began.
+  auto& what = f->second.what;
+  const milliseconds time(what.for_ms);
+  if (what.what == fault_kind::crash) return config.how.crash();
+  if (chaos_rules::of_ways(what.what)) {
+    const auto percent = what.what == fault_kind::loss ? what.percent : 100;
+    auto cut = config.how.cut(number, what.addresses, what.what != fault_kind::one_way, time, percent);
+    if (cut) return self->delayed_send(self, time, stop_atom::value, number);
+    spdlog::error("chaos: not_cut why=\"{}\"", cut.error());
+  } else if (auto held = config.how.hold(time); !held) {
+    spdlog::error("chaos: not_paused why=\"{}\"", held.error());
+  }
+  end(number);
+}
+
+void chaos_state::end(std::uint64_t number) {
+  auto f = under_way.extract(number);
+  if (f.empty()) return;
+  auto& what = f.mapped().what;
+  if (chaos_rules::of_ways(what.what)) static_cast<void>(config.how.mend(number));
+  if (what.what == fault_kind::slow_actor) slow_actors(what, milliseconds(0));
+  adjust();
+  spdlog::warn("chaos: ends fault=\"{}\"", chaos_rules::describe(what));
+}
+
+void chaos_state::heal() {
+  while (!under_way.empty()) end(under_way.begin()->first);
+}
+
+json::object chaos_state::answer(const json::object& question) {
+  auto what = api::string_at(question, {"order"});
+  std::string by(api::string_at(question, {"by"}));
+  if (what == "begin") {
+    auto wanted = chaos_rules::read_order(question);
+    auto begun = wanted ? begin(*wanted, by) : outcome(tl::unexpect, wanted.error());
+    if (!begun) return {{"error", begun.error()}};
+    return {{"done", chaos_rules::describe(*wanted)}};
+  }
+  if (what == "heal") {
+    auto count = under_way.size();
+    heal();
+    if (count == 0) return {{"done", "no fault was active"}};
+    return {{"done", fmt::format("{} fault{} stopped", count, count == 1 ? " was" : "s were")}};
+  }
+  if (what != "list") return {{"error", fmt::format("this version does not support the command \"{}\"", what)}};
+  json::array all;
+  for (auto& [number, f] : under_way) {
+    auto left = std::chrono::duration_cast<milliseconds>(f.until - now(self)).count();
+    all.push_back({{"fault", chaos_rules::describe(f.what)},
+                   {"by", f.by},
+                   {"leftMs", std::max<std::int64_t>(left, 0)}});
+  }
+  return {{"faults", std::move(all)}};
+}
+
+chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr env,
+                                 directory::directory_actor directory, chaos_config config) {
+  self->state.config = std::move(config);
+  self->state.chance = env->random();
+  self->send(directory, offer_atom::value, std::string(chaos_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  tell_state(self, [self] { return self->state.answer({{"order", "list"}}); });
+  return {[=](call_atom, const std::string& text) {
+            boost::system::error_code error;
+            auto question = json::parse(text, error);
+            auto* o = error ? nullptr : question.if_object();
+            return json::serialize(self->state.answer(o ? *o : json::object()));
+          },
+          [=](start_atom, std::uint64_t number) { self->state.begin_late(number); },
+          [=](stop_atom, std::uint64_t number) { self->state.end(number); }};
+}
+
+} // namespace troupe::actors::chaos

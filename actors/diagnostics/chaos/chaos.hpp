@@ -1,0 +1,56 @@
+#pragma once
+#include "actors/diagnostics/chaos/interface.hpp"
+#include "actors/diagnostics/chaos/means.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "policies/diagnostics/chaos/order.hpp"
+#include <caf/typed_event_based_actor.hpp>
+#include <chrono>
+#include <map>
+
+namespace troupe::actors::chaos {
+
+struct chaos_config {
+  std::string node_ip; ///< a node that shares its address with others can't lose them
+  std::shared_ptr<seams> where;
+  means how;
+  /// An answer has so long to get out before the process stands still or ends.
+  std::chrono::milliseconds farewell{300};
+};
+
+struct chaos_state {
+  static inline const char* name = "chaos";
+  using self_pointer = stateful<chaos_state, chaos_actor::base>*;
+  using outcome = tl::expected<void, std::string>;
+  explicit chaos_state(self_pointer s) : self(s) {}
+  ~chaos_state() { heal(); } ///< Nothing that it has begun outlives it.
+
+  [[nodiscard]] api::json::object answer(const api::json::object& question);
+  [[nodiscard]] outcome begin(const policies::chaos::order& what, const std::string& by);
+  /// What an answer could not get out of: it begins after that.
+  void begin_late(std::uint64_t number);
+  void end(std::uint64_t number);
+  void heal();
+
+  struct fault {
+    policies::chaos::order what;
+    std::string by;
+    std::chrono::steady_clock::time_point until;
+  };
+  self_pointer self;
+  chaos_config config;
+  random_source chance;
+  std::map<std::uint64_t, fault> under_way; ///< by number
+  std::uint64_t last = 0;
+
+private:
+  /// Makes disk and clock as wrong as the faults that are under way want.
+  void adjust() const;
+  void slow_actors(const policies::chaos::order& what, std::chrono::milliseconds each) const;
+};
+
+/// `chaos(self, env, directory, config)`. Blocks for as long as its means do.
+chaos_actor::behavior_type chaos(chaos_state::self_pointer self, environment_ptr env,
+                                 directory::directory_actor directory, chaos_config config);
+
+} // namespace troupe::actors::chaos

@@ -1,0 +1,79 @@
+#include "actors/diagnostics/chaos/means.hpp"
+#include "actors/runtime/interface/living.hpp"
+#include "net/nftables/client.hpp"
+#include "net/nftables/cut.hpp"
+#include "net/process/process.hpp"
+#include <csignal>
+#include <fmt/format.h>
+#include <unistd.h>
+
+namespace troupe::actors::chaos {
+
+namespace nftables = net::nftables;
+using failure = tl::unexpected<std::string>;
+using std::chrono::milliseconds;
+
+namespace {
+
+/// A keeper is done soon after its time.
+constexpr milliseconds patience{10'000};
+
+means::outcome hold(std::vector<std::string> keeper, milliseconds time) {
+  keeper.push_back(std::to_string(::getpid()));
+  keeper.push_back(std::to_string(time.count()));
+  net::process::command what;
+  what.argv = std::move(keeper);
+  what.limit = time + patience;
+  auto done = net::process::run(what);
+  if (!done.ok())
+    return failure(fmt::format("the fault injection process exited with code {}: {}", done.code, done.err));
+  return {};
+}
+
+means::outcome change_rules(const std::string& commands) {
+  if (!nftables::permitted()) return failure("the node cannot program nftables because it does not run as root");
+  auto done = nftables::client().run(commands);
+  if (!done) return failure(done.error());
+  return {};
+}
+
+means::outcome kill_container(const std::string& instance, random_source& chance) {
+  auto all = runtime::living_containers();
+  std::erase_if(all, [&](auto& c) { return c.instance != instance; });
+  if (all.empty()) return failure("no container is running on the node");
+  auto& chosen = all[chance() % all.size()];
+  if (!runtime::kill_first_process(chosen)) return failure("the container has already exited");
+  return {};
+}
+
+} // namespace
+
+environment_ptr with_wrong_clock(environment_ptr real, std::shared_ptr<const seams> where) {
+  environment::config c;
+  c.seed = real->random()();
+  c.threads = real->threads();
+  c.wall_clock = [real, where] {
+    return real->now() + milliseconds(where->clock_error_ms.load(std::memory_order_relaxed));
+  };
+  return std::make_shared<environment>(std::move(c));
+}
+
+means real_means(std::string instance, std::vector<std::string> keeper) {
+  if (nftables::permitted()) {
+    nftables::client kernel;
+    if (auto tables = kernel.run("list tables")) static_cast<void>(kernel.run(nftables::mend_all(instance, *tables)));
+  }
+  means out;
+  out.crash = [] { std::raise(SIGKILL); };
+  out.hold = [keeper](milliseconds time) { return hold(keeper, time); };
+  out.cut = [instance](std::uint64_t number, const std::vector<std::string>& others, bool both, milliseconds time,
+                       std::uint32_t percent) {
+    return change_rules(
+      nftables::cut(instance, number, others, both ? nftables::ways::both : nftables::ways::out, time, percent));
+  };
+  out.mend = [instance](std::uint64_t number) { return change_rules(nftables::mend(instance, number)); };
+  out.kill_container = [instance](random_source& chance) { return kill_container(instance, chance); };
+  return out;
+}
+
+} // namespace troupe::actors::chaos

@@ -1,0 +1,43 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "storage/log/ailing_log.hpp"
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace troupe::actors::chaos {
+
+/// Where a process that was started for it can be made to ail. Others have none of this, and pay nothing.
+struct seams {
+  std::atomic<std::int64_t> clock_error_ms{0};
+  std::shared_ptr<storage::log::ailments> disk = std::make_shared<storage::log::ailments>();
+};
+
+/// The same environment, but for a wall clock that can be wrong.
+[[nodiscard]] environment_ptr with_wrong_clock(environment_ptr real, std::shared_ptr<const seams> where);
+
+/// What is done to the process and its machine; tests have others. These block.
+struct means {
+  using outcome = tl::expected<void, std::string>;
+  std::function<void()> crash;
+  /// The process stands still, all of it, and somebody else wakes it.
+  std::function<outcome(std::chrono::milliseconds)> hold;
+  /// By number; both ways or only what is sent; all packets or a share.
+  std::function<outcome(std::uint64_t, const std::vector<std::string>&, bool both, std::chrono::milliseconds,
+                        std::uint32_t percent)>
+    cut;
+  /// Fine if there is nothing to mend; else the error says why rules can't be changed.
+  std::function<outcome(std::uint64_t)> mend;
+  /// One that chance picks.
+  std::function<outcome(random_source&)> kill_container;
+};
+
+/// `keeper` is a command that gets a process, its start and a time in milliseconds, and holds that process so long.
+/// Ends what an earlier process of the instance has left.
+[[nodiscard]] means real_means(std::string instance, std::vector<std::string> keeper);
+
+} // namespace troupe::actors::chaos

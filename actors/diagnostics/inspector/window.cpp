@@ -1,0 +1,100 @@
+#include "actors/diagnostics/inspector/window.hpp"
+#include "actors/apiserver/interface/render.hpp"
+#include "actors/framework/base/send.hpp"
+#include "policies/api/status.hpp"
+#include "policies/cluster/interface/visitor.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::inspector {
+
+namespace {
+
+using policies::cluster::visitor;
+
+constexpr std::size_t visitors_max = 32, refused_max = 8, body_bytes_max = 65'536;
+
+void refuse(const net::http::responder& to, int code, std::string reason, std::string message) {
+  api::status s;
+  s.code = code;
+  s.reason = std::move(reason);
+  s.message = std::move(message);
+  to.respond(code, apiserver::answer_headers("application/json"), api::json::serialize(s.document()));
+}
+
+} // namespace
+
+tl::expected<net::http::server*, std::string> window::server(bool refuses) {
+  std::lock_guard guard(mutex_);
+  auto& slot = refuses ? refusing_ : server_;
+  if (slot) return slot.get();
+  net::http::server_config c;
+  c.listens = false;
+  c.limits.connections_max = refuses ? refused_max : visitors_max;
+  c.limits.body_bytes_max = body_bytes_max;
+  auto started = net::http::server::start(
+    std::move(c), [this](net::http::request r, net::http::responder to) { ask(std::move(r), std::move(to)); });
+  if (!started) return tl::make_unexpected(started.error());
+  slot = std::move(*started);
+  return slot.get();
+}
+
+void window::receive(const net::link::connection_ptr& c) {
+  auto& subject = c->peer();
+  auto may = visitor_of({subject.common_name, subject.organizations, subject.dns_names}, host_);
+  auto to = server(may == visitor::refused);
+  auto local = to ? c->relay() : tl::expected<int, std::string>(tl::make_unexpected(to.error()));
+  if (!local) {
+    spdlog::warn("inspector: visitor_not_served address={} why=\"{}\"", c->address(), local.error());
+    return c->close();
+  }
+  net::http::peer who;
+  who.address = c->address();
+  who.tls = true;
+  who.certificate.presented = who.certificate.verified = true;
+  who.certificate.common_name = subject.common_name;
+  who.certificate.organizations = subject.organizations;
+  who.certificate.dns_names = subject.dns_names;
+  (*to)->adopt(*local, std::move(who));
+}
+
+void window::set(inspector_actor who) {
+  std::lock_guard guard(mutex_);
+  inspector_ = std::move(who);
+}
+
+void window::stop() {
+  std::unique_ptr<net::http::server> last[2];
+  {
+    std::lock_guard guard(mutex_);
+    inspector_ = nullptr;
+    last[0] = std::move(server_);
+    last[1] = std::move(refusing_);
+  }
+  for (auto& each : last)
+    if (each) each->stop(); // Its thread may be in `ask`, which takes the lock.
+}
+
+void window::ask(net::http::request r, net::http::responder to) const {
+  auto& shown = r.peer->certificate;
+  auto may = visitor_of({shown.common_name, shown.organizations, shown.dns_names}, host_);
+  if (may == visitor::refused) {
+    spdlog::warn("inspector: visitor_refused user=\"{}\" address={}", shown.common_name, r.peer->address);
+    return refuse(to, 403, "Forbidden",
+                  fmt::format("forbidden: User \"{}\" cannot ask node \"{}\" directly: this requires the node's own "
+                              "certificate or one of system:masters",
+                              shown.common_name, host_.name));
+  }
+  inspector_actor target;
+  {
+    std::lock_guard guard(mutex_);
+    target = inspector_;
+  }
+  if (!target) return refuse(to, 503, "ServiceUnavailable", "the inspector of this node is unavailable; try again");
+  apiserver::user who{shown.common_name, {}, shown.organizations, {}};
+  auto x = std::make_shared<apiserver::http_exchange>(apiserver::http_exchange{std::move(r), std::move(to)});
+  actors::notify(target, http_atom::value, apiserver::http_exchange_ptr(std::move(x)), std::move(who),
+                 may == visitor::everybody);
+}
+
+} // namespace troupe::actors::inspector

@@ -1,0 +1,35 @@
+#pragma once
+#include "actors/diagnostics/inspector/interface.hpp"
+#include "net/http/server.hpp"
+#include "net/link/endpoint.hpp"
+#include "policies/framework/identity.hpp"
+#include <memory>
+#include <mutex>
+
+namespace troupe::actors::inspector {
+
+/// Where people ask a process by itself, over its port for other nodes: it answers while the API servers, the store and
+/// all links are down. The same paths as at an API server; instead of roles a certificate counts
+/// (`policies::cluster::visitor_of`). Thread safe.
+class window {
+public:
+  explicit window(policies::cluster::node_identity host) : host_(std::move(host)) {}
+  /// From the port's thread: somebody who has proved who he is and speaks HTTP. The first one starts the HTTP server.
+  void receive(const net::link::connection_ptr& c);
+  /// Who answers; null while there is none.
+  void set(inspector_actor who);
+  /// Closes all connections. Before that nobody may come any more.
+  void stop();
+
+private:
+  void ask(net::http::request r, net::http::responder to) const;
+  /// Who will be refused has a server of his own, so that he takes nobody's place.
+  [[nodiscard]] tl::expected<net::http::server*, std::string> server(bool refuses);
+
+  const policies::cluster::node_identity host_;
+  mutable std::mutex mutex_;
+  inspector_actor inspector_;
+  std::unique_ptr<net::http::server> server_, refusing_;
+};
+
+} // namespace troupe::actors::inspector

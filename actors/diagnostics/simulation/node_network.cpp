@@ -1,0 +1,95 @@
+#include "actors/diagnostics/simulation/node_network.hpp"
+#include "actors/dns/dns.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/events/node_conditions.hpp"
+#include "actors/proxy/ingress/router.hpp"
+#include "actors/proxy/network_policy/enforcer.hpp"
+#include "actors/proxy/services/proxy.hpp"
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::actors::simulation {
+
+namespace {
+
+struct view_state {
+  static inline const char* name = "simulated_kernel";
+};
+
+/// A table of rules as the kernel keeps it.
+proxy::kernel_actor::behavior_type kernel(stateful<view_state, proxy::kernel_actor::base>*,
+                                          std::shared_ptr<network_view> view) {
+  return {[=](write_atom, const proxy::kernel_job& job) -> std::uint64_t {
+            if (job.replace) view->rules.clear();
+            for (auto& [where, to] : job.what->removed) view->rules.erase(where);
+            for (auto& [where, to] : job.what->added) view->rules[where] = to;
+            return 0;
+          },
+          [](status_atom) { return true; }};
+}
+
+caf::behavior policy_kernel(stateful<view_state>*, std::shared_ptr<network_view> view) {
+  return {[=](write_atom, const network_policy::kernel_job& job) {
+            auto& what = *job.what;
+            auto& sets = view->policy_sets;
+            std::erase_if(sets, [&](auto& each) { return !what.before || !what.after->sets.contains(each.first); });
+            for (auto& [id, elements] : what.removed)
+              for (auto& each : elements) sets[id].erase(each);
+            for (auto& [id, elements] : what.added) sets[id].insert(elements.begin(), elements.end());
+            view->policy_layout = what.after->idle() ? nullptr : what.after;
+            return !what.after->idle();
+          },
+          [=](status_atom) { return view->policy_layout != nullptr; }};
+}
+
+caf::behavior http_proxy(stateful<view_state>*, std::shared_ptr<network_view> view) {
+  return {[=](write_atom, const ingress::proxy_job& job) {
+            view->http_routes = job.table;
+            return ingress::proxy_report{{.running = job.table != nullptr}};
+          },
+          [=](status_atom) { return view->http_routes != nullptr; }};
+}
+
+} // namespace
+
+std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
+                                                 const directory::directory_actor& directory,
+                                                 const cluster::cluster_config& c,
+                                                 const std::shared_ptr<network_view>& view) {
+  proxy::proxy_config p;
+  p.instance = "simulated";
+  p.node_name = c.node_name;
+  p.service_cidr = c.service_cidr;
+  p.cluster_cidr = c.cluster_cidr;
+  p.dns_address = c.dns_address;
+  dns::dns_config d;
+  d.domain = c.domain;
+  d.address = c.dns_address;
+  auto start = [view]() -> tl::expected<dns::running_server, std::string> {
+    return dns::running_server{
+        [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); }};
+  };
+  network_policy::enforcer_config e{c.node_name, [view](caf::local_actor& parent) {
+    return caf::actor_cast<network_policy::kernel_actor>(parent.spawn(policy_kernel, view));
+  }};
+  ingress::router_config r{.node_name = c.node_name, .make_driver = [view](caf::local_actor& parent) {
+    return caf::actor_cast<ingress::driver_actor>(parent.spawn(http_proxy, view));
+  }};
+  return {{.name = "proxy", .make = [=](caf::event_based_actor* parent) {
+             auto k = parent->spawn(kernel, view);
+             return caf::actor(parent->spawn(proxy::proxy, env, directory, p, k));
+           }},
+          {.name = "dns", .make = [=](caf::event_based_actor* parent) {
+             return caf::actor(parent->spawn(dns::dns, directory, d, start));
+           }},
+          {.name = "network_policy", .make = [=](caf::event_based_actor* parent) {
+             return network_policy::spawn_enforcer(*parent, directory, e);
+           }},
+          {.name = "ingress", .make = [=](caf::event_based_actor* parent) {
+             return ingress::spawn_router(*parent, directory, r);
+           }},
+          {.name = events::node_conditions_role, .make = [=, name = c.node_name](caf::event_based_actor* parent) {
+             return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });
+           }}};
+}
+
+} // namespace troupe::actors::simulation

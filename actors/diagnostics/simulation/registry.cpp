@@ -1,0 +1,91 @@
+#include "actors/diagnostics/simulation/registry.hpp"
+#include "actors/cluster/join/registrar.hpp"
+#include "net/certificates/base64.hpp"
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+namespace troupe::actors::simulation {
+
+namespace {
+
+namespace certificates = net::certificates;
+
+/// Nothing that is made with it is kept in the store.
+const certificates::credential& authority() {
+  static const auto made = certificates::make_authority("simulated", {*api::parse_time("2026-01-01T00:00:00Z")},
+                                                        certificates::system_random())
+                               .value();
+  return made;
+}
+
+struct clerk_state {
+  static inline const char* name = "clerk";
+  std::function<void(const join::answer*)> done;
+  void finish(const join::answer* a) {
+    if (auto f = std::exchange(done, nullptr)) f(a);
+  }
+  ~clerk_state() { finish(nullptr); }
+};
+
+caf::behavior clerk(stateful<clerk_state>* self, directory::directory_actor directory, shared<join::question> what,
+                    caf::timespan limit, std::function<void(const join::answer*)> done) {
+  self->state.done = std::move(done);
+  auto fail = [=](caf::error&) {
+    self->state.finish(nullptr);
+    self->quit();
+  };
+  self->request(directory, limit, lookup_atom::value, std::string(apiserver::extension_role))
+      .then(
+          [=](const caf::strong_actor_ptr& player) {
+            self->request(caf::actor_cast<join::registrar_actor>(player), limit, call_atom::value, what)
+                .then(
+                    [=](const shared<join::answer>& a) {
+                      self->state.finish(&*a);
+                      self->quit();
+                    },
+                    fail);
+          },
+          fail);
+  return {[](tick_atom) {}};
+}
+
+} // namespace
+
+std::function<caf::actor(caf::event_based_actor*)>
+registrar_of(const cluster::cluster_config& node, environment_ptr env, directory::directory_actor directory) {
+  join::registrar_config c;
+  c.node_id = node.node_id;
+  c.authority = authority();
+  c.service_account_key_pem = "simulated";
+  c.settings = {node.cluster_id, node.cluster_cidr, node.service_cidr, node.dns_address, node.domain};
+  c.program = "0.1.0";
+  return [=](caf::event_based_actor* parent) {
+    auto chance = std::make_shared<random_source>(env->random());
+    auto random = [chance](std::span<std::uint8_t> out) {
+      for (auto& byte : out)
+        byte = static_cast<std::uint8_t>((*chance)());
+    };
+    return caf::actor_cast<caf::actor>(parent->spawn(join::registrar, env, directory, c, random));
+  };
+}
+
+void ask_registrar(host& where, join::question what, caf::timespan limit,
+                   std::function<void(const join::answer*)> done) {
+  what.allowed = {};
+  where.system().spawn(clerk, where.directory(), share(std::move(what)), limit, std::move(done));
+}
+
+/// SEC 1 (RFC 5915) with the private number alone: the rest follows from it.
+certificates::key key_of(std::uint64_t number) {
+  std::string der("\x30\x31\x02\x01\x01\x04\x20", 7);
+  der.append(24, '\x01');
+  for (int shift = 56; shift >= 0; shift -= 8)
+    der.push_back(static_cast<char>(number >> shift));
+  der.append("\xa0\x0a\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", 12);
+  auto text = certificates::base64(der);
+  return certificates::key::from_pem("-----BEGIN EC PRIVATE KEY-----\n" + text.substr(0, 64) + "\n" + text.substr(64) +
+                                     "\n-----END EC PRIVATE KEY-----\n")
+      .value();
+}
+
+} // namespace troupe::actors::simulation

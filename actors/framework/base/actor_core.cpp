@@ -1,0 +1,113 @@
+#include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/observe.hpp"
+#include "actors/framework/base/successor.hpp"
+#include <caf/actor.hpp>
+#include <caf/mailbox_element.hpp>
+#include <caf/message_view.hpp>
+#include <caf/scheduled_actor.hpp>
+#include <caf/sec.hpp>
+
+namespace troupe::actors {
+
+namespace {
+
+/// Adds the duration of one handler to the actor's stats, also if the handler throws.
+struct handler_timer {
+  ~handler_timer() { stats.count(std::chrono::steady_clock::now() - start, consumed); }
+
+  probe& stats;
+  std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
+  bool consumed = true;
+};
+
+} // namespace
+
+actor_core::actor_core(caf::scheduled_actor& self, const insight& inside) : self_(self) {
+  probe_.self = &self;
+  probe_.id = self.id();
+  probe_.parent = current_actor();
+  probe_.inside = &inside;
+  self.set_exception_handler([this](caf::scheduled_actor*, std::exception_ptr& thrown) { return crash(thrown); });
+  self.set_error_handler(on_error);
+  self.set_default_handler([](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> {
+    return caf::sec::unexpected_message;
+  });
+}
+
+actor_core::~actor_core() = default;
+
+caf::error actor_core::crash(std::exception_ptr& thrown) {
+  crashed_ = true;
+  return on_exception(&self_, thrown);
+}
+
+caf::invoke_message_result actor_core::consume(caf::mailbox_element& mail) {
+  if (successor) [[unlikely]]
+    release_successor(self_.home_system());
+  if (probe_.attention.load(std::memory_order_relaxed) == 0) [[likely]]
+    return handle(mail);
+  if (const auto instead = intercept(probe_, mail)) return *instead;
+  sighting seen(probe_, mail);
+  const auto result = handle(mail);
+  if (result == caf::invoke_message_result::skipped) seen.left();
+  return result;
+}
+
+caf::invoke_message_result actor_core::handle(caf::mailbox_element& mail) {
+  const current_actor_scope scope(probe_.id);
+  handler_timer timer{probe_};
+  if (mail.mid.is_response() && deadlines_.arrived(self_, mail.mid)) return caf::invoke_message_result::consumed;
+  if (mail.mid.is_async() && handle_provider(mail.content())) return caf::invoke_message_result::consumed;
+  const auto result = self_.scheduled_actor::consume(mail);
+  timer.consumed = result != caf::invoke_message_result::skipped;
+  return result;
+}
+
+void actor_core::on_provider(std::string_view role, provider_callback changed) {
+  if (changed)
+    providers_.insert_or_assign(std::string(role), std::move(changed));
+  else
+    providers_.erase(std::string(role));
+}
+
+bool actor_core::handle_provider(const caf::type_erased_tuple& message) {
+  if (providers_.empty() || !message.match_elements<peer_atom, std::string, caf::strong_actor_ptr>()) return false;
+  if (const auto found = providers_.find(message.get_as<std::string>(1)); found != providers_.end()) {
+    const auto changed = found->second; // The callback may remove its own declaration.
+    changed(message.get_as<caf::strong_actor_ptr>(2));
+  }
+  return true;
+}
+
+void actor_core::send(caf::abstract_actor* to, caf::message message) {
+  if (!to) return;
+  to->enqueue(caf::make_mailbox_element(self_.ctrl(), caf::make_message_id(), {}, std::move(message)), self_.context());
+}
+
+void actor_core::delayed_send(caf::abstract_actor* to, caf::timespan delay, caf::message message) {
+  if (!to) return;
+  auto& clock = self_.clock();
+  clock.schedule_message(clock.now() + delay, to->ctrl(),
+                         caf::make_mailbox_element(self_.ctrl(), caf::make_message_id(), {}, std::move(message)));
+}
+
+caf::message_id actor_core::request(caf::abstract_actor* to, caf::timespan timeout, caf::message_priority priority,
+                                    caf::message message) {
+  const auto id = self_.new_request_id(priority);
+  if (to) {
+    to->enqueue(caf::make_mailbox_element(self_.ctrl(), id, {}, std::move(message)), self_.context());
+    probe_.asks(to->node() == self_.node() ? to->id() : probe::elsewhere);
+  } else {
+    self_.eq_impl(id.response_id(), self_.ctrl(), self_.context(), caf::make_error(caf::sec::invalid_argument));
+  }
+  deadlines_.add(self_, id.response_id(), self_.clock().now() + timeout);
+  return id.response_id();
+}
+
+void actor_core::delegate(caf::abstract_actor* to, caf::message message) {
+  self_.delegate(to ? caf::actor_cast<caf::actor>(to->ctrl()) : caf::actor(), std::move(message));
+}
+
+} // namespace troupe::actors

@@ -1,0 +1,56 @@
+#pragma once
+#include "actors/framework/base/deadlines.hpp"
+#include "actors/framework/base/probe.hpp"
+#include <caf/fwd.hpp>
+#include <caf/invoke_message_result.hpp>
+#include <caf/message_priority.hpp>
+#include <caf/timespan.hpp>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace troupe::actors {
+
+/// The part of every actor that does not depend on its type, so that it is compiled once: stats, request timeouts,
+/// exception handling, sending and dependencies.
+class actor_core {
+public:
+  actor_core(caf::scheduled_actor& self, const insight& inside);
+  actor_core(const actor_core&) = delete;
+  actor_core& operator=(const actor_core&) = delete;
+  ~actor_core();
+
+  [[nodiscard]] caf::scheduled_actor& self() const { return self_; }
+  [[nodiscard]] probe& stats() { return probe_; }
+  /// Whether an exception has stopped the actor.
+  [[nodiscard]] bool crashed() const { return crashed_; }
+
+  caf::invoke_message_result consume(caf::mailbox_element& mail);
+
+  // A null receiver drops a one-way message and fails a request.
+  void send(caf::abstract_actor* to, caf::message message);
+  void delayed_send(caf::abstract_actor* to, caf::timespan delay, caf::message message);
+  /// Returns the ID of the response.
+  caf::message_id request(caf::abstract_actor* to, caf::timespan timeout, caf::message_priority priority,
+                          caf::message message);
+  /// Passes the current request on. `to` responds to the original caller.
+  void delegate(caf::abstract_actor* to, caf::message message);
+
+  using provider_callback = std::function<void(const caf::strong_actor_ptr&)>;
+  /// Handles `(peer_atom, role, provider)` for one role, or stops to if `changed` is empty. See `dependencies`.
+  void on_provider(std::string_view role, provider_callback changed);
+
+private:
+  bool handle_provider(const caf::type_erased_tuple& message);
+  caf::invoke_message_result handle(caf::mailbox_element& mail);
+  caf::error crash(std::exception_ptr& thrown);
+
+  caf::scheduled_actor& self_;
+  probe probe_;
+  deadlines deadlines_;
+  std::map<std::string, provider_callback, std::less<>> providers_;
+  bool crashed_ = false;
+};
+
+} // namespace troupe::actors

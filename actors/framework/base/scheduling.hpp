@@ -1,0 +1,85 @@
+#pragma once
+#include "actors/framework/base/successor.hpp"
+#include <caf/policy/unprofiled.hpp>
+#include <caf/scheduled_actor.hpp>
+#include <caf/scheduler/coordinator.hpp>
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <utility>
+
+namespace troupe::actors {
+
+/// How the workers of a process share their actors: one queue for all, as with CAF's policy "sharing", but no other
+/// worker is woken for whom an actor wakes with its last message: the same one goes on with it, after those who wait
+/// already. To wake a worker costs more than most messages do.
+///
+/// Who blocks its worker in a handler holds up whom it has woken in the same one.
+class handover final : public caf::policy::unprofiled {
+public:
+  struct coordinator_data {
+    explicit coordinator_data(caf::scheduler::abstract_coordinator*) {}
+    std::mutex mutex;
+    std::condition_variable filled;
+    std::deque<caf::resumable*> jobs; ///< guarded by `mutex`
+  };
+  struct worker_data {
+    explicit worker_data(caf::scheduler::abstract_coordinator*) {}
+    caf::resumable* running = nullptr;
+  };
+
+  template <class Coordinator> void central_enqueue(Coordinator* all, caf::resumable* job) {
+    auto& shared = all->data();
+    {
+      std::lock_guard guard(shared.mutex);
+      shared.jobs.push_back(job);
+    }
+    shared.filled.notify_one();
+  }
+  template <class Worker> void external_enqueue(Worker* to, caf::resumable* job) { central_enqueue(to->parent(), job); }
+  template <class Worker> void resume_job_later(Worker* w, caf::resumable* job) { central_enqueue(w->parent(), job); }
+
+  template <class Worker> void internal_enqueue(Worker* w, caf::resumable* job) {
+    if (successor || has_mail(w->data().running)) return central_enqueue(w->parent(), job);
+    successor = job;
+  }
+
+  template <class Worker> caf::resumable* dequeue(Worker* w) {
+    auto& shared = w->parent()->data();
+    std::unique_lock lock(shared.mutex);
+    if (successor) {
+      if (shared.jobs.empty()) return std::exchange(successor, nullptr);
+      shared.jobs.push_back(std::exchange(successor, nullptr)); // In the place of the one that is taken.
+    }
+    shared.filled.wait(lock, [&] { return !shared.jobs.empty(); });
+    auto* job = shared.jobs.front();
+    shared.jobs.pop_front();
+    return job;
+  }
+  template <class Worker> void before_resume(Worker* w, caf::resumable* job) { w->data().running = job; }
+  template <class Worker> void after_resume(Worker* w, caf::resumable*) { w->data().running = nullptr; }
+
+  template <class Worker> void before_shutdown(Worker* w) {
+    if (auto* left = std::exchange(successor, nullptr)) central_enqueue(w->parent(), left);
+  }
+  template <class Worker, class Visit> void foreach_resumable(Worker*, Visit) {}
+  template <class Coordinator, class Visit> void foreach_central_resumable(Coordinator* all, Visit visit) {
+    std::deque<caf::resumable*> left;
+    {
+      std::lock_guard guard(all->data().mutex);
+      left.swap(all->data().jobs);
+    }
+    for (auto* job : left) visit(job);
+  }
+
+private:
+  /// It goes on with that, and would keep waiting whom it wakes.
+  static bool has_mail(caf::resumable* job) {
+    return job && job->subtype() == caf::resumable::scheduled_actor &&
+           !static_cast<caf::scheduled_actor*>(job)->mailbox().empty();
+  }
+};
+
+using scheduler = caf::scheduler::coordinator<handover>;
+
+} // namespace troupe::actors

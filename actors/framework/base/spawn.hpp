@@ -1,0 +1,141 @@
+#pragma once
+#include "actors/framework/base/actor_core.hpp"
+#include "actors/framework/base/insight.hpp"
+#include "actors/framework/base/observe.hpp"
+#include "actors/framework/base/promise.hpp"
+#include "actors/framework/base/response.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/successor.hpp"
+#include <caf/default_attachable.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/mailbox_element.hpp>
+#include <caf/message_view.hpp>
+#include <caf/sec.hpp>
+#include <caf/stateful_actor.hpp>
+#include <chrono>
+
+#ifdef __SANITIZE_THREAD__ // The library is not instrumented: tell the sanitizer about the hand-over of mail.
+extern "C" void __tsan_acquire(void*);
+extern "C" void __tsan_release(void*);
+#define TROUPE_ACQUIRE(p) __tsan_acquire(p)
+#define TROUPE_RELEASE(p) __tsan_release(p)
+#else
+#define TROUPE_ACQUIRE(p) (void)0
+#define TROUPE_RELEASE(p) (void)0
+#endif
+
+namespace troupe::actors {
+
+/// Adds an `actor_core` to a CAF actor class, and replaces its sending functions with ones that use envelopes. Every
+/// actor is one: its function takes `stateful<my_state>*` or `stateful<my_state, my_actor::base>*` as `self`.
+template <class Base> class inspectable : public Base {
+public:
+  explicit inspectable(caf::actor_config& config) : Base(config), core_(*this, inside) {}
+
+  [[nodiscard]] actor_core& core() { return core_; }
+
+  template <class Handle, class... Ts> void send(const Handle& to, Ts&&... fields) {
+    check_one_way<Handle, Ts...>();
+    core_.send(internal::receiver(to), make_envelope(std::forward<Ts>(fields)...));
+  }
+
+  template <class Handle, class... Ts> void delayed_send(const Handle& to, caf::timespan delay, Ts&&... fields) {
+    check_one_way<Handle, Ts...>();
+    core_.delayed_send(internal::receiver(to), delay, make_envelope(std::forward<Ts>(fields)...));
+  }
+
+  template <caf::message_priority Priority = caf::message_priority::normal, class Handle, class... Ts>
+  auto request(const Handle& to, caf::timespan timeout, Ts&&... fields) {
+    return send_request<Priority>(core_, to, timeout, std::forward<Ts>(fields)...);
+  }
+
+  template <class Handle, class... Ts> auto delegate(const Handle& to, Ts&&... fields) {
+    static_assert(internal::signature<Handle, Ts...>::valid, "the receiver does not accept this message");
+    core_.delegate(internal::receiver(to), make_envelope(std::forward<Ts>(fields)...));
+    return typename internal::signature<Handle, Ts...>::delegated_type();
+  }
+
+  /// Defers the response to the current request.
+  template <class... Ts> response_promise<Ts...> make_promise() { return response_promise<Ts...>(core_); }
+  untyped_promise make_untyped_promise() { return untyped_promise(core_); }
+
+  void launch(caf::execution_unit* unit, bool lazy, bool hide) override {
+    probe_table::instance().add(&core_.stats());
+    TROUPE_RELEASE(this);
+    Base::launch(unit, lazy, hide);
+  }
+
+  using Base::enqueue;
+  void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit* unit) override {
+    ++core_.stats().received;
+    if (core_.stats().attention.load(std::memory_order_relaxed) != 0) [[unlikely]]
+      note_arrival(mail.get());
+    TROUPE_RELEASE(this);
+    Base::enqueue(std::move(mail), unit);
+  }
+
+  caf::resumable::resume_result resume(caf::execution_unit* unit, std::size_t max_throughput) override {
+    TROUPE_ACQUIRE(this);
+    current_actor_scope scope(core_.stats().id);
+    auto result = Base::resume(unit, max_throughput);
+    TROUPE_RELEASE(this);
+    return result;
+  }
+
+  using Base::consume;
+  caf::invoke_message_result consume(caf::mailbox_element& mail) override {
+    TROUPE_ACQUIRE(this);
+    return core_.consume(mail);
+  }
+
+  bool cleanup(caf::error&& reason, caf::execution_unit* unit) override {
+    probe_table::instance().remove(&core_.stats());
+    return Base::cleanup(std::move(reason), unit);
+  }
+
+  void on_destroy() override {
+    TROUPE_ACQUIRE(this);
+    probe_table::instance().remove(&core_.stats());
+    Base::on_destroy();
+  }
+
+private:
+  /// The response to a one-way message goes to the sender's behavior, so a typed sender must be able to handle it.
+  template <class Handle, class... Ts> static constexpr void check_one_way() {
+    using signature = internal::signature<Handle, Ts...>;
+    static_assert(signature::valid, "the receiver does not accept this message");
+    static_assert(!caf::statically_typed<Base>() || caf::statically_typed<Handle>(),
+                  "a typed actor must use notify() or request() for an untyped receiver");
+    static_assert(caf::is_void_response<typename signature::type>::value ||
+                      caf::response_type_unbox<caf::signatures_of_t<Base>, typename signature::type>::valid,
+                  "the sender does not accept the response");
+  }
+
+  static bool observed_by(caf::local_actor& me, const caf::actor_addr& who, bool by_link) {
+    using caf::default_attachable;
+    auto& self = static_cast<inspectable&>(me);
+    default_attachable::observe_token token{who, by_link ? default_attachable::link : default_attachable::monitor};
+    return self.exclusive_critical_section([&] {
+      for (auto* each = self.attachables_head_.get(); each; each = each->next.get())
+        if (each->matches(token)) return true;
+      return false;
+    });
+  }
+  static void each_waiting(caf::local_actor& me, const std::function<void(const caf::mailbox_element&)>& tell) {
+    auto& self = static_cast<inspectable&>(me);
+    auto look = [&](auto& queue) {
+      queue.cache().peek_all(tell);
+      queue.peek_all(tell);
+    };
+    look(self.get_urgent_queue());
+    look(self.get_normal_queue());
+  }
+  static constexpr insight inside{observed_by, each_waiting};
+
+  actor_core core_;
+};
+
+template <class State, class Base = caf::event_based_actor>
+using stateful = caf::stateful_actor<State, inspectable<Base>>;
+
+} // namespace troupe::actors

@@ -1,0 +1,22 @@
+#pragma once
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/promise.hpp"
+#include <string>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::runtime {
+
+/// Responds with success, or with the error of `done`.
+inline void fulfil(const response_promise<void>& promise, const tl::expected<void, std::string>& done,
+                   errc code = errc::runtime_failed) {
+  if (done)
+    promise.deliver();
+  else
+    promise.deliver(make_error(code, done.error()));
+}
+
+[[nodiscard]] inline caf::error no_container(const std::string& id) {
+  return make_error(errc::not_found, "container \"" + id + "\" not found");
+}
+
+} // namespace troupe::actors::runtime

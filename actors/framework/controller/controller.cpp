@@ -1,0 +1,185 @@
+#include "actors/framework/controller/controller.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/controller/steps.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/actor_clock.hpp>
+#include <spdlog/spdlog.h>
+#include <utility>
+
+/// The loop: informers fill the queue, the queue feeds plans.
+namespace troupe::actors::controller {
+
+const api::object_table& tables::of(const api::group_resource& type) const {
+  static const api::object_table none;
+  auto found = all_.find(type);
+  return found == all_.end() ? none : found->second;
+}
+
+void controller_state::follow(const api::group_resource& type) {
+  dependencies(self, directory).follow(type.text());
+}
+
+/// Of types that went, the informers tell no more; what they had is gone before.
+void controller_state::types_changed(const policies::schema::registry& types) {
+  types_known = types.complete();
+  auto now = what.more_types(types);
+  for (auto& type : view.more)
+    if (std::ranges::find(now, type) == now.end()) {
+      std::erase(what.types, type);
+      seen.erase(type);
+      view.erase(type);
+      dependencies(self, directory).forget("informer/" + type.text());
+    }
+  for (auto& type : now)
+    if (std::ranges::find(what.types, type) == what.types.end()) {
+      what.types.push_back(type);
+      follow(type);
+    }
+  view.more = std::move(now);
+  pump();
+}
+
+void controller_state::changed(const informer::update& u) {
+  if (std::ranges::find(what.types, u.type) == what.types.end()) return; // The type was deleted.
+  auto& table = view.of(u.type);
+  // What goes is told before the table forgets it, what comes after the table knows it: plans look things up.
+  for (auto& c : u.changes)
+    if (!c.after) add_keys(u.type, c);
+  informer::apply(table, u);
+  for (auto& c : u.changes)
+    if (c.after) add_keys(u.type, c);
+  seen[u.type] = u.revision;
+  check_echoes();
+  pump();
+}
+
+/// An object that a rule cannot take must not keep the controller from all others.
+void controller_state::add_keys(const api::group_resource& type, const informer::change& c) {
+  try {
+    what.keys(type, c, view, [this](const api::object_key& key) {
+      queue.add(key);
+      added.try_emplace(key, self->clock().now());
+      meter->adds->fetch_add(1, std::memory_order_relaxed);
+    });
+  } catch (const std::exception& e) {
+    spdlog::error("controller: keys_failed name={} type={} key={} error=\"{}\"", what.name, type.text(),
+                  (c.after ? c.after : c.before)->key().text(), e.what());
+  }
+}
+
+void controller_state::pump() {
+  // A plan without work ends at once and comes back here: the loop below takes the next key.
+  if (pumping || !synced() || !api) return;
+  pumping = true;
+  std::size_t begun = 0;
+  while (jobs.size() < what.in_work_max && begun < plans_in_turn) {
+    auto key = queue.take(self->clock().now());
+    if (!key) break;
+    if (auto since = added.extract(*key)) {
+      const std::chrono::duration<double> waited = self->clock().now() - since.mapped();
+      meter->waited->observe(waited.count());
+    }
+    ++begun;
+    begin(*key);
+  }
+  pumping = false;
+  // Others have their turn before the rest.
+  if (begun == plans_in_turn && !std::exchange(continuing, true)) self->send(self, run_atom::value);
+  arm_timer();
+}
+
+void controller_state::arm_timer() {
+  meter->depth->store(static_cast<std::int64_t>(queue.ready()), std::memory_order_relaxed);
+  auto due = queue.next_due();
+  if (!due || (armed && *armed <= *due)) return;
+  armed = due;
+  auto delay = std::max(*due - self->clock().now(), policies::queueing::duration{0});
+  self->delayed_send(self, std::chrono::duration_cast<caf::timespan>(delay), tick_atom::value);
+}
+
+void controller_state::begin(const api::object_key& key) {
+  job j;
+  j.begun = self->clock().now();
+  try {
+    j.plan = what.plan(view, key, env->now());
+  } catch (const std::exception& e) {
+    spdlog::error("controller: plan_failed name={} key={} error=\"{}\"", what.name, key.text(), e.what());
+    queue.retry(key, self->clock().now());
+    return queue.done(key);
+  }
+  j.round = ++rounds;
+  env->note(what.key_type(), key, policies::inspection::stage::reconciled, what.name + " controller",
+            intent_of(j.plan));
+  for (auto& e : j.plan.events) record(e, {}, {});
+  if (!j.plan.batches.empty())
+    spdlog::debug("controller: plan name={} key={} reason=\"{}\"", what.name, key.text(), j.plan.reason);
+  jobs[key] = std::move(j);
+  run_next_batch(key);
+}
+
+namespace {
+
+api::json::object describe(const controller_state& s) {
+  namespace json = api::json;
+  auto now = s.self->clock().now();
+  return {{"controller", s.what.name},
+          {"apiServer", bool(s.api)},
+          {"synced", s.synced()},
+          {"ready", s.queue.ready()},
+          {"inWork", listed(s.jobs, [](auto& each) {
+             auto& [key, job] = each;
+             return json::object{{"key", key.text()},       {"reason", job.plan.reason},
+                                 {"stepsOpen", job.open},   {"error", job.error},
+                                 {"unseenWrites", job.echoes.size()}};
+           })},
+          {"later", listed(s.queue.later(), [&](auto& each) {
+             return json::object{{"key", each.second.text()},
+                                 {"failures", s.queue.failures(each.second)},
+                                 {"dueInMs", milliseconds_between(now, each.first)}};
+           })}};
+}
+
+} // namespace
+
+caf::behavior controller(controller_state::self_pointer self, binding what, environment_ptr env,
+                         directory::directory_actor directory, controller_config config) {
+  auto& s = self->state;
+  s.what = std::move(what);
+  s.meter.emplace(s.what.name);
+  s.env = std::move(env);
+  s.config = config;
+  s.queue = policies::queueing::retry_queue<api::object_key>(config.retry);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api, [&s] { s.pump(); });
+  needs.bind("events", s.recorder);
+  s.directory = directory;
+  for (auto& type : s.what.types) s.follow(type);
+  if (s.what.more_types) {
+    s.types_changed(*s.env->types());
+    needs.subscribe(types::types_role);
+  }
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
+      [=](tick_atom) {
+        self->state.armed.reset();
+        self->state.pump();
+      },
+      [=](run_atom) {
+        self->state.continuing = false;
+        self->state.pump();
+      },
+      [=](cancel_atom, const std::string& ns, const std::string& object_name, std::uint64_t round) {
+        auto& state = self->state;
+        auto found = state.jobs.find({ns, object_name});
+        if (found != state.jobs.end() && found->second.round == round && !found->second.echoes.empty())
+          state.release({ns, object_name});
+      },
+  };
+}
+
+} // namespace troupe::actors::controller

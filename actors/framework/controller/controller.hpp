@@ -1,0 +1,135 @@
+#pragma once
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/events/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "actors/framework/metrics/queue_meter.hpp"
+#include "actors/framework/types/interface.hpp"
+#include "policies/api/object_table.hpp"
+#include "policies/framework/controller/plan.hpp"
+#include "policies/framework/queueing/retry_queue.hpp"
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace troupe::actors::controller {
+
+namespace controllers = policies::controllers;
+
+/// All that a controller sees: one table per type that it follows.
+class tables {
+public:
+  [[nodiscard]] api::object_table& of(const api::group_resource& type) { return all_[type]; }
+  [[nodiscard]] const api::object_table& of(const api::group_resource& type) const;
+  void erase(const api::group_resource& type) { all_.erase(type); }
+
+  /// What `binding::more_types` has named.
+  std::vector<api::group_resource> more;
+
+private:
+  std::map<api::group_resource, api::object_table> all_;
+};
+
+using enqueue = std::function<void(const api::object_key&)>;
+
+/// One kind of controller: what it follows, which keys a change concerns, and its plan.
+struct binding {
+  std::string name;                       ///< "deployment": component of its events
+  std::vector<api::group_resource> types; ///< whose informers it needs; nothing is planned before all are there
+  std::function<void(const api::group_resource&, const informer::change&, const tables&, const enqueue&)> keys;
+  std::function<controllers::plan(const tables&, const api::object_key&, api::time_point now)> plan;
+  /// Types that it follows besides, chosen from those that the server has.
+  std::function<std::vector<api::group_resource>(const policies::schema::registry&)> more_types = nullptr;
+  std::size_t in_work_max = 16;           ///< keys worked on at a time
+  api::group_resource keys_of{};          ///< type whose keys they are; unnamed: the first of `types`
+  [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
+};
+
+struct controller_config {
+  caf::timespan call_timeout{std::chrono::seconds(15)};
+  /// How long a key waits for the informers to show its own writes before it is planned all the same.
+  caf::timespan echo_timeout{std::chrono::seconds(5)};
+  policies::queueing::retry_config retry{};
+};
+
+struct controller_state {
+  static inline const char* name = "controller";
+  /// So many plans are made for one message.
+  static constexpr std::size_t plans_in_turn = 256;
+  using self_pointer = stateful<controller_state>*;
+  explicit controller_state(self_pointer s) : self(s) {}
+
+  /// A write of this controller that an informer has not shown yet.
+  struct echo {
+    api::group_resource type;
+    api::object_key key;
+    std::string uid;             ///< of a removal: gone or being deleted is enough
+    std::int64_t revision = 0;   ///< of any other write
+  };
+  /// One key in work.
+  struct job {
+    controllers::plan plan;
+    std::size_t next_batch = 0;
+    std::size_t open = 0;        ///< steps under way
+    std::string error;           ///< of the first failed step
+    bool cleaning_up = false;    ///< the steps after a failure are under way
+    std::vector<echo> echoes;
+    std::uint64_t round = 0;     ///< dates the timer of the echoes
+    policies::queueing::instant begun{};
+  };
+
+  // controller.cpp
+  void changed(const informer::update& u);
+  void types_changed(const policies::schema::registry& types);
+  void follow(const api::group_resource& type);
+  void add_keys(const api::group_resource& type, const informer::change& c);
+  void pump();
+  void arm_timer();
+  void begin(const api::object_key& key);
+  [[nodiscard]] bool synced() const noexcept { return types_known && seen.size() == what.types.size(); }
+
+  // steps.cpp
+  void run_next_batch(const api::object_key& key);
+  void run(const api::object_key& key, controllers::step s);
+  void ask_node(const api::object_key& key, controllers::step s);
+  void step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r);
+  void step_failed(const api::object_key& key, const controllers::step& s, const std::string& why);
+  void batch_done(const api::object_key& key);
+  void finish(const api::object_key& key);
+  void release(const api::object_key& key);
+  void check_echoes();
+  [[nodiscard]] bool shown(const echo& e) const;
+  void record(const controllers::event& e, std::string_view object_name, std::string_view error) const;
+  /// For who follows the way of what a step has made or taken away; `sent`: when it was asked for.
+  void note(const api::object_key& key, const controllers::step& s, const apiserver::reply& r, api::time_point sent);
+
+  self_pointer self;
+  binding what;
+  environment_ptr env;
+  controller_config config;
+  directory::directory_actor directory;
+  apiserver::apiserver_actor api;
+  events::recorder_actor recorder;
+  tables view;
+  bool types_known = true; ///< false: `more_types` may name more when the server has read all of its types
+  std::map<api::group_resource, std::int64_t> seen; ///< revision that each type's informer has told everything up to
+  policies::queueing::retry_queue<api::object_key> queue;
+  std::map<api::object_key, policies::queueing::instant> added; ///< since when keys of changed objects wait
+  std::map<api::object_key, job> jobs;
+  std::optional<metrics::queue_meter> meter;
+  std::uint64_t rounds = 0;
+  std::optional<policies::queueing::instant> armed;    ///< when the queue's timer fires
+  bool pumping = false;                                ///< keys are being taken from the queue
+  bool continuing = false;                             ///< a message to go on with the queue is under way
+};
+
+/// `controller(self, binding, environment, directory, config)`: level-driven; works off a deduplicating queue of keys,
+/// one plan of a key at a time, and plans a key again only when the informers show what it wrote itself.
+caf::behavior controller(controller_state::self_pointer self, binding what, environment_ptr env,
+                         directory::directory_actor directory, controller_config config);
+
+} // namespace troupe::actors::controller

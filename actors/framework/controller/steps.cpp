@@ -1,0 +1,292 @@
+#include "actors/framework/controller/steps.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/controller/controller.hpp"
+#include "actors/framework/events/recorder.hpp"
+#include "actors/framework/node/kubelet.hpp"
+#include "policies/api/schema/registry.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/actor_clock.hpp>
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+/// A plan is carried out: batch after batch, then a wait until the informers show what was written.
+namespace troupe::actors::controller {
+
+namespace {
+
+apiserver::user identity() { return apiserver::component("system:kube-controller-manager"); }
+
+apiserver::resource_path path_of(const policies::schema::registry& types, const api::group_resource& type) {
+  auto* found = types.find_stored(type);
+  return {type.group, found ? found->gvk.version : "v1", type.resource};
+}
+
+api::json::object delete_options(const controllers::step& s) {
+  api::json::object out, preconditions;
+  if (!s.uid.empty()) preconditions["uid"] = s.uid;
+  if (!s.resource_version.empty()) preconditions["resourceVersion"] = s.resource_version;
+  if (!preconditions.empty()) out["preconditions"] = std::move(preconditions);
+  if (s.grace_period_seconds) out["gracePeriodSeconds"] = *s.grace_period_seconds;
+  switch (s.policy) {
+    case controllers::propagation::background: out["propagationPolicy"] = "Background"; break;
+    case controllers::propagation::foreground: out["propagationPolicy"] = "Foreground"; break;
+    case controllers::propagation::orphan: out["propagationPolicy"] = "Orphan"; break;
+    case controllers::propagation::unset: break;
+  }
+  return out;
+}
+
+/// Of a custom resource controllers change metadata or status. They see it in the version that it was stored in, which
+/// may be none that the server takes now.
+api::json::object metadata_patch(const api::json::object& body) {
+  api::json::object out;
+  for (auto name : {"uid", "resourceVersion", "ownerReferences", "finalizers"}) {
+    auto* value = api::find(body, {"metadata", name});
+    api::set_at(out, {"metadata", name}, value ? *value : api::json::value());
+  }
+  return out;
+}
+
+/// The members of the status that the body has, if the object is still the one that was seen.
+api::json::object status_patch(const api::json::object& body) {
+  api::json::object out;
+  for (auto name : {"uid", "resourceVersion"})
+    api::ensure_object(out, {"metadata"})[name] = api::string_at(body, {"metadata", name});
+  if (auto* status = body.if_contains("status")) out["status"] = *status;
+  return out;
+}
+
+/// What a kubelet says to users, without the sentence of the error's code.
+std::string told_by_node(const caf::error& e) {
+  auto& context = e.context();
+  if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
+    return context.get_as<std::string>(0);
+  return text_of(e);
+}
+
+void replace_all(std::string& text, std::string_view what, std::string_view by) {
+  for (auto at = text.find(what); at != std::string::npos; at = text.find(what, at + by.size()))
+    text.replace(at, what.size(), by);
+}
+
+} // namespace
+
+apiserver::call_ptr call_of(const policies::schema::registry& types, const controllers::step& s) {
+  auto who = identity();
+  auto path = path_of(types, s.type);
+  if (!s.version.empty()) path.version = s.version;
+  if (auto* type = types.find_stored(s.type); type && type->custom) {
+    if (s.what == controllers::action::update && s.subresource == "status")
+      return apiserver::merge_patch(who, path, s.key, status_patch(s.body), s.subresource);
+    if (s.what == controllers::action::update) return apiserver::merge_patch(who, path, s.key, metadata_patch(s.body));
+    if (s.what == controllers::action::create) { // In the version that the body names, which need not be stored.
+      auto named = api::string_at(s.body, {"apiVersion"});
+      path.version = named.substr(named.find('/') + 1);
+    }
+  }
+  switch (s.what) {
+    case controllers::action::create: return apiserver::create(who, path, s.body);
+    case controllers::action::update: return apiserver::update(who, path, s.body, s.subresource);
+    case controllers::action::remove: return apiserver::remove(who, path, s.key, delete_options(s));
+    case controllers::action::confirm_gone: return apiserver::get(who, path, s.key);
+    default: break;
+  }
+  auto c = *apiserver::list(who, path, s.key.ns);
+  if (s.what == controllers::action::confirm_empty) {
+    c.query["limit"] = "1";
+    return share(std::move(c));
+  }
+  c.what = apiserver::verb::remove_collection;
+  if (auto options = delete_options(s); !options.empty()) {
+    c.content_type = "application/json";
+    options["kind"] = "DeleteOptions";
+    options["apiVersion"] = "v1";
+    c.body = api::json::serialize(options);
+  }
+  return share(std::move(c));
+}
+
+std::string intent_of(const controllers::plan& p) {
+  if (p.idle() || !p.reason.empty()) return p.idle() ? std::string() : p.reason;
+  if (p.batches.empty()) return "record events";
+  constexpr std::string_view verbs[] = {
+      "create",        "update",        "delete",              "delete all",
+      "create volume", "delete volume", "confirm deletion of", "confirm deletion of all"};
+  constexpr std::size_t batches_told = 3;
+  std::string out;
+  for (std::size_t i = 0; i < std::min(p.batches.size(), batches_told); ++i) {
+    if (p.batches[i].empty()) continue;
+    auto& s = p.batches[i].front();
+    auto what = s.subresource.empty() ? s.type.resource : s.subresource + " of " + s.type.resource;
+    out += fmt::format("{}{} {}", out.empty() ? "" : ", ", verbs[static_cast<std::size_t>(s.what)], what);
+  }
+  return out;
+}
+
+/// Failures that are what the step wanted.
+bool is_success(const controllers::step& s, const apiserver::reply& r) {
+  if (s.what == controllers::action::confirm_gone)
+    return r.ok() ? r.object && !s.uid.empty() && r.object->uid() != s.uid : r.code == 404;
+  if (s.what == controllers::action::confirm_empty) return r.ok() && r.items.empty();
+  if (r.ok()) return true;
+  if (s.what == controllers::action::create) return s.exists_is_success && r.reason() == "AlreadyExists";
+  if (s.what == controllers::action::remove)
+    return r.code == 404 || (r.code == 409 && !s.uid.empty() && r.message().find("UID") != std::string_view::npos);
+  return false;
+}
+
+void controller_state::record(const controllers::event& e, std::string_view object_name, std::string_view error) const {
+  if (!recorder || !e.about) return;
+  auto message = e.message;
+  replace_all(message, "{name}", object_name);
+  replace_all(message, "{error}", error);
+  auto types = env->types();
+  if (auto* type = types->find(api::group_version_kind::parse(e.about->api_version(), e.about->kind())))
+    env->note(type->storage, e.about->key(), policies::inspection::stage::reported, what.name + "-controller",
+              e.reason + ": " + message);
+  events::record(recorder, identity(), what.name + "-controller", {}, *e.about, e.warning, e.reason,
+                 std::move(message));
+}
+
+void controller_state::run_next_batch(const api::object_key& key) {
+  auto& j = jobs.at(key);
+  auto& batches = j.plan.batches;
+  while (j.next_batch < batches.size() && batches[j.next_batch].empty()) ++j.next_batch;
+  if (!j.error.empty() || j.next_batch >= batches.size()) return finish(key);
+  // Answers may come while this loop runs, and change the job.
+  auto batch = std::move(batches[j.next_batch++]);
+  j.open = batch.size();
+  for (auto& s : batch) run(key, std::move(s));
+}
+
+void controller_state::run(const api::object_key& key, controllers::step s) {
+  if (s.what == controllers::action::make_volume || s.what == controllers::action::remove_volume)
+    return ask_node(key, std::move(s));
+  if (!api) return step_failed(key, s, "the API server is not available");
+  // The handlers are moved around: one copy that they share costs less than the step's document in each.
+  auto wanted = std::make_shared<const controllers::step>(std::move(s));
+  self->request(api, config.call_timeout, call_atom::value, call_of(*env->types(), *wanted))
+    .then(
+      [=, this, sent = env->now()](const shared<apiserver::reply>& r) {
+        note(key, *wanted, *r, sent);
+        step_done(key, *wanted, *r);
+      },
+      [=, this](caf::error& e) { step_failed(key, *wanted, text_of(e)); });
+}
+
+/// A node that is not connected fails the step: what is to be done there is tried again.
+void controller_state::ask_node(const api::object_key& key, controllers::step s) {
+  auto wanted = std::make_shared<const controllers::step>(std::move(s));
+  auto failed = [=, this](caf::error& e) { step_failed(key, *wanted, told_by_node(e)); };
+  auto done = [=, this] {
+    if (wanted->on_success) record(*wanted->on_success, wanted->key.name, {});
+    batch_done(key);
+  };
+  self->request(directory, config.call_timeout, lookup_atom::value, "kubelet/" + wanted->node)
+      .then(
+          [=, this](const caf::strong_actor_ptr& player) {
+            auto kubelet = caf::actor_cast<kubelet::kubelet_actor>(player);
+            if (wanted->what == controllers::action::make_volume)
+              self->request(kubelet, config.call_timeout, make_atom::value, wanted->key.name, wanted->bytes)
+                  .then(done, failed);
+            else
+              self->request(kubelet, config.call_timeout, remove_atom::value, wanted->key.name).then(done, failed);
+          },
+          [=, this](caf::error&) { step_failed(key, *wanted, "node " + wanted->node + " is not connected"); });
+}
+
+void controller_state::note(const api::object_key& key, const controllers::step& s, const apiserver::reply& r,
+                            api::time_point sent) {
+  bool made = s.what == controllers::action::create;
+  if (!r.ok() || !r.object || (!made && s.what != controllers::action::remove)) return;
+  env->steps().note(api::storage_key(s.type, made ? r.object->key() : s.key), sent,
+                    policies::inspection::stage::reconciled, made ? r.object->revision() : 0, what.name + " controller",
+                    (made ? "created for " : "deleted for ") + what.key_type().resource + " " + key.text());
+}
+
+void controller_state::step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r) {
+  if (!is_success(s, r))
+    return step_failed(key, s, r.ok() ? s.type.text() + " still exist" : std::string(r.message()));
+  if (s.what == controllers::action::confirm_gone) return batch_done(key);
+  auto& j = jobs.at(key);
+  std::string_view object_name = s.key.name;
+  if (r.ok() && r.object && r.object->kind() != "Status") {
+    object_name = r.object->name();
+    if (r.object->revision() > 0 && what.types.end() != std::find(what.types.begin(), what.types.end(), s.type))
+      j.echoes.push_back({s.type, r.object->key(), {}, r.object->revision()});
+  } else if (s.what == controllers::action::remove && !s.uid.empty()) {
+    j.echoes.push_back({s.type, s.key, s.uid, 0});
+  }
+  if (s.on_success) record(*s.on_success, object_name, {});
+  batch_done(key);
+}
+
+void controller_state::step_failed(const api::object_key& key, const controllers::step& s, const std::string& why) {
+  auto& j = jobs.at(key);
+  spdlog::debug("controller: step_failed name={} key={} type={} error=\"{}\"", what.name, key.text(), s.type.text(),
+                why);
+  if (j.error.empty()) j.error = why.empty() ? "failed" : why;
+  if (s.on_failure) record(*s.on_failure, s.key.name, why);
+  batch_done(key);
+}
+
+void controller_state::batch_done(const api::object_key& key) {
+  auto& j = jobs.at(key);
+  if (--j.open > 0) return;
+  if (j.error.empty() || j.cleaning_up || !j.plan.after_failure) return run_next_batch(key);
+  j.cleaning_up = true;
+  auto steps = j.plan.after_failure(j.error);
+  if (steps.empty()) return finish(key);
+  j.open = steps.size();
+  for (auto& s : steps) run(key, s);
+}
+
+bool controller_state::shown(const echo& e) const {
+  auto object = view.of(e.type).find(e.key);
+  if (!e.uid.empty()) return !object || object->uid() != e.uid || object->deleting();
+  // What is not there any more is shown, too; what is not there yet is not.
+  auto told = seen.find(e.type);
+  return (object && object->revision() >= e.revision) || (told != seen.end() && told->second >= e.revision);
+}
+
+void controller_state::finish(const api::object_key& key) {
+  auto& j = jobs.at(key);
+  auto now = self->clock().now();
+  const std::chrono::duration<double> took = now - j.begun;
+  meter->work->observe(took.count());
+  if (j.error.empty()) {
+    queue.forget(key);
+  } else {
+    queue.retry(key, now);
+    meter->retries->fetch_add(1, std::memory_order_relaxed);
+  }
+  // After failures too: retries may be far apart.
+  if (j.plan.requeue_after)
+    queue.add_after(key, now, std::chrono::duration_cast<policies::queueing::duration>(*j.plan.requeue_after));
+  std::erase_if(j.echoes, [this](auto& e) { return shown(e); });
+  if (j.echoes.empty()) return release(key);
+  self->delayed_send(self, config.echo_timeout, cancel_atom::value, key.ns, key.name, j.round);
+}
+
+void controller_state::release(const api::object_key& key) {
+  auto copy = key;
+  jobs.erase(copy);
+  queue.done(copy);
+  pump();
+}
+
+void controller_state::check_echoes() {
+  std::vector<api::object_key> ready;
+  for (auto& [key, j] : jobs) {
+    if (j.open > 0 || j.echoes.empty()) continue;
+    std::erase_if(j.echoes, [this](auto& e) { return shown(e); });
+    if (j.echoes.empty()) ready.push_back(key);
+  }
+  for (auto& key : ready) {
+    jobs.erase(key);
+    queue.done(key);
+  }
+}
+
+} // namespace troupe::actors::controller

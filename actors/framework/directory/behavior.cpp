@@ -1,0 +1,181 @@
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/directory.hpp"
+#include <algorithm>
+
+namespace troupe::actors::directory {
+
+namespace {
+constexpr auto lookup_limit = caf::timespan{std::chrono::seconds(5)};
+}
+
+void directory_state::offer(const std::string& role, const caf::strong_actor_ptr& player) {
+  auto& e = roles[role];
+  e.own = player;
+  if (player) self->monitor(player);
+  tell_own(role, e);
+  choose(role, e);
+}
+
+void directory_state::offer_of(std::uint64_t node, const std::string& role, const caf::strong_actor_ptr& player) {
+  auto& e = roles[role];
+  if (player) {
+    e.others[node] = player;
+    self->monitor(player);
+  } else {
+    e.others.erase(node);
+  }
+  choose(role, e);
+}
+
+void directory_state::node_gone(std::uint64_t node) {
+  for (auto& [role, e] : roles)
+    if (e.others.erase(node) > 0) choose(role, e);
+}
+
+/// A player that is there stays, unless this process has one: every change makes its users start anew.
+void directory_state::choose(const std::string& role, entry& e) {
+  auto best = e.own;
+  if (!best)
+    for (auto& [node, player] : e.others)
+      if (!best || player == e.player) best = player;
+  if (best == e.player) return;
+  e.player = best;
+  for (auto& s : e.subscribers) actors::notify(s, peer_atom::value, role, e.player);
+  if (!e.player) return;
+  for (auto& w : e.waiting) w.promise.deliver(e.player);
+  e.waiting.clear();
+}
+
+void directory_state::tell_own(const std::string& role, const entry& e) {
+  for (auto& x : exporters) actors::notify(x, offer_atom::value, role, e.own);
+}
+
+caf::result<caf::strong_actor_ptr> directory_state::lookup(const std::string& role) {
+  auto& e = roles[role];
+  if (e.player) return e.player;
+  order(role, e);
+  auto promise = self->make_promise<caf::strong_actor_ptr>();
+  e.waiting.push_back({++tickets, promise});
+  self->delayed_send(self, lookup_limit, cancel_atom::value, role, tickets);
+  return promise;
+}
+
+void directory_state::watch(const std::string& role, const caf::actor& subscriber) {
+  auto& e = roles[role];
+  if (std::ranges::find(e.subscribers, subscriber) == e.subscribers.end()) e.subscribers.push_back(subscriber);
+  if (monitored.insert(subscriber.address()).second) self->monitor(subscriber);
+  if (e.player) return actors::notify(subscriber, peer_atom::value, role, e.player);
+  order(role, e);
+}
+
+void directory_state::unwatch(const std::string& role, const caf::actor& subscriber) {
+  if (auto found = roles.find(role); found != roles.end()) std::erase(found->second.subscribers, subscriber);
+  prune();
+}
+
+void directory_state::prune() {
+  std::erase_if(roles, [](auto& each) {
+    auto& e = each.second;
+    return !e.own && e.others.empty() && e.subscribers.empty() && e.waiting.empty();
+  });
+}
+
+void directory_state::order(const std::string& role, entry& e) {
+  if (e.own || e.ordered) return;
+  for (auto& m : makers) {
+    if (!role.starts_with(m.prefix)) continue;
+    e.ordered = true;
+    return actors::notify(m.handle, lookup_atom::value, role);
+  }
+}
+
+void directory_state::make(const std::string& prefix, const caf::actor& handle) {
+  if (std::ranges::none_of(makers, [&](auto& m) { return m.prefix == prefix && m.handle == handle; })) {
+    makers.push_back({prefix, handle});
+    self->monitor(handle);
+  }
+  for (auto& [role, e] : roles) {
+    // A maker that offers itself again may now be able to create what it could not before.
+    if (role.starts_with(prefix)) e.ordered = false;
+    if (!e.subscribers.empty() || !e.waiting.empty()) order(role, e);
+  }
+}
+
+void directory_state::watch_own(const caf::actor& subscriber) {
+  exporters.push_back(subscriber);
+  self->monitor(subscriber);
+  for (auto& [role, e] : roles)
+    if (e.own) actors::notify(subscriber, offer_atom::value, role, e.own);
+}
+
+void directory_state::down(const caf::actor_addr& source) {
+  auto is_it = [&](auto& a) { return a.address() == source; };
+  std::erase_if(exporters, is_it);
+  monitored.erase(source);
+  for (auto& m : makers)
+    if (m.handle.address() == source)
+      for (auto& [role, e] : roles)
+        if (role.starts_with(m.prefix)) e.ordered = false; // For its successor.
+  std::erase_if(makers, [&](auto& m) { return m.handle.address() == source; });
+  for (auto& [role, e] : roles) {
+    std::erase_if(e.subscribers, is_it);
+    if (e.own && e.own->address() == source) {
+      e.own = nullptr;
+      e.ordered = false;
+      tell_own(role, e);
+      if (!e.subscribers.empty()) order(role, e);
+    }
+    std::erase_if(e.others, [&](auto& x) { return x.second->address() == source; });
+    choose(role, e);
+  }
+  prune();
+}
+
+void directory_state::give_up(const std::string& role, std::uint64_t ticket) {
+  const auto entry_of_role = roles.find(role);
+  if (entry_of_role == roles.end()) return;
+  auto& waiting = entry_of_role->second.waiting;
+  auto found = std::find_if(waiting.begin(), waiting.end(), [&](auto& w) { return w.ticket == ticket; });
+  if (found == waiting.end()) return;
+  found->promise.deliver(make_error(errc::unavailable, "no actor provides the role " + role));
+  waiting.erase(found);
+  prune();
+}
+
+namespace {
+
+api::json::object describe(const directory_state& s) {
+  return {{"exporters", s.exporters.size()}, {"roles", listed(s.roles, [](auto& each) {
+            auto& [role, e] = each;
+            return api::json::object{{"role", role},
+                                     {"player", e.player ? e.player->id() : 0},
+                                     {"own", bool(e.own)},
+                                     {"others", e.others.size()},
+                                     {"subscribers", e.subscribers.size()},
+                                     {"waiting", e.waiting.size()}};
+          })}};
+}
+
+} // namespace
+
+directory_shell::behavior_type directory(directory_state::self_pointer self) {
+  self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+    [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player) { self->state.offer(role, player); },
+    [=](offer_atom, const std::string& role, const caf::strong_actor_ptr& player, std::uint64_t node) {
+      self->state.offer_of(node, role, player);
+    },
+    [=](make_atom, const std::string& prefix, const caf::actor& maker) { self->state.make(prefix, maker); },
+    [=](remove_atom, std::uint64_t node) { self->state.node_gone(node); },
+    [=](watch_atom, const caf::actor& subscriber) { self->state.watch_own(subscriber); },
+    [=](lookup_atom, const std::string& role) { return self->state.lookup(role); },
+    [=](watch_atom, const std::string& role, const caf::actor& subscriber) { self->state.watch(role, subscriber); },
+    [=](cancel_atom, const std::string& role, std::uint64_t ticket) { self->state.give_up(role, ticket); },
+    [=](cancel_atom, const std::string& role, const caf::actor& subscriber) { self->state.unwatch(role, subscriber); },
+  };
+}
+
+} // namespace troupe::actors::directory

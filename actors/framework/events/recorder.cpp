@@ -1,0 +1,151 @@
+#include "actors/framework/events/recorder.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::events {
+
+namespace {
+const apiserver::resource_path events_path{"", "v1", "events"};
+
+api::object_key key_of(const api::json::object& event) {
+  return {std::string(api::string_at(event, {"metadata", "namespace"})),
+          std::string(api::string_at(event, {"metadata", "name"}))};
+}
+} // namespace
+
+void recorder_state::record_audit(const report& r) {
+  if (audits.size() >= config.audits_max) {
+    ++dropped;
+    spdlog::error("events: audit_dropped reason={} message=\"{}\"", r.what.reason, r.what.message);
+    return;
+  }
+  audits.push_back({r.who, *correlator.observe(r.what, env->now()), 0, true});
+  push();
+}
+
+void recorder_state::record(const report& r) {
+  if (policies::node::is_audit(r.what)) return record_audit(r);
+  if (waiting.size() >= config.waiting_max) {
+    ++dropped;
+    return;
+  }
+  auto write = correlator.observe(r.what, env->now());
+  if (!write) return;
+  waiting.push_back({r.who, std::move(*write), 0});
+  push();
+}
+
+void recorder_state::push() {
+  if (api && !audit_under_way && !audits.empty() && !retry_armed) {
+    auto next = std::move(audits.front());
+    audits.pop_front();
+    audit_under_way = true;
+    send(std::move(next));
+  }
+  while (api && in_flight < config.in_flight_max && !waiting.empty() && !retry_armed) {
+    auto next = std::move(waiting.front());
+    waiting.pop_front();
+    send(std::move(next));
+  }
+}
+
+void recorder_state::send(pending p) {
+  if (!p.audit) ++in_flight;
+  auto& event = p.write.event;
+  auto call = p.write.repeat
+                ? apiserver::merge_patch(p.who, events_path, key_of(event), policies::node::event_patch(event))
+                : apiserver::create(p.who, events_path, event);
+  auto job = std::make_shared<pending>(std::move(p));
+  self->request(api, config.call_timeout, call_atom::value, call)
+    .then(
+      [this, job](const shared<apiserver::reply>& reply) {
+        ended(*job);
+        finished(*job, *reply);
+        push();
+      },
+      [this, job](caf::error&) {
+        ended(*job);
+        failed(*job);
+      });
+}
+
+void recorder_state::ended(const pending& p) {
+  if (p.audit) audit_under_way = false;
+  else --in_flight;
+}
+
+void recorder_state::finished(pending& p, const apiserver::reply& reply) {
+  if (reply.ok()) return;
+  if (reply.code == 404 && p.write.repeat) { // The Event has expired: begin a new one under its name.
+    p.write.repeat = false;
+    waiting.push_front(std::move(p));
+  } else if (reply.code == 429 || reply.code >= 500) {
+    failed(p);
+  } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
+    ++dropped;
+    spdlog::error("events: audit_refused code={} message=\"{}\"", reply.code,
+                  api::string_at(p.write.event, {"message"}));
+  } // Anything else would fail again: a namespace that is being deleted, an object that is not valid.
+}
+
+void recorder_state::failed(pending& p) {
+  if (p.audit) {
+    audits.push_front(std::move(p));
+    return wait_a_while();
+  }
+  if (++p.tries >= config.tries_max) {
+    ++dropped;
+    return;
+  }
+  waiting.push_front(std::move(p));
+  wait_a_while();
+}
+
+void recorder_state::wait_a_while() {
+  if (retry_armed) return;
+  retry_armed = true;
+  self->delayed_send(self, config.retry_after, retry_atom::value);
+}
+
+namespace {
+
+api::json::object describe(const recorder_state& s) {
+  return {{"apiServer", bool(s.api)},
+          {"waiting", s.waiting.size()},
+          {"auditsWaiting", s.audits.size()},
+          {"writesUnderWay", s.in_flight},
+          {"dropped", s.dropped}};
+}
+
+} // namespace
+
+recorder_actor::behavior_type recorder(recorder_state::self_pointer self, environment_ptr env,
+                                       directory::directory_actor dir, recorder_config config) {
+  auto& s = self->state;
+  s.env = std::move(env);
+  s.config = config;
+  dependencies(self, dir).bind("apiserver", s.api, [&s] { s.push(); });
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+    [self](event_atom, const shared<report>& r) { self->state.record(*r); },
+    [self](retry_atom) {
+      self->state.retry_armed = false;
+      self->state.push();
+    },
+  };
+}
+
+void record(const recorder_actor& to, const apiserver::user& who, std::string_view component, std::string_view host,
+            const api::object& object, bool warning, std::string_view reason, std::string message,
+            std::string_view field_path) {
+  if (!to) return;
+  report r{who,
+           {policies::node::reference_to(object, field_path), warning, std::string(reason), std::move(message),
+            std::string(component), std::string(host)}};
+  actors::notify(to, event_atom::value, share(std::move(r)));
+}
+
+} // namespace troupe::actors::events

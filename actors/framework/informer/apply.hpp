@@ -1,0 +1,12 @@
+#pragma once
+#include "actors/framework/informer/interface.hpp"
+#include "policies/api/object_table.hpp"
+
+namespace troupe::actors::informer {
+
+/// Brings a subscriber's table up to the update; it then shares its objects with all others in the process.
+void apply(api::object_table& table, const update& u);
+/// The same for a table that its owner changes, too: what the update does not speak of stays.
+void apply_changes(api::object_table& table, const update& u);
+
+} // namespace troupe::actors::informer

@@ -1,5 +1,0 @@
-troupe_library(NAME actors_kubelet PCH glue
-  SOURCES *
-  APART project_quota.cpp
-  LINKS actors_api_client actors_directory actors_events actors_informer actors_metrics actors_runtime actors_streams policies_metrics policies_documents policies_node policies_static_pods
-  PRIVATE_LINKS OpenSSL::SSL PkgConfig::NGHTTP2)

@@ -1,0 +1,142 @@
+#pragma once
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/blocking/worker.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/events/interface.hpp"
+#include "actors/kubelet/csi/mounts.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
+#include <caf/typed_event_based_actor.hpp>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+
+namespace troupe::actors::csi {
+
+struct drivers_config {
+  std::string node;
+  std::string home; ///< drivers register below "plugins_registry", volumes are staged below "plugins"
+  caf::timespan look_interval = std::chrono::seconds(1);
+  caf::timespan call_timeout = std::chrono::seconds(10);  ///< of an API call
+  caf::timespan attach_limit = std::chrono::seconds(90);  ///< then the pod is told, and asks again
+  caf::timespan renew_interval = std::chrono::minutes(1); ///< of volumes that their drivers keep fresh
+  events::recorder_actor recorder = {};                   ///< null: no events
+  /// Is told of sockets of other kinds of plugins, and of all that go. May be null.
+  std::function<void(const std::string& socket, bool there)> others = nullptr;
+};
+
+using renew_atom = caf::atom_constant<caf::atom("renew")>;
+
+/// The volume plugin for drivers of the Container Storage Interface. It finds them by their sockets, tells the API of
+/// them, waits until their volumes are attached, and has the blocking steps done by workers, those of one volume one
+/// after another.
+using drivers_actor = kubelet::volume_plugin_actor::extend<
+    /// Its own timers: looks for drivers; asks again for an attachment; renews volumes.
+    caf::reacts_to<tick_atom>, caf::reacts_to<retry_atom, std::uint64_t>, caf::reacts_to<renew_atom>,
+    /// From its workers.
+    caf::reacts_to<runtime::done_atom, std::uint32_t, std::string, runtime::continuation>>;
+
+struct drivers_state {
+  static inline const char* name = "drivers";
+  using self_pointer = stateful<drivers_state, drivers_actor::base>*;
+  using driver_ptr = std::shared_ptr<const driver>;
+  using failure = std::function<void(std::string)>;
+  using reply_function = std::function<void(const apiserver::reply&)>;
+  explicit drivers_state(self_pointer s) : self(s) {}
+
+  // drivers.cpp: volumes
+  struct job {
+    mount_order order;
+    response_promise<void> answer;
+    api::time_point until{};
+    caf::timespan pause{};
+    api::time_point attached{}; ///< seen to be so; epoch: not yet
+  };
+  using job_ptr = std::shared_ptr<job>;
+  caf::result<void> prepare(const shared<kubelet::volume_use>& use);
+  void attach(const job_ptr& j);
+  void look_at_attachment(const job_ptr& j);
+  void look_at_node(const job_ptr& j, const std::function<void()>& later);
+  void stage_volume(const job_ptr& j);
+  caf::result<void> grow_volume(const shared<kubelet::volume_use>& use);
+  caf::result<void> release_volumes(const std::string& pod_directory);
+  void drop_wishes(const std::string& pod_directory);
+  void release_next(std::vector<held_volume> left, response_promise<void> answer);
+  /// Tells the API which volumes the node may have mounted.
+  void report_use(std::function<void()> done, failure failed);
+
+  // publish.cpp: what pods see of them
+  using path_function = std::function<void(const outcome<std::string>&)>;
+  caf::result<std::string> publish_volume(const shared<kubelet::volume_use>& use);
+  void bring(const shared<kubelet::volume_use>& use, path_function done);
+  void renew();
+  void renew_one(const std::string& place);
+  void forget(const std::string& pod_directory);
+
+  // tokens.cpp
+  void fetch_tokens(const shared<kubelet::volume_use>& use, const policies::volumes::driver_rules& rules,
+                    std::function<void(text_map)> done, failure failed);
+
+  // api_calls.cpp
+  void ask(const apiserver::call_ptr& call, reply_function done, failure failed);
+  using rules_function = std::function<void(const policies::volumes::driver_rules&, bool described)>;
+  void read_rules(std::string_view driver_name, rules_function done, failure failed);
+  void read_secrets(const api::object& volume, std::string_view reference, std::function<void(text_map)> done,
+                    failure failed);
+  [[nodiscard]] apiserver::user who() const { return apiserver::node(config.node); }
+
+  // registration.cpp: drivers
+  void look();
+  void met(const std::string& socket, const std::string& identity, outcome<std::optional<driver>> found);
+  void enter(const driver_ptr& d, failure done);
+  void enter_csi_node(const driver_ptr& d, const api::object_ptr& node, failure done);
+  void leave(const std::string& socket);
+
+  [[nodiscard]] driver_ptr find(std::string_view driver_name) const;
+
+  self_pointer self;
+  environment_ptr env;
+  drivers_config config;
+  apiserver::apiserver_actor api; ///< null while there is no API server
+  std::optional<runtime::worker_pool> pool;
+
+  struct door {
+    std::string identity; ///< changes when somebody else listens there
+    std::string driver;   ///< empty: none, or not yet
+    bool busy = false;
+    caf::timespan pause{}; ///< after the last failure
+    api::time_point next{};
+  };
+  std::map<std::string, door> doors; ///< by socket
+  std::map<std::string, driver_ptr, std::less<>> known;
+  /// What the publishing of a volume needs of its preparation, by its unique name.
+  struct readiness {
+    policies::volumes::driver_rules rules;
+    text_map attached;
+  };
+  std::map<std::string, readiness> ready;
+  struct publication {
+    shared<kubelet::volume_use> use;
+    bool busy = true;
+  };
+  std::map<std::string, publication> published; ///< by the directory of the volume below its pod's
+  struct token {
+    api::json::object status;
+    api::time_point refresh;
+  };
+  std::map<std::pair<std::string, policies::node::token_need>, token> tokens; ///< by the pod's uid
+  std::set<std::string> in_use;                           ///< unique names of volumes that may be mounted
+  std::map<std::string, std::set<std::string>> wanted_by; ///< directories of pods, by unique name
+  std::optional<std::set<std::string>> reported; ///< what the API was told last; none: an earlier process knows
+  std::map<std::uint64_t, job_ptr> waiting;      ///< for their attachments
+  std::uint64_t numbers = 0, looks = 0;
+};
+
+/// `system.spawn(drivers, env, directory, config)`.
+drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environment_ptr env,
+                                     directory::directory_actor dir, drivers_config config);
+
+} // namespace troupe::actors::csi

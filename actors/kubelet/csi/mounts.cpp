@@ -1,0 +1,282 @@
+#include "actors/kubelet/csi/mounts.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/volumes/volume_group.hpp"
+#include "policies/api/storage/storage.hpp"
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <iterator>
+
+namespace troupe::actors::csi {
+
+namespace fs = std::filesystem;
+namespace volumes = policies::volumes;
+namespace v1 = net::csi::v1;
+
+namespace {
+
+constexpr std::string_view record_name = "/vol_data.json"; // As kubelets call it; some drivers look for it.
+
+/// Where the node keeps one volume: its mount for all pods, and who holds it.
+std::string place_of(const std::string& home, std::string_view driver, std::string_view handle) {
+  return fmt::format("{}/plugins/kubernetes.io/csi/{}/{}", home, driver, volumes::hash_of(handle));
+}
+std::string stage_of(const std::string& place) { return place + "/globalmount"; }
+std::string holders_of(const std::string& place) { return place + "/pods"; }
+
+std::string target_of(const std::string& directory) { return directory + "/mount"; }
+
+std::string handle_in(const mount_order& o) { return std::string(volumes::handle_of(*o.use->what.volume)); }
+
+api::json::object read_record(const std::string& directory) {
+  std::ifstream in(directory + std::string(record_name), std::ios::binary);
+  std::string text(std::istreambuf_iterator<char>(in), {});
+  boost::system::error_code broken;
+  auto value = api::json::parse(text, broken);
+  return !broken && value.is_object() ? value.get_object() : api::json::object();
+}
+
+void write_record(const std::string& directory, const api::json::object& record) {
+  fs::create_directories(directory);
+  kubelet::write_file(directory + std::string(record_name), api::json::serialize(record), 0600);
+}
+
+template <class Map> void fill(Map& to, const text_map& from) { to.insert(from.begin(), from.end()); }
+
+using access = v1::VolumeCapability::AccessMode;
+
+access::Mode mode_of(const api::object& volume, bool counts_writers) {
+  auto* modes = api::array_at(volume.spec(), {"accessModes"});
+  auto first = modes && !modes->empty() ? modes->front() : api::json::value("ReadWriteOnce");
+  if (first == "ReadWriteMany") return access::MULTI_NODE_MULTI_WRITER;
+  if (first == "ReadOnlyMany") return access::MULTI_NODE_READER_ONLY;
+  if (!counts_writers) return access::SINGLE_NODE_WRITER;
+  return first == "ReadWriteOncePod" ? access::SINGLE_NODE_SINGLE_WRITER : access::SINGLE_NODE_MULTI_WRITER;
+}
+
+bool group_by_driver(const mount_order& o) { return o.by->mounts_group && o.use->group >= 0; }
+
+void describe(v1::VolumeCapability& to, const mount_order& o) {
+  auto& volume = *o.use->what.volume;
+  to.mutable_access_mode()->set_mode(mode_of(volume, o.by->counts_writers));
+  if (volumes::is_block(volume)) {
+    to.mutable_block();
+    return;
+  }
+  auto& mount = *to.mutable_mount();
+  mount.set_fs_type(std::string(api::string_at(volume.spec(), {"csi", "fsType"})));
+  if (auto* options = api::array_at(volume.spec(), {"mountOptions"}))
+    for (auto& each : *options)
+      if (each.is_string()) mount.add_mount_flags(std::string(each.get_string()));
+  if (group_by_driver(o)) mount.set_volume_mount_group(std::to_string(o.use->group));
+}
+
+text_map attributes_of(const api::object& volume) {
+  text_map out;
+  if (auto* all = api::object_at(volume.spec(), {"csi", "volumeAttributes"}))
+    for (auto& [key, value] : *all)
+      if (value.is_string()) out.emplace(key, value.get_string());
+  return out;
+}
+
+/// For which pod it is.
+text_map pod_attributes(const mount_order& o) {
+  auto& pod = *o.use->pod;
+  return {{"csi.storage.k8s.io/pod.name", std::string(pod.name())},
+          {"csi.storage.k8s.io/pod.namespace", std::string(pod.ns())},
+          {"csi.storage.k8s.io/pod.uid", std::string(pod.uid())},
+          {"csi.storage.k8s.io/serviceAccount.name",
+           std::string(api::string_at(pod.spec(), {"serviceAccountName"}, "default"))},
+          {"csi.storage.k8s.io/ephemeral", o.use->what.claim ? "false" : "true"}};
+}
+
+/// File work throws; a user is told the same either way.
+template <class T, class Work> outcome<T> guarded(Work work) {
+  try {
+    return work();
+  } catch (const std::exception& e) {
+    return tl::unexpected(std::string(e.what()));
+  }
+}
+
+/// Only what is empty: a mount that is still there keeps its data.
+void remove_empty(const std::string& path) {
+  std::error_code problem;
+  fs::remove(path, problem);
+  if (problem) throw std::runtime_error(fmt::format("remove {}: {}", path, problem.message()));
+}
+
+} // namespace
+
+std::string unregistered(std::string_view driver_name) {
+  return fmt::format("driver name {} not found in the list of registered CSI drivers", driver_name);
+}
+
+std::string directory_of(const kubelet::volume_use& use) {
+  return fmt::format("{}/volumes/kubernetes.io~csi/{}", use.directory, use.what.volume->name());
+}
+
+outcome<std::optional<driver>> meet(const std::string& socket) {
+  net::csi::client door(socket);
+  auto info = door.call(net::csi::registration::InfoRequest{});
+  if (!info) return tl::unexpected(std::move(info.error()));
+  if (info->type() != "CSIPlugin") return std::nullopt;
+  auto& versions = info->supported_versions();
+  if (std::ranges::none_of(versions, [](auto& v) { return v.starts_with("1.") || v.starts_with("v1."); }))
+    return tl::unexpected(
+        fmt::format("driver {} does not support version 1 of the Container Storage Interface", info->name()));
+  driver out;
+  out.about.name = info->name();
+  out.client = std::make_shared<net::csi::client>(info->endpoint());
+  auto node = out.client->call(v1::NodeGetInfoRequest{});
+  if (!node) return tl::unexpected(std::move(node.error()));
+  out.about.node_id = node->node_id();
+  out.about.volumes_max = node->max_volumes_per_node();
+  auto& segments = node->accessible_topology().segments();
+  out.about.topology = {segments.begin(), segments.end()};
+  auto can = out.client->call(v1::NodeGetCapabilitiesRequest{});
+  if (!can) return tl::unexpected(std::move(can.error()));
+  using rpc = v1::NodeServiceCapability::RPC;
+  for (auto& each : can->capabilities()) {
+    auto type = each.rpc().type();
+    out.stages |= type == rpc::STAGE_UNSTAGE_VOLUME;
+    out.expands |= type == rpc::EXPAND_VOLUME;
+    out.mounts_group |= type == rpc::VOLUME_MOUNT_GROUP;
+    out.counts_writers |= type == rpc::SINGLE_NODE_MULTI_WRITER;
+  }
+  return out;
+}
+
+void welcome(const std::string& socket, const std::string& problem) {
+  net::csi::registration::RegistrationStatus status;
+  status.set_plugin_registered(problem.empty());
+  status.set_error(problem);
+  (void)net::csi::client(socket).call(status); // It may be gone again.
+}
+
+outcome<void> stage(const mount_order& o) {
+  return guarded<void>([&]() -> outcome<void> {
+    auto handle = handle_in(o);
+    auto& name = o.by->about.name;
+    bool persistent = o.use->what.claim != nullptr;
+    // First of all, so that whatever happens next is undone when the pod ends.
+    write_record(directory_of(*o.use), {{"driverName", name},
+                                        {"nodeName", o.node},
+                                        {"specVolID", o.use->what.volume->name()},
+                                        {"volumeHandle", handle},
+                                        {"volumeLifecycleMode", persistent ? "Persistent" : "Ephemeral"}});
+    if (!persistent) return {};
+    auto place = place_of(o.home, name, handle);
+    write_record(place, {{"driverName", name}, {"volumeHandle", handle}});
+    fs::create_directories(holders_of(place));
+    kubelet::write_file(fmt::format("{}/{}", holders_of(place), o.use->pod->uid()), "", 0600);
+    if (!o.by->stages) return {};
+    fs::create_directories(stage_of(place));
+    v1::NodeStageVolumeRequest r;
+    r.set_volume_id(handle);
+    r.set_staging_target_path(stage_of(place));
+    describe(*r.mutable_volume_capability(), o);
+    fill(*r.mutable_publish_context(), o.attached);
+    fill(*r.mutable_secrets(), o.secrets);
+    fill(*r.mutable_volume_context(), attributes_of(*o.use->what.volume));
+    if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
+    return {};
+  });
+}
+
+outcome<std::string> publish(const mount_order& o) {
+  return guarded<std::string>([&]() -> outcome<std::string> {
+    auto handle = handle_in(o);
+    auto target = target_of(directory_of(*o.use));
+    v1::NodePublishVolumeRequest r;
+    r.set_volume_id(handle);
+    r.set_target_path(target);
+    if (o.by->stages && o.use->what.claim)
+      r.set_staging_target_path(stage_of(place_of(o.home, o.by->about.name, handle)));
+    describe(*r.mutable_volume_capability(), o);
+    r.set_readonly(o.use->what.read_only);
+    fill(*r.mutable_publish_context(), o.attached);
+    fill(*r.mutable_secrets(), o.secrets);
+    fill(*r.mutable_volume_context(), attributes_of(*o.use->what.volume));
+    fill(*r.mutable_volume_context(), o.about);
+    if (o.rules.pod_info) fill(*r.mutable_volume_context(), pod_attributes(o));
+    if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
+    if (!volumes::is_block(*o.use->what.volume) && !group_by_driver(o) &&
+        volumes::takes_group(o.rules, *o.use->what.volume))
+      kubelet::give_to_group(target, o.use->group, o.use->change);
+    return target;
+  });
+}
+
+outcome<void> grow(const mount_order& o) {
+  if (!o.by->expands) return {};
+  auto handle = handle_in(o);
+  v1::NodeExpandVolumeRequest r;
+  r.set_volume_id(handle);
+  r.set_volume_path(target_of(directory_of(*o.use)));
+  r.mutable_capacity_range()->set_required_bytes(volumes::capacity_of(*o.use->what.volume).value());
+  if (o.by->stages) r.set_staging_target_path(stage_of(place_of(o.home, o.by->about.name, handle)));
+  describe(*r.mutable_volume_capability(), o);
+  fill(*r.mutable_secrets(), o.secrets);
+  if (auto done = o.by->client->call(r); !done) return tl::unexpected(std::move(done.error()));
+  return {};
+}
+
+std::vector<held_volume> held_by(const std::string& pod_directory) {
+  std::vector<held_volume> out;
+  std::error_code ignored;
+  for (auto& entry : fs::directory_iterator(pod_directory + "/volumes/kubernetes.io~csi", ignored)) {
+    auto record = read_record(entry.path().string());
+    held_volume v{std::string(api::string_at(record, {"driverName"})),
+                  std::string(api::string_at(record, {"volumeHandle"})), entry.path().string(),
+                  fs::path(pod_directory).filename().string()};
+    v.persistent = api::string_at(record, {"volumeLifecycleMode"}) != "Ephemeral";
+    if (!v.driver.empty()) out.push_back(std::move(v));
+  }
+  return out;
+}
+
+outcome<bool> release(const std::string& home, const held_volume& volume, const driver& by) {
+  return guarded<bool>([&]() -> outcome<bool> {
+    v1::NodeUnpublishVolumeRequest r;
+    r.set_volume_id(volume.handle);
+    r.set_target_path(target_of(volume.directory));
+    if (auto done = by.client->call(r); !done) return tl::unexpected(std::move(done.error()));
+    remove_empty(target_of(volume.directory));
+    auto place = place_of(home, volume.driver, volume.handle);
+    bool last = false;
+    if (volume.persistent) {
+      std::error_code ignored;
+      fs::remove(fmt::format("{}/{}", holders_of(place), volume.pod), ignored);
+      last = !fs::exists(holders_of(place), ignored) || fs::is_empty(holders_of(place), ignored);
+    }
+    if (last && by.stages) {
+      v1::NodeUnstageVolumeRequest u;
+      u.set_volume_id(volume.handle);
+      u.set_staging_target_path(stage_of(place));
+      if (auto done = by.client->call(u); !done) return tl::unexpected(std::move(done.error()));
+      remove_empty(stage_of(place));
+    }
+    if (last)
+      for (auto& path : {holders_of(place), place + std::string(record_name), place})
+        remove_empty(path);
+    // Last, so that a step that failed is repeated.
+    remove_empty(volume.directory + std::string(record_name));
+    remove_empty(volume.directory);
+    return last;
+  });
+}
+
+std::vector<std::string> held_here(const std::string& home) {
+  std::vector<std::string> out;
+  std::error_code ignored;
+  for (auto& by : fs::directory_iterator(home + "/plugins/kubernetes.io/csi", ignored))
+    for (auto& place : fs::directory_iterator(by.path(), ignored))
+      if (auto record = read_record(place.path().string()); !record.empty())
+        out.push_back(
+            volumes::unique_name(api::string_at(record, {"driverName"}), api::string_at(record, {"volumeHandle"})));
+  return out;
+}
+
+} // namespace troupe::actors::csi

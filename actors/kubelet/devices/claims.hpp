@@ -1,0 +1,80 @@
+#pragma once
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/blocking/worker.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/kubelet/resource_claims.hpp"
+#include "policies/api/devices/held_claim.hpp"
+#include <caf/typed_event_based_actor.hpp>
+#include <caf/typed_response_promise.hpp>
+
+namespace troupe::actors::devices {
+
+struct claims_config {
+  std::string node;
+  std::string home; ///< "<data dir>/dra": a file for each claim below "claims", for each driver below "drivers"
+  caf::timespan interval = std::chrono::seconds(5);      ///< of looks at drivers, while there are any
+  caf::timespan wipe_delay = std::chrono::seconds(30);   ///< the slices of a driver that is away for so long go
+  caf::timespan call_timeout = std::chrono::seconds(10); ///< of an API call
+};
+
+/// The node's side of dynamic resource allocation. It has neither threads nor a timer before a driver comes.
+using claims_actor = kubelet::resource_claims_actor::extend<
+    /// From who looks into the registry of plugins: a socket that is no driver's of volumes came, or a socket went.
+    caf::reacts_to<offer_atom, std::string, bool>,
+    /// Its own timer.
+    caf::reacts_to<tick_atom>,
+    /// From its workers.
+    caf::reacts_to<runtime::done_atom, std::uint32_t, std::string, runtime::continuation>>;
+
+struct claims_state {
+  static inline const char* name = "resource_claims";
+  using self_pointer = stateful<claims_state, claims_actor::base>*;
+  using held_claim = policies::dra::held_claim;
+  using done_function = std::function<void(const std::string& problem)>; ///< empty: none
+  explicit claims_state(self_pointer s) : self(s) {}
+
+  struct driver {
+    std::string registration;    ///< its socket in the registry; empty: it has left
+    std::string socket, service; ///< where and how it is asked
+    std::optional<api::time_point> away_since;
+  };
+  using driver_map = std::map<std::string, driver>; ///< by name
+
+  // claims.cpp
+  void load();
+  void prepare(const object_handle& pod, std::size_t index, const done_function& done);
+  void prepare_claim(const held_claim& wanted, const done_function& done);
+  /// Null if not all of the pod's claims are prepared.
+  [[nodiscard]] shared<kubelet::device_grant> grant(const api::object& pod, const std::string& container) const;
+  void release(const std::string& pod, const done_function& done);
+  void ask(const apiserver::call_ptr& call, std::function<void(const apiserver::reply&)> then,
+           const done_function& failed);
+  [[nodiscard]] runtime::worker_pool& workers();
+
+  // claim_drivers.cpp
+  void offered(const std::string& socket, bool there);
+  void greet(const std::string& socket);
+  void look();
+  void wipe(const std::string& driver_name);
+  void arm();
+
+  self_pointer self;
+  environment_ptr env;
+  claims_config config;
+  apiserver::apiserver_actor api; ///< null while there is no API server
+  std::optional<runtime::worker_pool> pool;
+  std::map<std::string, held_claim> held; ///< by uid; the same as the files
+  driver_map drivers;                     ///< that have registered, until their slices are removed
+  std::set<std::string> sockets;          ///< that are in the registry
+  std::set<std::string> silent;           ///< those of them that are to be asked again
+  std::set<std::string> orphans;          ///< uids of pods that are gone and still hold claims
+  bool armed = false;
+};
+
+/// `system.spawn(resource_claims, env, directory, config)`.
+claims_actor::behavior_type resource_claims(claims_state::self_pointer self, environment_ptr env,
+                                            directory::directory_actor dir, claims_config config);
+
+} // namespace troupe::actors::devices

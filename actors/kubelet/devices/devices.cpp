@@ -1,0 +1,258 @@
+#include "actors/kubelet/devices/devices.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/kubelet/devices/answers.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/asio/guard.hpp"
+#include "policies/kubelet/pod/pod_record.hpp"
+#include "policies/kubelet/pod/resources.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe::actors::devices {
+
+namespace files = runtime::files;
+namespace node = policies::node;
+namespace rules = policies::devices;
+
+namespace {
+
+constexpr std::string_view version = "v1beta1", healthy = "Healthy";
+constexpr unsigned directory_mode = 0750;
+
+/// Plugins register again when the kubelet's socket is new, and some when theirs is gone.
+void remove_sockets(const std::string& directory) {
+  for (auto& name : files::names(directory)) {
+    struct stat s {};
+    auto path = directory + "/" + name;
+    if (::lstat(path.c_str(), &s) == 0 && S_ISSOCK(s.st_mode)) ::unlink(path.c_str());
+  }
+}
+
+std::string complaint_about(const ::v1beta1::RegisterRequest& r) {
+  if (r.version() != version)
+    return fmt::format("requested API version \"{}\" is not supported by kubelet. Supported version is \"{}\"",
+                       r.version(), version);
+  auto& resource = r.resource_name();
+  auto slash = resource.find('/');
+  if (slash == std::string::npos || resource.substr(0, slash).ends_with("kubernetes.io") ||
+      resource.starts_with("requests."))
+    return fmt::format("the ResourceName \"{}\" is invalid", resource);
+  if (r.endpoint().empty() || r.endpoint().find('/') != std::string::npos)
+    return fmt::format("the endpoint \"{}\" is not the name of a socket in the kubelet's plugin directory",
+                       r.endpoint());
+  return {};
+}
+
+device_list list_of(const ::v1beta1::ListAndWatchResponse& r) {
+  device_list out;
+  for (auto& d : r.devices())
+    (d.health() == healthy ? out.healthy : out.broken).insert(d.id());
+  return out;
+}
+
+api::json::object describe_devices(const manager_state& s) {
+  return {{"resources", listed(s.ledger.amounts(), [&](auto& each) {
+             return api::json::object{{"name", each.first},
+                                      {"capacity", each.second.capacity},
+                                      {"allocatable", each.second.allocatable},
+                                      {"plugin", s.plugins.contains(each.first)}};
+           })}};
+}
+
+} // namespace
+
+manager_state::~manager_state() {
+  door.reset(); // Nobody registers any more.
+  for (auto& [resource, p] : plugins)
+    end(p);
+}
+
+void manager_state::end(plugin& p) {
+  if (p.client) p.client->stop();
+  if (p.listener.joinable()) p.listener.join();
+}
+
+void manager_state::prepare() {
+  if (auto made = files::make_directories(config.home, directory_mode); !made)
+    spdlog::warn("devices: no_directory why=\"{}\"", made.error());
+  boost::system::error_code ec;
+  auto kept = api::json::parse(files::read(config.home + "/allocations.json").value_or("{}"), ec);
+  if (!ec && kept.is_object()) ledger.restore(kept.get_object());
+  remove_sockets(config.home);
+  auto me = caf::actor_cast<caf::actor_addr>(self);
+  auto opened = net::devices::door::open(config.home + "/kubelet.sock", [me, home = config.home](const auto& r) {
+    auto why = complaint_about(r);
+    auto to = caf::actor_cast<caf::actor>(me);
+    if (why.empty() && to)
+      actors::notify(to, open_atom::value, share(arrival{r.resource_name(), home + "/" + r.endpoint(), r.options()}));
+    return why;
+  });
+  if (opened)
+    door = std::move(*opened);
+  else
+    spdlog::warn("devices: no_registration why=\"{}\"", opened.error());
+}
+
+void manager_state::open(const arrival& a) {
+  auto& p = plugins[a.resource];
+  end(p);
+  p = {.number = ++numbers, .options = a.options, .client = std::make_shared<net::devices::client>(a.socket)};
+  spdlog::info("devices: registered resource={}", a.resource);
+  p.listener = std::thread([client = p.client, number = p.number, me = caf::actor_cast<caf::actor_addr>(self)] {
+    auto send = [&](auto... content) {
+      if (auto to = caf::actor_cast<caf::actor>(me)) actors::notify(to, std::move(content)...);
+    };
+    net::guarded("devices", [&] {
+      (void)client->watch([&](const auto& list) { send(changed_atom::value, number, share(list_of(list))); });
+    });
+    net::guarded("devices", [&] { send(close_atom::value, number); });
+  });
+}
+
+void manager_state::changed(std::uint64_t number, const device_list& list) {
+  for (auto& [resource, p] : plugins)
+    if (p.number == number) ledger.list(resource, list.healthy, list.broken);
+  save(); // So that the next process knows whose resources these are.
+  tell();
+}
+
+void manager_state::closed(std::uint64_t number) {
+  for (auto p = plugins.begin(); p != plugins.end(); ++p) {
+    if (p->second.number != number) continue;
+    spdlog::info("devices: left resource={}", p->first);
+    ledger.leave(p->first, env->now());
+    end(p->second);
+    plugins.erase(p);
+    return tell();
+  }
+}
+
+void manager_state::tell() {
+  auto now = ledger.amounts();
+  auto same = std::equal(now.begin(), now.end(), told.begin(), told.end(), [](auto& a, auto& b) {
+    return a.first == b.first && a.second.capacity == b.second.capacity && a.second.allocatable == b.second.allocatable;
+  });
+  if (same || !subscriber) return;
+  told = now;
+  actors::notify(subscriber, stats_atom::value, std::move(now));
+}
+
+void manager_state::save() const {
+  auto done = files::write(config.home + "/allocations.json", api::json::serialize(ledger.checkpoint()));
+  if (!done) spdlog::warn("devices: not_saved why=\"{}\"", done.error());
+}
+
+tl::expected<void, std::string> manager_state::allocate_one(const rules::asker& who, const std::string& resource,
+                                                            std::size_t count) {
+  auto choice = ledger.choose(who, resource, count);
+  if (!choice) return tl::unexpected(choice.error());
+  if (!*choice) return {};
+  auto found = plugins.find(resource);
+  if (found == plugins.end()) return tl::unexpected("unknown Device Plugin " + resource);
+  auto& [number, options, client, listener] = found->second;
+  rules::id_set preferred;
+  if (options.get_preferred_allocation_available() && (*choice)->given.size() < count) {
+    ::v1beta1::PreferredAllocationRequest ask;
+    auto& of = *ask.add_container_requests();
+    for (auto* ids : {&(*choice)->given, &(*choice)->free})
+      for (auto& id : *ids)
+        of.add_available_deviceids(id);
+    for (auto& id : (*choice)->given)
+      of.add_must_include_deviceids(id);
+    of.set_allocation_size(static_cast<std::int32_t>(count));
+    auto answer = client->call(ask);
+    if (!answer) return tl::unexpected("device plugin GetPreferredAllocation rpc failed with err: " + answer.error());
+    for (auto& each : answer->container_responses())
+      preferred.insert(each.deviceids().begin(), each.deviceids().end());
+  }
+  auto devices = (*choice)->pick(preferred);
+  ::v1beta1::AllocateRequest order;
+  auto& wanted = *order.add_container_requests();
+  for (auto& id : devices)
+    wanted.add_devices_ids(id);
+  auto answer = client->call(order);
+  if (!answer) return tl::unexpected(answer.error());
+  if (answer->container_responses().empty())
+    return tl::unexpected(std::string("no containers return in allocation response"));
+  ledger.give({who.pod, who.container, resource, std::move(devices), document_of(answer->container_responses(0))});
+  return {};
+}
+
+caf::result<void> manager_state::allocate(const api::object& pod, const std::vector<std::string>& living) {
+  std::set<std::string> pods(living.begin(), living.end());
+  pods.emplace(pod.uid());
+  ledger.keep_only(pods);
+  rules::asker who{std::string(pod.uid()), {}, {}};
+  tl::expected<void, std::string> done;
+  for (auto& c : node::containers_of(pod)) { // Init containers come first.
+    if (c.kind == node::container_kind::init) who.init.emplace_back(c.name());
+    who.container = c.name();
+    auto* limits = api::object_at(*c.spec, {"resources", "limits"});
+    if (!limits || c.kind == node::container_kind::ephemeral) continue;
+    for (auto& each : *limits) {
+      std::string resource(each.key());
+      auto count = node::resource_of(*c.spec, "limits", resource).value();
+      if (done && ledger.knows(resource)) done = allocate_one(who, resource, static_cast<std::size_t>(count));
+    }
+  }
+  if (!done) {
+    pods.erase(std::string(pod.uid()));
+    ledger.keep_only(pods);
+  }
+  save();
+  if (!done) return make_error(errc::runtime_failed, done.error());
+  return caf::unit;
+}
+
+caf::result<shared<kubelet::device_grant>> manager_state::start(const std::string& pod, const std::string& container) {
+  kubelet::device_grant out;
+  for (auto* a : ledger.of(pod, container)) {
+    auto p = plugins.find(a->resource);
+    if (p != plugins.end() && p->second.options.pre_start_required()) {
+      ::v1beta1::PreStartContainerRequest ask;
+      for (auto& id : a->devices)
+        ask.add_devices_ids(id);
+      if (auto done = p->second.client->call(ask); !done)
+        return make_error(errc::runtime_failed, "device plugin PreStartContainer rpc failed with err: " + done.error());
+    }
+    add_answer(a->answer, out);
+  }
+  return share(std::move(out));
+}
+
+manager_actor::behavior_type devices(manager_state::self_pointer self, environment_ptr env, devices_config config) {
+  self->state.env = std::move(env);
+  self->state.config = std::move(config);
+  self->state.prepare();
+  self->delayed_send(self, self->state.config.interval, tick_atom::value);
+  tell_state(self, [self] { return describe_devices(self->state); });
+  return {
+      [self](watch_atom, const caf::actor& who) {
+        self->state.subscriber = who;
+        self->state.told.clear();
+        self->state.tell();
+      },
+      [self](make_atom, const object_handle& pod, const std::vector<std::string>& living) {
+        return self->state.allocate(*pod, living);
+      },
+      [self](start_atom, const std::string& pod, const std::string& container) {
+        return self->state.start(pod, container);
+      },
+      [self](open_atom, const shared<arrival>& a) { self->state.open(*a); },
+      [self](changed_atom, std::uint64_t number, const shared<device_list>& list) {
+        self->state.changed(number, *list);
+      },
+      [self](close_atom, std::uint64_t number) { self->state.closed(number); },
+      [self](tick_atom) {
+        self->delayed_send(self, self->state.config.interval, tick_atom::value);
+        self->state.ledger.expire(self->state.env->now());
+        self->state.tell();
+      },
+  };
+}
+
+} // namespace troupe::actors::devices

@@ -1,0 +1,95 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/kubelet/images/registry_access.hpp"
+#include "actors/runtime/interface/interface.hpp"
+#include "policies/kubelet/images/image_access.hpp"
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_event_based_actor.hpp>
+#include <deque>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace troupe::actors::kubelet {
+
+/// What a pod wants, and the users of its Secrets.
+struct pull_order {
+  std::string image;
+  std::vector<policies::node::pull_login> logins;
+  bool named = false; ///< what is here has this very name
+};
+
+/// An image that was pulled, and how long that took without the time in the queue.
+struct pulled_image {
+  runtime::image_info image;
+  std::int64_t pull_us = 0;
+};
+
+/// Pulls images, no more than a few at once. Pods that want the same image with the same rights share one pull. One per
+/// runtime.
+using puller_actor =
+    caf::typed_actor<caf::replies_to<runtime::pull_atom, shared<pull_order>>::with<shared<pulled_image>>,
+                     /// Whether the pod may use the image of that id, which is here, without a pull.
+                     caf::replies_to<lookup_atom, shared<pull_order>, std::string>::with<bool>,
+                     /// How far the pull of an image is, told after a while; zeros if it is over or nobody knows.
+                     caf::replies_to<stats_atom, std::string>::with<runtime::pull_progress>,
+                     caf::reacts_to<tick_atom, std::uint64_t>>;
+
+struct puller_config {
+  std::size_t pulls_max = 4;                          ///< at the same time; 1: one after another
+  caf::timespan pull_timeout = std::chrono::hours(2); ///< of one pull: a safeguard, not a measure of its length
+  caf::timespan progress_interval = std::chrono::seconds(30);
+  registry_access_config registries; ///< without a data directory nothing is kept, and the node has no users
+};
+
+struct puller_state {
+  static inline const char* name = "image_puller";
+  using self_pointer = stateful<puller_state, puller_actor::base>*;
+  explicit puller_state(self_pointer s) : self(s) {}
+
+  struct pull_job {
+    shared<pull_order> order;
+    std::vector<response_promise<shared<pulled_image>>> waiting;
+  };
+  struct watcher {
+    std::string image;
+    response_promise<runtime::pull_progress> answer;
+  };
+  using logins = std::vector<policies::node::pull_login>;
+
+  void begin(const environment& e);
+  caf::result<shared<pulled_image>> pull(const shared<pull_order>& order);
+  void next();
+  void run(const std::string& key);
+  void fetch(const std::string& key, const logins& all);
+  void pulled(const std::string& image, const runtime::image_info& info, const logins& all);
+  void finish(const std::string& key, const shared<pulled_image>& result, caf::error problem);
+  caf::result<runtime::pull_progress> watch(const std::string& image);
+  void tell(std::uint64_t watcher);
+  void save();
+
+  self_pointer self;
+  environment_ptr env;
+  runtime::image_actor images;
+  puller_config config;
+  registry_access_actor files; ///< null without a data directory
+  policies::node::image_access access;
+  std::map<std::string, pull_job> running;            ///< by image and users
+  std::deque<std::pair<std::string, pull_job>> queue; ///< keys that are not running, each once
+  std::map<std::uint64_t, watcher> watchers;
+  std::uint64_t last_watcher = 0;
+};
+
+puller_actor::behavior_type puller(puller_state::self_pointer self, environment_ptr env, runtime::image_actor images,
+                                   puller_config config);
+
+template <class Inspector> typename Inspector::result_type inspect(Inspector& f, pulled_image& x) {
+  return f(caf::meta::type_name("pulled"), x.image, x.pull_us);
+}
+
+} // namespace troupe::actors::kubelet
+
+// Between the actors of one kubelet.
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::kubelet::pull_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::kubelet::pull_order>)

@@ -1,0 +1,107 @@
+#include "actors/kubelet/images/registry_access.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/process/process.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/api/image_reference.hpp"
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+namespace troupe::actors::kubelet {
+
+namespace {
+
+namespace oci = policies::oci;
+namespace files = runtime::files;
+using policies::node::credential_provider;
+
+std::vector<credential_provider> providers_of(const std::string& file) {
+  if (file.empty()) return {};
+  auto complain = [&](const std::string& why) {
+    spdlog::error("kubelet: no_credential_providers file={} why=\"{}\"", file, why);
+    return std::vector<credential_provider>{};
+  };
+  auto text = files::read(file);
+  if (!text) return complain("the file cannot be read");
+  auto document = policies::documents::read_object(*text);
+  if (!document) return complain(document.error());
+  auto found = policies::node::parse_credential_providers(*document);
+  return found ? std::move(*found) : complain(found.error());
+}
+
+} // namespace
+
+/// Programs run with the node's environment and their own on top.
+void registry_access_state::ask(const credential_provider& p, const std::string& image,
+                                std::vector<oci::registry_login>& into) {
+  auto now = env->now();
+  std::erase_if(cache, [&](auto& each) { return each.second.until <= now; });
+  for (auto& key : {image, image.substr(0, image.find('/')), std::string()})
+    if (auto known = cache.find(p.name + " " + key); known != cache.end()) {
+      auto& logins = known->second.answer.logins;
+      into.insert(into.end(), logins.begin(), logins.end());
+      return;
+    }
+  net::process::command c{.argv = {config.providers_dir + "/" + p.name}};
+  c.argv.insert(c.argv.end(), p.args.begin(), p.args.end());
+  for (auto** variable = ::environ; variable && *variable; ++variable)
+    c.env.emplace_back(*variable);
+  for (auto& [name, value] : p.env)
+    c.env.push_back(name + "=" + value);
+  auto request = policies::node::provider_request(p, image);
+  c.input = request;
+  c.limit = std::chrono::minutes(1);
+  auto done = net::process::run(c);
+  auto answer = done.ok()
+                    ? policies::node::parse_provider_answer(p, image, done.out)
+                    : tl::unexpected(done.timed_out ? std::string("the credential provider timed out") : done.err);
+  if (!answer) {
+    spdlog::warn("kubelet: credential_provider_failed name={} image={} why=\"{}\"", p.name, image, answer.error());
+    return;
+  }
+  into.insert(into.end(), answer->logins.begin(), answer->logins.end());
+  auto until = now + std::chrono::seconds(answer->cache_seconds);
+  if (answer->cache_seconds > 0) cache[p.name + " " + answer->valid_for] = {std::move(*answer), until};
+}
+
+/// Files are read at each pull: logging in with docker or podman counts at once.
+std::vector<runtime::credentials> registry_access_state::logins(const std::string& image) {
+  std::vector<oci::registry_login> all;
+  for (auto& [path, form] : {std::pair{config.data_dir + "/config.json", oci::login_file::config_json},
+                             std::pair{std::string("/root/.docker/config.json"), oci::login_file::config_json},
+                             std::pair{std::string("/root/.dockercfg"), oci::login_file::dockercfg}})
+    if (auto text = files::read(path))
+      for (auto& login : oci::parse_logins(*text, form))
+        all.push_back(std::move(login));
+  if (auto ref = oci::parse_reference(image))
+    for (auto& p : providers)
+      if (policies::node::knows_image(p, ref->name())) ask(p, ref->name(), all);
+  std::vector<runtime::credentials> out;
+  for (auto& login : oci::logins_for(std::move(all), image))
+    out.push_back({login.user, login.password});
+  return out;
+}
+
+registry_access_actor::behavior_type registry_access(stateful<registry_access_state, registry_access_actor::base>* self,
+                                                     environment_ptr env, registry_access_config config) {
+  auto& s = self->state;
+  s.env = std::move(env);
+  s.config = std::move(config);
+  s.providers = providers_of(s.config.providers_file);
+  auto record = s.config.data_dir + "/image-access.json";
+  tell_state(self, [self] {
+    auto& now = self->state;
+    return api::json::object{{"providers", now.providers.size()}, {"answersKept", now.cache.size()}};
+  });
+  return {
+      [self](read_atom, const std::string& image) { return share(self->state.logins(image)); },
+      [record](load_atom) { return files::read(record).value_or(""); },
+      [record](write_atom, const std::string& text) -> caf::result<void> {
+        if (auto done = files::write(record, text); !done) return make_error(errc::runtime_failed, done.error());
+        return caf::unit;
+      },
+  };
+}
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,176 @@
+#include "actors/kubelet/pod/container_image.hpp"
+#include "actors/kubelet/pod/pod.hpp"
+#include "net/registry/digest.hpp"
+#include "policies/api/image_reference.hpp"
+#include "policies/kubelet/images/image_pull.hpp"
+#include "policies/kubelet/images/pull_secret.hpp"
+#include <algorithm>
+
+namespace troupe::actors::kubelet {
+
+namespace node = policies::node;
+
+namespace {
+
+constexpr api::duration pull_error_shown = std::chrono::seconds(5);
+constexpr api::duration invalid_name_backoff = std::chrono::seconds(60),
+                        missing_image_backoff = std::chrono::seconds(10);
+/// The puller has its own limit. This one only ends the wait for a puller that has stopped.
+constexpr std::chrono::hours pull_timeout{24};
+constexpr std::chrono::minutes pull_progress_timeout{5};
+
+/// The runtime also finds images by ID, which says nothing about the registry that they came from.
+bool has_name(const runtime::image_info& image, const std::string& name) {
+  const auto ref = policies::oci::parse_reference(name);
+  if (!ref) return false;
+  const auto& names = ref->digest.empty() ? image.tags : image.digests;
+  const auto wanted = ref->digest.empty() ? ref->text() : ref->name() + "@" + ref->digest;
+  return std::ranges::find(names, wanted) != names.end();
+}
+
+/// Records an Event whenever the puller reports progress, for as long as `pull` exists.
+task<> report_pull_progress(pod_state& owner, std::string container, std::weak_ptr<const pull_order> pull) {
+  const auto image = pull.lock()->image;
+  try {
+    while (true) {
+      const auto progress =
+          co_await owner.self->request(owner.ctx->puller, pull_progress_timeout, stats_atom::value, image);
+      if (pull.expired() || owner.record.ending || progress.total == 0) break;
+      owner.event(false, "Pulling", node::progress_text(image, progress.done, progress.total), container);
+    }
+  } catch (const request_error&) {
+    // The pull reports its own failure.
+  }
+}
+
+/// Gets one image for one container, according to its pull policy.
+class image_request {
+public:
+  image_request(pod_state& owner, const std::string& container, const node::wanted_image& image)
+      : owner_(owner), container_(container), image_(image) {}
+
+  task<runtime::image_info> run(shared<found_objects> sources) {
+    if (const auto problem = node::image_name_problem(image_.name)) throw reject(*problem, invalid_name_backoff);
+    const auto present = co_await find_on_node();
+    const auto order = order_for(present, sources);
+    if (node::image_step_for(image_.policy, image_.name, static_cast<bool>(present)) == node::image_step::use) {
+      const bool allowed = co_await may_use(order, present);
+      if (allowed) {
+        owner_.event(false, "Pulled", node::present_text(image_.name), container_);
+        co_return *present;
+      }
+    }
+    if (image_.policy == "Never") throw reject(node::image_never_pull(image_.name), missing_image_backoff);
+    co_return co_await pull(order);
+  }
+
+private:
+  task<shared<runtime::image_info>> find_on_node() {
+    try {
+      co_return co_await owner_.cri().image_status(image_.name);
+    } catch (const request_error& error) {
+      throw inspection_failed(error);
+    }
+  }
+
+  /// An image that another pod has pulled with its credentials must be pulled again with this pod's.
+  task<bool> may_use(shared<pull_order> order, shared<runtime::image_info> present) {
+    const auto timeout = owner_.ctx->config.runtime_timeout;
+    try {
+      co_return co_await owner_.self->request(owner_.ctx->puller, timeout, lookup_atom::value, order, present->id);
+    } catch (const request_error& error) {
+      throw inspection_failed(error);
+    }
+  }
+
+  task<runtime::image_info> pull(shared<pull_order> order) {
+    owner_.event(false, "Pulling", node::pulling_text(image_.name), container_);
+    const auto requested = owner_.now();
+    const auto while_pulling = std::make_shared<const pull_order>(*order);
+    start_task(report_pull_progress(owner_, container_, while_pulling));
+    shared<pulled_image> pulled;
+    try {
+      pulled = co_await owner_.self->request(owner_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
+    } catch (const request_error& error) {
+      throw pull_failed(error);
+    }
+    owner_.record_of(container_).pull.reset();
+    const api::duration took(pulled->pull_us);
+    const auto text = node::pulled_text(image_.name, took, owner_.now() - requested, pulled->image.size_bytes);
+    owner_.event(false, "Pulled", text, container_);
+    co_return pulled->image;
+  }
+
+  [[nodiscard]] shared<pull_order> order_for(const shared<runtime::image_info>& present,
+                                             const shared<found_objects>& sources) const {
+    pull_order order{image_.name, {}, present && has_name(*present, image_.name)};
+    if (!sources) return share(std::move(order));
+    std::vector<const api::object*> secrets;
+    std::vector<std::string> missing;
+    for (const auto& name : node::pull_secret_names(*owner_.pod)) {
+      if (const auto found = sources->secrets.find(name); found != sources->secrets.end())
+        secrets.push_back(&*found->second);
+      else
+        missing.push_back(name);
+    }
+    if (!missing.empty()) owner_.event(true, "FailedToRetrieveImagePullSecret", node::missing_secrets_text(missing));
+    order.logins = node::pull_logins(secrets, order.image);
+    for (auto& login : order.logins)
+      login.hash = net::registry::digest_of(login.user + std::string(1, '\0') + login.password);
+    return share(std::move(order));
+  }
+
+  [[nodiscard]] container_failure reject(const node::image_problem& problem, api::duration backoff) const {
+    owner_.event(true, problem.event_reason, problem.event_message, container_);
+    owner_.event(true, "Failed", "Error: " + problem.reason, container_);
+    return {problem.reason, problem.message, backoff};
+  }
+
+  [[nodiscard]] container_failure inspection_failed(const request_error& error) const {
+    owner_.event(true, "Failed", "Error: ImageInspectError", container_);
+    return {"ImageInspectError", user_text(error.cause()), missing_image_backoff};
+  }
+
+  [[nodiscard]] container_failure pull_failed(const request_error& error) const {
+    owner_.unpulled[container_] = image_.name;
+    auto& backoff = owner_.record_of(container_).pull;
+    backoff.next(owner_.steady_now(), owner_.steady_now());
+    return reject(node::image_pull_failed(image_.name, user_text(error.cause())), backoff.delay);
+  }
+
+  pod_state& owner_;
+  const std::string& container_;
+  const node::wanted_image& image_;
+};
+
+} // namespace
+
+task<runtime::image_info> ensure_images(pod_state& owner, std::string container, shared<found_objects> sources) {
+  std::optional<runtime::image_info> first;
+  const auto* spec = node::container_named(*owner.pod, container).spec;
+  if (!spec) co_return runtime::image_info();
+  const auto images = node::images_of(*owner.pod, *spec);
+  for (const auto& wanted : images) {
+    image_request request(owner, container, wanted);
+    auto image = co_await request.run(sources);
+    if (!first) first = std::move(image);
+  }
+  co_return std::move(first).value_or(runtime::image_info());
+}
+
+void show_pull_backoffs(pod_state& owner) {
+  for (auto& [container, record] : owner.record.containers) {
+    if (record.waiting_reason != "ErrImagePull" || record.busy) continue;
+    if (const auto left = record.pull.updated + pull_error_shown - owner.steady_now(); left > api::duration::zero()) {
+      owner.wake_in(left);
+      continue;
+    }
+    const auto problem = node::image_pull_back_off(owner.unpulled[container], record.waiting_message);
+    owner.event(false, problem.event_reason, problem.event_message, container);
+    owner.event(true, "Failed", "Error: " + problem.reason, container);
+    record.waiting_reason = problem.reason;
+    record.waiting_message = problem.message;
+  }
+}
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,226 @@
+#include "actors/kubelet/pod/container_start.hpp"
+#include "actors/kubelet/pod/container_image.hpp"
+#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_devices.hpp"
+#include "policies/kubelet/pod/container_config.hpp"
+#include "policies/kubelet/pod/env_file.hpp"
+#include "policies/kubelet/pod/resize.hpp"
+#include "policies/kubelet/pod/resize_room.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::actors::kubelet {
+
+namespace node = policies::node;
+
+namespace {
+
+constexpr const char* config_error = "CreateContainerConfigError";
+
+/// One attempt to start a container. The pod may be replaced by a newer version at every `co_await`, so nothing here
+/// keeps a reference into it.
+class container_attempt {
+public:
+  container_attempt(pod_state& owner, const node::pod_plan::start& planned)
+      : owner_(owner), config_(owner.ctx->config), name_(planned.name), sandbox_(owner.record.sandbox_id),
+        attempt_(planned.attempt) {}
+
+  /// Throws `container_failure` or `task_cancelled`.
+  task<> run() {
+    auto preparation = prepare();
+    preparation.cancel_if([this] { return !still_wanted(); });
+    co_await preparation;
+    const auto id = co_await create();
+    co_await start(id);
+  }
+
+private:
+  task<> prepare() {
+    try {
+      const auto sources = co_await owner_.sources.read();
+      const auto image = co_await ensure_images(owner_, name_, sources);
+      const auto devices = co_await devices_of(owner_, name_);
+      if (config_.disk) {
+        co_await owner_.claims.publish(sources);
+        const auto claims = owner_.claims.published();
+        const auto places = checked(node::volume_places(*owner_.pod, owner_.directory(), claims));
+        co_await resolve_environment(sources, places);
+        inputs_.devices = checked(node::volume_devices(spec(), claims));
+        co_await resolve_mounts(places);
+        add_devices(inputs_, devices);
+      }
+      add_node_settings(image);
+    } catch (const request_error& error) {
+      throw failed(config_error, user_text(error.cause()));
+    } catch (const volume_error& error) {
+      throw failed(config_error, error.what());
+    }
+  }
+
+  task<> resolve_environment(const shared<found_objects>& sources, const std::vector<node::volume_place>& places) {
+    auto source = source_of(sources);
+    if (const auto files = node::env_files_of(spec()); !files.empty()) {
+      const auto wanted = locate(files, places);
+      const auto texts = co_await owner_.self->request(config_.disk, config_.runtime_timeout, read_atom::value, wanted);
+      source.files = *texts;
+    }
+    auto environment = checked(node::environment_of(*owner_.pod, spec(), source, owner_.facts()));
+    for (const auto& text : environment.complaints)
+      owner_.event(true, "InvalidEnvironmentVariableNames", text);
+    inputs_.env = std::move(environment.variables);
+  }
+
+  task<> resolve_mounts(const std::vector<node::volume_place>& places) {
+    const auto order = files_to_create(places);
+    const auto mounts = co_await owner_.self->request(config_.disk, config_.runtime_timeout, start_atom::value, order);
+    inputs_.mounts = *mounts;
+    if (!order->hosts_file.empty()) inputs_.mounts.push_back({order->hosts_file, "/etc/hosts", false});
+    inputs_.termination_message = order->termination_file;
+    inputs_.mounts.push_back({order->termination_file, node::termination_message_path(spec()), false});
+  }
+
+  task<runtime::container_id> create() {
+    auto config = runtime_config();
+    runtime::container_id id;
+    try {
+      id = co_await owner_.cri().create_container(sandbox_, std::move(config));
+    } catch (const request_error& error) {
+      if (!still_wanted()) throw task_cancelled();
+      throw failed("CreateContainerError", user_text(error.cause()));
+    }
+    owner_.event(false, "Created", "Container created", name_);
+    if (!still_wanted()) throw task_cancelled();
+    co_return id;
+  }
+
+  /// The container stays busy until the pod knows the state of this run.
+  task<> start(const runtime::container_id& id) {
+    remove_oldest_run();
+    record().hooked = api::find(spec(), {"lifecycle", "postStart"}) != nullptr;
+    try {
+      co_await owner_.cri().start_container(id);
+    } catch (const request_error& error) {
+      if (!still_wanted()) throw task_cancelled();
+      record().waiting_reason = "RunContainerError";
+      record().waiting_message = user_text(error.cause());
+      owner_.event(true, "Failed", "Error: " + record().waiting_message, name_);
+      owner_.look_at(name_, id); // The run's exit starts the crash backoff.
+      co_return;
+    }
+    owner_.event(false, "Started", "Container started", name_);
+    // The runtime's event may arrive before or after its response.
+    if (record().current && record().current->id == id.value)
+      record().busy = false;
+    else
+      owner_.look_at(name_, id);
+    owner_.sync();
+  }
+
+  [[nodiscard]] static shared<env_file_places> locate(const std::vector<node::env_file>& files,
+                                                      const std::vector<node::volume_place>& places) {
+    env_file_places located;
+    for (const auto& file : files)
+      if (const auto place = std::ranges::find(places, file.volume, &node::volume_place::name); place != places.end())
+        located.emplace_back(file, place->path);
+    return share(std::move(located));
+  }
+
+  [[nodiscard]] shared<container_order> files_to_create(const std::vector<node::volume_place>& places) const {
+    container_order order;
+    order.mounts = checked(node::volume_mounts(spec(), places, node::lookup_in(inputs_.env)));
+    order.termination_file = fmt::format("{}/containers/{}/{}", owner_.directory(), name_, attempt_);
+    if (std::ranges::none_of(order.mounts,
+                             [](const auto& each) { return each.mount.container_path == "/etc/hosts"; })) {
+      order.hosts_file = owner_.directory() + "/etc-hosts";
+      order.hosts_text = node::hosts_file(*owner_.pod, owner_.record.ips, config_.dns.domain, config_.node_hosts);
+    }
+    return share(std::move(order));
+  }
+
+  void add_node_settings(const runtime::image_info& image) {
+    inputs_.attempt = attempt_;
+    inputs_.image_ref = image.id;
+    inputs_.image_user = image.user;
+    inputs_.image_user_name = image.user_name;
+    inputs_.memory = node::memory_of(config_.facts);
+    inputs_.seccomp_dir = config_.seccomp_dir;
+    if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *owner_.pod, name_, attempt_);
+    if (const auto name = api::string_at(spec(), {"targetContainerName"}); !name.empty())
+      if (const auto& target = owner_.record.of(name); target.running()) inputs_.target = target.current->id;
+  }
+
+  [[nodiscard]] runtime::container_config runtime_config() {
+    // While a resize is pending, a restarted container gets the resources that it had.
+    auto pod = owner_.pod.pointer();
+    if (!owner_.record.resize_reason.empty()) pod = node::with_given_resources(owner_.pod, &owner_.record);
+    const auto container = node::container_named(*pod, name_);
+    if (container.spec) record().resources = node::resources_of(*container.spec);
+    return checked(node::container_config_of(*pod, container, std::move(inputs_)));
+  }
+
+  /// One exited run is kept for its log. This removes the run before it.
+  void remove_oldest_run() const {
+    const auto& previous = record().previous;
+    if (attempt_ < 2 || !previous || previous->id.empty()) return;
+    actors::notify(config_.runtime.pods, remove_atom::value, runtime::container_id{previous->id});
+    if (!config_.logs_dir.empty())
+      actors::notify(config_.disk, remove_atom::value, std::string(),
+                     node::log_file(config_.logs_dir, *owner_.pod, name_, attempt_ - 2));
+  }
+
+  /// In a new sandbox the init containers run first, so the pod must plan again.
+  [[nodiscard]] bool still_wanted() const {
+    const auto& pod = owner_.record;
+    return !pod.ending && !pod.restarting_all && pod.sandbox_ready && pod.sandbox_id == sandbox_;
+  }
+
+  [[nodiscard]] node::container_record& record() const { return owner_.record_of(name_); }
+
+  [[nodiscard]] const api::json::object& spec() const {
+    const auto* found = node::container_named(*owner_.pod, name_).spec;
+    if (!found) throw container_failure(config_error, "the pod has no such container");
+    return *found;
+  }
+
+  [[nodiscard]] container_failure failed(const char* reason, const std::string& message) const {
+    owner_.event(true, "Failed", "Error: " + message, name_);
+    return {reason, message};
+  }
+
+  template <class T> [[nodiscard]] T checked(tl::expected<T, std::string> result) const {
+    if (!result) throw failed(config_error, result.error());
+    return std::move(*result);
+  }
+
+  pod_state& owner_;
+  const kubelet_config& config_;
+  std::string name_;
+  std::string sandbox_;
+  std::uint32_t attempt_;
+  node::container_inputs inputs_;
+};
+
+} // namespace
+
+task<> start_container(pod_state& owner, node::pod_plan::start planned) {
+  auto& record = owner.record_of(planned.name);
+  record.busy = true;
+  record.holds_next = planned.holds_next;
+  if (planned.restart) record.crash.next(owner.steady_now(), record.current->ended.value_or(owner.steady_now()));
+  owner.claims.recheck_remote_volumes();
+  container_attempt attempt(owner, planned);
+  try {
+    co_await attempt.run();
+    co_return;
+  } catch (const task_cancelled&) {
+    record.hooked = false;
+  } catch (const container_failure& failure) {
+    record.waiting_reason = failure.waiting_reason;
+    record.waiting_message = failure.message;
+    if (failure.backoff > api::duration::zero()) record.hold_until = owner.steady_now() + failure.backoff;
+  }
+  record.busy = record.holds_next = false;
+  owner.sync();
+}
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,50 @@
+#pragma once
+#include "actors/framework/base/task.hpp"
+#include "actors/kubelet/sources.hpp"
+#include "actors/kubelet/volumes/volume_plugin.hpp"
+#include "policies/api/time.hpp"
+#include "policies/kubelet/volumes/claimed_volume.hpp"
+#include "policies/kubelet/volumes/volume_place.hpp"
+#include <set>
+#include <string>
+
+namespace troupe::actors::kubelet {
+
+struct pod_state;
+
+/// The volumes of one pod that come from a plugin: PVCs, CSI volumes and network file systems.
+class pod_claims {
+public:
+  explicit pod_claims(pod_state& owner) : owner_(owner) {}
+
+  [[nodiscard]] const policies::node::claimed_places& published() const { return published_; }
+
+  /// Publishes the volumes that are still missing. Throws `volume_error`.
+  task<> publish(shared<found_objects> found, bool containers_run = false);
+  /// Publishes in the background. After a kubelet restart, plugins must learn about pods that are already running.
+  void adopt(const shared<found_objects>& found);
+  /// Starts to expand the file systems whose PVC has grown.
+  void expand(const shared<found_objects>& found);
+  /// Makes the next `publish` check remote volumes again, so that no container touches one whose server is gone.
+  void recheck_remote_volumes();
+  /// Interrupts the first `publish`, so that a deleted pod does not wait for its volumes.
+  void abort_publishing() const;
+  /// Throws `request_error`.
+  task<> unpublish();
+
+private:
+  [[nodiscard]] bool all_published() const;
+  [[nodiscard]] bool uses_drivers() const;
+  [[nodiscard]] shared<volume_use> use_of(policies::node::claimed_volume volume, bool containers_run) const;
+  [[nodiscard]] volume_plugin_actor plugin_of(const volume_use& use) const;
+  task<> publish_one(shared<volume_use> use);
+  task<> run_adoption(shared<found_objects> found);
+  task<> expand_one(shared<volume_use> use);
+
+  pod_state& owner_;
+  policies::node::claimed_places published_;
+  std::set<std::string> expanding_;
+  api::time_point next_adoption_{};
+};
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,69 @@
+#include "actors/kubelet/pod/pod_sources.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/kubelet/pod/pod.hpp"
+#include "policies/kubelet/pod/references.hpp"
+#include <fmt/format.h>
+
+namespace troupe::actors::kubelet {
+
+wanted_objects pod_sources::referenced() const {
+  const auto refs = policies::node::references_of(*owner_.pod);
+  return {std::string(owner_.pod->ns()),
+          {refs.config_maps.begin(), refs.config_maps.end()},
+          {refs.secrets.begin(), refs.secrets.end()},
+          {refs.claims.begin(), refs.claims.end()}};
+}
+
+void pod_sources::watch() const {
+  if (const auto& sources = owner_.ctx->config.sources)
+    owner_.self->send(sources, watch_atom::value, share(referenced()), caf::actor_cast<caf::actor>(owner_.self));
+}
+
+task<shared<found_objects>> pod_sources::read() {
+  const auto& config = owner_.ctx->config;
+  if (!config.sources) co_return shared<found_objects>();
+  auto references = referenced();
+  references.at_once = policies::node::is_static(*owner_.pod);
+  const auto wanted = share(std::move(references));
+  const auto cached = co_await owner_.self->request(config.sources, config.call_timeout, read_atom::value, wanted);
+  if (wanted->at_once) co_return cached;
+  auto found = *cached;
+  co_await fetch_missing("configmaps", wanted->config_maps, found.config_maps);
+  co_await fetch_missing("secrets", wanted->secrets, found.secrets);
+  co_return share(std::move(found));
+}
+
+// A worker's informers show an object only after the pod that uses it. A container would then start without an optional
+// object that exists, so the API server is asked once.
+task<> pod_sources::fetch_missing(const char* resource, const std::vector<std::string>& names, object_map& found) {
+  for (const auto& name : names) {
+    const auto key = fmt::format("{}/{}", resource, name);
+    if (found.contains(name) || not_in_api_.contains(key)) continue;
+    const auto call = apiserver::get(owner_.node_user(), {"", "v1", resource}, {std::string(owner_.pod->ns()), name});
+    try {
+      const auto reply = co_await owner_.call_api(call);
+      if (reply->ok() && reply->object) found.emplace(name, reply->object);
+    } catch (const request_error&) {
+      // An unreachable API server must not delay the pod at every attempt.
+    }
+    if (!found.contains(name)) not_in_api_.insert(key);
+  }
+}
+
+policies::node::object_source source_of(const shared<found_objects>& found) {
+  policies::node::object_source out;
+  if (!found) return out;
+  const auto pick = [](const std::map<std::string, object_handle>& from, std::string_view name) -> api::object_ptr {
+    const auto match = from.find(std::string(name));
+    return match == from.end() ? nullptr : match->second.pointer();
+  };
+  out.config_map = [found, pick](std::string_view name) { return pick(found->config_maps, name); };
+  out.secret = [found, pick](std::string_view name) { return pick(found->secrets, name); };
+  out.claim = [found, pick](std::string_view name) { return pick(found->claims, name); };
+  out.persistent_volume = [found, pick](std::string_view name) { return pick(found->volumes, name); };
+  for (const auto& service : found->services)
+    out.services.push_back(service.pointer());
+  return out;
+}
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,164 @@
+#include "actors/kubelet/pod/pod_volumes.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/kubelet/pod/pod.hpp"
+#include "policies/api/list_index.hpp"
+#include "policies/kubelet/pod/references.hpp"
+#include "policies/kubelet/volumes/memory_volume.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::actors::kubelet {
+
+namespace node = policies::node;
+
+namespace {
+
+constexpr api::duration first_mount_backoff = std::chrono::milliseconds(500);
+constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
+/// A PVC that was bound just before its pod may reach the node this much later than the pod.
+constexpr api::duration claims_grace = std::chrono::seconds(2);
+
+volume_error set_up_failed(std::string_view volume, std::string_view reason) {
+  return volume_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", volume, reason));
+}
+
+volume_error token_failed(const api::object& pod, std::string_view reason) {
+  std::string_view name;
+  if (const auto* volumes = api::array_at(pod.spec(), {"volumes"}))
+    for (const auto& volume : *volumes)
+      if (name.empty() && api::find(volume, {"projected"})) name = api::string_at(volume, {"name"});
+  return set_up_failed(name, fmt::format("failed to fetch token: {}", reason));
+}
+
+} // namespace
+
+task<> pod_volumes::mount() {
+  if (!mounted_) refresh_again_ = false;
+  co_await update();
+  mounted_ = true;
+  if (refresh_again_) refresh();
+}
+
+void pod_volumes::refresh() {
+  if (owner_.record.ending || !owner_.ctx->config.disk) return;
+  refresh_again_ = refreshing_ || !mounted_;
+  if (refresh_again_) return;
+  auto refreshing = run_refresh();
+  refreshing.cancel_if([this] { return owner_.record.ending; });
+  start_task(std::move(refreshing));
+}
+
+task<> pod_volumes::run_refresh() {
+  refreshing_ = true;
+  try {
+    co_await update();
+  } catch (const task_cancelled&) {
+    // The pod is being removed.
+  } catch (const sandbox_failure& failure) {
+    // The containers keep running with the files that they have.
+    owner_.event(true, failure.event_reason, failure.message);
+    if (owner_.record.sandbox_ready) owner_.self->delayed_send(owner_.self, failure.backoff, retry_atom::value);
+  }
+  refreshing_ = false;
+  if (refresh_again_) refresh();
+}
+
+task<> pod_volumes::update() {
+  const auto& config = owner_.ctx->config;
+  if (const auto* all = api::array_at(owner_.pod->spec(), {"volumes"}); !config.disk || !all || all->empty()) co_return;
+  try {
+    const auto found = co_await owner_.sources.read();
+    co_await publish_claims(found);
+    for (auto needs = node::tokens_needed(*owner_.pod); !needs.empty(); needs.pop_back())
+      co_await fetch_token(needs.back());
+    const auto order = share(files_to_write(found));
+    co_await owner_.self->request(config.disk, config.runtime_timeout, write_atom::value, order);
+  } catch (const request_error& error) {
+    throw back_off(user_text(error.cause()));
+  } catch (const volume_error& error) {
+    throw back_off(error.what());
+  }
+  backoff_ = {};
+  schedule_token_refresh();
+}
+
+task<> pod_volumes::publish_claims(shared<found_objects> found) {
+  if (mounted_) {
+    // Nothing waits for these. A container that starts publishes what is missing itself.
+    owner_.claims.adopt(found);
+    owner_.claims.expand(found);
+    co_return;
+  }
+  try {
+    co_await owner_.claims.publish(found);
+  } catch (const volume_error&) {
+    if (owner_.steady_now() - owner_.seen_since < claims_grace) throw sandbox_failure::retry_soon();
+    throw;
+  }
+}
+
+task<> pod_volumes::fetch_token(node::token_need need) {
+  const auto requested = owner_.now();
+  if (const auto have = tokens_.find(need); have != tokens_.end() && have->second.refresh_at > requested) co_return;
+  const auto& pod = owner_.pod;
+  const std::string account(api::string_at(pod->spec(), {"serviceAccountName"}, "default"));
+  const auto call =
+      apiserver::create_subresource(owner_.node_user(), {"", "v1", "serviceaccounts"},
+                                    {std::string(pod->ns()), account}, "token", node::token_request(*pod, need));
+  shared<apiserver::reply> reply;
+  try {
+    reply = co_await owner_.call_api(call);
+  } catch (const request_error& error) {
+    throw token_failed(*pod, user_text(error.cause()));
+  }
+  if (!reply->ok()) throw token_failed(*pod, reply->message());
+  const auto& body = reply->object->body();
+  const auto expires = api::parse_time(api::string_at(body, {"status", "expirationTimestamp"}))
+                           .value_or(requested + std::chrono::seconds(need.expiration_seconds));
+  auto& fresh = tokens_[need];
+  fresh.value = api::string_at(body, {"status", "token"});
+  fresh.refresh_at = node::token_refresh_time(requested, expires);
+}
+
+pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const {
+  const auto& pod = *owner_.pod;
+  const auto places = node::volume_places(pod, owner_.directory(), owner_.claims.published());
+  if (!places) throw volume_error(places.error());
+  node::token_table tokens;
+  for (const auto& [need, each] : tokens_)
+    tokens.emplace(need, each.value);
+  const auto source = source_of(found ? found : share(found_objects()));
+  const api::list_index volumes(api::array_at(pod.spec(), {"volumes"}), {"name"});
+  pod_order order{owner_.directory(), {}, node::volume_group(pod).value_or(-1), owner_.now()};
+  auto bytes_left = node::volume_content_max;
+  for (const auto& place : *places) {
+    volume_order volume{place, {}};
+    if (place.kind == node::volume_kind::memory && place.page_size.empty())
+      volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, owner_.ctx->allocatable);
+    if (place.kind == node::volume_kind::content) {
+      auto content = node::volume_content(pod, *volumes.find(place.name), source, owner_.facts(), tokens, bytes_left);
+      if (!content) throw set_up_failed(place.name, content.error());
+      volume.files = std::move(*content);
+      for (const auto& [path, file] : volume.files)
+        bytes_left -= std::min(bytes_left, node::cost_of_file(path, file.bytes));
+    }
+    order.volumes.push_back(std::move(volume));
+  }
+  return order;
+}
+
+void pod_volumes::schedule_token_refresh() const {
+  if (tokens_.empty()) return;
+  auto next = api::time_point::max();
+  for (const auto& each : tokens_)
+    next = std::min(next, each.second.refresh_at);
+  const auto delay = std::max<api::duration>(next - owner_.now(), std::chrono::seconds(1));
+  owner_.self->delayed_send(owner_.self, delay, retry_atom::value);
+}
+
+sandbox_failure pod_volumes::back_off(const std::string& message) {
+  backoff_ = std::clamp(backoff_ * 2, first_mount_backoff, mount_backoff_max);
+  return {message.starts_with("MapVolume.") ? "FailedMapVolume" : "FailedMount", message, backoff_};
+}
+
+} // namespace troupe::actors::kubelet

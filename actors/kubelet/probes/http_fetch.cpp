@@ -1,0 +1,117 @@
+#include "actors/kubelet/probes/http_fetch.hpp"
+#include "actors/kubelet/probes/check_connection.hpp"
+#include "actors/kubelet/probes/grpc_fetch.hpp"
+#include "policies/api/release.hpp"
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <chrono>
+#include <cstring>
+#include <fmt/format.h>
+
+namespace troupe::actors::kubelet {
+
+namespace {
+
+using steady = std::chrono::steady_clock;
+using connection = check_connection;
+constexpr std::size_t answer_max = 64 * 1024, shown_max = 10 * 1024;
+constexpr int redirects_max = 10;
+
+std::string lower(std::string_view text) {
+  std::string out(text);
+  for (auto& c : out) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  return out;
+}
+
+std::string errno_text(int code) { return code == ETIMEDOUT ? "i/o timeout" : lower(std::strerror(code)); }
+
+struct answer {
+  int code = 0;
+  std::string location, body;
+};
+
+/// Status, Location and the begin of the body; code 0 if it is not HTTP.
+answer parse(std::string_view text) {
+  answer a;
+  auto end = text.find("\r\n\r\n");
+  if (!text.starts_with("HTTP/1.") || text.size() < 12 || end == std::string_view::npos) return a;
+  std::from_chars(text.data() + 9, text.data() + 12, a.code);
+  a.body = text.substr(end + 4, shown_max);
+  auto head = text.substr(0, end);
+  for (std::size_t at = head.find("\r\n"); at != std::string_view::npos; at = head.find("\r\n", at)) {
+    at += 2;
+    auto line = head.substr(at, head.find("\r\n", at) - at);
+    if (lower(line.substr(0, 9)) != "location:") continue;
+    auto value = line.substr(9);
+    value.remove_prefix(std::min(value.find_first_not_of(' '), value.size()));
+    a.location = value;
+  }
+  return a;
+}
+
+std::string request_text(const network_check& c, const std::string& path) {
+  std::string text = fmt::format("GET {} HTTP/1.1\r\n", path);
+  bool host = false, agent = false, accept = false;
+  for (auto& [name, value] : c.headers) {
+    auto key = lower(name);
+    host = host || key == "host";
+    agent = agent || key == "user-agent";
+    accept = accept || key == "accept";
+    text += fmt::format("{}: {}\r\n", name, value);
+  }
+  if (!host) text += fmt::format("Host: {}\r\n", join_host_port(c.host, c.port));
+  if (!agent) text += "User-Agent: kube-probe/" TROUPE_KUBERNETES_RELEASE "\r\n";
+  if (!accept) text += "Accept: */*\r\n";
+  return text + "Connection: close\r\n\r\n";
+}
+
+check_result fetch(const network_check& c, steady::time_point deadline) {
+  bool tls = c.what == network_check::kind::https;
+  auto path = c.path.empty() ? std::string("/") : c.path;
+  auto url = fmt::format("{}://{}", tls ? "https" : "http", join_host_port(c.host, c.port));
+  for (int hop = 0; hop <= redirects_max; ++hop) {
+    auto fail = [&](std::string_view why) {
+      return check_result{false, fmt::format("Get \"{}{}\": {}", url, path, why)};
+    };
+    auto timed_out = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
+    connection wire(deadline);
+    if (int problem = wire.open(c.host, c.port); problem != 0)
+      return fail(problem == ETIMEDOUT
+                      ? timed_out
+                      : fmt::format("dial tcp {}: connect: {}", join_host_port(c.host, c.port), errno_text(problem)));
+    if (tls && !wire.start_tls(c.host)) return fail("tls: handshake failure");
+    if (!wire.write(request_text(c, path))) return fail(timed_out);
+    std::string text;
+    char block[4096];
+    int n = 0;
+    while (text.size() < answer_max && (n = wire.read(block, sizeof block)) > 0)
+      text.append(block, static_cast<std::size_t>(n));
+    auto a = parse(text);
+    if (a.code == 0) return fail(text.empty() && n == 0 ? "EOF" : text.empty() ? timed_out : "malformed HTTP response");
+    if (a.code < 200 || a.code >= 400)
+      return {false, fmt::format("HTTP probe failed with statuscode: {}", a.code)};
+    // Redirects elsewhere count as success: the container did answer.
+    if (a.code < 300 || a.location.empty()) return {true, a.body};
+    if (a.location.starts_with(url)) a.location.erase(0, url.size());
+    if (!a.location.starts_with('/')) return {true, "Probe terminated redirects, Response body: " + a.body};
+    path = a.location;
+  }
+  return {false, fmt::format("Get \"{}{}\": stopped after 10 redirects", url, path)};
+}
+
+} // namespace
+
+check_result carry_out(const network_check& check) {
+  auto deadline = steady::now() + std::chrono::microseconds(check.timeout_us);
+  if (check.what == network_check::kind::grpc) return ask_health(check, deadline);
+  if (check.what != network_check::kind::tcp) return fetch(check, deadline);
+  connection wire(deadline);
+  int problem = wire.open(check.host, check.port);
+  if (problem == 0) return {true, ""};
+  auto where = join_host_port(check.host, check.port);
+  if (problem == ETIMEDOUT) return {false, fmt::format("dial tcp {}: i/o timeout", where)};
+  return {false, fmt::format("dial tcp {}: connect: {}", where, errno_text(problem))};
+}
+
+} // namespace troupe::actors::kubelet

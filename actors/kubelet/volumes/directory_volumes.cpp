@@ -1,0 +1,154 @@
+#include "actors/kubelet/volumes/directory_volumes.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/kubelet/pod/pod_files.hpp"
+#include "actors/kubelet/volumes/project_quota.hpp"
+#include "actors/kubelet/volumes/volume_group.hpp"
+#include "net/owned/directory.hpp"
+#include "policies/api/storage/storage.hpp"
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <stdexcept>
+#include <unistd.h>
+
+namespace troupe::actors::kubelet {
+
+namespace fs = std::filesystem;
+namespace volumes = policies::volumes;
+
+namespace {
+
+/// A volume is one directory below `home`, never another place.
+std::string place_of(const std::string& home, std::string_view volume) {
+  if (volume.empty() || volume.starts_with('.') || volume.find('/') != volume.npos)
+    throw std::runtime_error(fmt::format("\"{}\" is not a valid volume name", volume));
+  return fmt::format("{}/{}", home, volume);
+}
+
+[[noreturn]] void failed(std::string_view what, const std::string& path) {
+  throw std::runtime_error(fmt::format("{} {}: {}", what, path, std::strerror(errno)));
+}
+
+/// What is in a directory lasts only when that is written, too.
+void sync_directory(const std::string& path) {
+  int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) failed("open", path);
+  int done = ::fsync(fd);
+  ::close(fd);
+  if (done != 0) failed("sync", path);
+}
+
+/// A volume that is a device: a `local` one whose path leads to it.
+std::string publish_device(const api::object& volume) {
+  std::string path(api::string_at(volume.spec(), {"local", "path"}));
+  if (path.empty()) throw std::runtime_error("no block volume plugin matched");
+  std::error_code ignored;
+  if (!fs::exists(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" does not exist", path));
+  if (!fs::is_block_file(path, ignored))
+    throw std::runtime_error(fmt::format("path \"{}\" is not a block device", path));
+  return path;
+}
+
+std::string publish(const std::string& home, const volume_use& use) {
+  auto& volume = *use.what.volume;
+  if (volumes::is_block(volume)) return publish_device(volume);
+  std::string path;
+  if (auto* host = api::object_at(volume.spec(), {"hostPath"})) {
+    volume_order order;
+    order.place.kind = policies::node::volume_kind::host_path;
+    order.place.path = path = api::string_at(*host, {"path"});
+    order.place.host_path_type = api::string_at(*host, {"type"});
+    make_volume(order, -1, {});
+    return path;
+  }
+  if (volumes::is_local(volume))
+    path = place_of(home, volumes::handle_of(volume));
+  else
+    path = api::string_at(volume.spec(), {"local", "path"});
+  if (path.empty()) throw std::runtime_error("no volume plugin matched");
+  use_directory(path, use);
+  return path;
+}
+
+caf::error error_of(const std::exception& e) { return make_error(errc::runtime_failed, e.what()); }
+
+} // namespace
+
+// The rename makes a volume appear complete or not at all, whenever the node crashes.
+void create_directory_volume(const std::string& home, const std::string& volume, std::int64_t bytes) {
+  auto path = place_of(home, volume), fresh = fmt::format("{}/.new-{}", home, volume);
+  std::error_code ignored;
+  if (!fs::is_directory(path, ignored)) {
+    fs::create_directories(home);
+    fs::create_directory(fresh);
+    // Containers see the mount, not the path to it. Every user may write to the volume, as to an emptyDir.
+    const net::owned::directory volumes_home(home);
+    auto done = volumes_home.set_mode(0700).and_then([&] { return volumes_home.set_mode(".new-" + volume, 0777); });
+    if (!done) throw std::runtime_error(done.error());
+    fs::rename(fresh, path);
+  }
+  sync_directory(home); // An earlier attempt may have crashed between the rename and this call.
+  limit_directory(path, bytes);
+}
+
+void delete_directory_volume(const std::string& home, const std::string& volume) {
+  const auto path = place_of(home, volume), old = ".old-" + volume;
+  const net::owned::directory volumes_home(home);
+  auto erase = [&](const std::string& name) {
+    if (auto done = volumes_home.unmount(name).and_then([&] { return volumes_home.remove(name); }); !done)
+      throw std::runtime_error(done.error());
+  };
+  // A crash during an earlier attempt can leave either of these.
+  erase(old);
+  erase(".new-" + volume);
+  // The rename comes first, so that a partly deleted volume is never mounted.
+  std::error_code ignored;
+  if (fs::is_directory(path, ignored)) fs::rename(path, home + "/" + old);
+  erase(old);
+  if (fs::is_directory(home, ignored)) sync_directory(home);
+}
+
+void use_directory(const std::string& path, const volume_use& use) {
+  std::error_code ignored;
+  if (!fs::exists(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" does not exist", path));
+  if (!fs::is_directory(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" is not a directory", path));
+  give_to_group(path, use.group, use.change);
+}
+
+directory_volumes_actor::behavior_type
+directory_volumes(stateful<directory_volumes_state, directory_volumes_actor::base>* self, std::string home) {
+  tell_state(self, [home] { return api::json::object{{"directory", home}}; });
+  return {
+      [](prepare_atom, const shared<volume_use>&) {},
+      [home](publish_atom, const shared<volume_use>& use) -> caf::result<std::string> {
+        try {
+          return publish(home, *use);
+        } catch (const std::exception& e) {
+          return error_of(e);
+        }
+      },
+      [](unpublish_atom, const std::string&) {},
+      [](grow_atom, const shared<volume_use>&) {}, // Its provisioner has done it.
+      [home](make_atom, const std::string& volume, std::int64_t bytes) -> caf::result<void> {
+        try {
+          create_directory_volume(home, volume, bytes);
+        } catch (const std::exception& e) {
+          return error_of(e);
+        }
+        return caf::unit;
+      },
+      [home](remove_atom, const std::string& volume) -> caf::result<void> {
+        try {
+          delete_directory_volume(home, volume);
+        } catch (const std::exception& e) {
+          return error_of(e);
+        }
+        return caf::unit;
+      },
+  };
+}
+
+} // namespace troupe::actors::kubelet

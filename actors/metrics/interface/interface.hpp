@@ -1,0 +1,32 @@
+#pragma once
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/message.hpp"
+#include "policies/api/json.hpp"
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/typed_actor.hpp>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace troupe::actors::metrics {
+
+/// Directory role of the collector of a process.
+inline constexpr std::string_view metrics_role = "metrics";
+
+/// What one node said that it uses, as objects of metrics.k8s.io.
+struct node_figures {
+  api::json::object node;                          ///< empty where it knows no rate yet
+  std::map<std::string, api::json::object> pods{}; ///< by "namespace/name"
+};
+/// By node; those that did not answer are not in it.
+using figures = std::map<std::string, std::shared_ptr<const node_figures>, std::less<>>;
+
+using metrics_actor = caf::typed_actor<
+    /// The figures of these nodes, at most a few seconds old. Always answered.
+    caf::replies_to<read_atom, shared<std::vector<std::string>>>::with<shared<figures>>>;
+
+} // namespace troupe::actors::metrics
+
+// Only sent inside of a process.
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::metrics::figures>)

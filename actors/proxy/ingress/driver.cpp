@@ -1,0 +1,44 @@
+#include "actors/proxy/ingress/driver.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::actors::ingress {
+
+namespace {
+
+std::string directory_in(const std::string& run_dir) { return run_dir + "/ingress"; }
+
+struct driver_state {
+  static inline const char* name = "ingress_driver";
+  std::optional<net::haproxy::daemon> proxy;
+};
+
+driver_actor::behavior_type driver(stateful<driver_state, driver_actor::base>* self, environment_ptr env,
+                                   net::haproxy::settings how) {
+  self->state.proxy.emplace(how);
+  tell_state(self, [how] { return api::json::object{{"directory", how.directory}}; });
+  return {[self, env, how](write_atom, const proxy_job& job) -> proxy_report {
+            if (job.table) return {self->state.proxy->serve(*job.table, env->now())};
+            auto stopped = net::haproxy::stop(how.directory);
+            return stopped ? proxy_report{} : proxy_report{{.reason = "ProxyFailed", .error = stopped.error()}};
+          },
+          [self](status_atom) { return self->state.proxy->is_serving(); }};
+}
+
+} // namespace
+
+driver_maker haproxy_driver(environment_ptr env, const std::string& run_dir, std::uint16_t http_port,
+                            std::uint16_t https_port) {
+  net::haproxy::settings how{.directory = directory_in(run_dir), .http_port = http_port, .https_port = https_port};
+  return [env = std::move(env), how](caf::local_actor& parent) -> driver_actor {
+    return spawn_blocking(parent, *env, driver, env, how);
+  };
+}
+
+std::vector<std::string> purge(const std::string& run_dir) {
+  if (auto stopped = net::haproxy::stop(directory_in(run_dir)); !stopped) return {"Ingress proxy: " + stopped.error()};
+  return {};
+}
+
+} // namespace troupe::actors::ingress

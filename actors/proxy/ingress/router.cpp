@@ -1,0 +1,266 @@
+#include "actors/proxy/ingress/router.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/node_conditions.hpp"
+#include "actors/framework/events/recorder.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "net/certificates/base64.hpp"
+#include "policies/proxy/gateway/served_gateway.hpp"
+#include "policies/proxy/ingress/status_addresses.hpp"
+#include "policies/proxy/ingress/translation.hpp"
+#include "policies/proxy/interface/served_ingress.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::ingress {
+
+namespace {
+
+namespace model = policies::ingress;
+
+const api::group_resource service_type{"", "services"}, slice_type{"discovery.k8s.io", "endpointslices"},
+    node_type{"", "nodes"};
+constexpr std::size_t followed_count = 4;
+
+struct router_state {
+  static inline const char* name = "ingress_router";
+  using self_pointer = stateful<router_state>*;
+  explicit router_state(self_pointer s) : self(s) {}
+
+  void changed(const informer::update& u);
+  [[nodiscard]] bool concerns_routes(const informer::update& u) const;
+  void settle();
+  void translate();
+  void write();
+  void written(net::haproxy::outcome result);
+  void check();
+  [[nodiscard]] std::uint16_t taken_port();
+  void report();
+  void announce();
+
+  self_pointer self;
+  router_config config;
+  apiserver::apiserver_actor server;
+  events::recorder_actor recorder;
+  events::node_condition unavailable{"IngressProxyUnavailable"};
+  driver_actor driver;                                     ///< null while no proxy is to run
+  std::map<api::group_resource, api::object_table> tables; ///< of the types that have been seen
+  model::translation wanted;
+  std::shared_ptr<const policies::http_routes::routing_table> given; ///< to the driver
+  std::optional<net::haproxy::outcome> outcome;                      ///< of the last job
+  std::set<std::string> told;                                        ///< problems that have their event
+  caf::actor_clock::time_point told_since;
+  bool known = false;      ///< the proxy has `given`
+  bool has_ports = false;  ///< if it runs, it listens on the ports of ingresses
+  bool dirty = false;      ///< `wanted` may be out of date
+  bool asking = false;     ///< the driver has a request: the next one waits
+  bool armed = false;      ///< a timer for `write` runs
+  bool watching = false;   ///< one for `check` does
+  bool announcing = false; ///< the Node was written a moment ago
+  caf::timespan retry_after{0};
+};
+
+bool router_state::concerns_routes(const informer::update& u) const {
+  if (u.replace || u.type == model::served_type) return true;
+  if (u.type == node_type || wanted.services.empty()) return false;
+  auto is_used = [&](const object_handle& object) {
+    if (!object) return false;
+    auto service = u.type == service_type ? object->name()
+                                          : api::string_at(object->labels(), {policies::services::service_name_label});
+    return wanted.services.contains({std::string(object->ns()), std::string(service)});
+  };
+  return std::ranges::any_of(u.changes, [&](auto& c) { return is_used(c.before) || is_used(c.after); });
+}
+
+void router_state::changed(const informer::update& u) {
+  informer::apply(tables[u.type], u);
+  if (u.type == node_type) announce();
+  dirty = dirty || concerns_routes(u);
+  settle();
+}
+
+void router_state::settle() {
+  if (armed || asking || (known && !dirty) || tables.size() < followed_count) return;
+  armed = true;
+  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+}
+
+void router_state::translate() {
+  const policies::gateway::node_view view{
+      tables[service_type], tables[slice_type], tables[node_type].find({"", config.node_name}),
+      [](std::string_view text) { return net::certificates::base64_decode(text).value_or(""); }};
+  auto& served = tables[model::served_type];
+  auto ingresses = served;
+  for (auto& each : served)
+    if (each->kind() == "Gateway") ingresses.erase(each->key());
+  wanted = model::translate(ingresses, view.services, view.slices, view.decode);
+  wanted.table.has_routes = !ingresses.empty();
+  for (auto& each : served)
+    if (each->kind() == "Gateway") policies::gateway::translate(*each, view, wanted);
+}
+
+/// The first job also ends a proxy that an earlier process has left.
+void router_state::write() {
+  armed = dirty = false;
+  auto& served = tables[model::served_type];
+  bool serves = !served.empty() && (config.http_port != 0 || config.https_port != 0);
+  wanted = {};
+  if (serves) translate();
+  if (known && (given ? serves && *given == wanted.table : !serves)) return report();
+  given = serves ? std::make_shared<const policies::http_routes::routing_table>(wanted.table) : nullptr;
+  if (!driver) {
+    driver = config.make_driver(*self);
+    self->link_to(driver);
+  }
+  asking = true;
+  self->request(driver, config.timeout, write_atom::value, proxy_job{given})
+      .then([this](proxy_report& answer) { written(std::move(answer.outcome)); },
+            [this](caf::error& e) { written({.reason = "ProxyFailed", .error = text_of(e)}); });
+}
+
+void router_state::written(net::haproxy::outcome result) {
+  asking = false;
+  known = result.reason.empty();
+  unavailable.set(result.reason, result.error);
+  if (!known && (!outcome || outcome->error != result.error))
+    spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
+  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  if (given && (known || !outcome)) has_ports = given->has_routes && (known || given->frontends.empty());
+  outcome = std::move(result);
+  if (known && !given) {
+    self->unlink_from(driver);
+    caf::anon_send_exit(std::exchange(driver, nullptr), caf::exit_reason::user_shutdown);
+  }
+  if (driver && !std::exchange(watching, true)) self->delayed_send(self, config.check, status_atom::value);
+  report();
+  announce();
+  settle();
+}
+
+void router_state::check() {
+  watching = static_cast<bool>(driver);
+  if (!watching) return;
+  self->delayed_send(self, config.check, status_atom::value);
+  if (!told.empty() && self->clock().now() - told_since >= config.remind) {
+    told.clear();
+    report();
+  }
+  if (!known || asking || armed) return;
+  asking = true;
+  auto answered = [this](bool serving) {
+    if (!serving) spdlog::warn("ingress: proxy_lost");
+    asking = false;
+    known = serving;
+    settle();
+  };
+  self->request(driver, config.timeout, status_atom::value).then(answered, [=](caf::error&) { answered(false); });
+}
+
+std::uint16_t router_state::taken_port() {
+  auto node = tables[node_type].find({"", config.node_name});
+  if (!node || !wanted.table.has_routes || !given) return 0;
+  for (auto& service : tables[service_type])
+    if (auto port = model::port_taken_by(*service, *node, {config.http_port, config.https_port})) return port;
+  return 0;
+}
+
+/// One event for each problem when it begins.
+void router_state::report() {
+  if (!recorder || !outcome) return;
+  auto& served = tables[model::served_type];
+  auto problems = wanted.problems;
+  for (auto& [certificate, why] : outcome->refused)
+    for (auto& user : wanted.certificate_users[certificate])
+      problems.insert(
+          {user, "InvalidCertificate",
+           fmt::format("secret \"{}\" is not used: {}", certificate.substr(certificate.find('/') + 1), why)});
+  if (!outcome->reason.empty())
+    for (auto& each : served)
+      problems.insert({each->key(), outcome->reason, fmt::format("node {}: {}", config.node_name, outcome->error)});
+  if (auto port = taken_port())
+    for (auto& each : served)
+      if (each->kind() != "Gateway")
+        problems.insert({each->key(), "PortInUse",
+                         fmt::format("node {}: a Service of type LoadBalancer uses port {} and receives its traffic",
+                                     config.node_name, port)});
+  if (told.empty()) told_since = self->clock().now();
+  std::set<std::string> present;
+  for (auto& [key, reason, message] : problems) {
+    auto about = served.find(key);
+    if (!about) continue;
+    auto mark = fmt::format("{} {} {}", about->uid(), reason, message);
+    if (!told.contains(mark)) {
+      auto what = policies::node::reference_to(*about);
+      what.resource_version.clear(); // That of the node's copy is not the ingress's.
+      if (about->kind() == "Gateway") what.name.erase(0, policies::gateway::copy_prefix.size());
+      actors::notify(recorder, event_atom::value,
+                     share(events::report{apiserver::node(config.node_name),
+                                          {std::move(what), true, reason, message, "ingress", config.node_name}}));
+    }
+    present.insert(std::move(mark));
+  }
+  told = std::move(present);
+}
+
+/// The informer shows what has become of the write by the time that it looks again.
+void router_state::announce() {
+  if (!outcome || !server || announcing) return;
+  auto node = tables[node_type].find({"", config.node_name});
+  auto ports = outcome->running && has_ports ? model::ports_text(config.http_port, config.https_port) : std::string();
+  if (!node || api::string_at(node->annotations(), {model::ports_annotation}) == ports) return;
+  api::json::object patch;
+  api::set_at(patch, {"metadata", "annotations", model::ports_annotation},
+              ports.empty() ? api::json::value() : api::json::value(ports));
+  announcing = true;
+  auto call = apiserver::merge_patch(apiserver::node(config.node_name), {"", "v1", "nodes"}, node->key(), patch);
+  auto look_again = [this](caf::timespan after) { self->delayed_send(self, after, retry_atom::value); };
+  self->request(server, config.retry_max, call_atom::value, call)
+      .then([=, this](const shared<apiserver::reply>& r) { look_again(r->ok() ? config.retry_min : config.retry_max); },
+            [=, this](caf::error&) { look_again(config.retry_min); });
+}
+
+api::json::object describe(const router_state& s) {
+  return {{"synced", s.tables.size() == followed_count},
+          {"routes", s.wanted.table.routes.size()},
+          {"gatewayPorts", s.wanted.table.frontends.size()},
+          {"backends", s.wanted.table.backends.size()},
+          {"certificates", s.wanted.table.certificates.size()},
+          {"running", s.outcome && s.outcome->running},
+          {"error", s.outcome ? s.outcome->error : ""},
+          {"problems", listed(s.wanted.problems, [](auto& p) { return p.ingress.text() + ": " + p.message; })}};
+}
+
+caf::behavior router(router_state::self_pointer self, directory::directory_actor directory, router_config config) {
+  self->state.config = std::move(config);
+  const dependencies needs(self, directory);
+  needs.bind("events", self->state.recorder);
+  needs.bind("apiserver", self->state.server, [self] { self->state.announce(); });
+  needs.watch(events::node_conditions_role,
+              [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
+  for (auto& type : {model::served_type, service_type, slice_type, node_type})
+    needs.follow(type.text());
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](tick_atom) { self->state.write(); },
+      [self](status_atom) { self->state.check(); },
+      [self](retry_atom) {
+        self->state.announcing = false;
+        self->state.announce();
+      },
+  };
+}
+
+} // namespace
+
+caf::actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory, router_config config) {
+  return parent.spawn(router, directory, std::move(config));
+}
+
+} // namespace troupe::actors::ingress

@@ -1,0 +1,25 @@
+#pragma once
+#include "actors/framework/directory/interface.hpp"
+#include "actors/proxy/ingress/interface.hpp"
+#include <caf/timespan.hpp>
+#include <chrono>
+
+namespace troupe::actors::ingress {
+
+struct router_config {
+  std::string node_name;
+  std::uint16_t http_port = 80, https_port = 443; ///< both 0: this node serves no ingresses
+  driver_maker make_driver;
+  caf::timespan settle = std::chrono::milliseconds(20); ///< changes that come within it are one job
+  caf::timespan check = std::chrono::seconds(2);        ///< how often it looks at the proxy, while there is one
+  caf::timespan remind = std::chrono::minutes(30);      ///< events expire: what stays wrong is said again
+  caf::timespan timeout = std::chrono::seconds(60);
+  caf::timespan retry_min = std::chrono::milliseconds(500), retry_max = std::chrono::seconds(10);
+};
+
+/// Keeps the node's proxy like the ingresses and Gateways of our classes, tells their owners what is wrong, and says
+/// on the Node whether ingresses are served. Without any it has neither proxy, timer nor thread.
+[[nodiscard]] caf::actor spawn_router(caf::local_actor& parent, const directory::directory_actor& directory,
+                                      router_config config);
+
+} // namespace troupe::actors::ingress

@@ -1,0 +1,27 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/proxy/network/config.hpp"
+#include "actors/proxy/network/interface.hpp"
+#include "net/nftables/firewall.hpp"
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::actors::network {
+
+struct kernel_state {
+  static inline const char* name = "routes_kernel";
+  net::nftables::firewall_memory filters;
+};
+/// Programs the kernel of the calling thread's network namespace. Must be spawned with `spawn_blocking`.
+kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self);
+
+struct hollow_kernel_state {
+  static inline const char* name = "routes_hollow_kernel";
+};
+/// Accepts every job and does nothing.
+kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_actor::base>* self);
+
+/// The kernel's programmer that the configuration asks for.
+[[nodiscard]] kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const routes_config& config);
+
+} // namespace troupe::actors::network

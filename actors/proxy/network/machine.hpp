@@ -1,0 +1,31 @@
+#pragma once
+#include "actors/proxy/network/interface.hpp"
+#include "net/nftables/firewall.hpp"
+#include "policies/proxy/network/steps.hpp"
+#include <string>
+#include <tl/expected.hpp>
+
+/// The network of the calling thread's namespace, as plans see it. Everything here blocks.
+namespace troupe::actors::network {
+
+struct machine_state {
+  policies::network::machine_view machine;
+  policies::network::layout present; ///< what the instance has in the kernel
+};
+
+[[nodiscard]] tl::expected<machine_state, std::string> read_machine(const std::string& instance);
+
+/// Does one step; `instance` as above.
+[[nodiscard]] tl::expected<void, std::string> carry_out(const policies::network::step& step,
+                                                        const std::string& instance);
+
+/// Reads, plans, and carries out what differs. Also switches forwarding on, and has
+/// packets of pods pass the packet filters.
+[[nodiscard]] tl::expected<kernel_report, std::string> reconcile(const policies::network::cluster_view& cluster,
+                                                                 net::nftables::firewall_memory& filters);
+
+/// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not
+/// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit.
+[[nodiscard]] std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip);
+
+} // namespace troupe::actors::network

@@ -1,0 +1,195 @@
+#include "actors/proxy/network/routes.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "actors/proxy/network/kernel.hpp"
+#include "net/netlink/monitor.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::network {
+
+namespace policy = policies::network;
+
+namespace {
+
+/// What of the configuration the plans need; an error names what is wrong.
+tl::expected<policy::cluster_view, std::string> view_of(const routes_config& c) {
+  auto pods = policy::parse_subnet(c.pod_cidr), cluster = policy::parse_subnet(c.cluster_cidr),
+       services = policy::parse_subnet(c.service_cidr);
+  if (!pods) return tl::unexpected("invalid pod CIDR of this node: \"" + c.pod_cidr + "\"");
+  if (!cluster) return tl::unexpected("invalid cluster CIDR: \"" + c.cluster_cidr + "\"");
+  if (!services) return tl::unexpected("invalid Service CIDR: \"" + c.service_cidr + "\"");
+  auto address = policies::services::parse_ipv4(c.node_ip);
+  if (!address) return tl::unexpected("not an IPv4 address of this node: \"" + c.node_ip + "\"");
+  return policy::cluster_view{
+      c.instance, c.cluster_id, {c.node_name, *address, *pods}, *cluster, *services, c.vxlan_port, c.direct, {},
+      c.api_port};
+}
+
+std::shared_ptr<void> watch_machine(std::function<void()> changed) {
+  auto made = net::netlink::monitor::start(std::move(changed));
+  if (made) return std::shared_ptr<net::netlink::monitor>(std::move(*made));
+  spdlog::warn("routes: not_watching error=\"{}\"", made.error());
+  return {};
+}
+
+} // namespace
+
+void routes_state::changed(const informer::update& u) {
+  if (u.type.resource == "services") {
+    if (u.replace) outlying.clear();
+    for (auto& c : u.changes) outlying.set((c.after ? c.after : c.before)->key(), c.after.pointer().get());
+    if (outlying.all() == cluster.outlying) return;
+  } else {
+    informer::apply(objects, u);
+    nodes_listed = true;
+  }
+  if (armed || !nodes_listed) return;
+  armed = true;
+  self->delayed_send(self, config.settle, tick_atom::value);
+}
+
+void routes_state::look() {
+  armed = false;
+  auto found = policy::nodes_of(objects, cluster.self, cluster.cluster);
+  node_problems = std::move(found.problems);
+  // Most changes of nodes are reports of their health.
+  auto addresses = outlying.all();
+  if (known && found.nodes == cluster.nodes && addresses == cluster.outlying) return;
+  cluster.outlying = std::move(addresses);
+  cluster.nodes = std::move(found.nodes);
+  known = false;
+  write();
+}
+
+void routes_state::write() {
+  again = writing;
+  if (writing) return;
+  writing = true;
+  soon = false;
+  ++timer;
+  self->request(kernel, config.kernel_timeout, write_atom::value,
+                kernel_job{std::make_shared<const policy::cluster_view>(cluster)})
+    .then([this](const kernel_report& r) { done(r); }, [this](caf::error& e) { failed(e); });
+}
+
+/// Also our own changes come back this way: a look at what was just written finds nothing, and that is the end of it.
+void routes_state::disturbed() {
+  if (soon || !(known || writing)) return;
+  soon = true;
+  if (!writing) next(config.repair);
+}
+
+void routes_state::done(const kernel_report& r) {
+  writing = false;
+  for (auto& e : r.errors) spdlog::error("routes: step_failed error=\"{}\"", e);
+  if (r.steps > 0)
+    spdlog::info("routes: written nodes={} steps={} tunnel={}", cluster.nodes.size(), r.steps, r.tunnel);
+  auto all = node_problems;
+  all.insert(all.end(), r.problems.begin(), r.problems.end());
+  tell(std::move(all));
+  auto host = r.host;
+  // A single failed step is usually a race with another program, and the retry repairs it.
+  if (!r.errors.empty() && retry_after != caf::timespan{0}) host.push_back({"RoutesNotWritten", r.errors.front()});
+  if (!r.problems.empty()) host.push_back({"PodsUnreachable", r.problems.front()});
+  set_host_problems(std::move(host));
+  if (again) return write();
+  known = r.errors.empty();
+  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  next(!known ? retry_after : soon ? config.repair : config.reconcile);
+}
+
+void routes_state::failed(const caf::error& e) {
+  writing = false;
+  known = false;
+  if (retry_after != caf::timespan{0}) set_host_problems({{"RoutesNotWritten", text_of(e)}});
+  retry_after = std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  spdlog::error("routes: kernel_failed error=\"{}\" retry_ms={}", text_of(e),
+                std::chrono::duration_cast<std::chrono::milliseconds>(retry_after).count());
+  next(retry_after);
+}
+
+void routes_state::next(caf::timespan after) { self->delayed_send(self, after, retry_atom::value, ++timer); }
+
+void routes_state::tell(std::vector<std::string> fresh) {
+  if (fresh == problems) return;
+  problems = std::move(fresh);
+  for (auto& p : problems) spdlog::warn("routes: pods_unreachable reason=\"{}\"", p);
+}
+
+void routes_state::set_host_problems(std::vector<host_problem> now) {
+  if (now == host_problems) return;
+  host_problems = std::move(now);
+  for (auto& p : host_problems) spdlog::warn("routes: host_problem reason={} message=\"{}\"", p.reason, p.message);
+  report_host();
+}
+
+void routes_state::report_host() {
+  if (!kubelet) return;
+  std::string message;
+  for (auto& p : host_problems) message += (message.empty() ? "" : "; ") + p.message;
+  auto reason = host_problems.empty() ? std::string() : host_problems.front().reason;
+  self->send(kubelet, status_atom::value, reason, message);
+}
+
+namespace {
+
+api::json::object describe(const routes_state& s) {
+  return {{"nodes", s.cluster.nodes.size()},
+          {"kernelKnown", s.known},
+          {"writing", s.writing},
+          {"problems", listed(s.problems, [](auto& text) { return text; })},
+          {"problemsOfNodes", listed(s.node_problems, [](auto& text) { return text; })},
+          {"problemsOfHost", listed(s.host_problems, [](auto& p) { return p.message; })}};
+}
+
+} // namespace
+
+caf::behavior routes(routes_state::self_pointer self, directory::directory_actor directory, routes_config config,
+                     kernel_actor kernel, const watcher& watch) {
+  auto view = view_of(config);
+  auto& s = self->state;
+  s.config = std::move(config);
+  s.kernel = std::move(kernel);
+  // They end together: the kernel actor has a thread that nobody else would end.
+  self->link_to(s.kernel);
+  if (!view) {
+    spdlog::error("routes: bad_config error=\"{}\"", view.error());
+    self->quit(make_error(errc::invalid_argument, view.error()));
+    return {};
+  }
+  s.cluster = std::move(*view);
+  s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
+  const dependencies needs(self, directory);
+  needs.follow("nodes");
+  needs.follow("services");
+  needs.bind("kubelet/" + s.config.node_name, s.kubelet, [&s] {
+    // A new kubelet assumes that the host has no problems.
+    if (!s.host_problems.empty()) s.report_host();
+  });
+  if (watch)
+    s.watch = watch([weak = self->address()] {
+      if (auto strong = caf::actor_cast<caf::actor>(weak)) actors::notify(strong, event_atom::value);
+    });
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](tick_atom) { self->state.look(); },
+      [self](event_atom) { self->state.disturbed(); },
+      [self](retry_atom, std::uint64_t of) {
+        if (of == self->state.timer) self->state.write();
+      },
+  };
+}
+
+caf::actor spawn_routes(caf::local_actor& parent, const environment_ptr& env,
+                        const directory::directory_actor& directory, const routes_config& config) {
+  auto k = spawn_kernel(parent, *env, config);
+  return parent.spawn(routes, directory, config, k, config.hollow ? watcher{} : watch_machine);
+}
+
+} // namespace troupe::actors::network

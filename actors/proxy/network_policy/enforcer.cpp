@@ -1,0 +1,199 @@
+#include "actors/proxy/network_policy/enforcer.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/node_conditions.hpp"
+#include "actors/framework/events/recorder.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "policies/proxy/interface/peer.hpp"
+#include "policies/proxy/network_policy/planner.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <set>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::network_policy {
+
+namespace {
+
+namespace model = policies::network_policy;
+
+/// So many policies get an event when the kernel refuses the table.
+constexpr std::size_t warned_max = 20;
+
+const std::map<api::group_resource, model::input>& followed_types() {
+  static const std::map<api::group_resource, model::input> all{{model::policies_type, model::input::policies},
+                                                               {{"", "namespaces"}, model::input::namespaces},
+                                                               {model::peers_type, model::input::peers},
+                                                               {{"", "pods"}, model::input::own_pods}};
+  return all;
+}
+
+struct enforcer_state {
+  static inline const char* name = "network_policy";
+  using self_pointer = stateful<enforcer_state>*;
+  explicit enforcer_state(self_pointer s) : self(s) {}
+
+  void changed(const informer::update& u);
+  void settle();
+  void write();
+  void report_limited();
+  void check();
+  void answered(bool was_write, bool there);
+  void failed(const caf::error& e);
+  template <class... Ts> void ask_kernel(bool is_write, Ts&&... xs);
+
+  self_pointer self;
+  enforcer_config config;
+  events::recorder_actor recorder;
+  events::node_condition unavailable{"NetworkPolicyUnavailable"};
+  kernel_actor kernel; ///< null while there is no table
+  model::planner plan;
+  std::set<model::input> synced;
+  std::set<api::object_key> limited; ///< as last reported
+  bool known = false;                ///< the kernel holds what was taken from the plan
+  bool dirty = false;                ///< the plan may have something new
+  bool asking = false;               ///< the kernel actor has a request: the next one waits
+  bool armed = false;                ///< a timer for `write` runs
+  bool watching = false;             ///< one for `check` does
+  caf::timespan retry_after{0};
+};
+
+void enforcer_state::changed(const informer::update& u) {
+  auto what = followed_types().at(u.type);
+  if (u.replace) {
+    api::object_table before = plan.objects(what), now;
+    informer::apply(now, u);
+    for (auto& object : before)
+      if (!now.find(object->key())) plan.put(what, object->key(), nullptr);
+  }
+  for (auto& c : u.changes)
+    plan.put(what, (c.after ? c.after : c.before)->key(), c.after);
+  if (what == model::input::policies)
+    for (auto& c : u.changes)
+      if (auto skipped = c.after ? model::read_policy(*c.after).skipped_rules : 0)
+        events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, *c.after, true,
+                       "TooManyRules",
+                       fmt::format("{} rules allow no traffic, because the policy has too many combinations of peers "
+                                   "and ports; split it into smaller policies",
+                                   skipped));
+  synced.insert(what);
+  if (known && !kernel && plan.objects(model::input::policies).empty()) return;
+  dirty = true;
+  settle();
+}
+
+void enforcer_state::settle() {
+  if (armed || asking || (known && !dirty) || synced.size() < followed_types().size()) return;
+  armed = true;
+  self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
+}
+
+template <class... Ts> void enforcer_state::ask_kernel(bool is_write, Ts&&... xs) {
+  asking = true;
+  self->request(kernel, config.kernel_timeout, std::forward<Ts>(xs)...)
+      .then([this, is_write](bool there) { answered(is_write, there); }, [this](caf::error& e) { failed(e); });
+}
+
+void enforcer_state::report_limited() {
+  std::size_t reported = 0;
+  for (auto& key : plan.limited())
+    if (!limited.contains(key) && ++reported <= warned_max)
+      events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name,
+                     *plan.objects(model::input::policies).find(key), true, "TooManyRules",
+                     fmt::format("some rules allow no traffic on node {}, because the policies of the namespace have "
+                                 "too many rules, selectors or selected pods; combine or remove rules",
+                                 config.node_name));
+  limited = plan.limited();
+}
+
+/// The first job also removes a table that an earlier process has left.
+void enforcer_state::write() {
+  armed = dirty = false;
+  auto change = std::make_shared<const model::change>(plan.take(!known));
+  report_limited();
+  if (change->empty()) return;
+  if (!kernel) {
+    kernel = config.make_kernel(*self);
+    self->link_to(kernel);
+  }
+  ask_kernel(true, write_atom::value, kernel_job{std::move(change)});
+}
+
+/// Somebody may have flushed the packet filter, as a restart of nftables.service does.
+void enforcer_state::check() {
+  watching = static_cast<bool>(kernel);
+  if (!watching) return;
+  self->delayed_send(self, config.check, status_atom::value);
+  if (known && !asking && !armed) ask_kernel(false, status_atom::value);
+}
+
+void enforcer_state::answered(bool was_write, bool there) {
+  asking = false;
+  known = was_write || there;
+  retry_after = caf::timespan{0};
+  if (!known) spdlog::warn("network_policy: table_lost");
+  if (was_write) unavailable.clear();
+  if (was_write && !there) {
+    self->unlink_from(kernel);
+    caf::anon_send_exit(std::exchange(kernel, nullptr), caf::exit_reason::user_shutdown);
+  }
+  if (kernel && !std::exchange(watching, true)) self->delayed_send(self, config.check, status_atom::value);
+  settle();
+}
+
+void enforcer_state::failed(const caf::error& e) {
+  // A change fails where the table has just been flushed; only a whole table that is refused is worth telling.
+  if (!known) unavailable.set("RulesNotWritten", "NetworkPolicies may not be enforced: " + text_of(e));
+  if (!known && recorder) {
+    std::size_t told = 0;
+    for (auto& policy : plan.objects(model::input::policies)) {
+      if (++told > warned_max) break;
+      events::record(recorder, apiserver::node(config.node_name), "network-policy", config.node_name, *policy, true,
+                     "NotEnforced", "node " + config.node_name + " cannot apply the policy's rules: " + text_of(e));
+    }
+  }
+  retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
+  spdlog::error("network_policy: table_failed error=\"{}\"", text_of(e));
+  asking = known = false;
+  settle();
+}
+
+api::json::object describe(const enforcer_state& s) {
+  return {{"synced", s.synced.size() == followed_types().size()},
+          {"policies", s.plan.objects(model::input::policies).size()},
+          {"peers", s.plan.objects(model::input::peers).size()},
+          {"ownPods", s.plan.objects(model::input::own_pods).size()},
+          {"table", static_cast<bool>(s.kernel)},
+          {"kernelKnown", s.known},
+          {"retryAfterMs", std::chrono::duration_cast<std::chrono::milliseconds>(s.retry_after).count()}};
+}
+
+caf::behavior enforcer(enforcer_state::self_pointer self, directory::directory_actor directory,
+                       enforcer_config config) {
+  self->state.config = std::move(config);
+  const dependencies needs(self, directory);
+  needs.bind("events", self->state.recorder);
+  needs.watch(events::node_conditions_role,
+              [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
+  for (auto& [type, what] : followed_types())
+    needs.follow(type.text(), what == model::input::own_pods ? self->state.config.node_name : std::string());
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
+      [self](tick_atom) { self->state.write(); },
+      [self](status_atom) { self->state.check(); },
+  };
+}
+
+} // namespace
+
+caf::actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
+                          enforcer_config config) {
+  return parent.spawn(enforcer, directory, std::move(config));
+}
+
+} // namespace troupe::actors::network_policy

@@ -1,0 +1,23 @@
+#pragma once
+#include "actors/framework/directory/interface.hpp"
+#include "actors/proxy/network_policy/interface.hpp"
+#include <caf/timespan.hpp>
+#include <chrono>
+#include <string>
+
+namespace troupe::actors::network_policy {
+
+struct enforcer_config {
+  std::string node_name;
+  kernel_maker make_kernel;
+  caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
+  caf::timespan check = std::chrono::seconds(2);       ///< how often it looks at the table, while there is one
+  caf::timespan kernel_timeout = std::chrono::seconds(60);
+  caf::timespan retry_min = std::chrono::milliseconds(200), retry_max = std::chrono::seconds(30);
+};
+
+/// Keeps the node's packet filter like the cluster's network policies. Without any it has neither timer nor thread.
+[[nodiscard]] caf::actor spawn_enforcer(caf::local_actor& parent, const directory::directory_actor& directory,
+                                        enforcer_config config);
+
+} // namespace troupe::actors::network_policy

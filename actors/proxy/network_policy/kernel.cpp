@@ -1,0 +1,73 @@
+#include "actors/proxy/network_policy/kernel.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "net/cni/config.hpp"
+#include "net/nftables/client.hpp"
+#include "net/nftables/generation.hpp"
+#include "net/policy_table/commands.hpp"
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::actors::network_policy {
+
+namespace {
+
+struct kernel_state {
+  static inline const char* name = "network_policy_kernel";
+
+  caf::result<bool> write(const policies::network_policy::change& what) {
+    if (what.after->idle() && !net::nftables::permitted()) return false;
+    if (!client) client = std::make_unique<net::nftables::client>();
+    auto before = net::nftables::generation();
+    if (auto done = client->run(net::policy_table::commands(config, what)); !done)
+      return make_error(errc::unavailable, "nftables: " + done.error().substr(0, done.error().find('\n')));
+    written = what.after;
+    // The listing is spared while all changes of the packet filter are known to be ours.
+    auto now = net::nftables::generation();
+    generation = now == before + 1 && (!what.before || before == generation) ? now : 0;
+    return !written->idle();
+  }
+
+  bool check() {
+    auto now = net::nftables::generation();
+    if (!written || (now != 0 && now == generation)) return true;
+    auto listing = client->list_rules();
+    if (!listing) return true; // Writing says what is wrong.
+    bool complete = net::policy_table::is_complete(config, *written, *listing);
+    generation = complete ? now : 0;
+    return complete;
+  }
+
+  net::policy_table::table_config config;
+  std::unique_ptr<net::nftables::client> client; ///< made on the actor's thread
+  std::shared_ptr<const policies::network_policy::layout> written;
+  std::uint32_t generation = 0; ///< of the packet filter when the table was known to be complete; 0: never
+};
+
+kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* self,
+                                   net::policy_table::table_config config) {
+  self->state.config = std::move(config);
+  tell_state(self, [self] {
+    return api::json::object{{"table", net::policy_table::table_name(self->state.config.instance)}};
+  });
+  return {[self](write_atom, const kernel_job& job) { return self->state.write(*job.what); },
+          [self](status_atom) { return self->state.check(); }};
+}
+
+} // namespace
+
+kernel_maker real_kernel(environment_ptr env, const std::string& instance, const std::string& pod_cidr,
+                         const std::string& dns_address) {
+  net::policy_table::table_config config{instance, net::cni::bridge_name(instance), pod_cidr, dns_address};
+  return [env = std::move(env), config](caf::local_actor& parent) -> kernel_actor {
+    return spawn_blocking(parent, *env, kernel, config);
+  };
+}
+
+std::vector<std::string> purge(const std::string& instance) {
+  if (auto done = net::nftables::client().run(net::policy_table::no_table(instance)); !done)
+    return {"nftables table for NetworkPolicies: " + done.error()};
+  return {};
+}
+
+} // namespace troupe::actors::network_policy

@@ -1,0 +1,21 @@
+#pragma once
+#include "policies/api/services/balanced_service.hpp"
+#include <memory>
+
+namespace troupe::actors::proxy {
+
+/// The `healthCheckNodePort`s of a node, at which load balancers ask whether it has endpoints of a Service.
+class health_ports {
+public:
+  /// Opens the port of the Service, changes its answer, or with nothing closes it.
+  void set(const api::object_key& service, std::optional<policies::services::health_check> check);
+  /// Tries again those that somebody else had.
+  void open_missing();
+  [[nodiscard]] std::size_t size() const noexcept { return ports_.size(); }
+
+private:
+  struct listener;
+  std::map<api::object_key, std::shared_ptr<listener>> ports_;
+};
+
+} // namespace troupe::actors::proxy

@@ -1,0 +1,73 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/events/interface.hpp"
+#include "actors/framework/events/node_conditions.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "actors/proxy/services/config.hpp"
+#include "actors/proxy/services/health_ports.hpp"
+#include "actors/proxy/services/interface.hpp"
+#include "policies/api/object_table.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/proxy/services/outlying_addresses.hpp"
+#include "policies/proxy/services/route_table.hpp"
+
+namespace troupe::actors::proxy {
+
+struct proxy_state {
+  static inline const char* name = "proxy";
+  using self_pointer = stateful<proxy_state>*;
+  explicit proxy_state(self_pointer s) : self(s) {}
+
+  void changed(const informer::update& u);
+  void members_changed(const node_list& now);
+  void dns_port_changed(std::uint16_t port);
+  void settle();
+  void flush();
+  void write(bool replace);
+  void failed(const caf::error& e);
+  void check();
+
+  self_pointer self;
+  environment_ptr env;
+  proxy_config config;
+  kernel_actor kernel;
+  events::recorder_actor recorder;
+  events::node_condition unavailable{"ServiceProxyUnavailable"};
+  api::object_table services, slices, nodes;
+  node_list members; ///< includes control-plane nodes that have no Node object
+  policies::services::reserved_addresses reserved;
+  bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
+  std::map<api::object_key, std::map<std::string, std::string>> problems; ///< those that already have an event
+  bool services_synced = false, slices_synced = false;
+  std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; exactly the labelled ones of `slices`
+  std::set<api::object_key> dirty; ///< services whose rules may have changed
+  policies::services::route_table routes;
+  policies::services::outlying_addresses outlying;
+  std::set<policies::services::ipv4> outlying_taken; ///< what the kernel was told of them
+  health_ports health;
+  bool known = false;   ///< the kernel holds what `routes` says was taken
+  bool writing = false; ///< a job is with the kernel: the next one waits for its answer
+  bool armed = false;   ///< a timer for `flush` runs
+  caf::timespan retry_after{0};
+
+private:
+  void nodes_changed(const informer::update& u);
+  void update_reserved();
+  std::size_t plan_service(const api::object_key& key);
+  void touch_service(const informer::change& c);
+  void touch_slice(const informer::change& c);
+};
+
+/// Keeps the kernel's rules for services like the cluster's services and endpoint slices. Under the directory role
+/// "service_proxy" it accepts `(nodes_atom, shared<node_list>)` and `(open_atom, port of the node's DNS server)`.
+caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
+                    proxy_config config, kernel_actor kernel);
+
+/// The proxy of a node with its kernel actor, below `parent`. Both end together.
+[[nodiscard]] caf::actor spawn_proxy(caf::local_actor& parent, const environment_ptr& env,
+                                     const directory::directory_actor& directory, const proxy_config& config);
+
+} // namespace troupe::actors::proxy

@@ -1,0 +1,357 @@
+#include "actors/runtime/cri/backend.hpp"
+#include "actors/runtime/cri/messages.hpp"
+#include "actors/runtime/cri/network_file.hpp"
+#include "actors/runtime/embedded/log_rotation.hpp"
+#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/process_end.hpp"
+#include "actors/runtime/embedded/usage.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/json_codec.hpp"
+#include "actors/runtime/termination.hpp"
+#include "net/owned/directory.hpp"
+#include "policies/runtime/interface/cgroup.hpp"
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <fmt/format.h>
+#include <future>
+#include <spdlog/spdlog.h>
+#include <thread>
+
+namespace troupe::actors::cri {
+
+namespace files = runtime::files;
+namespace oci = policies::oci;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// How often the processes of pods are looked for whose end no descriptor has told.
+constexpr auto look_interval = 3s;
+/// A runtime reads a new network configuration by itself, soon.
+constexpr auto network_patience = 10s;
+
+template <class Filter> void select(const std::string& instance, Filter& filter) {
+  (*filter.mutable_label_selector())[instance_label] = instance;
+}
+
+} // namespace
+
+std::string text_of(const net::cri::failure& f) { return error_text(f.status, f.message); }
+
+v1::ContainerStatusRequest status_request(const std::string& id) {
+  v1::ContainerStatusRequest out;
+  out.set_container_id(id);
+  out.set_verbose(true);
+  return out;
+}
+
+cri_backend::cri_backend(cri_config config, environment_ptr env, std::shared_ptr<runtime::io_thread> io)
+    : config_(std::move(config)), env_(std::move(env)), io_(std::move(io)), where_(config_.node),
+      network_(config_.node, where_.ipam()), limits_(runtime::machine_limits()), client_(config_.endpoint) {
+  if (auto done = cgroups_.open_top(); !done) spdlog::error("cri: control_groups_closed why=\"{}\"", done.error());
+  for (auto& path : {where_.run, where_.sandboxes(), where_.containers(), where_.exits()})
+    if (auto made = files::make_directories(path, 0700); !made) spdlog::error("cri: {}", made.error());
+}
+
+runtime::backend::outcome cri_backend::save(const sandbox_record& s) const {
+  if (auto made = files::make_directories(where_.sandbox(s.status.id), 0700); !made) return made;
+  return files::write(where_.sandbox(s.status.id) + "/state.json", runtime::to_json(s));
+}
+
+runtime::backend::outcome cri_backend::save(const container_record& c) const {
+  if (auto made = files::make_directories(where_.container(c.status.id), 0700); !made) return made;
+  return files::write(where_.container(c.status.id) + "/state.json", runtime::to_json(c));
+}
+
+runtime::backend::recovered cri_backend::recover() {
+  recovered out;
+  v1::ListPodSandboxRequest sandboxes;
+  select(config_.node.instance, *sandboxes.mutable_filter());
+  auto found = client_.call(sandboxes);
+  // Without an answer nobody knows what runs: guessing would make every pod twice.
+  for (auto since = std::chrono::steady_clock::now(); !found; found = client_.call(sandboxes)) {
+    if (std::chrono::steady_clock::now() - since > 1min) {
+      spdlog::error("cri: no_runtime endpoint={} why=\"{}\"", config_.endpoint, found.error().message);
+      since = std::chrono::steady_clock::now();
+    }
+    std::this_thread::sleep_for(200ms);
+  }
+  for (auto& item : found->items()) {
+    v1::PodSandboxStatusRequest r;
+    r.set_pod_sandbox_id(item.id());
+    r.set_verbose(true);
+    auto status = client_.call(r);
+    if (!status) continue; // Gone meanwhile.
+    sandbox_record s;
+    if (!runtime::from_json(files::read(where_.sandbox(item.id()) + "/state.json").value_or(""), s))
+      s.status = sandbox_of(status->status());
+    s.status.ready = status->status().state() == v1::SANDBOX_READY;
+    if (s.pod_cidr.empty() && !s.status.ips.empty()) s.pod_cidr = network_.cidr();
+    s.pause_pid = process_of(status->info());
+    s.pause_ticks = runtime::start_ticks(s.pause_pid);
+    if (s.status.ready) look_after(item.id(), {s.pause_pid, s.pause_ticks});
+    out.sandboxes.push_back(std::move(s));
+  }
+  v1::ListContainersRequest containers;
+  select(config_.node.instance, *containers.mutable_filter());
+  auto inside = client_.call(containers);
+  if (!inside) return out;
+  for (auto& item : inside->containers()) {
+    auto status = client_.call(status_request(item.id()));
+    if (!status) continue;
+    container_record c;
+    bool known = runtime::from_json(files::read(where_.container(item.id()) + "/state.json").value_or(""), c);
+    // An end that nobody has heard of is for `collect` to tell.
+    if (!known || status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
+    c.status.sandbox = item.pod_sandbox_id();
+    c.status.pid = process_of(status->info());
+    c.start_ticks = runtime::start_ticks(c.status.pid);
+    if (c.status.state == runtime::container_state::running) look_after(item.id(), {c.status.pid, c.start_ticks});
+    out.containers.push_back(std::move(c));
+  }
+  return out;
+}
+
+/// This runs on the actor's thread and must not block. The kubelet notices an unreachable runtime when it lists images.
+std::vector<runtime::condition> cri_backend::conditions() { return {}; }
+
+runtime::backend::outcome cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
+
+/// The runtime attaches pods by the configuration that it finds in its directory. One that somebody else has put there
+/// is that of a network for the whole cluster, and stays.
+runtime::backend::outcome cri_backend::prepare_network() {
+  v1::StatusRequest r;
+  r.set_verbose(true);
+  auto status = client_.call(r);
+  if (!status) return tl::unexpected(text_of(status.error()));
+  auto directory = network_directory(status->info());
+  auto written = write_network_file(directory, network_);
+  if (!written) return tl::unexpected(written.error());
+  for (auto until = std::chrono::steady_clock::now() + network_patience;;) {
+    std::string why = "the runtime does not report its network status";
+    for (auto& c : status->status().conditions())
+      if (c.type() == "NetworkReady") {
+        if (c.status()) return {};
+        why = c.message();
+      }
+    if (std::chrono::steady_clock::now() > until) return tl::unexpected("network is not ready: " + why);
+    std::this_thread::sleep_for(50ms);
+    status = client_.call(r);
+    if (!status) return tl::unexpected(text_of(status.error()));
+  }
+}
+
+runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_record s) {
+  auto& config = s.status.config;
+  s.cgroup = oci::cgroup_root(config_.node.instance) + "/" + config.cgroup_parent;
+  if (!config.host_network)
+    if (auto ready = prepare_network(); !ready) return tl::unexpected(ready.error());
+  if (!config.log_directory.empty())
+    if (auto done = files::make_directories(config.log_directory, runtime::log_mode); !done)
+      return tl::unexpected(done.error());
+  if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return tl::unexpected(done.error());
+  v1::RunPodSandboxRequest r;
+  *r.mutable_config() = sandbox_message(config, config_.node.instance, s.cgroup);
+  r.set_runtime_handler(config.handler);
+  auto made = client_.call(r);
+  if (!made) {
+    network_.doubt();
+    auto why = text_of(made.error());
+    if (why.find("for systemd cgroups") != std::string::npos)
+      why += ": the runtime must use the cgroupfs driver; in containerd, set SystemdCgroup = false";
+    return tl::unexpected(std::move(why));
+  }
+  s.status.id = made->pod_sandbox_id();
+  v1::PodSandboxStatusRequest look;
+  look.set_pod_sandbox_id(s.status.id);
+  look.set_verbose(true);
+  auto status = client_.call(look);
+  if (!status) {
+    (void)remove_sandbox(s);
+    return tl::unexpected(text_of(status.error()));
+  }
+  s.status.created_us = status->status().created_at() / 1000;
+  s.status.ips = addresses_of(status->status());
+  s.status.ready = true;
+  if (!config.host_network) s.pod_cidr = network_.cidr();
+  s.network = network_of(status->info());
+  s.pause_pid = process_of(status->info());
+  s.pause_ticks = runtime::start_ticks(s.pause_pid);
+  if (auto done = save(s); !done) {
+    (void)remove_sandbox(s);
+    return tl::unexpected(done.error());
+  }
+  look_after(s.status.id, {s.pause_pid, s.pause_ticks});
+  return s;
+}
+
+runtime::backend::outcome cri_backend::stop_sandbox(const sandbox_record& s) {
+  forget(s.status.id);
+  v1::StopPodSandboxRequest r;
+  r.set_pod_sandbox_id(s.status.id);
+  if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
+    return tl::unexpected(text_of(done.error()));
+  return {};
+}
+
+runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
+  if (auto stopped = stop_sandbox(s); !stopped) return stopped;
+  v1::RemovePodSandboxRequest r;
+  r.set_pod_sandbox_id(s.status.id);
+  if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
+    return tl::unexpected(text_of(done.error()));
+  // Another sandbox of the same pod may use the group: then it stays for that one to remove.
+  bool shared = false;
+  for (auto& other : files::names(where_.sandboxes())) {
+    sandbox_record o;
+    if (other == s.status.id || !runtime::from_json(files::read(where_.sandbox(other) + "/state.json").value_or(""), o))
+      continue;
+    shared = shared || o.cgroup == s.cgroup;
+  }
+  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove({config_.node.instance, s.cgroup});
+  return net::owned::directory(where_.sandboxes()).remove(s.status.id);
+}
+
+bool cri_backend::sandbox_lives(const sandbox_record& s) {
+  v1::PodSandboxStatusRequest r;
+  r.set_pod_sandbox_id(s.status.id);
+  auto status = client_.call(r);
+  // A runtime that is being restarted says nothing about its pods.
+  if (!status) return !status.error().is(net::cri::code::not_found);
+  return status->status().state() == v1::SANDBOX_READY;
+}
+
+runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci::resources& before,
+                                              const std::vector<container_record>& containers) {
+  auto& wanted = s.status.config.limits;
+  // The pod gets room first, and becomes narrower last.
+  if (auto done = cgroups_.make(s.cgroup, oci::wider(before, wanted)); !done) return done;
+  for (auto& c : containers) {
+    v1::UpdateContainerResourcesRequest r;
+    r.set_container_id(c.status.id);
+    *r.mutable_linux() = resources_message(cgroups_.supported(c.status.config.limits), limits_.oom_score_min);
+    if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
+    if (auto done = save(c); !done) return done;
+  }
+  (void)cgroups_.make(s.cgroup, wanted);
+  return save(s);
+}
+
+std::vector<runtime::container_usage> cri_backend::stats(const std::vector<sandbox_record>& sandboxes,
+                                                         const std::vector<container_record>& containers,
+                                                         runtime::detail wanted) {
+  return runtime::usage_of(cgroups_, *env_, sandboxes, containers, wanted);
+}
+
+void cri_backend::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
+                       std::function<void(runtime::exec_result)> done) {
+  v1::ExecSyncRequest r;
+  r.set_container_id(c.status.id);
+  for (auto& part : command)
+    r.add_cmd(part);
+  r.set_timeout((limit_ms + 999) / 1000);
+  client_.begin(r, std::chrono::milliseconds(limit_ms), [done](const net::cri::answer<v1::ExecSyncResponse>& answer) {
+    if (answer) return done({answer->exit_code(), false, answer->stdout(), answer->stderr()});
+    done({-1, answer.error().is(net::cri::code::deadline_exceeded), {}, text_of(answer.error())});
+  });
+}
+
+std::string cri_backend::network_namespace(const std::string& sandbox) const {
+  sandbox_record s;
+  (void)runtime::from_json(files::read(where_.sandbox(sandbox) + "/state.json").value_or(""), s);
+  return s.network;
+}
+
+void cri_backend::look_after(const std::string& id, process p) {
+  {
+    std::lock_guard guard(mutex_);
+    living_[id] = p;
+  }
+  if (ended_) runtime::tell_end(io_, p.pid, [ended = ended_, id] { ended(id); });
+}
+
+void cri_backend::forget(const std::string& id) {
+  std::lock_guard guard(mutex_);
+  living_.erase(id);
+}
+
+void cri_backend::watch(std::function<void(std::string)> ended) {
+  ended_ = std::move(ended);
+  std::map<std::string, process> there;
+  {
+    std::lock_guard guard(mutex_);
+    there = living_;
+  }
+  for (auto& [id, p] : there)
+    runtime::tell_end(io_, p.pid, [told = ended_, id = id] { told(id); });
+  look_again();
+}
+
+/// Runtimes that do not say which process is a container's, and ends that were told while the runtime did not answer.
+void cri_backend::look_again() {
+  io_->post([me = weak_from_this(), io = std::weak_ptr(io_)] {
+    auto alive = io.lock();
+    if (!alive) return;
+    auto timer = std::make_shared<boost::asio::steady_timer>(alive->context(), look_interval);
+    timer->async_wait([me, timer](auto ec) {
+      auto self = me.lock();
+      if (ec || !self) return;
+      std::vector<std::string> gone;
+      {
+        std::lock_guard guard(self->mutex_);
+        for (auto& [id, p] : self->living_)
+          if (!runtime::is_running(p.pid, p.ticks)) gone.push_back(id);
+      }
+      for (auto& id : gone)
+        self->ended_(id);
+      self->look_again();
+    });
+  });
+}
+
+void cri_backend::end_everything() {
+  auto found = recover();
+  std::vector<std::future<void>> ending;
+  for (auto& c : found.containers) {
+    if (c.status.state != runtime::container_state::running) continue;
+    v1::StopContainerRequest r;
+    r.set_container_id(c.status.id);
+    auto& notes = c.status.config.annotations;
+    auto said = notes.find(oci::grace_annotation);
+    r.set_timeout(said == notes.end() ? 30 : std::strtoll(said->second.c_str(), nullptr, 10));
+    // If no thread can be created, the call is deferred to `wait`.
+    ending.push_back(std::async(std::launch::async | std::launch::deferred, [this, r] { (void)client_.call(r); }));
+  }
+  for (auto& one : ending)
+    one.wait();
+}
+
+std::vector<std::string> cri_backend::purge_everything() {
+  std::vector<std::string> left;
+  auto note = [&](const outcome& done) {
+    if (!done) left.push_back(done.error());
+  };
+  if (auto problem = complaint(config_.endpoint); problem.empty()) {
+    auto found = recover();
+    for (auto& c : found.containers)
+      note(remove_container(c));
+    for (auto& s : found.sandboxes)
+      note(remove_sandbox(s));
+    // Last, as the runtime reads it to take the pods off their network.
+    v1::StatusRequest r;
+    r.set_verbose(true);
+    if (auto status = client_.call(r)) remove_network_file(network_directory(status->info()), network_);
+  } else {
+    left.push_back("the pods of this node: " + problem);
+  }
+  for (auto& stay : network_.remove())
+    left.push_back(stay);
+  for (auto& stay : cgroups_.remove(runtime::owned_cgroup::root_of(config_.node.instance)))
+    left.push_back("cgroup " + stay);
+  note(net::owned::directory(where_.run).remove_self());
+  return left;
+}
+
+} // namespace troupe::actors::cri

@@ -1,0 +1,86 @@
+#pragma once
+#include "actors/runtime/backend.hpp"
+#include "actors/runtime/cri/cri.hpp"
+#include "actors/runtime/cri/messages.hpp"
+#include "actors/runtime/embedded/cgroups.hpp"
+#include "actors/runtime/embedded/io_thread.hpp"
+#include "actors/runtime/embedded/pod_network.hpp"
+#include "actors/runtime/interface/layout.hpp"
+#include "net/cri/client.hpp"
+#include "policies/runtime/spec.hpp"
+#include <map>
+#include <memory>
+#include <mutex>
+
+namespace troupe::actors::cri {
+
+using runtime::container_record;
+using runtime::sandbox_record;
+
+/// A failed call as Go prints it.
+[[nodiscard]] std::string text_of(const net::cri::failure& f);
+/// Asks for everything that the runtime knows about a container.
+[[nodiscard]] v1::ContainerStatusRequest status_request(const std::string& id);
+
+/// Does the work of sandboxes and containers by calls to a runtime. What the runtime does not keep (the whole
+/// configuration, where messages of ended containers lie) is in state files as those of the embedded runtime.
+class cri_backend final : public runtime::backend, public std::enable_shared_from_this<cri_backend> {
+public:
+  cri_backend(cri_config config, environment_ptr env, std::shared_ptr<runtime::io_thread> io);
+
+  recovered recover() override;
+  std::vector<runtime::condition> conditions() override;
+  outcome keep_ports(const sandbox_record&) override { return {}; } // The runtime's.
+  outcome set_pod_cidr(const std::string& cidr) override;
+  result<sandbox_record> make_sandbox(sandbox_record wanted) override;
+  outcome stop_sandbox(const sandbox_record& s) override;
+  outcome remove_sandbox(const sandbox_record& s) override;
+  bool sandbox_lives(const sandbox_record& s) override;
+  outcome resize(const sandbox_record& s, const policies::oci::resources& before,
+                 const std::vector<container_record>& containers) override;
+  result<container_record> make_container(const sandbox_record& s, container_record wanted) override;
+  result<container_record> start_container(const container_record& c) override;
+  outcome signal(const container_record& c, int number) override;
+  container_record collect(const container_record& c) override;
+  outcome remove_container(const container_record& c) override;
+  outcome rotate_log(const container_record& c, std::uint32_t keep) override;
+  std::vector<runtime::container_usage> stats(const std::vector<sandbox_record>& sandboxes,
+                                              const std::vector<container_record>& containers,
+                                              runtime::detail wanted) override;
+  void exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
+            std::function<void(runtime::exec_result)> done) override;
+  void watch(std::function<void(std::string)> ended) override;
+
+  [[nodiscard]] const runtime::layout& where() const noexcept { return where_; }
+  [[nodiscard]] std::string network_namespace(const std::string& sandbox) const;
+  [[nodiscard]] net::cri::client& client() noexcept { return client_; }
+
+  void end_everything();
+  [[nodiscard]] std::vector<std::string> purge_everything();
+
+private:
+  struct process {
+    std::uint32_t pid = 0; ///< 0: the runtime does not say
+    std::uint64_t ticks = 0;
+  };
+  outcome save(const sandbox_record& s) const;
+  outcome save(const container_record& c) const;
+  outcome prepare_network();
+  void look_after(const std::string& id, process p);
+  void forget(const std::string& id);
+  void look_again();
+
+  cri_config config_;
+  environment_ptr env_;
+  std::shared_ptr<runtime::io_thread> io_;
+  runtime::layout where_;
+  runtime::cgroups cgroups_;
+  runtime::pod_network network_;
+  policies::oci::machine_limits limits_;
+  net::cri::client client_;
+  std::function<void(std::string)> ended_; ///< set once by `watch`, before anything is started
+  std::mutex mutex_;                       ///< guards what follows
+  std::map<std::string, process> living_;  ///< containers and sandboxes whose end is to be told
+};
+
+} // namespace troupe::actors::cri

@@ -1,0 +1,115 @@
+#include "actors/runtime/cri/cri.hpp"
+#include "actors/runtime/cri/backend.hpp"
+#include "actors/runtime/cri/images.hpp"
+#include "actors/runtime/cri/messages.hpp"
+#include "actors/runtime/cri/remote_session.hpp"
+#include "actors/runtime/pods.hpp"
+#include "actors/runtime/sessions.hpp"
+#include <caf/actor_system.hpp>
+#include <chrono>
+#include <fmt/format.h>
+#include <thread>
+
+namespace troupe::actors::cri {
+
+namespace {
+
+/// The address of the streams of a command, or why there is none.
+tl::expected<std::string, net::cri::failure> ask_for_streams(net::cri::client& client,
+                                                             const runtime::session_request& r) {
+  auto& what = r.what;
+  const bool err = what.err && !what.tty; // A terminal has one output.
+  if (what.what == streams::kind::attach) {
+    v1::AttachRequest attach;
+    attach.set_container_id(r.container);
+    attach.set_stdin(what.in);
+    attach.set_stdout(what.out);
+    attach.set_stderr(err);
+    attach.set_tty(what.tty);
+    return client.call(attach).map([](const auto& answer) { return answer.url(); });
+  }
+  v1::ExecRequest exec;
+  exec.set_container_id(r.container);
+  for (auto& part : what.command)
+    exec.add_cmd(part);
+  exec.set_stdin(what.in);
+  exec.set_stdout(what.out);
+  exec.set_stderr(err);
+  exec.set_tty(what.tty);
+  return client.call(exec).map([](const auto& answer) { return answer.url(); });
+}
+
+} // namespace
+
+std::string complaint(const std::string& endpoint) {
+  net::cri::client client(endpoint);
+  v1::VersionRequest r;
+  r.set_version("v1");
+  auto version = client.call(r);
+  if (version) return {};
+  if (!version.error().is(net::cri::code::unimplemented))
+    return fmt::format("cannot connect to the container runtime at {}: {}", endpoint, version.error().message);
+  // Packages of Docker bring containerd so.
+  return fmt::format("{} does not serve the CRI: in containerd's configuration, \"cri\" must not be in "
+                     "disabled_plugins, and its section must be valid",
+                     endpoint);
+}
+
+identity identify(const std::string& endpoint) {
+  using namespace std::chrono_literals;
+  net::cri::client client(endpoint);
+  v1::VersionRequest r;
+  r.set_version("v1");
+  for (int attempt = 0; attempt < 20; ++attempt) {
+    if (auto found = client.call(r)) {
+      identity out{found->runtime_name(), found->runtime_version()};
+      auto status = client.call(v1::StatusRequest{});
+      if (!status) return out;
+      for (auto& h : status->runtime_handlers())
+        out.handlers.push_back({h.name(), h.features().recursive_read_only_mounts(), h.features().user_namespaces()});
+      out.groups_policy = status->features().supplemental_groups_policy();
+      return out;
+    }
+    std::this_thread::sleep_for(100ms);
+  }
+  return {};
+}
+
+runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_config config) {
+  auto io = std::make_shared<runtime::io_thread>();
+  auto loop = net::http::loop::start("cri_streams");
+  auto workers = config.node.workers, pulls = config.node.image_pulls;
+  auto endpoint = config.endpoint;
+  auto back = std::make_shared<cri_backend>(std::move(config), env, io);
+  auto found = back->recover();
+  auto command = [=](const runtime::session_request& r, caf::actor_addr session) -> std::shared_ptr<runtime::pump> {
+    auto url = ask_for_streams(back->client(), r);
+    if (!url)
+      return runtime::failed_session(std::move(session),
+                                     runtime::failure_status(error_text(url.error().status, url.error().message)));
+    auto where = parse_stream_url(*url);
+    if (!where)
+      return runtime::failed_session(
+          std::move(session), runtime::failure_status(fmt::format(
+                                  "the runtime's streaming URL {} is not supported: it must use plain HTTP", *url)));
+    return std::make_shared<remote_session>(io, loop, std::move(session), r.what, std::move(*where));
+  };
+  auto context = std::make_shared<runtime::session_context>(runtime::session_context{
+      back->where(), [back](const std::string& sandbox) { return back->network_namespace(sandbox); }, command, io,
+      std::make_shared<runtime::change_notifier>(io->context()), env});
+  return {.pods = system.spawn(runtime::pods, std::shared_ptr<runtime::backend>(back), env, workers, std::move(found)),
+          .images = system.spawn(images, endpoint, env, pulls),
+          .sessions = system.spawn(runtime::sessions, context)};
+}
+
+void end_containers(const cri_config& config) {
+  std::make_shared<cri_backend>(config, environment::production(), std::make_shared<runtime::io_thread>())
+      ->end_everything();
+}
+
+std::vector<std::string> purge(const cri_config& config) {
+  return std::make_shared<cri_backend>(config, environment::production(), std::make_shared<runtime::io_thread>())
+      ->purge_everything();
+}
+
+} // namespace troupe::actors::cri

@@ -1,0 +1,36 @@
+#pragma once
+#include "actors/runtime/interface/embedded.hpp"
+#include "policies/runtime/interface/handler.hpp"
+#include <string>
+#include <vector>
+
+/// Containers by a runtime of the host's own, over the Container Runtime Interface: containerd or CRI-O.
+namespace troupe::actors::cri {
+
+struct cri_config {
+  std::string endpoint;          ///< "unix:///run/containerd/containerd.sock"
+  runtime::embedded_config node; ///< network and places; no images are kept here
+};
+
+/// Who answers there, as "containerd" and "1.6.20~ds1"; waits a little for one that is starting.
+/// Why pods cannot be made by the runtime at that endpoint now; empty if they can.
+[[nodiscard]] std::string complaint(const std::string& endpoint);
+
+struct identity {
+  std::string name = "cri", version = "unknown";
+  std::vector<policies::oci::runtime_handler> handlers{}; ///< empty: an older runtime, which does not speak of them
+  bool groups_policy = false;                             ///< supplementalGroupsPolicy
+};
+[[nodiscard]] identity identify(const std::string& endpoint);
+
+/// Starts the three actors. They adopt what an earlier process of the same instance left running, and wait for a
+/// runtime that does not answer.
+[[nodiscard]] runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_config config);
+
+/// As for the embedded runtime: ends the containers of a stopped instance whose host is going down.
+void end_containers(const cri_config& config);
+
+/// Removes the pods of a stopped instance, its network and its files; answers what stays. Images are the runtime's.
+[[nodiscard]] std::vector<std::string> purge(const cri_config& config);
+
+} // namespace troupe::actors::cri

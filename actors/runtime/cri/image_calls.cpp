@@ -1,0 +1,79 @@
+#include "actors/runtime/cri/image_calls.hpp"
+#include "actors/runtime/cri/messages.hpp"
+#include <sys/statvfs.h>
+
+namespace troupe::actors::cri {
+
+using runtime::image_info;
+
+namespace {
+
+tl::unexpected<std::string> failed(const net::cri::failure& f) {
+  return tl::unexpected(error_text(f.status, f.message));
+}
+
+} // namespace
+
+outcome<std::optional<image_info>> find_image(net::cri::client& client, const std::string& name) {
+  v1::ImageStatusRequest r;
+  r.mutable_image()->set_image(name);
+  auto found = client.call(r);
+  if (!found) return failed(found.error());
+  return found->has_image() ? std::optional(image_of(found->image())) : std::nullopt;
+}
+
+outcome<std::optional<image_info>> pull_image(net::cri::client& client, const runtime::pull_request& wanted) {
+  v1::PullImageRequest r;
+  r.mutable_image()->set_image(wanted.image);
+  auto attempt = [&]() -> outcome<std::optional<image_info>> {
+    auto done = client.call(r);
+    if (!done) return failed(done.error());
+    return find_image(client, done->image_ref());
+  };
+  for (std::size_t i = 0; i < wanted.secrets.size(); ++i) {
+    r.mutable_auth()->set_username(wanted.secrets[i].user);
+    r.mutable_auth()->set_password(wanted.secrets[i].password);
+    auto done = attempt();
+    if (!done) continue;
+    if (*done) (*done)->opened_by = static_cast<std::int32_t>(i);
+    return done;
+  }
+  r.clear_auth();
+  return attempt();
+}
+
+outcome<image_list> list_images(net::cri::client& client) {
+  auto found = client.call(v1::ListImagesRequest{});
+  if (!found) return failed(found.error());
+  image_list out;
+  for (auto& image : found->images())
+    out.push_back(image_of(image));
+  return out;
+}
+
+outcome<void> remove_image(net::cri::client& client, const std::string& name) {
+  v1::RemoveImageRequest r;
+  r.mutable_image()->set_image(name);
+  if (auto done = client.call(r); !done && !done.error().is(net::cri::code::not_found)) return failed(done.error());
+  return {};
+}
+
+outcome<runtime::disk_usage> usage_of_images(net::cri::client& client) {
+  auto found = client.call(v1::ImageFsInfoRequest{});
+  if (!found) return failed(found.error());
+  runtime::disk_usage out;
+  if (found->image_filesystems().empty()) return out;
+  auto& images = found->image_filesystems(0);
+  out.path = images.fs_id().mountpoint();
+  out.used_bytes = images.used_bytes().value();
+  out.used_inodes = images.inodes_used().value();
+  struct statvfs s {};
+  if (::statvfs(out.path.c_str(), &s) != 0) return out;
+  out.capacity_bytes = s.f_blocks * s.f_frsize;
+  out.available_bytes = s.f_bavail * s.f_frsize;
+  out.capacity_inodes = s.f_files;
+  out.available_inodes = s.f_favail;
+  return out;
+}
+
+} // namespace troupe::actors::cri

@@ -1,0 +1,49 @@
+#include "actors/runtime/cri/network_file.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "policies/api/json.hpp"
+#include <filesystem>
+
+namespace troupe::actors::cri {
+
+namespace files = runtime::files;
+
+namespace {
+
+/// Runtimes take the first file by name.
+std::string file_name(const runtime::pod_network& network) {
+  return "10-" + network.description(network.cidr()).name + ".conflist";
+}
+
+bool is_network(const std::string& name) {
+  return name.ends_with(".conflist") || name.ends_with(".conf") || name.ends_with(".json");
+}
+
+} // namespace
+
+std::string network_directory(const google::protobuf::Map<std::string, std::string>& info) {
+  constexpr std::string_view usual = "/etc/cni/net.d";
+  auto config = info.find("config");
+  if (config == info.end()) return std::string(usual);
+  boost::system::error_code ec;
+  auto document = api::json::parse(config->second, ec);
+  return std::string(ec ? usual : api::string_at(document, {"cni", "confDir"}, usual));
+}
+
+tl::expected<void, std::string> write_network_file(const std::string& directory, runtime::pod_network& network) {
+  auto own = file_name(network);
+  for (auto& name : files::names(directory))
+    if (is_network(name) && name != own) return {};
+  if (auto ready = network.prepare(); !ready) return ready;
+  auto wanted = api::json::serialize(net::cni::network_list(network.description(network.cidr())));
+  auto path = directory + "/" + own;
+  if (files::read(path) == wanted) return {};
+  if (auto made = files::make_directories(directory); !made) return made;
+  return files::write(path, wanted, 0644);
+}
+
+void remove_network_file(const std::string& directory, const runtime::pod_network& network) {
+  std::error_code ignored;
+  std::filesystem::remove(directory + "/" + file_name(network), ignored);
+}
+
+} // namespace troupe::actors::cri

@@ -1,0 +1,28 @@
+#pragma once
+#include "actors/runtime/interface/messages.hpp"
+#include "policies/runtime/interface/config.hpp"
+#include <string>
+#include <tl/expected.hpp>
+
+/// What the kernel's security modules and mounts can do for a container on this machine.
+namespace troupe::actors::runtime {
+
+/// The name of the AppArmor profile that the kernel shall apply, loaded if it is ours; empty: none. Fails where the
+/// container asks for one that this machine cannot enforce. A container that asks for none gets the default profile.
+[[nodiscard]] tl::expected<std::string, std::string> app_armor_for(const policies::oci::security& secure);
+
+/// Why this machine cannot give the container the SELinux label that it asks for; empty if it can, and where the kernel
+/// has no SELinux: there labels mean nothing, and runtimes ignore them.
+[[nodiscard]] std::string se_linux_complaint(const policies::oci::security& secure);
+
+/// Leaves `below` where mounts can be read-only with all below them, which kernels know since 5.12. Fails for a mount
+/// that must have it and cannot.
+[[nodiscard]] tl::expected<void, std::string> settle_read_only(std::vector<policies::oci::mount_point>& mounts);
+
+/// The throttling counters of this machine's CPUs. They are a side channel, so containers do not see them.
+[[nodiscard]] std::vector<std::string> thermal_throttle_paths();
+
+/// Whether the kernel can make all mounts below another one read-only.
+[[nodiscard]] bool knows_recursive_attributes();
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,111 @@
+#include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/interface/layout.hpp"
+#include "net/process/process.hpp"
+#include "policies/api/json.hpp"
+#include "policies/runtime/pull_error.hpp"
+#include <algorithm>
+#include <charconv>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+namespace troupe::actors::runtime {
+
+namespace {
+
+constexpr std::chrono::seconds create_limit{60};
+
+/// conmon cuts its log path at the first colon, so it reaches such a directory through a link in the bundle.
+tl::expected<std::string, std::string> log_path_for_conmon(const conmon_launch& w) {
+  if (w.log_path.find(':') == std::string::npos) return w.log_path;
+  const std::filesystem::path log = w.log_path;
+  const auto link = w.bundle + "/logs";
+  if (::symlink(log.parent_path().c_str(), link.c_str()) != 0 && errno != EEXIST) return files::failure("symlink");
+  return link + "/" + log.filename().string();
+}
+
+std::vector<std::string> arguments(const conmon_launch& w, const std::string& log_path) {
+  std::vector<std::string> out{
+    "conmon", "--api-version", "1", "-c", w.id, "-u", w.id, "-n", w.name, "-b", w.bundle, "-r",
+    net::process::find_program(w.program), "--runtime-arg=--root", "--runtime-arg=" + w.state, "-p", w.bundle + "/pid",
+    "-P", w.bundle + "/conmon.pid", "--exit-dir", w.exit_dir, "--full-attach", "--no-sync-log", "--log-level", "error",
+    "-l", log_path.empty() ? "none" : "k8s-file:" + log_path};
+  if (w.tty) out.emplace_back("-t");
+  if (w.in) out.emplace_back("-i");
+  if (w.in && !w.in_once) out.emplace_back("--leave-stdin-open");
+  return out;
+}
+
+/// One line of JSON: {"data": <pid>} or {"data": -1, "message": "…"}.
+tl::expected<std::uint32_t, std::string> read_answer(int n) {
+  std::string text;
+  auto deadline = std::chrono::steady_clock::now() + create_limit;
+  while (text.find('\n') == std::string::npos) {
+    auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    pollfd p{n, POLLIN, 0};
+    if (left.count() <= 0 || ::poll(&p, 1, static_cast<int>(left.count())) == 0)
+      return tl::unexpected(std::string("timed out waiting for the runtime"));
+    char buffer[4096];
+    auto got = ::read(n, buffer, sizeof buffer);
+    if (got < 0 && errno == EINTR) continue;
+    if (got <= 0) break;
+    text.append(buffer, static_cast<std::size_t>(got));
+  }
+  boost::system::error_code ec;
+  auto doc = api::json::parse(text.substr(0, text.find('\n')), ec);
+  if (ec) return tl::unexpected(std::string("conmon exited without a response"));
+  auto pid = api::int_at(doc, {"data"}, api::int_at(doc, {"pid"}, -1));
+  if (pid > 0) return static_cast<std::uint32_t>(pid);
+  return tl::unexpected("OCI runtime create failed: " +
+                        policies::oci::program_message(api::string_at(doc, {"message"})));
+}
+
+} // namespace
+
+tl::expected<std::uint32_t, std::string> start_conmon(const conmon_launch& what) {
+  const auto log_path = log_path_for_conmon(what);
+  if (!log_path) return tl::unexpected(log_path.error());
+  int pipes[2];
+  if (::pipe2(pipes, O_CLOEXEC) != 0) return files::failure("pipe");
+  net::process::fd in(pipes[0]), out(pipes[1]);
+  constexpr int sync_target = 3;
+  auto started = net::process::start({.argv = arguments(what, *log_path),
+                                      .env = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                                              fmt::format("_OCI_SYNCPIPE={}", sync_target)},
+                                      .files = {{out.number(), sync_target}},
+                                      // When the kernel kills for lack of memory it leaves a file "oom" where it is.
+                                      .directory = what.bundle,
+                                      .mask = container_mask});
+  out.reset();
+  if (!started) return tl::unexpected(started.error());
+  // It forks at once: the one started here only writes the pid of the one that stays.
+  auto code = net::process::reap(*started);
+  if (code != 0) return tl::unexpected(fmt::format("conmon failed with exit code {}", code));
+  return read_answer(in.number());
+}
+
+tl::expected<void, std::string> conmon_control(const std::string& bundle, std::string_view line) {
+  net::process::fd pipe(::open((bundle + "/ctl").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!pipe) return files::failure("open control pipe");
+  if (::write(pipe.number(), line.data(), line.size()) < 0) return files::failure("write control pipe");
+  return {};
+}
+
+std::string conmon_resize(int width, int height) {
+  return fmt::format("1 {} {}\n", std::clamp(height, 0, 1000), std::clamp(width, 0, 1000));
+}
+
+std::uint32_t conmon_pid(const std::string& bundle) {
+  auto text = files::read(bundle + "/conmon.pid", 32).value_or("");
+  std::uint32_t pid = 0;
+  std::from_chars(text.data(), text.data() + text.size(), pid);
+  if (pid == 0) return 0;
+  // A reused pid has another command line.
+  auto line = files::read(fmt::format("/proc/{}/cmdline", pid), 64 * 1024).value_or("");
+  return line.find(fmt::format("{0}-b{0}{1}{0}", '\0', bundle)) != std::string::npos ? pid : 0;
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,233 @@
+#include "actors/runtime/embedded/confinement.hpp"
+#include "actors/runtime/embedded/declared_volumes.hpp"
+#include "actors/runtime/embedded/devices.hpp"
+#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/user_map.hpp"
+#include "actors/runtime/images/layer_stack.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/interface/host_logs.hpp"
+#include "actors/runtime/json_codec.hpp"
+#include "net/owned/directory.hpp"
+#include "policies/runtime/interface/seccomp.hpp"
+#include <algorithm>
+#include <boost/asio/ip/host_name.hpp>
+#include <cctype>
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+namespace troupe::actors::runtime {
+
+namespace oci = policies::oci;
+
+tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
+  struct stat s {};
+  if (::stat(d.host_path.c_str(), &s) != 0) return files::failure("device " + d.host_path);
+  if (!S_ISCHR(s.st_mode) && !S_ISBLK(s.st_mode)) return tl::unexpected(d.host_path + " is not a device");
+  return oci::device_node{.path = d.container_path.empty() ? d.host_path : d.container_path,
+                          .type = S_ISCHR(s.st_mode) ? 'c' : 'b',
+                          .major = ::major(s.st_rdev),
+                          .minor = ::minor(s.st_rdev),
+                          .mode = s.st_mode & 07777u,
+                          .permissions = d.permissions,
+                          .uid = s.st_uid,
+                          .gid = s.st_gid};
+}
+
+std::vector<oci::device_node> all_devices() {
+  std::vector<oci::device_node> out;
+  std::error_code ec;
+  for (std::filesystem::recursive_directory_iterator it("/dev", ec), end; !ec && it != end; it.increment(ec)) {
+    auto path = it->path().string();
+    // What the container gets as file systems of its own.
+    if (path == "/dev/pts" || path == "/dev/shm" || path == "/dev/mqueue") {
+      it.disable_recursion_pending();
+      continue;
+    }
+    if (it->is_symlink(ec) || path == "/dev/console" || path == "/dev/ptmx") continue;
+    if (it->is_character_file(ec) || it->is_block_file(ec))
+      if (auto d = device_at({path, path, "rwm"})) out.push_back(std::move(*d));
+  }
+  return out;
+}
+
+namespace {
+
+/// The text of a system error as Go, and so Kubernetes, has it: "no such file or directory".
+std::string go_text(int error) {
+  std::string out = std::strerror(error);
+  if (!out.empty()) out[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(out[0])));
+  return out;
+}
+
+/// A profile in the form of the OCI runtime configuration, as containerd takes it.
+backend::result<api::json::object> seccomp_file(const std::string& path) {
+  auto refuse = [&](std::string_view why) {
+    return tl::unexpected(fmt::format("cannot load seccomp profile \"{}\": {}", path, why));
+  };
+  auto text = files::read(path, 4 * 1024 * 1024);
+  if (!text) return refuse(fmt::format("open {}: {}", path, go_text(errno)));
+  boost::system::error_code ec;
+  auto profile = api::json::parse(*text, ec);
+  if (ec || !profile.is_object()) return refuse("decoding seccomp profile failed: it is not a JSON object");
+  return std::move(profile.as_object());
+}
+
+} // namespace
+
+backend::outcome machine::save(const container_record& c) const {
+  return files::write(where_.container(c.status.id) + "/state.json", to_json(c));
+}
+
+backend::outcome machine::mount_root(const sandbox_record& s, const container_record& c, const stored_image& image) {
+  auto layer = where_.layer(c.status.id);
+  auto root = where_.container(c.status.id) + "/rootfs";
+  for (auto& path : {layer + "/upper", layer + "/work", root})
+    if (auto made = files::make_directories(path); !made) return made;
+  auto lowers = stack_layers(images_.layers(), image.layers, layer + "/implied");
+  if (!lowers) return tl::unexpected(lowers.error());
+  if (auto first = s.status.config.first_user; first != 0) {
+    for (auto& path : *lowers) path = std::filesystem::path(images_.layer_root()) / path;
+    return mount_mapped_root({.layers = std::move(*lowers),
+                              .upper = layer + "/upper",
+                              .work = layer + "/work",
+                              .root = root,
+                              .scratch = where_.container(c.status.id) + "/lower",
+                              .users = where_.sandbox(s.status.id) + "/user",
+                              .first_user = first});
+  }
+  return mount_overlay({.base = images_.layer_root(),
+                        .lowers = std::move(*lowers),
+                        .upper = layer + "/upper",
+                        .work = layer + "/work",
+                        .target = root});
+}
+
+std::string machine::pid_namespace(const sandbox_record& s, const container_record& c) const {
+  if (auto& target = c.status.config.target; !target.empty()) {
+    container_record other;
+    auto text = files::read(where_.container(target) + "/state.json");
+    if (text && from_json(*text, other) && is_running(other.status.pid, other.start_ticks))
+      return fmt::format("/proc/{}/ns/pid", other.status.pid);
+  }
+  return s.pause_pid != 0 ? fmt::format("/proc/{}/ns/pid", s.pause_pid) : std::string();
+}
+
+backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, const container_record& c,
+                                                     const stored_image& image) const {
+  auto& pod = s.status.config;
+  auto root = where_.container(c.status.id) + "/rootfs";
+  constexpr std::size_t account_file_limit = 4 * 1024 * 1024;
+  auto who = oci::resolve_identity(image.user, c.status.config.secure,
+                                   files::read_in_root(root, "/etc/passwd", account_file_limit),
+                                   files::read_in_root(root, "/etc/group", account_file_limit));
+  if (!who) return tl::unexpected(who.error());
+  auto directory = where_.sandbox(s.status.id);
+  oci::spec_input in;
+  in.pod = pod;
+  in.container = c.status.config;
+  in.image = image.run();
+  in.who = std::move(*who);
+  in.cgroup_path = c.cgroup;
+  if (!pod.host_network) in.namespaces.net = network_namespace(s.status.id), in.namespaces.uts = directory + "/uts";
+  if (!pod.host_ipc) in.namespaces.ipc = directory + "/ipc";
+  in.namespaces.pid = pid_namespace(s, c);
+  if (pod.first_user != 0) {
+    in.namespaces.user = directory + "/user";
+    if (auto done = map_mounts(in.container.mounts, where_.container(c.status.id) + "/mounts", in.namespaces.user);
+        !done)
+      return tl::unexpected(done.error());
+  }
+  auto volumes = create_declared_volumes({.paths = image.volumes,
+                                          .root = root,
+                                          .storage = where_.layer(c.status.id) + "/volumes",
+                                          .first_user = pod.first_user,
+                                          .mount_points = where_.container(c.status.id) + "/mounts"},
+                                         in.container.mounts);
+  if (!volumes) return tl::unexpected(volumes.error());
+  in.container.mounts.insert(in.container.mounts.begin(), volumes->begin(), volumes->end());
+  if (in.pod.hostname.empty()) in.pod.hostname = boost::asio::ip::host_name();
+  in.files = {directory + "/resolv.conf", directory + "/hostname", pod.host_ipc ? "/dev/shm" : directory + "/shm"};
+  in.machine = limits_;
+  in.machine.masked_paths = thermal_throttle_paths();
+  static const auto cgroup_options = oci::unified_cgroup_options(files::read("/proc/self/mounts").value_or(""));
+  in.machine.unified_cgroup_options = cgroup_options;
+  auto& secure = c.status.config.secure;
+  if (auto why = se_linux_complaint(secure); !why.empty()) return tl::unexpected(why);
+  if (auto settled = settle_read_only(in.container.mounts); !settled) return tl::unexpected(settled.error());
+  auto app_armor = app_armor_for(secure);
+  if (!app_armor) return tl::unexpected(app_armor.error());
+  in.app_armor = std::move(*app_armor);
+  auto& seccomp = secure.seccomp;
+  if (seccomp.starts_with(oci::seccomp_file_prefix)) {
+    auto profile = seccomp_file(seccomp.substr(oci::seccomp_file_prefix.size()));
+    if (!profile) return tl::unexpected(profile.error());
+    in.seccomp = std::move(*profile);
+  }
+  if (secure.privileged) in.devices = all_devices();
+  for (auto& d : c.status.config.devices) {
+    auto node = device_at(d);
+    if (!node) return tl::unexpected(node.error());
+    std::erase_if(in.devices, [&](auto& other) { return other.path == node->path; });
+    in.devices.push_back(std::move(*node));
+  }
+  return in;
+}
+
+std::string machine::program_of(const std::string& container) const {
+  auto saved = files::read(where_.program_file(container)).value_or("");
+  return std::ranges::count(oci::runtime_programs, saved) > 0 ? saved : std::string(oci::default_program);
+}
+
+backend::result<container_record> machine::make_container(const sandbox_record& s, container_record c) {
+  auto& config = c.status.config;
+  auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
+  auto image = images_.find(ref);
+  if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", ref));
+  auto directory = where_.container(c.status.id);
+  c.status.created_us = now_us();
+  c.status.image_id = image->id;
+  c.status.image_ref = image->digests.empty() ? image->id : image->digests.front();
+  c.cgroup = s.cgroup + "/" + c.status.id;
+  c.stop_signal = oci::signal_number(config.stop_signal.empty() ? image->stop_signal : config.stop_signal);
+  auto make = [&]() -> outcome {
+    if (auto done = files::make_directories(directory, 0711); !done) return done;
+    if (auto first = s.status.config.first_user; first != 0)
+      if (auto done = let_through(where_.run, where_.containers(), c.status.id, first); !done) return done;
+    if (auto done = mount_root(s, c, *image); !done) return done;
+    if (auto done = mount_image_volumes(c); !done) return done;
+    auto in = spec_input(s, c, *image);
+    if (!in) return tl::unexpected(in.error());
+    auto spec = oci::container_spec(*in);
+    if (!spec)
+      return tl::unexpected(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",
+                                        c.status.id, spec.error()));
+    if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
+    if (auto done = files::write(directory + "/config.json", api::json::serialize(*spec)); !done) return done;
+    if (auto program = oci::program_of_handler(s.status.config.handler); program != oci::default_program)
+      if (auto done = files::write(where_.program_file(c.status.id), std::string(program)); !done) return done;
+    const host_logs logs(where_.data);
+    if (auto done = logs.prepare(config.log_path); !done) return done;
+    logs.link(config, c.status.id);
+    return save(c);
+  };
+  if (auto done = make(); !done) {
+    (void)remove_container(c);
+    return tl::unexpected(done.error());
+  }
+  return c;
+}
+
+backend::outcome machine::remove_container(const container_record& c) {
+  host_logs(where_.data).unlink(c.status.config, c.status.id);
+  release(c);
+  for (auto& parent : {where_.containers(), where_.exits(), where_.layers()})
+    if (auto done = net::owned::directory(parent).remove(c.status.id); !done) return done;
+  return {};
+}
+
+} // namespace troupe::actors::runtime

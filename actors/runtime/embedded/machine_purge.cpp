@@ -1,0 +1,81 @@
+#include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/interface/embedded.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/owned/directory.hpp"
+#include <algorithm>
+#include <csignal>
+#include <chrono>
+#include <cstdlib>
+#include <map>
+
+namespace troupe::actors::runtime {
+
+void machine::end_everything() {
+  using clock = std::chrono::steady_clock;
+  constexpr std::chrono::seconds usual_grace{30}, kill_limit{2};
+  std::multimap<clock::time_point, container_record> ending; // By the end of their grace periods.
+  const auto now = clock::now();
+  auto found = recover();
+  for (auto& c : found.containers) {
+    if (c.status.state != container_state::running) continue;
+    auto grace = usual_grace;
+    auto& notes = c.status.config.annotations;
+    if (auto said = notes.find(policies::oci::grace_annotation); said != notes.end())
+      grace = std::chrono::seconds(std::strtoll(said->second.c_str(), nullptr, 10));
+    (void)signal(c, c.stop_signal);
+    ending.emplace(now + grace, std::move(c));
+  }
+  for (auto& [end, c] : ending) {
+    auto left = std::max(end - clock::now(), clock::duration{});
+    const auto process = running_process(c.status.pid, c.start_ticks);
+    if (!process || process->wait(std::chrono::ceil<std::chrono::milliseconds>(left))) continue;
+    (void)signal(c, SIGKILL);
+    process->wait(kill_limit);
+  }
+}
+
+std::vector<std::string> machine::purge_everything(bool images) {
+  std::vector<std::string> left;
+  auto note = [&](const outcome& done) {
+    if (!done) left.push_back(done.error());
+  };
+  auto found = recover();
+  std::vector<net::owned::process> watchers;
+  for (auto& c : found.containers) {
+    const auto bundle = where_.container(c.status.id);
+    const auto pid = conmon_pid(bundle);
+    if (auto conmon = net::owned::process::verified(pid, [&] { return conmon_pid(bundle) == pid; }))
+      watchers.push_back(std::move(*conmon));
+    note(signal(c, SIGKILL));
+  }
+  for (auto& conmon : watchers)
+    if (!conmon.wait(kill_timeout)) conmon.signal(SIGKILL);
+  for (auto& c : found.containers) note(remove_container(c));
+  for (auto& s : found.sandboxes) {
+    note(stop_sandbox(s));
+    note(remove_sandbox(s));
+  }
+  for (auto& stay : network_.remove()) left.push_back(stay);
+  const auto root = owned_cgroup::root_of(config_.instance);
+  cgroups_.kill_processes(root, kill_timeout);
+  for (auto& stay : cgroups_.remove(root)) left.push_back("cgroup " + stay);
+  for (auto& path : {where_.run, where_.layers()}) {
+    const net::owned::directory directory(path);
+    note(directory.unmount_content());
+    note(directory.remove_self());
+  }
+  if (images) note(net::owned::directory(where_.images()).remove_self());
+  return left;
+}
+
+void end_containers(const embedded_config& config) {
+  machine(config, environment::production(), std::make_shared<io_thread>()).end_everything();
+}
+
+std::vector<std::string> purge(const embedded_config& config, bool images) {
+  machine m(config, environment::production(), std::make_shared<io_thread>());
+  return m.purge_everything(images);
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,222 @@
+#include "actors/runtime/embedded/conmon.hpp"
+#include "actors/runtime/embedded/leases.hpp"
+#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/json_codec.hpp"
+#include "net/owned/directory.hpp"
+#include <algorithm>
+#include <csignal>
+#include <set>
+#include <spdlog/spdlog.h>
+
+/// What a new node process does with the state of the one before. That process may have died at any step, and any state
+/// file may be missing or truncated. Complete sandboxes and containers are adopted. The rest is removed, and the
+/// kubelet creates it again.
+namespace troupe::actors::runtime {
+
+namespace oci = policies::oci;
+namespace owned = net::owned;
+
+namespace {
+
+bool is_json_file(const std::string& path) {
+  boost::system::error_code error;
+  return api::json::parse(files::read(path).value_or(""), error).is_object();
+}
+
+template <class Record> bool has_record(const std::vector<Record>& all, std::string_view id) {
+  return std::ranges::any_of(all, [&](auto& each) { return each.status.id == id; });
+}
+
+/// Whether a command line is that of conmon or of an OCI runtime at work on this container.
+bool is_helper_of(const std::string& arguments, const layout& where, const std::string& container) {
+  const std::string_view path = arguments.c_str(), program = path.substr(path.rfind('/') + 1);
+  auto has = [&](const std::string& argument) { return arguments.find('\0' + argument + '\0') != arguments.npos; };
+  if (program == "conmon") return has(where.container(container));
+  return std::ranges::count(oci::runtime_programs, program) > 0 && has(where.state_of(std::string(program))) &&
+         has(container);
+}
+
+/// A CNI plugin outlives the process that started it. It must not add a network after the sandbox has been removed.
+void wait_for_plugins(const layout& where) {
+  const auto mark = "CNI_NETNS=" + where.sandboxes() + "/";
+  auto is_plugin = [](const std::string& arguments) {
+    const std::string_view program = arguments.c_str();
+    return program.ends_with("/bridge") || program.ends_with("/portmap");
+  };
+  for (int pid : owned::find_processes(is_plugin)) {
+    auto is_ours = [&] {
+      return files::read("/proc/" + std::to_string(pid) + "/environ").value_or("").find(mark) != std::string::npos;
+    };
+    if (auto plugin = owned::process::verified(pid, is_ours); plugin && !plugin->wait(kill_timeout))
+      plugin->signal(SIGKILL);
+  }
+}
+
+} // namespace
+
+std::optional<sandbox_record> machine::recover_sandbox(const std::string& id, bool rebooted) {
+  sandbox_record s;
+  if (!from_json(files::read(where_.sandbox(id) + "/state.json").value_or(""), s) || s.status.id != id ||
+      !own(s.cgroup))
+    return std::nullopt;
+  if (rebooted) {
+    s.status.ready = false;
+    s.pause_pid = 0;
+    (void)save(s);
+  }
+  s.status.ready = s.status.ready && sandbox_lives(s) && write_sandbox_files(s);
+  if (s.status.ready) adopted_.emplace_back(id, s.pause_pid);
+  return s;
+}
+
+std::optional<container_record> machine::recover_container(const std::string& id, const recovered& found,
+                                                           bool rebooted) {
+  container_record c;
+  auto& status = c.status;
+  if (!from_json(files::read(where_.container(id) + "/state.json").value_or(""), c) || status.id != id ||
+      !own(c.cgroup) || !c.cgroup.ends_with("/" + id) || !has_record(found.sandboxes, status.sandbox))
+    return std::nullopt;
+  // Its start may have been interrupted at any step. Its command has not run, so it is safe to create it again.
+  if (status.state == container_state::created) return std::nullopt;
+  if (status.state != container_state::running) {
+    release(c); // `collect` saves the exit first and releases afterwards.
+    return c;
+  }
+  if (rebooted) {
+    status.pid = 0;
+    (void)save(c);
+  }
+  if (is_running(status.pid, c.start_ticks)) resume_container(c);
+  adopted_.emplace_back(id, status.pid);
+  adopted_.emplace_back(id, conmon_pid(where_.container(id)));
+  return c;
+}
+
+void machine::resume_container(const container_record& c) {
+  auto& id = c.status.id;
+  const auto program = program_of(id), root = where_.state_of(program), state = root + "/" + id;
+  if (!is_json_file(where_.container(id) + "/config.json") || !files::exists(state) ||
+      (program == oci::default_program && !is_json_file(state + "/state.json"))) {
+    // Exec and exec probes need these files. The restart policy of the pod decides what follows.
+    spdlog::warn("runtime: container_state_damaged id={}", id);
+    (void)signal(c, SIGKILL);
+  } else if (files::exists(state + "/exec.fifo")) {
+    // The container was saved as running, but it still waits for the start command.
+    (void)net::process::run({.argv = {program, "--root", root, "start", id}});
+  }
+}
+
+void machine::discard_container(const std::string& id) {
+  spdlog::info("runtime: incomplete_container_removed id={}", id);
+  auto helpers = [&] {
+    return owned::find_processes([&](const std::string& arguments) { return is_helper_of(arguments, where_, id); });
+  };
+  owned::kill_all(helpers, kill_timeout);
+  container_record c;
+  c.status.id = id;
+  if (auto done = remove_container(c); !done) spdlog::warn("runtime: {}", done.error());
+}
+
+void machine::discard_sandbox(const std::string& id) {
+  spdlog::info("runtime: incomplete_sandbox_removed id={}", id);
+  sandbox_record s;
+  s.status.id = id;
+  if (files::exists(network_namespace(id))) {
+    s.pod_cidr = network_.cidr();
+    // The portmap plugin finds its rules by the sandbox ID, but it looks for them only if it is given a port.
+    s.status.config.ports = {{.container_port = 1, .host_port = 1}};
+    if (auto done = stop_sandbox(s); !done) spdlog::warn("runtime: {}", done.error());
+  }
+  if (auto done = remove_sandbox(s); !done) spdlog::warn("runtime: {}", done.error());
+}
+
+/// Finds the processes of removed records without their state files.
+void machine::remove_stray_cgroups(const recovered& found) {
+  std::set<std::string> known;
+  for (auto& s : found.sandboxes)
+    known.insert({s.cgroup, oci::pause_group(s.cgroup, s.status.id)});
+  for (auto& c : found.containers)
+    known.insert(c.cgroup);
+  auto keep_or_remove = [&](const owned_cgroup& group) {
+    if (known.contains(group.path())) return true;
+    cgroups_.kill_processes(group, kill_timeout);
+    for (auto& path : cgroups_.remove(group))
+      spdlog::warn("runtime: cgroup_not_removed path={}", path);
+    return false;
+  };
+  const auto root = owned_cgroup::root_of(config_.instance);
+  for (auto& qos_class : {root, root.child("burstable"), root.child("besteffort")})
+    for (auto& name : cgroups_.children(qos_class)) {
+      const auto pod = qos_class.child(name);
+      if (!name.starts_with("pod") || !keep_or_remove(pod)) continue;
+      for (auto& container : cgroups_.children(pod))
+        keep_or_remove(pod.child(container));
+    }
+}
+
+/// A pause process starts before it enters its cgroup and before its PID is saved.
+void machine::kill_stray_pauses(const recovered& found) const {
+  const auto command_line = where_.run + "/pause" + '\0';
+  auto strays = [&] {
+    auto pids = owned::find_processes([&](const std::string& arguments) { return arguments == command_line; });
+    for (auto& s : found.sandboxes)
+      std::erase(pids, static_cast<int>(s.pause_pid));
+    return pids;
+  };
+  owned::kill_all(strays, kill_timeout);
+}
+
+void machine::remove_stray_files(const recovered& found) {
+  std::vector<std::string> by_container{where_.layers(), where_.exits()};
+  for (auto program : oci::runtime_programs)
+    if (program != "runsc") // Its files are not named by the bare ID.
+      by_container.push_back(where_.state_of(std::string(program)));
+  for (auto& directory : by_container)
+    for (auto& name : files::names(directory))
+      // conmon writes an exit file as "<id>.<suffix>" and renames it.
+      if (!has_record(found.containers, name.substr(0, name.find('.')))) (void)owned::directory(directory).remove(name);
+  for (auto& name : files::names(where_.run))
+    if (name.starts_with("boot_id.")) (void)owned::directory(where_.run).remove(name);
+  reconcile_leases(where_.ipam() + "/" + network_.description({}).name, found.sandboxes);
+}
+
+backend::recovered machine::recover() {
+  const auto boot = files::read("/proc/sys/kernel/random/boot_id", 64).value_or("");
+  const auto before = files::read(where_.run + "/boot_id", 64).value_or("");
+  // A truncated file is no evidence of a reboot.
+  const bool rebooted = !boot.starts_with(before);
+  if (rebooted) {
+    const owned::directory run(where_.run);
+    for (auto program : oci::runtime_programs)
+      (void)run.remove(program);
+    (void)owned::directory(where_.ipam()).remove_self();
+  }
+  wait_for_plugins(where_);
+  recovered out;
+  std::vector<std::string> incomplete_sandboxes, incomplete_containers;
+  for (auto& id : files::names(where_.sandboxes())) {
+    if (auto s = recover_sandbox(id, rebooted))
+      out.sandboxes.push_back(std::move(*s));
+    else
+      incomplete_sandboxes.push_back(id);
+  }
+  for (auto& id : files::names(where_.containers())) {
+    if (auto c = recover_container(id, out, rebooted))
+      out.containers.push_back(std::move(*c));
+    else
+      incomplete_containers.push_back(id);
+  }
+  for (auto& id : incomplete_containers)
+    discard_container(id);
+  kill_stray_pauses(out);
+  remove_stray_cgroups(out);
+  for (auto& id : incomplete_sandboxes)
+    discard_sandbox(id);
+  remove_stray_files(out);
+  // Written last, so that a crash during recovery does not hide a reboot.
+  if (auto done = files::write(where_.run + "/boot_id", boot); !done) spdlog::error("runtime: {}", done.error());
+  return out;
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,282 @@
+#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/pause.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/json_codec.hpp"
+#include "net/netlink/namespace.hpp"
+#include "net/nftables/generation.hpp"
+#include "net/owned/directory.hpp"
+#include "net/process/process.hpp"
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <future>
+#include <sched.h>
+#include <spdlog/spdlog.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace troupe::actors::runtime {
+
+namespace cni = net::cni;
+namespace netlink = net::netlink;
+namespace oci = policies::oci;
+
+namespace {
+
+std::vector<cni::port> ports_of(const sandbox_config& config) {
+  std::vector<cni::port> out;
+  for (auto& p : config.ports)
+    if (p.host_port != 0)
+      out.push_back({p.proto == oci::protocol::udp ? "udp" : "tcp", p.host_port, p.container_port, p.host_ip});
+  return out;
+}
+
+std::string node_hostname() {
+  char name[HOST_NAME_MAX + 1] = {};
+  ::gethostname(name, HOST_NAME_MAX);
+  return name;
+}
+
+api::json::object previous_result(const sandbox_record& s) {
+  boost::system::error_code ec;
+  auto v = api::json::parse(s.network, ec);
+  return ec || !v.is_object() ? api::json::object{} : v.as_object();
+}
+
+} // namespace
+
+std::string machine::network_namespace(const std::string& sandbox) const { return where_.sandbox(sandbox) + "/net"; }
+
+backend::outcome machine::save(const sandbox_record& s) const {
+  return files::write(where_.sandbox(s.status.id) + "/state.json", to_json(s));
+}
+
+backend::outcome machine::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
+
+backend::outcome machine::attach(sandbox_record& s) {
+  if (auto ready = network_.prepare(); !ready) return ready;
+  s.pod_cidr = network_.cidr();
+  auto done = plugins_.add(network_.description(s.pod_cidr), ports_of(s.status.config),
+                           {.id = s.status.id, .netns = network_namespace(s.status.id)});
+  if (!done) {
+    network_.doubt();
+    return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + done.error());
+  }
+  s.status.ips = done->ips;
+  s.network = api::json::serialize(done->document);
+  return {};
+}
+
+backend::outcome machine::keep_ports(const sandbox_record& s) {
+  auto generation = net::nftables::generation();
+  {
+    std::lock_guard guard(ports_mutex_);
+    auto seen = ports_seen_.find(s.status.id);
+    if (generation != 0 && seen != ports_seen_.end() && seen->second == generation) return {};
+    ports_seen_[s.status.id] = generation; // A failure is told once for each state of the filter.
+  }
+  // The plugin writes the sandbox's id into its rules. iptables shows them whichever of its two kinds this host uses.
+  auto rules = net::process::run({.argv = {"iptables", "-w", "5", "-t", "nat", "-S"}});
+  if (!rules.ok()) return tl::unexpected("iptables: " + rules.err);
+  if (rules.out.find(s.status.id) != std::string::npos) return {};
+  spdlog::info("runtime: host_ports_lost sandbox={}", s.status.id);
+  return plugins_.map_ports(network_.description(s.pod_cidr), ports_of(s.status.config),
+                            {.id = s.status.id, .netns = network_namespace(s.status.id)}, previous_result(s));
+}
+
+backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
+  auto& config = s.status.config;
+  auto directory = where_.sandbox(s.status.id);
+  auto resolv = oci::resolv_conf(config.dns);
+  if (resolv.empty()) resolv = files::read("/etc/resolv.conf", 64 * 1024).value_or("");
+  auto hostname = config.hostname.empty() ? node_hostname() : config.hostname;
+  for (auto& [name, content] : {std::pair{"/resolv.conf", resolv}, {"/hostname", hostname + "\n"}}) {
+    auto path = directory + name;
+    auto present = files::read(path);
+    if (present && (present->size() >= content.size() || !content.starts_with(*present))) continue;
+    // A truncated file is repaired in place, because running containers have it mounted.
+    if (auto done = present ? files::put(path, content) : files::write(path, content, 0644); !done) return done;
+  }
+  return {};
+}
+
+backend::outcome machine::mount_shm(const sandbox_record& s) {
+  auto shm = where_.sandbox(s.status.id) + "/shm";
+  if (auto made = files::make_directories(shm); !made) return made;
+  if (::mount("shm", shm.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=1777,size=65536k") != 0)
+    return files::failure("mount " + shm);
+  return {};
+}
+
+namespace {
+
+/// The program in memory that nobody can change. A container that shares the namespace reaches the file behind its
+/// first process, and the node runs that file for the next pod.
+int sealed_pause() {
+  constexpr unsigned executable = 0x10; // MFD_EXEC, which kernels before 6.3 do not know.
+  int fd = ::memfd_create("pause", MFD_CLOEXEC | MFD_ALLOW_SEALING | executable);
+  if (fd < 0) fd = ::memfd_create("pause", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+  auto program = pause_program();
+  if (fd < 0 || ::write(fd, program.data(), program.size()) != std::ssize(program) || ::fchmod(fd, 0555) != 0 ||
+      ::fcntl(fd, F_ADD_SEALS, F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE) != 0)
+    return -1;
+  return fd;
+}
+
+/// Makes `path` lead there: the process is named after it.
+backend::outcome place_pause(const std::string& path) {
+  static const int fd = sealed_pause();
+  if (fd < 0) return files::failure("create the in-memory pause binary");
+  auto target = fmt::format("/proc/{}/fd/{}", ::getpid(), fd);
+  std::error_code ignored;
+  if (std::filesystem::read_symlink(path, ignored) == target) return {};
+  std::filesystem::remove(path, ignored);
+  if (::symlink(target.c_str(), path.c_str()) != 0) return files::failure("symlink " + path);
+  return {};
+}
+
+} // namespace
+
+/// The first process of the pod's pid namespace: it reaps orphans, and the namespace lives as long as it does.
+backend::outcome machine::start_pause(sandbox_record& s) {
+  auto program = where_.run + "/pause";
+  if (auto done = place_pause(program); !done) return done;
+  outcome out;
+  std::async(std::launch::async, [&] {
+    if (::unshare(CLONE_NEWPID) != 0) {
+      out = files::failure("unshare");
+      return;
+    }
+    auto started = net::process::start({.argv = {program}, .new_session = true});
+    if (!started) {
+      out = tl::unexpected(started.error());
+      return;
+    }
+    s.pause_pid = static_cast<std::uint32_t>(started->pid);
+  }).get();
+  if (!out) return out;
+  s.pause_ticks = start_ticks(s.pause_pid);
+  auto group = oci::pause_group(s.cgroup, s.status.id);
+  if (auto made = cgroups_.make(group, {}); !made) return made;
+  return cgroups_.enter(group, static_cast<int>(s.pause_pid));
+}
+
+bool machine::sandbox_lives(const sandbox_record& s) {
+  if (s.pause_pid != 0 && !is_running(s.pause_pid, s.pause_ticks)) return false;
+  return s.status.config.host_network || netlink::is_pinned(network_namespace(s.status.id));
+}
+
+backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
+  auto& config = s.status.config;
+  auto directory = where_.sandbox(s.status.id);
+  s.status.created_us = now_us();
+  s.cgroup = oci::cgroup_root(config_.instance) + "/" + config.cgroup_parent;
+  auto program = oci::program_of_handler(config.handler);
+  if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
+    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", config.handler,
+                                      program.empty() ? "known" : "installed"));
+  for (auto& p : config.ports)
+    if (p.host_port != 0 && p.proto == oci::protocol::sctp)
+      return tl::unexpected(fmt::format(
+          "failed to setup network for sandbox \"{}\": host port {}: SCTP is not supported", s.status.id, p.host_port));
+  if (config.first_user != 0 && config.share_processes)
+    return tl::unexpected(std::string("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime"));
+  auto make = [&]() -> outcome {
+    if (auto done = files::make_directories(directory, 0711); !done) return done;
+    // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a range
+    // of addresses it counts as one that has to be stopped.
+    if (!config.host_network) s.pod_cidr = network_.cidr();
+    if (auto done = save(s); !done) return done;
+    if (!config.log_directory.empty())
+      if (auto done = files::make_directories(config.log_directory, log_mode); !done) return done;
+    if (auto done = cgroups_.make(s.cgroup, config.limits); !done) return done;
+    netlink::namespace_request spaces{.hostname = config.hostname, .sysctls = config.sysctls};
+    if (!config.host_network) spaces.net = network_namespace(s.status.id);
+    if (!config.host_network) spaces.uts = directory + "/uts";
+    if (!config.host_ipc) spaces.ipc = directory + "/ipc";
+    if (config.first_user != 0) spaces.user = directory + "/user", spaces.first_user = config.first_user;
+    if (!config.host_network) {
+      // As container runtimes do: ports below 1024 and ping without a capability, inside the pod's own network.
+      spaces.sysctls.emplace("net.ipv4.ip_unprivileged_port_start", "0");
+      spaces.sysctls.emplace("net.ipv4.ping_group_range", "0 2147483647");
+    }
+    if (auto done = netlink::make_namespaces(spaces); !done) return done;
+    if (auto done = write_sandbox_files(s); !done) return done;
+    if (!config.host_ipc)
+      if (auto done = mount_shm(s); !done) return done;
+    if (config.share_processes && !config.host_pid)
+      if (auto done = start_pause(s); !done) return done;
+    if (!config.host_network)
+      if (auto done = attach(s); !done) return done;
+    s.status.ready = true;
+    if (auto done = save(s); !done) return done;
+    watch_process(s.status.id, s.pause_pid);
+    return {};
+  };
+  if (auto done = make(); !done) {
+    (void)stop_sandbox(s);
+    (void)remove_sandbox(s);
+    return tl::unexpected(done.error());
+  }
+  return s;
+}
+
+backend::outcome machine::stop_sandbox(const sandbox_record& s) {
+  {
+    std::lock_guard guard(ports_mutex_);
+    ports_seen_.erase(s.status.id);
+  }
+  outcome out;
+  auto note = [&](outcome done) {
+    if (!done && out) out = std::move(done);
+  };
+  auto& config = s.status.config;
+  auto directory = where_.sandbox(s.status.id);
+  auto stopped = s;
+  stopped.status.ready = false;
+  // Saved first, so that a crash cannot leave a sandbox that looks ready and has no network. The stop continues if the
+  // disk is full.
+  if (files::exists(directory)) (void)save(stopped);
+  if (s.pause_pid != 0 && start_ticks(s.pause_pid) == s.pause_ticks) {
+    signal_process(s.pause_pid, s.pause_ticks, SIGKILL);
+    // Also one that ended by itself is reaped here. Fails at once for a child of an earlier process.
+    (void)::waitpid(static_cast<pid_t>(s.pause_pid), nullptr, 0);
+  }
+  if (!config.host_network) {
+    auto path = network_namespace(s.status.id);
+    cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
+    if (!s.pod_cidr.empty())
+      note(plugins_.remove(network_.description(s.pod_cidr), ports_of(config), to, previous_result(s)));
+  }
+  for (auto* name : {"/net", "/ipc", "/uts", "/user"}) note(netlink::unpin(directory + name));
+  if (files::exists(directory)) {
+    stopped.pause_pid = 0;
+    if (out) stopped.pod_cidr.clear(), stopped.network.clear();
+    note(save(stopped));
+  }
+  return out;
+}
+
+backend::outcome machine::remove_sandbox(const sandbox_record& s) {
+  const net::owned::directory sandboxes(where_.sandboxes());
+  if (auto done = sandboxes.unmount(s.status.id); !done) return done;
+  if (s.status.config.share_processes) (void)cgroups_.remove(own(oci::pause_group(s.cgroup, s.status.id)));
+  // Another sandbox of the same pod may use the group: then it stays for that one to remove.
+  bool shared = false;
+  for (auto& other : files::names(where_.sandboxes())) {
+    if (other == s.status.id) continue;
+    sandbox_record o;
+    if (from_json(files::read(where_.sandbox(other) + "/state.json").value_or(""), o))
+      shared = shared || o.cgroup == s.cgroup;
+  }
+  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove(own(s.cgroup));
+  return sandboxes.remove(s.status.id);
+}
+
+} // namespace troupe::actors::runtime

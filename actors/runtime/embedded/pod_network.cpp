@@ -1,0 +1,76 @@
+#include "actors/runtime/embedded/pod_network.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/netlink/link.hpp"
+#include "net/nftables/masquerade.hpp"
+#include "net/process/process.hpp"
+#include "policies/proxy/interface/overlay.hpp"
+#include <algorithm>
+
+namespace troupe::actors::runtime {
+
+namespace cni = net::cni;
+namespace netlink = net::netlink;
+
+pod_network::pod_network(const embedded_config& config, std::string ipam)
+    : instance_(config.instance), ipam_(std::move(ipam)), cluster_cidrs_(config.cluster_cidrs), mtu_(config.mtu),
+      cidr_(config.pod_cidr) {}
+
+std::string pod_network::cidr() const {
+  std::lock_guard guard(mutex_);
+  return cidr_;
+}
+
+pod_network::outcome pod_network::set_cidr(const std::string& cidr) {
+  if (auto s = cni::parse_subnet(cidr); !s) return tl::unexpected(s.error());
+  std::lock_guard guard(mutex_);
+  if (cidr_ == cidr) return {};
+  cidr_ = cidr;
+  ready_ = false;
+  return netlink::remove_link(cni::bridge_name(instance_));
+}
+
+/// Pods keep their own address towards the cluster and get the node's towards the world.
+pod_network::outcome pod_network::masquerade(bool on) const {
+  auto script =
+      on ? net::nftables::masquerade(instance_, cidr_, cluster_cidrs_) : net::nftables::no_masquerade(instance_);
+  auto done = net::process::run({.argv = {"nft", "-f", "-"}, .input = script});
+  if (!done.ok()) return tl::unexpected("nft: " + done.err);
+  return {};
+}
+
+pod_network::outcome pod_network::prepare() {
+  std::lock_guard guard(mutex_);
+  if (ready_) return {};
+  auto subnet = cni::parse_subnet(cidr_);
+  if (!subnet) return tl::unexpected(subnet.error());
+  // Made here and not by the plugin: a bridge that it leaves half made stays broken, and a fixed hardware address
+  // spares the pods a stale neighbour entry when ports come and go.
+  if (auto made = netlink::make_bridge(cni::bridge_name(instance_), subnet->base + 1, mtu_); !made) return made;
+  if (auto done = masquerade(true); !done) return done;
+  // Else a pod that reaches its neighbour through a service address gets the answer around the address translation.
+  (void)files::put("/proc/sys/net/bridge/bridge-nf-call-iptables", "1");
+  (void)files::put("/proc/sys/net/ipv4/ip_forward", "1");
+  ready_ = true;
+  return {};
+}
+
+void pod_network::doubt() {
+  std::lock_guard guard(mutex_);
+  ready_ = false;
+}
+
+std::vector<std::string> pod_network::remove() {
+  std::vector<std::string> left;
+  if (auto done = netlink::remove_link(cni::bridge_name(instance_)); !done) left.push_back(done.error());
+  std::lock_guard guard(mutex_);
+  if (auto done = masquerade(false); !done) left.push_back(done.error());
+  return left;
+}
+
+cni::bridge_network pod_network::description(const std::string& cidr) const {
+  auto tunnel = netlink::find_link(policies::network::overlay_name(instance_));
+  auto mtu = tunnel && *tunnel ? std::min(mtu_, (*tunnel)->mtu) : mtu_;
+  return {"troupe-" + instance_, cni::bridge_name(instance_), cidr, ipam_, mtu};
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,239 @@
+#include "actors/framework/base/exceptions.hpp"
+#include "actors/runtime/images/image_store.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "net/registry/blob.hpp"
+#include "policies/runtime/pull_error.hpp"
+#include <algorithm>
+#include <filesystem>
+#include <fmt/format.h>
+#include <future>
+#include <numeric>
+#include <thread>
+
+namespace troupe::actors::runtime {
+
+namespace oci = policies::oci;
+namespace registry = net::registry;
+using oci::pull_step;
+
+namespace {
+
+constexpr std::size_t layers_at_once = 3;
+
+/// Why a pull ended, and whether other credentials may help.
+struct pull_end {
+  std::string text;
+  bool final = false;
+};
+
+/// Fills the pipe from the registry, and checks the digest on the way.
+void download(registry::repository& from, const oci::descriptor& layer, block_pipe& to,
+              std::atomic<std::uint64_t>& done) {
+  constexpr std::size_t enough = 64 * 1024; // Small pieces cost more to hand over than to wait for.
+  registry::blob_reader blob(from, layer.digest, layer.size);
+  registry::digester sum;
+  while (true) {
+    auto room = to.room();
+    if (room.empty()) return;
+    std::size_t filled = 0;
+    bool ended = false;
+    while (filled < enough && !ended) {
+      auto n = blob.read(room.subspan(filled));
+      if (!n) return to.finish("failed to copy: " + n.error().text);
+      filled += *n;
+      done += *n;
+      ended = *n == 0;
+    }
+    sum.add({room.data(), filled});
+    if (filled > 0) to.push(filled);
+    if (!ended) continue;
+    auto found = sum.text();
+    return to.finish(found == layer.digest ? "" : fmt::format("the layer's digest is {}, not {}", found, layer.digest));
+  }
+}
+
+/// A thread that downloads while its owner unpacks.
+class layer_download {
+public:
+  layer_download(registry::repository& from, const oci::descriptor& layer, std::atomic<std::uint64_t>& done)
+      : thread_([this, &from, &layer, &done] {
+          try {
+            download(from, layer, pipe_, done);
+          } catch (const std::exception& e) {
+            pipe_.finish(std::string("failed to copy: ") + e.what());
+          }
+        }) {}
+  ~layer_download() {
+    pipe_.abandon();
+    thread_.join();
+  }
+  layer_download(const layer_download&) = delete;
+  layer_download& operator=(const layer_download&) = delete;
+  tl::expected<std::string_view, std::string> next() { return pipe_.next(); }
+
+private:
+  block_pipe pipe_;
+  std::thread thread_;
+};
+
+} // namespace
+
+/// One pull with one user of the registry.
+class image_pull {
+public:
+  image_pull(image_store& store, const oci::reference& ref, std::vector<registry::host> hosts, registry::login who,
+             pull_state& state)
+      : store_(store), ref_(ref), from_(ref, std::move(hosts), std::move(who), {.given_up = store.given_up_}),
+        held_(store.layers_), state_(state) {}
+
+  tl::expected<stored_image, pull_end> run() {
+    auto name = ref_.digest.empty() ? ref_.tag : ref_.digest;
+    // What is here already is not fetched again if the registry says that it is the same.
+    if (auto known = store_.find(ref_.text())) {
+      auto now = from_.resolve(name);
+      if (!now) return end(pull_step::resolve, now.error());
+      auto& all = known->digests;
+      if (std::find(all.begin(), all.end(), ref_.name() + "@" + *now) != all.end()) return std::move(*known);
+    }
+    auto top = from_.manifest(name);
+    if (!top) return end(pull_step::resolve, top.error());
+    auto digest = top->digest;
+    for (int depth = 0; depth < 3 && is_index(*top); ++depth) {
+      auto index = oci::parse_index(top->text);
+      if (!index) return end(index.error());
+      auto best = oci::manifest_for(machine_platform(), *index);
+      if (!best) return end(best.error(), true);
+      top = from_.manifest(best->digest);
+      if (!top) return end(pull_step::rest, top.error());
+    }
+    auto manifest = oci::parse_manifest(top->text);
+    if (!manifest) return end(manifest.error());
+    auto config = from_.blob(manifest->config.digest);
+    if (!config) return end(pull_step::rest, config.error());
+    if (auto done = fetch(*manifest, *config); !done) return end(done.error());
+    auto size = config->size();
+    for (auto& l : manifest->layers)
+      size += l.size;
+    auto image =
+        store_.record(*config, size, ref_.digest.empty() ? image_store::names{ref_.text()} : image_store::names{},
+                      {ref_.name() + "@" + digest});
+    if (!image) return end(image.error());
+    return std::move(*image);
+  }
+
+  [[nodiscard]] bool introduced() const { return from_.introduced(); }
+
+private:
+  using outcome = tl::expected<void, std::string>;
+
+  static bool is_index(const registry::document& d) {
+    if (oci::is_index(d.media_type)) return true;
+    // Some servers call every document by one name.
+    auto index = oci::parse_index(d.text);
+    return index && !index->manifests.empty() && !oci::parse_manifest(d.text);
+  }
+
+  tl::unexpected<pull_end> end(pull_step at, const registry::failure& why) const {
+    using kind = registry::failure::kind;
+    return tl::unexpected(pull_end{oci::pull_error(ref_, at, why.what == kind::not_found, why.text),
+                                   at == pull_step::rest || why.what == kind::unreachable || why.what == kind::busy});
+  }
+  [[nodiscard]] tl::unexpected<pull_end> end(const std::string& why, bool missing = false) const {
+    return tl::unexpected(pull_end{oci::pull_error(ref_, pull_step::rest, missing, why), true});
+  }
+
+  /// Several layers at a time, the largest first: the last one must not be left to one thread.
+  outcome fetch(const oci::manifest_document& manifest, const std::string& config_text) {
+    auto config = oci::parse_config(config_text);
+    if (!config) return tl::unexpected(config.error());
+    auto& ids = config->diff_ids;
+    if (ids.size() != manifest.layers.size())
+      return tl::unexpected(
+          fmt::format("the image has {} layers, but its configuration lists {}", manifest.layers.size(), ids.size()));
+    std::vector<std::size_t> order;
+    for (std::size_t i = 0; i < ids.size(); ++i)
+      if (std::find(ids.begin(), ids.begin() + static_cast<std::ptrdiff_t>(i), ids[i]) ==
+          ids.begin() + static_cast<std::ptrdiff_t>(i))
+        order.push_back(i);
+    std::stable_sort(order.begin(), order.end(),
+                     [&](auto a, auto b) { return manifest.layers[a].size > manifest.layers[b].size; });
+    for (auto i : order)
+      if (!store_.layers_.has(ids[i])) state_.total += manifest.layers[i].size;
+    std::mutex mutex;
+    std::string error;
+    std::size_t next = 0;
+    auto work = [&] {
+      while (true) {
+        std::size_t at = 0;
+        {
+          std::lock_guard guard(mutex);
+          if (next == order.size() || !error.empty()) return;
+          at = order[next++];
+        }
+        auto done = or_error([&] { return fetch_layer(manifest.layers[at], ids[at]); });
+        std::lock_guard guard(mutex);
+        if (!done && error.empty()) error = done.error();
+      }
+    };
+    std::vector<std::future<void>> others; // Unlike threads, these can be destroyed by an exception.
+    for (std::size_t i = 1; i < std::min(order.size(), layers_at_once); ++i)
+      others.push_back(std::async(std::launch::async, work));
+    work();
+    for (auto& other : others)
+      other.get();
+    if (!error.empty()) return tl::unexpected(error);
+    return {};
+  }
+
+  outcome fetch_layer(const oci::descriptor& layer, const std::string& diff_id) {
+    auto done = store_.layers_.keep(held_, diff_id, [&]() -> tl::expected<block_source, std::string> {
+      auto download = std::make_shared<layer_download>(from_, layer, state_.done);
+      return [download] { return download->next(); };
+    });
+    if (!done && !done.error().starts_with("failed to copy"))
+      return tl::unexpected(fmt::format("failed to extract layer {}: {}", diff_id, done.error()));
+    return done;
+  }
+
+  image_store& store_;
+  const oci::reference& ref_;
+  registry::repository from_;
+  layer_store::hold held_;
+  pull_state& state_;
+};
+
+tl::expected<stored_image, std::string> image_store::pull(const pull_request& request) {
+  auto ref = oci::parse_reference(request.image);
+  if (!ref) return tl::unexpected(fmt::format("couldn't parse image name \"{}\": {}", request.image, ref.error()));
+  auto own = std::filesystem::path(directory_).parent_path() / "certs.d";
+  auto hosts = registry::hosts_of(ref->domain, {own.string(), "/etc/containerd/certs.d", "/etc/docker/certs.d"});
+  if (!hosts) return tl::unexpected(oci::pull_error(*ref, pull_step::resolve, false, hosts.error()));
+  auto state = std::make_shared<pull_state>();
+  {
+    std::lock_guard guard(mutex_);
+    pulls_[request.image] = state;
+  }
+  tl::expected<stored_image, std::string> out = tl::unexpected(std::string());
+  for (std::size_t i = 0; i <= request.secrets.size(); ++i) {
+    const bool known = i < request.secrets.size();
+    auto who = known ? registry::login{request.secrets[i].user, request.secrets[i].password} : registry::login{};
+    image_pull attempt(*this, *ref, *hosts, std::move(who), *state);
+    auto done = attempt.run();
+    if (done) {
+      done->opened_by = attempt.introduced() ? static_cast<std::int32_t>(i) : -1;
+      out = std::move(*done);
+      break;
+    }
+    // What is wrong with the credentials says more than that there must be some.
+    if (out.error().empty()) out = tl::unexpected(done.error().text);
+    if (done.error().final) {
+      out = tl::unexpected(done.error().text);
+      break;
+    }
+  }
+  std::lock_guard guard(mutex_);
+  if (auto at = pulls_.find(request.image); at != pulls_.end() && at->second == state) pulls_.erase(at);
+  return out;
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,117 @@
+#pragma once
+#include "actors/runtime/images/layer_store.hpp"
+#include "actors/runtime/interface/messages.hpp"
+#include "net/registry/digest.hpp"
+#include "policies/api/image_reference.hpp"
+#include "policies/runtime/image.hpp"
+#include "policies/runtime/interface/config.hpp"
+#include "policies/runtime/platform.hpp"
+#include <atomic>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace troupe::actors::runtime {
+
+/// An image with all of its layers unpacked.
+struct stored_image {
+  std::string id;                   ///< digest of the configuration
+  std::vector<std::string> tags;    ///< full names with a tag
+  std::vector<std::string> digests; ///< full names with a digest
+  std::vector<std::string> layers;  ///< digests of the unpacked layers, lowest first
+  std::uint64_t size_bytes = 0;
+  std::vector<std::string> entrypoint, cmd, env, volumes;
+  std::string working_dir, user, stop_signal;
+  std::int32_t opened_by = -1;      ///< as in `image_info`; not kept
+
+  [[nodiscard]] policies::oci::image_config run() const;
+  [[nodiscard]] image_info info() const;
+};
+
+/// How far a pull is, in bytes as they come from the registry.
+struct pull_state {
+  std::atomic<std::uint64_t> done{0}, total{0}; ///< total 0: not known yet
+};
+
+/// Images on disk:
+///
+///   index.json      what there is; replaced as a whole
+///   l/<20 hex>/     one unpacked layer each, named by its digest
+///   tmp/            work in progress: <pid>-<n>
+///
+/// All calls block. Threads and processes may share one store: changes of the list take the lock file.
+class image_store {
+public:
+  using names = std::vector<std::string>;
+  explicit image_store(std::string directory);
+
+  /// Loads an OCI layout (directory or tar archive) or docker's save archive. All digests are checked. Of images for
+  /// several platforms the node's own is taken.
+  [[nodiscard]] tl::expected<names, std::string> load(const std::string& path);
+  /// Fetches from a registry or its mirrors (`certs.d` beside the store, in /etc/containerd or /etc/docker). Errors are
+  /// texts as in `policies/runtime/pull_error.hpp`. Layers that have come stay for the next try.
+  [[nodiscard]] tl::expected<stored_image, std::string> pull(const pull_request& request);
+  /// Of a pull under way, by the image as it was asked for.
+  [[nodiscard]] pull_progress progress(const std::string& image) const;
+  /// Ends all pulls of this object, now and later.
+  void give_up() { *given_up_ = true; }
+
+  [[nodiscard]] std::vector<stored_image> list() const;
+  /// By full or short name, name with digest, id, or the id's first digits.
+  [[nodiscard]] std::optional<stored_image> find(const std::string& text) const;
+  /// Forgets a name or, by id, an image; layers that nothing uses go with the last one.
+  [[nodiscard]] tl::expected<void, std::string> remove(const std::string& text);
+  [[nodiscard]] disk_usage usage() const;
+  /// Removes what processes that are gone left unfinished.
+  void clean();
+
+  [[nodiscard]] const layer_store& layers() const noexcept { return layers_; }
+  /// Directory that the layers' short names are relative to, and the short name of a layer.
+  [[nodiscard]] std::string layer_root() const { return layers_.root(); }
+  [[nodiscard]] static std::string layer_name(const std::string& diff_id) { return layer_store::name_of(diff_id); }
+
+  /// One image to be stored, with its files at hand.
+  struct source {
+    std::string config;                   ///< content
+    std::vector<std::string> layer_files; ///< lowest first
+    names layer_digests;                  ///< of the files as they are; empty: unknown
+    names tags, digests;
+  };
+  [[nodiscard]] tl::expected<stored_image, std::string> add(const source& from);
+
+private:
+  class lock;
+  friend class image_pull;
+  tl::expected<names, std::string> load_layout(const std::string& directory);
+  tl::expected<names, std::string> load_saved(const std::string& directory);
+  tl::expected<source, std::string> read_layout(const std::string& directory, const policies::oci::descriptor& at);
+  tl::expected<void, std::string> write_index(const std::vector<stored_image>& all);
+  /// Puts an image whose layers are here into the list.
+  tl::expected<stored_image, std::string> record(const std::string& config, std::uint64_t size, names tags,
+                                                 const names& digests);
+
+  std::string directory_;
+  layer_store layers_;
+  std::shared_ptr<std::atomic<bool>> given_up_ = std::make_shared<std::atomic<bool>>(false);
+  mutable std::mutex mutex_; ///< for `pulls_`
+  std::map<std::string, std::shared_ptr<pull_state>> pulls_;
+};
+
+using net::registry::digest_of;
+
+/// Unpacks a layer archive, in any compression, into an empty directory as an overlay's lower directory. Nothing is
+/// written outside of it, whatever the archive says. An empty digest is not checked.
+[[nodiscard]] tl::expected<void, std::string> unpack_layer(const block_source& from, const std::string& diff_id,
+                                                           const std::string& directory,
+                                                           implied_directories* implied = nullptr);
+/// Unpacks the regular files of a tar archive that holds an image, in any compression.
+[[nodiscard]] tl::expected<void, std::string> unpack_archive(const std::string& file, const std::string& directory);
+
+/// What this machine runs.
+[[nodiscard]] policies::oci::platform machine_platform();
+
+} // namespace troupe::actors::runtime

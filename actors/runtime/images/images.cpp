@@ -1,0 +1,84 @@
+#include "actors/runtime/images/images.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/exceptions.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/blocking/answer.hpp"
+
+namespace troupe::actors::runtime {
+
+using then = std::function<void()>;
+using job_work = std::function<then()>;
+
+namespace {
+
+/// Runs `verb` in a lane and answers with what it gives.
+template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std::string& lane, Verb verb) {
+  auto answer = s.self->make_promise<T>();
+  s.pool->submit(lane, [=, store = s.store]() -> job_work {
+    return [=]() -> then {
+      auto done = or_error([&] { return verb(*store); });
+      return [=]() mutable {
+        if (!done)
+          answer.deliver(make_error(errc::runtime_failed, done.error()));
+        else if constexpr (std::is_same_v<T, void>)
+          answer.deliver();
+        else
+          answer.deliver(*done);
+      };
+    };
+  });
+  return answer;
+}
+
+template <class T> using result = tl::expected<T, std::string>;
+
+} // namespace
+
+caf::result<shared<image_info>> images_state::pull(const shared<pull_request>& request) {
+  auto ref = policies::oci::parse_reference(request->image);
+  auto lane = ref ? ref->text() : request->image;
+  return in_lane<shared<image_info>>(*this, lane, [=](image_store& s) -> result<shared<image_info>> {
+    auto image = s.pull(*request);
+    if (!image) return tl::unexpected(image.error());
+    return share(image->info());
+  });
+}
+
+images_actor::behavior_type images(images_state::self_pointer self, std::shared_ptr<image_store> store,
+                                   environment_ptr env, std::uint32_t pulls) {
+  self->state.store = std::move(store);
+  self->state.pool.emplace(self, *env, pulls + 1); // One more for what is quick.
+  tell_state(self, [self] { return self->state.pool->describe(); });
+  return {
+    [=](load_atom, const std::string& path) {
+      return in_lane<std::vector<std::string>>(self->state, "load", [=](image_store& s) { return s.load(path); });
+    },
+    [=](list_atom) {
+      using list = std::vector<image_info>;
+      return in_lane<shared<list>>(self->state, "read", [](image_store& s) -> result<shared<list>> {
+        list out;
+        for (auto& i : s.list()) out.push_back(i.info());
+        return share(std::move(out));
+      });
+    },
+    [=](pull_atom, const shared<pull_request>& request) { return self->state.pull(request); },
+    [=](stats_atom, const std::string& image) { return self->state.store->progress(image); },
+    [=](status_atom, const std::string& text) {
+      return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> result<shared<image_info>> {
+        auto found = s.find(text);
+        return found ? share(found->info()) : shared<image_info>{};
+      });
+    },
+    [=](remove_atom, const std::string& text) {
+      return in_lane<void>(self->state, "remove", [=](image_store& s) { return s.remove(text); });
+    },
+    [=](stats_atom) {
+      return in_lane<disk_usage>(self->state, "usage", [](image_store& s) -> result<disk_usage> { return s.usage(); });
+    },
+    [=](done_atom, std::uint32_t worker, const std::string& lane, const continuation& next) {
+      self->state.pool->done(worker, lane, next);
+    },
+  };
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,51 @@
+#pragma once
+#include "actors/runtime/images/byte_blocks.hpp"
+#include "net/process/fd.hpp"
+#include <functional>
+#include <set>
+#include <string>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::runtime {
+
+/// Directories that a layer needs for its files but has no entry for, relative to the layer's root.
+using implied_directories = std::set<std::string>;
+
+/// Unpacked layers, each ready to be a lower directory of an overlay, shared by images. Threads and processes may use
+/// one store at once: who wants a layer that another one unpacks waits for it.
+class layer_store {
+public:
+  using outcome = tl::expected<void, std::string>;
+  explicit layer_store(std::string directory);
+
+  /// Short names are relative to `root()`: the kernel takes one page of mount options.
+  [[nodiscard]] std::string root() const { return directory_ + "/l"; }
+  [[nodiscard]] static std::string name_of(const std::string& diff_id) { return diff_id.substr(7, 20); }
+  [[nodiscard]] bool has(const std::string& diff_id) const;
+  /// Empty for a layer that a release without this record unpacked.
+  [[nodiscard]] implied_directories implied_in(const std::string& diff_id) const;
+
+  /// Keeps layers of an image that is not in the list yet from being swept. May be shared by threads.
+  class hold {
+  public:
+    explicit hold(const layer_store& s);
+    void add(const std::string& layer) const;
+
+  private:
+    net::process::fd file_;
+  };
+
+  /// Unpacks a layer unless it is here. `open` is called only if it is wanted.
+  [[nodiscard]] outcome keep(const hold& by, const std::string& diff_id,
+                             const std::function<tl::expected<block_source, std::string>()>& open);
+  /// Removes all layers but those of these names, those in use and those held.
+  void sweep(const std::set<std::string>& names);
+
+private:
+  [[nodiscard]] net::process::fd lock_file() const;
+  [[nodiscard]] std::string implied_file(const std::string& name) const { return directory_ + "/implied/" + name; }
+  [[nodiscard]] outcome record_implied(const std::string& name, const implied_directories& implied) const;
+  std::string directory_;
+};
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,37 @@
+#include "actors/runtime/interface/embedded.hpp"
+#include "actors/runtime/embedded/confinement.hpp"
+#include "actors/runtime/embedded/machine.hpp"
+#include "actors/runtime/embedded/user_map.hpp"
+#include "actors/runtime/images/images.hpp"
+#include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/pods.hpp"
+#include "actors/runtime/sessions.hpp"
+#include <caf/actor_system.hpp>
+
+namespace troupe::actors::runtime {
+
+std::vector<policies::oci::runtime_handler> handlers_of_machine(const embedded_config& config) {
+  (void)files::make_directories(config.data_dir + "/layers", 0700);
+  (void)files::make_directories(config.run_dir, 0700);
+  const bool users = can_map_users(config.data_dir + "/layers", config.run_dir + "/users");
+  const bool read_only = knows_recursive_attributes();
+  return {{"", read_only, users}, {std::string(policies::oci::default_program), read_only, users}};
+}
+
+handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_config config) {
+  auto io = std::make_shared<io_thread>();
+  auto workers = config.workers, pulls = config.image_pulls;
+  auto m = std::make_shared<machine>(std::move(config), env, io);
+  auto found = m->recover();
+  auto context = std::make_shared<session_context>(session_context{
+      m->where(), [m](const std::string& sandbox) { return m->network_namespace(sandbox); },
+      [m](const session_request& r, caf::actor_addr session) { return m->open_command(r, std::move(session)); }, io,
+      std::make_shared<change_notifier>(io->context()), env});
+  auto store = std::make_shared<image_store>(m->where().images());
+  store->clean();
+  return {.pods = system.spawn(pods, std::shared_ptr<backend>(m), env, workers, std::move(found)),
+          .images = system.spawn(images, store, env, pulls),
+          .sessions = system.spawn(sessions, context)};
+}
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,44 @@
+#pragma once
+#include "actors/runtime/interface/embedded.hpp"
+#include <string>
+
+namespace troupe::actors::runtime {
+
+/// Of directories with logs of containers: for root, and for collectors in its group.
+constexpr unsigned log_mode = 0750;
+/// The umask of programs that work in containers: by it runc makes the places of mounts, which containers of any user
+/// walk, and gives it to commands.
+constexpr int container_mask = 022;
+
+/// Where the embedded runtime keeps what.
+///
+///   <data_dir>/images               image store
+///   <data_dir>/layers/<container>   writable layer: upper/, work/
+///   <run_dir>/boot_id               the kernel that the rest of run_dir belongs to
+///   <run_dir>/s/<sandbox>/          state.json, net, ipc, uts (pinned), shm/, resolv.conf, hostname
+///   <run_dir>/c/<container>/        state.json, config.json, rootfs/ (overlay), attach, ctl, pid
+///   <run_dir>/exits/<container>     exit code, written by conmon
+///   <run_dir>/runc, <run_dir>/ipam  state of runc (others beside it) and of the address plugin
+struct layout {
+  explicit layout(const embedded_config& c) : data(c.data_dir), run(c.run_dir) {}
+  std::string data, run;
+
+  [[nodiscard]] std::string images() const { return data + "/images"; }
+  [[nodiscard]] std::string layers() const { return data + "/layers"; }
+  [[nodiscard]] std::string layer(const std::string& container) const { return layers() + "/" + container; }
+  [[nodiscard]] std::string sandboxes() const { return run + "/s"; }
+  [[nodiscard]] std::string sandbox(const std::string& id) const { return sandboxes() + "/" + id; }
+  [[nodiscard]] std::string containers() const { return run + "/c"; }
+  [[nodiscard]] std::string container(const std::string& id) const { return containers() + "/" + id; }
+  [[nodiscard]] std::string exits() const { return run + "/exits"; }
+  [[nodiscard]] std::string exit_file(const std::string& container) const { return exits() + "/" + container; }
+  /// Of an OCI runtime, by the name of its program.
+  [[nodiscard]] std::string state_of(const std::string& program) const { return run + "/" + program; }
+  /// Names the program of a container that runc doesn't run.
+  [[nodiscard]] std::string program_file(const std::string& container) const {
+    return this->container(container) + "/program";
+  }
+  [[nodiscard]] std::string ipam() const { return run + "/ipam"; }
+};
+
+} // namespace troupe::actors::runtime

@@ -1,0 +1,27 @@
+#pragma once
+#include "actors/framework/base/message.hpp"
+#include "actors/store/interface/messages.hpp"
+#include "policies/store/interface/shard_map.hpp"
+#include "storage/encryption/cipher.hpp"
+#include <string_view>
+
+/// API objects as values of the store, which may be encrypted. Whoever reads or writes such a value goes through here.
+/// Without a cipher, as in a store for tests, nothing is encrypted.
+namespace troupe::actors::shards {
+
+using storage::encryption::cipher_ptr;
+
+/// Null if the value is none, or can't be decrypted; the latter is logged.
+[[nodiscard]] api::object_ptr object_of(const cipher_ptr& with, const store::mvcc::key_value& from);
+
+/// What is stored under `key` for an object of that type; `map` may be null where there is no cipher.
+[[nodiscard]] store::mvcc::bytes value_of(const cipher_ptr& with, const policies::cluster::shard_map* map,
+                                          std::string_view type, std::string_view key, std::string text);
+
+/// A value as it would be written today; null if it is so already. The error is a sentence.
+[[nodiscard]] tl::expected<store::mvcc::bytes, std::string> renewed(const cipher_ptr& with,
+                                                                    const policies::cluster::shard_map& map,
+                                                                    std::string_view type,
+                                                                    const store::mvcc::key_value& from);
+
+} // namespace troupe::actors::shards

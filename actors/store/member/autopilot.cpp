@@ -1,0 +1,170 @@
+#include "actors/store/member/autopilot.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include <caf/actor_cast.hpp>
+#include <caf/actor_clock.hpp>
+#include <fmt/format.h>
+#include <set>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::store {
+
+namespace {
+
+std::string_view verb_of(policies::cluster::member_step_kind k) {
+  using enum policies::cluster::member_step_kind;
+  return k == add_voter ? "promote" : k == add_learner ? "learn" : k == remove ? "remove" : "hand_over";
+}
+
+} // namespace
+
+void autopilot_state::again() { self->delayed_send(self, config.interval, tick_atom::value); }
+
+void autopilot_state::look() {
+  if (!store || !shard_0 || !nodes) return again();
+  self->request(store, config.timeout, status_atom::value)
+    .then(
+      [this](const store_status& s) {
+        meter->show(s);
+        if (!s.leading) heard.clear();
+        if (!s.leading || s.changing) return again();
+        ask_wanted(s);
+      },
+      [this](caf::error&) { again(); });
+}
+
+void autopilot_state::ask_wanted(const store_status& s) {
+  mvcc::range_request range;
+  range.keys = {std::string(policies::cluster::wanted_voters_key), {}};
+  range.linearizable = false; // What this process has heard of is enough: it is asked again soon.
+  self->request(shard_0, config.timeout, list_atom::value, share(std::move(range)))
+    .then(
+      [=, this](const shared<mvcc::range_response>& found) {
+        auto wanted = found->kvs.empty() ? std::nullopt
+                                         : policies::cluster::parse_wanted_voters(*found->kvs.front()->value);
+        config.rules.voters = wanted.value_or(policies::cluster::autopilot_config{}.voters);
+        ask_allowed(s);
+      },
+      [this](caf::error&) { again(); });
+}
+
+void autopilot_state::ask_allowed(const store_status& s) {
+  if (config.ballots) {
+    self->request(config.ballots, config.timeout, member_atom::value, config.shard)
+      .then([=, this](const std::vector<std::uint64_t>& allowed) { decide(s, allowed); },
+            [this](caf::error&) { again(); });
+    return;
+  }
+  std::vector<std::uint64_t> allowed;
+  for (auto& n : *nodes)
+    if (n.control_plane && !n.removed) allowed.push_back(n.id);
+  decide(s, std::move(allowed));
+}
+
+/// The nodes that are being taken out.
+std::set<std::uint64_t> autopilot_state::leaving() {
+  std::set<std::uint64_t> out;
+  auto now = self->clock().now();
+  for (auto& n : *nodes) {
+    if (n.removed || n.leaving == 0) {
+      removals.erase(n.id);
+      continue;
+    }
+    auto& [which, since] = removals[n.id];
+    if (std::exchange(which, n.leaving) != n.leaving) since = now;
+    if (now - since < config.leaving_max) out.insert(n.id);
+  }
+  return out;
+}
+
+void autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed) {
+  auto now = self->clock().now();
+  policies::cluster::group_view view{s.self, s.last_index, {}, std::move(allowed), {}};
+  const auto going = leaving();
+  for (auto member : view.control_plane)
+    if (going.contains(policies::cluster::node_of(member))) view.leaving.insert(member);
+  for (auto& m : s.members) {
+    auto& last = heard.try_emplace(m.id, now).first->second;
+    if (m.alive) last = now;
+    auto dead = std::chrono::duration_cast<std::chrono::seconds>(now - last).count();
+    view.members.push_back({m.id, m.voter, m.match, m.alive, dead});
+  }
+  auto wanted = policies::cluster::next_change(view, config.rules);
+  if (config.ballots) return tell(s, wanted);
+  if (wanted.empty()) return again();
+  carry_out(s.term, wanted);
+}
+
+/// Of a volatile shard it must be known at any time whose loss would be the loss of a majority.
+void autopilot_state::tell(const store_status& s, const steps& wanted) {
+  std::vector<std::uint64_t> voters;
+  for (auto& m : s.members)
+    if (m.voter) voters.push_back(m.id);
+  policies::cluster::ballot b;
+  b.leader = s.self;
+  b.term = s.term;
+  b.voters.push_back(voters);
+  if (auto next = policies::cluster::voters_after(voters, wanted); next != voters) b.voters.push_back(std::move(next));
+  self->request(config.ballots, config.timeout, ballot_atom::value, config.shard, std::move(b))
+    .then(
+      [=, this, term = s.term](bool noted) {
+        if (!noted || wanted.empty()) return again();
+        carry_out(term, wanted);
+      },
+      [this](caf::error&) { again(); });
+}
+
+void autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
+  member_change change;
+  for (auto& step : wanted) {
+    spdlog::info("store: membership shard={} step={} member={}", config.shard, verb_of(step.what), step.id);
+    change.steps.push_back({static_cast<member_change::kind>(step.what), step.id});
+  }
+  bool leave = wanted.front().what == policies::cluster::member_step_kind::hand_over;
+  auto command = leave ? command_request(leadership_transfer{wanted.front().id}) : command_request(std::move(change));
+  // What was decided for one term may be wrong in the next.
+  auto member = caf::actor_cast<upkeep_actor>(caf::actor_cast<caf::strong_actor_ptr>(store));
+  self->request(member, config.timeout, call_atom::value, term, share(std::move(command)))
+    .then([this](const shared<command_response>&) { self->send(self, tick_atom::value); },
+          [this](caf::error& e) {
+            spdlog::info("store: membership_refused why=\"{}\"", text_of(e));
+            again();
+          });
+}
+
+namespace {
+
+api::json::object describe(const autopilot_state& s) {
+  auto now = s.self->clock().now();
+  return {{"shard", s.config.shard},
+          {"member", s.store ? s.store.id() : 0},
+          {"nodes", s.nodes ? s.nodes->size() : 0},
+          {"heard", listed(s.heard, [&](auto& each) { // Only the one beside the leader looks after others.
+             auto ago = std::chrono::duration_cast<std::chrono::milliseconds>(now - each.second).count();
+             return api::json::object{{"member", each.first}, {"agoMs", ago}};
+           })}};
+}
+
+} // namespace
+
+caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory_actor directory,
+                        autopilot_settings config) {
+  self->state.config = config;
+  self->state.meter.emplace(config.shard);
+  auto& s = self->state;
+  const dependencies needs(self, directory);
+  needs.subscribe("membership");
+  needs.bind("store/0", s.shard_0, [&s] {
+    if (s.config.shard == 0) s.store = s.shard_0;
+  });
+  if (config.shard != 0) needs.bind(fmt::format("store/{}", config.shard), s.store);
+  self->state.again();
+  tell_state(self, [self] { return describe(self->state); });
+  return {
+      [=](tick_atom) { self->state.look(); },
+      [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes = nodes; },
+  };
+}
+
+} // namespace troupe::actors::store

@@ -1,0 +1,59 @@
+#pragma once
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/store/interface/interface.hpp"
+#include "actors/store/member/store_meter.hpp"
+#include "actors/store/member/upkeep.hpp"
+#include "policies/store/interface/autopilot.hpp"
+#include <caf/actor_clock.hpp>
+#include <map>
+#include <optional>
+
+namespace troupe::actors::store {
+
+struct autopilot_settings {
+  policies::cluster::autopilot_config rules;
+  std::uint32_t shard = 0;
+  caf::timespan interval{std::chrono::milliseconds(500)};
+  caf::timespan timeout{std::chrono::seconds(5)};
+  /// A removal that has not come to its end by then was given up by whoever began it: the node may vote again.
+  std::chrono::seconds leaving_max{60};
+  /// Of a volatile shard: says who may be a member, and is told of the voters before they change. Else null.
+  ballots_actor ballots;
+};
+
+struct autopilot_state {
+  static inline const char* name = "autopilot";
+  using self_pointer = stateful<autopilot_state>*;
+  explicit autopilot_state(self_pointer s) : self(s) {}
+
+  using steps = std::vector<policies::cluster::member_step>;
+  void look();
+  /// Learns how many voters are wanted, then who may be one.
+  void ask_wanted(const store_status& s);
+  void ask_allowed(const store_status& s);
+  /// `allowed`: who may be a member.
+  void decide(const store_status& s, std::vector<std::uint64_t> allowed);
+  void tell(const store_status& s, const steps& wanted);
+  void carry_out(std::uint64_t term, const steps& wanted);
+  void again();
+  [[nodiscard]] std::set<std::uint64_t> leaving();
+
+  self_pointer self;
+  autopilot_settings config;
+  store_actor store;   ///< the member of this process; null while there is none
+  store_actor shard_0; ///< that of shard 0, which may be the same
+  std::optional<store_meter> meter;
+  shared<node_list> nodes;
+  std::map<std::uint64_t, caf::actor_clock::time_point> heard; ///< when each member was last alive
+  /// By node: the removal that was seen, and when first.
+  std::map<std::uint64_t, std::pair<std::int64_t, caf::actor_clock::time_point>> removals;
+};
+
+/// `autopilot(self, directory, settings)`: beside every member; that of the leader keeps the group in shape. Takes the
+/// records of nodes from the role "membership".
+caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory_actor directory,
+                        autopilot_settings config);
+
+} // namespace troupe::actors::store

@@ -1,3 +1,0 @@
-add_library(actors_streams INTERFACE)
-_troupe_include_root(actors_streams INTERFACE)
-target_link_libraries(actors_streams INTERFACE actors_base)

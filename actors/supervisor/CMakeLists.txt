@@ -1,3 +1,0 @@
-troupe_library(NAME actors_supervisor PCH glue SOURCES supervisor.cpp
-  LINKS actors_base policies_supervision
-  PRIVATE_LINKS policies_inspection)

@@ -1,0 +1,93 @@
+#include "policies/api/cel/functions.hpp"
+#include "policies/api/cel/text.hpp"
+
+namespace troupe::policies::cel {
+
+namespace {
+
+bool skip_prefix(std::string_view& text, std::string_view prefix) {
+  return text.starts_with(prefix) && (text.remove_prefix(prefix.size()), true);
+}
+
+/// Takes one type off the front of a signature.
+type_ptr read_type(std::string_view& text, std::string_view instead_of_t) {
+  auto word = text.substr(0, text.find_first_of("<>,) "));
+  text.remove_prefix(word.size());
+  if (word == "T") word = instead_of_t;
+  if (skip_prefix(text, "<")) {
+    type generic{.kind = word == "list"   ? kind::list
+                         : word == "map"  ? kind::map
+                         : word == "type" ? kind::type
+                                          : kind::optional};
+    do
+      generic.parameters.push_back(read_type(text, instead_of_t));
+    while (skip_prefix(text, ", "));
+    skip_prefix(text, ">");
+    return std::make_shared<const type>(std::move(generic));
+  }
+  if (word.size() == 1) return std::make_shared<const type>(type{.kind = kind::parameter, .name = std::string(word)});
+  for (const auto& plain : {dyn_type(), bool_type(), int_type(), uint_type(), double_type(), string_type(),
+                            bytes_type(), timestamp_type(), duration_type()})
+    if (to_text(*plain) == word) return plain;
+  return library_type(word);
+}
+
+using function_table = std::map<std::string_view, std::vector<overload>>;
+
+void declare(function_table& table, const declaration& line, std::string_view instead_of_t) {
+  auto text = line.signature;
+  overload out{.has_receiver = text.find("::") != text.npos, .body = line.body, .price = line.price};
+  if (out.has_receiver) {
+    auto receiver = text.substr(0, text.find("::"));
+    text.remove_prefix(receiver.size() + 2);
+    out.types.push_back(read_type(receiver, instead_of_t));
+  }
+  const auto name = out.name = text.substr(0, text.find('('));
+  text.remove_prefix(name.size() + 1);
+  while (!skip_prefix(text, ") -> ")) {
+    out.types.push_back(read_type(text, instead_of_t));
+    skip_prefix(text, ", ");
+  }
+  out.types.push_back(read_type(text, instead_of_t));
+  table[name].push_back(std::move(out));
+}
+
+function_table all_functions() {
+  function_table table;
+  for (auto library : {operator_functions(), conversion_functions(), time_functions(), optional_functions(),
+                       string_functions(), list_functions(), network_functions(), quantity_functions(),
+                       semver_functions(), format_functions(), authorizer_functions()})
+    for (const auto& line : library) {
+      const auto choices = line.signature.find(" for ");
+      for (auto each : split_at(choices == line.signature.npos ? "" : line.signature.substr(choices + 5), ' '))
+        declare(table, line, each);
+    }
+  return table;
+}
+
+} // namespace
+
+std::span<const overload> overloads_of(std::string_view name) {
+  static const auto table = all_functions();
+  const auto found = table.find(name);
+  if (found == table.end()) return {};
+  return found->second;
+}
+
+const type_ptr& library_type(std::string_view name) {
+  static const std::map<std::string_view, type_ptr> types = {
+      {"Quantity", opaque_type("kubernetes.Quantity")},
+      {"URL", opaque_type("kubernetes.URL")},
+      {"IP", opaque_type("net.IP")},
+      {"CIDR", opaque_type("net.CIDR")},
+      {"Semver", opaque_type("kubernetes.Semver")},
+      {"Format", opaque_type("kubernetes.NamedFormat")},
+      {"Authorizer", opaque_type("kubernetes.authorization.Authorizer")},
+      {"PathCheck", opaque_type("kubernetes.authorization.PathCheck")},
+      {"GroupCheck", opaque_type("kubernetes.authorization.GroupCheck")},
+      {"ResourceCheck", opaque_type("kubernetes.authorization.ResourceCheck")},
+      {"Decision", opaque_type("kubernetes.authorization.Decision")}};
+  return types.at(name);
+}
+
+} // namespace troupe::policies::cel

@@ -1,0 +1,71 @@
+#pragma once
+#include "policies/api/cel/cost.hpp"
+#include "policies/api/cel/pattern.hpp"
+#include "policies/api/cel/value.hpp"
+
+namespace troupe::policies::cel {
+
+struct overload;
+
+/// What a function gets. The arguments have the kinds of its signature, and none is an error; what is in a list is
+/// not checked.
+struct call {
+  context& run;
+  std::span<const value> arguments; ///< the receiver first
+  const overload& chosen;
+  const pattern* regex; ///< the second argument, if it was compiled with the program
+
+  const value& operator[](std::size_t index) const noexcept { return arguments[index]; }
+  [[nodiscard]] std::size_t count() const noexcept { return arguments.size(); }
+};
+
+using function_body = value (*)(const call&);
+
+/// A line of a library.
+struct declaration {
+  /// "size(list<A>) -> int", or with a receiver "string::trim() -> string". A and B are type variables. With
+  /// " for int uint" at its end the line stands for one overload for each of these types in the place of T.
+  std::string_view signature;
+  function_body body;
+  pricing price = pricing::unit;
+};
+
+struct overload {
+  std::string_view name;
+  bool has_receiver;
+  std::vector<type_ptr> types; ///< of the receiver, the arguments, and last the result
+  function_body body;
+  pricing price;
+};
+
+/// Empty if there is no such function.
+[[nodiscard]] std::span<const overload> overloads_of(std::string_view name);
+/// The opaque types by their names in signatures: Quantity, URL, IP, CIDR, Semver, Format and those of `authorizer`.
+[[nodiscard]] const type_ptr& library_type(std::string_view name);
+
+// The libraries, each in the file of its name.
+std::span<const declaration> operator_functions();
+std::span<const declaration> conversion_functions();
+std::span<const declaration> time_functions();
+std::span<const declaration> optional_functions();
+std::span<const declaration> string_functions();
+std::span<const declaration> list_functions();
+std::span<const declaration> network_functions();
+std::span<const declaration> quantity_functions();
+std::span<const declaration> semver_functions();
+std::span<const declaration> format_functions();
+std::span<const declaration> authorizer_functions();
+
+// What several of them share.
+/// `a + b` of numbers and durations.
+[[nodiscard]] value add_numbers(const value& a, const value& b);
+/// `container[key]`; as an optional if `optionally` or if the container is one.
+[[nodiscard]] value index_into(context& run, const value& container, const value& key, bool optionally);
+/// An error outside of the years 1 to 9999.
+[[nodiscard]] value timestamp_value(std::int64_t seconds, std::int64_t nanos);
+/// The elements in the order of their keys.
+[[nodiscard]] value sorted_by(context& run, std::span<const value> elements, std::span<const value> keys);
+/// `text.format(list)`.
+[[nodiscard]] value format_string(const call& c);
+
+} // namespace troupe::policies::cel

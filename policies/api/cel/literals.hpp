@@ -1,0 +1,11 @@
+#pragma once
+#include "policies/api/cel/diagnostics.hpp"
+#include "policies/api/cel/syntax.hpp"
+
+namespace troupe::policies::cel {
+
+/// Finds mixed lists and maps, and durations, timestamps and patterns that are none, in a checked tree. Compiles
+/// patterns and makes lists of literals once, for all evaluations.
+[[nodiscard]] std::vector<diagnostic> prepare_literals(node& root, const options& how);
+
+} // namespace troupe::policies::cel

@@ -1,0 +1,157 @@
+#include "policies/api/cel/network_address.hpp"
+#include "policies/api/cel/text.hpp"
+#include "policies/api/label_syntax.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::cel {
+
+namespace {
+
+std::optional<std::uint8_t> parse_octet(std::string_view text, bool lenient) {
+  return !lenient && text.size() > 1 && text[0] == '0' ? std::nullopt : parse_integer<std::uint8_t>(text);
+}
+
+bool append_dotted(std::string& out, std::string_view text, bool lenient) {
+  const auto parts = split_at(text, '.');
+  for (const auto part : parts) {
+    const auto octet = parse_octet(part, lenient);
+    if (!octet) return false;
+    out += char(*octet);
+  }
+  return parts.size() == 4;
+}
+
+/// Groups of IPv6 on one side of "::".
+bool append_groups(std::string& out, std::string_view text, bool at_end, bool lenient) {
+  if (text.empty()) return true;
+  const auto parts = split_at(text, ':');
+  for (const auto& part : parts) {
+    if (at_end && &part == &parts.back() && part.find('.') != part.npos) return append_dotted(out, part, lenient);
+    const auto group = parse_integer<std::uint16_t>(part, 16);
+    if (!group || (part.size() > 4 && !lenient)) return false;
+    out += {char(*group >> 8), char(*group & 255)};
+  }
+  return true;
+}
+
+bool only_letters_digits_or(std::string_view text, std::string_view others) {
+  return std::all_of(text.begin(), text.end(),
+                     [&](char c) { return is_letter(c) || is_digit(c) || others.find(c) != others.npos; });
+}
+
+/// What is wrong with the part between "//" and the path; empty if nothing is.
+std::string read_authority(std::string_view authority, url& out) {
+  const auto at = authority.rfind('@');
+  if (at != authority.npos && !only_letters_digits_or(authority.substr(0, at), "-._:~!$&'()*+,;=%@"))
+    return "net/url: invalid userinfo";
+  out.hostname = out.host = authority.substr(at + 1);
+  const bool bracketed = out.host.starts_with('[');
+  const auto end = out.host.rfind(bracketed ? ']' : ':');
+  if (bracketed && end == out.host.npos) return "missing ']' in host";
+  if (end != out.host.npos) {
+    const auto port = out.host.substr(end + bracketed);
+    if (!port.empty() && (port[0] != ':' || (port.size() > 1 && !all_digits(port.substr(1)))))
+      return fmt::format("invalid port {} after host", api::quoted(port));
+    out.port = port.substr(!port.empty());
+    out.hostname = out.host.substr(bracketed, end - bracketed);
+  }
+  for (const char& c : out.host)
+    if (!(c & 0x80) && !only_letters_digits_or({&c, 1}, "-._~!$&'()*+,;=:[]<>\"%"))
+      return fmt::format("invalid character {} in host name", api::quoted({&c, 1}));
+  return percent_decoded(authority) ? "" : "invalid URL escape";
+}
+
+std::string read_url(std::string_view text, url& out) {
+  if (text.empty()) return "empty url";
+  if (std::any_of(text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7F; }))
+    return "net/url: invalid control character in URL";
+  if (text == "*") return out.path = text, "";
+  if (text[0] == ':') return "missing protocol scheme";
+  const auto colon = text.find(':');
+  if (colon != text.npos && is_letter(text[0]) && only_letters_digits_or(text.substr(0, colon), "+-.")) {
+    out.scheme = text.substr(0, colon);
+    text.remove_prefix(colon + 1);
+  }
+  if (const auto mark = text.find('?'); mark != text.npos)
+    out.query = text.substr(mark + 1), text = text.substr(0, mark);
+  if (!text.starts_with('/')) return out.scheme.empty() ? "invalid URI for request" : "";
+  if (!out.scheme.empty() && text.starts_with("//")) {
+    const auto authority = text.substr(0, text.find('/', 2)).substr(2);
+    if (auto complaint = read_authority(authority, out); !complaint.empty()) return complaint;
+    text.remove_prefix(2 + authority.size());
+  }
+  out.path = text;
+  return percent_decoded(text) ? "" : "invalid URL escape";
+}
+
+} // namespace
+
+std::optional<std::string> parse_address(std::string_view text, bool lenient) {
+  constexpr std::size_t address_text_max = 128;
+  std::string head, tail;
+  if (text.size() > address_text_max) return std::nullopt;
+  if (text.find(':') == text.npos) return append_dotted(head, text, lenient) ? std::optional(head) : std::nullopt;
+  const auto gap = text.find("::");
+  if (!append_groups(head, text.substr(0, gap), gap == text.npos, lenient)) return std::nullopt;
+  if (gap == text.npos) return head.size() == 16 ? std::optional(head) : std::nullopt;
+  if (!append_groups(tail, text.substr(gap + 2), true, lenient) || head.size() + tail.size() >= 16) return std::nullopt;
+  head.resize(16 - tail.size());
+  return head + tail;
+}
+
+std::optional<std::string> parse_prefix(std::string_view text, bool lenient) {
+  const auto slash = text.find('/');
+  if (slash == text.npos) return std::nullopt;
+  const auto address = parse_address(text.substr(0, slash), lenient);
+  const auto length = parse_octet(text.substr(slash + 1), lenient);
+  if (!address || !length || *length > 8 * address->size()) return std::nullopt;
+  return *address + char(*length);
+}
+
+std::string address_text(std::string_view bytes) {
+  const auto byte = [&](std::size_t i) { return unsigned(static_cast<unsigned char>(bytes[i])); };
+  if (bytes.size() == 4) return fmt::format("{}.{}.{}.{}", byte(0), byte(1), byte(2), byte(3));
+  const auto group = [&](std::size_t i) { return byte(2 * i) << 8 | byte(2 * i + 1); };
+  std::size_t gap = 8, gap_length = 1;
+  for (std::size_t i = 0, zeros = 0; i < 8; ++i) {
+    zeros = group(i) == 0 ? zeros + 1 : 0;
+    if (zeros > gap_length) gap = i + 1 - zeros, gap_length = zeros;
+  }
+  std::string out;
+  for (std::size_t i = 0; i < 8; ++i) {
+    if (i == gap)
+      out += "::", i += gap_length - 1;
+    else
+      out += fmt::format("{}{:x}", out.empty() || out.back() == ':' ? "" : ":", group(i));
+  }
+  return out;
+}
+
+std::string prefix_text(std::string_view bytes) {
+  return address_text(bytes.substr(0, bytes.size() - 1)) + "/" +
+         std::to_string(static_cast<unsigned char>(bytes.back()));
+}
+
+tl::expected<url, std::string> parse_url(std::string_view text) {
+  url out;
+  const auto complaint = read_url(text, out);
+  if (complaint.empty()) return out;
+  return tl::unexpected(fmt::format("parse {}: {}", api::quoted(text), complaint));
+}
+
+std::optional<std::string> percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] != '%') {
+      out += text[at];
+      continue;
+    }
+    const auto byte = parse_integer<std::uint8_t>(text.substr(at + 1, 2), 16);
+    if (!byte || (at += 2) >= text.size()) return std::nullopt;
+    out += char(*byte);
+  }
+  return out;
+}
+
+} // namespace troupe::policies::cel

@@ -1,0 +1,122 @@
+#include "policies/api/cel/functions.hpp"
+#include "policies/api/cel/text.hpp"
+#include "policies/api/cel/time_text.hpp"
+#include <chrono>
+
+namespace troupe::policies::cel {
+
+namespace {
+
+value shifted(const value& time, std::int64_t nanos, int sign) {
+  return timestamp_value(time.integer + sign * (nanos / nanos_per_second),
+                         std::int64_t(time.size) + sign * (nanos % nanos_per_second));
+}
+
+value time_between(const call& c) {
+  std::int64_t nanos = 0;
+  if (__builtin_mul_overflow(c[0].integer - c[1].integer, nanos_per_second, &nanos))
+    return error_value("integer overflow");
+  return add_numbers(duration_value(nanos), duration_value(std::int64_t(c[0].size) - std::int64_t(c[1].size)));
+}
+
+/// Seconds ahead of UTC, of "UTC" or "-08:00". Zones with names are in files, which this library does not read.
+std::optional<std::int64_t> zone_offset(std::string_view zone) {
+  if (zone.empty() || zone == "UTC" || zone == "Etc/UTC" || zone == "GMT") return 0;
+  const int sign = zone[0] == '-' ? -1 : 1;
+  const auto parts = split_at(zone.substr(zone[0] == '-' || zone[0] == '+', 8), ':');
+  const auto hours = parse_integer<std::uint8_t>(parts[0]), minutes = parse_integer<std::uint8_t>(parts.back());
+  if (parts.size() != 2 || !hours || !minutes) return std::nullopt;
+  return sign * (*hours * 3600 + *minutes * 60);
+}
+
+enum class time_part {
+  year,
+  month,
+  day_of_year,
+  day_of_month,
+  date,
+  day_of_week,
+  hours,
+  minutes,
+  seconds,
+  milliseconds
+};
+
+value part_of_time(const call& c, time_part part) {
+  const auto offset = c.count() == 2 ? zone_offset(c[1].text()) : 0;
+  if (!offset) return c.run.error("unknown time zone " + std::string(c[1].text()));
+  const std::chrono::sys_seconds local{std::chrono::seconds(c[0].integer + *offset)};
+  const auto midnight = std::chrono::floor<std::chrono::days>(local);
+  const std::chrono::year_month_day date(midnight);
+  const auto seconds = (local - midnight).count();
+  switch (part) {
+  case time_part::year:
+    return int_value(int(date.year()));
+  case time_part::month:
+    return int_value(unsigned(date.month()) - 1);
+  case time_part::day_of_year:
+    return int_value((midnight - std::chrono::sys_days(date.year() / 1 / 1)).count());
+  case time_part::day_of_month:
+    return int_value(unsigned(date.day()) - 1);
+  case time_part::date:
+    return int_value(unsigned(date.day()));
+  case time_part::day_of_week:
+    return int_value(std::chrono::weekday(midnight).c_encoding());
+  case time_part::hours:
+    return int_value(seconds / 3600);
+  case time_part::minutes:
+    return int_value(seconds / 60 % 60);
+  case time_part::seconds:
+    return int_value(seconds % 60);
+  default:
+    return int_value(std::int64_t(c[0].size) / 1'000'000);
+  }
+}
+
+template <time_part Part> value time_getter(const call& c) { return part_of_time(c, Part); }
+template <std::int64_t Unit> value duration_getter(const call& c) { return int_value(c[0].integer / Unit); }
+
+constexpr declaration time_table[] = {
+    {"_+_(timestamp, duration) -> timestamp", [](const call& c) { return shifted(c[0], c[1].integer, 1); }},
+    {"_+_(duration, timestamp) -> timestamp", [](const call& c) { return shifted(c[1], c[0].integer, 1); }},
+    {"_-_(timestamp, duration) -> timestamp", [](const call& c) { return shifted(c[0], c[1].integer, -1); }},
+    {"_-_(timestamp, timestamp) -> duration", time_between},
+    {"duration::getHours() -> int", duration_getter<3600 * nanos_per_second>},
+    {"duration::getMinutes() -> int", duration_getter<60 * nanos_per_second>},
+    {"duration::getSeconds() -> int", duration_getter<nanos_per_second>},
+    {"duration::getMilliseconds() -> int", duration_getter<1'000'000>},
+    {"timestamp::getFullYear() -> int", time_getter<time_part::year>},
+    {"timestamp::getFullYear(string) -> int", time_getter<time_part::year>},
+    {"timestamp::getMonth() -> int", time_getter<time_part::month>},
+    {"timestamp::getMonth(string) -> int", time_getter<time_part::month>},
+    {"timestamp::getDayOfYear() -> int", time_getter<time_part::day_of_year>},
+    {"timestamp::getDayOfYear(string) -> int", time_getter<time_part::day_of_year>},
+    {"timestamp::getDayOfMonth() -> int", time_getter<time_part::day_of_month>},
+    {"timestamp::getDayOfMonth(string) -> int", time_getter<time_part::day_of_month>},
+    {"timestamp::getDate() -> int", time_getter<time_part::date>},
+    {"timestamp::getDate(string) -> int", time_getter<time_part::date>},
+    {"timestamp::getDayOfWeek() -> int", time_getter<time_part::day_of_week>},
+    {"timestamp::getDayOfWeek(string) -> int", time_getter<time_part::day_of_week>},
+    {"timestamp::getHours() -> int", time_getter<time_part::hours>},
+    {"timestamp::getHours(string) -> int", time_getter<time_part::hours>},
+    {"timestamp::getMinutes() -> int", time_getter<time_part::minutes>},
+    {"timestamp::getMinutes(string) -> int", time_getter<time_part::minutes>},
+    {"timestamp::getSeconds() -> int", time_getter<time_part::seconds>},
+    {"timestamp::getSeconds(string) -> int", time_getter<time_part::seconds>},
+    {"timestamp::getMilliseconds() -> int", time_getter<time_part::milliseconds>},
+    {"timestamp::getMilliseconds(string) -> int", time_getter<time_part::milliseconds>},
+};
+
+} // namespace
+
+std::span<const declaration> time_functions() { return time_table; }
+
+value timestamp_value(std::int64_t seconds, std::int64_t nanos) {
+  constexpr std::int64_t first_second = -62'135'596'800, last_second = 253'402'300'799;
+  if (nanos < 0) nanos += nanos_per_second, --seconds;
+  if (nanos >= nanos_per_second) nanos -= nanos_per_second, ++seconds;
+  if (seconds < first_second || seconds > last_second) return error_value("timestamp overflow");
+  return {.kind = kind::timestamp, .integer = seconds, .size = std::size_t(nanos)};
+}
+
+} // namespace troupe::policies::cel

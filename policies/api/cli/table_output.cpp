@@ -1,0 +1,130 @@
+#include "policies/api/cli/table_output.hpp"
+#include "policies/api/cli/failure.hpp"
+#include "policies/api/cli/jsonpath.hpp"
+#include "policies/api/patch/go_text.hpp"
+#include "policies/api/quantity.hpp"
+#include <algorithm>
+#include <numeric>
+
+namespace troupe::policies::kubectl {
+
+namespace {
+
+std::string cell_text(view cell) {
+  if (!cell.value().is_string()) return cell ? printable(patch::go_text(cell.value())) : "";
+  const auto text = cell.text();
+  const auto end = text.find_first_of("\f\n\r");
+  return printable(end == text.npos ? text : text.substr(0, end) + "...");
+}
+
+/// "web-9" comes before "web-10", and digits before other characters.
+bool naturally_before(std::string_view a, std::string_view b) {
+  const auto digits = [](std::string_view text) { return text.substr(0, text.find_first_not_of("0123456789")); };
+  const auto value = [](std::string_view run) { return run.substr(std::min(run.find_first_not_of('0'), run.size())); };
+  while (!a.empty() && !b.empty()) {
+    const auto left = digits(a), right = digits(b);
+    if (left.empty() != right.empty()) return right.empty();
+    if (left.empty() && a[0] != b[0]) return a[0] < b[0];
+    if (left != right)
+      return std::tuple(value(left).size(), value(left), left.size()) <
+             std::tuple(value(right).size(), value(right), right.size());
+    a.remove_prefix(std::max<std::size_t>(left.size(), 1));
+    b.remove_prefix(std::max<std::size_t>(left.size(), 1));
+  }
+  return a.size() < b.size();
+}
+
+bool sorts_before(view a, view b) {
+  if (!a || !b) return !a && b;
+  if (a.value().is_number() && b.value().is_number())
+    return a.value().to_number<double>() < b.value().to_number<double>();
+  const auto left = api::quantity::parse(a.text()), right = api::quantity::parse(b.text());
+  return left && right ? *left < *right : naturally_before(a.text(), b.text());
+}
+
+} // namespace
+
+std::string table_lines(view table, const table_options& options) {
+  const auto columns = table["columnDefinitions"].items();
+  const auto shown = [&](view column) { return options.wide || column["priority"].number() == 0; };
+  std::string out;
+  if (options.headers && table["rows"].size() != 0) {
+    words head;
+    if (!options.event.empty()) head.emplace_back("EVENT");
+    if (options.with_namespace) head.emplace_back("NAMESPACE");
+    for (const auto column : columns)
+      if (shown(column)) head.push_back(upper(cell_text(column["name"])));
+    for (const auto& label : options.label_columns)
+      head.push_back(upper(label.substr(label.rfind('/') + 1)));
+    if (options.show_labels) head.emplace_back("LABELS");
+    out = join(head, "\t") + "\n";
+  }
+  for (const auto row : table["rows"].items()) {
+    const auto metadata = row["object.metadata"];
+    words cells;
+    if (!options.event.empty()) cells.push_back(fmt::format("{:<8}", options.event));
+    if (options.with_namespace) cells.push_back(cell_text(metadata["namespace"]));
+    for (std::size_t i = 0; i < columns.size(); ++i) {
+      const bool with_kind = !options.kind.empty() && columns[i]["format"] == "name";
+      if (shown(columns[i])) cells.push_back((with_kind ? options.kind + "/" : "") + cell_text(row["cells"].item(i)));
+    }
+    for (const auto& label : options.label_columns)
+      cells.push_back(cell_text(metadata["labels"].member(label)));
+    if (options.show_labels) cells.push_back(or_else(printable(pairs_text(metadata["labels"])), "<none>"));
+    out += join(cells, "\t") + "\n";
+  }
+  return out;
+}
+
+json::value plain_table(const std::vector<view>& objects, api::time_point now) {
+  auto out = parse_json(R"({"kind":"Table","columnDefinitions":[{"name":"Name","format":"name"},{"name":"Age"}]})");
+  for (const auto each : objects)
+    array_place(out, "rows")
+        .push_back(json::object{
+            {"cells", array_of({each["metadata.name"].text(), age_of(each["metadata.creationTimestamp"], now)})},
+            {"object", each.value()}});
+  return out;
+}
+
+std::string custom_column_lines(const std::vector<view>& objects, std::string_view columns, bool headers) {
+  if (columns.empty()) fail("custom-columns format specified but no custom columns given");
+  words head, paths;
+  for (const auto& column : split(columns, ',')) {
+    if (!has(column, ":")) fail("unexpected custom-columns spec: {}, expected <header>:<json-path-expr>", column);
+    head.push_back(cut(column, ":").first);
+    paths.push_back(cut(column, ":").second);
+  }
+  std::string out = headers ? join(head, "\t") + "\n" : "";
+  for (const auto object : objects) {
+    words cells;
+    for (const auto& path : paths) {
+      words values;
+      for (const auto each : find_by_path(object, path))
+        values.push_back(printable(each.value().is_string() ? each.text() : patch::go_text(each.value())));
+      cells.push_back(values.empty() ? "<none>" : join(values, ","));
+    }
+    out += join(cells, "\t") + "\n";
+  }
+  return out;
+}
+
+std::vector<std::size_t> order_by(const std::vector<view>& objects, std::string_view path) {
+  std::vector<view> keys;
+  for (const auto each : objects) {
+    const auto found = find_by_path(each, path);
+    keys.push_back(found.empty() ? view() : found[0]);
+  }
+  if (!keys.empty() && std::none_of(keys.begin(), keys.end(), [](view key) { return static_cast<bool>(key); }))
+    fail("couldn't find any field with path {} in the list of objects", quote(path));
+  std::vector<std::size_t> out(objects.size());
+  std::iota(out.begin(), out.end(), 0);
+  std::stable_sort(out.begin(), out.end(), [&](auto a, auto b) { return sorts_before(keys[a], keys[b]); });
+  return out;
+}
+
+std::string age_of(view time, api::time_point now) {
+  const auto then = api::parse_time(time.text());
+  return then ? api::human_duration(now - *then) : "<unknown>";
+}
+
+} // namespace troupe::policies::kubectl

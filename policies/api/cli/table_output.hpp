@@ -1,0 +1,25 @@
+#pragma once
+#include "policies/api/cli/text.hpp"
+#include "policies/api/time.hpp"
+
+namespace troupe::policies::kubectl {
+
+struct table_options {
+  bool headers = true, wide = false, with_namespace = false, show_labels = false;
+  std::string kind{};  ///< stands before each name; may be empty
+  std::string event{}; ///< of a watch, in a column of its own; may be empty
+  words label_columns{};
+};
+
+/// A Table of the server as lines with tabs.
+[[nodiscard]] std::string table_lines(view table, const table_options& options);
+/// The Table of names and ages, for servers that make none.
+[[nodiscard]] json::value plain_table(const std::vector<view>& objects, api::time_point now);
+/// `columns` is "NAME:.metadata.name,NODE:.spec.nodeName".
+[[nodiscard]] std::string custom_column_lines(const std::vector<view>& objects, std::string_view columns, bool headers);
+/// The places of the objects in the order of a field: numbers and quantities by value, names naturally.
+[[nodiscard]] std::vector<std::size_t> order_by(const std::vector<view>& objects, std::string_view path);
+/// "3m20s" since an RFC 3339 time, or "<unknown>".
+[[nodiscard]] std::string age_of(view time, api::time_point now);
+
+} // namespace troupe::policies::kubectl

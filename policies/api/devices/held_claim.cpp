@@ -1,0 +1,79 @@
+#include "policies/api/devices/held_claim.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::dra {
+
+namespace {
+
+json::array list_of_names(const std::set<std::string>& names) {
+  json::array out;
+  for (auto& each : names)
+    out.emplace_back(each);
+  return out;
+}
+
+std::set<std::string> names_at(const json::value& in, std::string_view member) {
+  std::set<std::string> out;
+  for (auto& each : list_at(in, {member}))
+    if (each.is_string()) out.insert(std::string(each.get_string()));
+  return out;
+}
+
+} // namespace
+
+json::object held_claim::document() const {
+  json::object out{{"namespace", ns}, {"name", name}, {"uid", uid}, {"prepared", prepared}};
+  out["drivers"] = list_of_names(drivers);
+  out["pods"] = list_of_names(pods);
+  auto& list = out["devices"].emplace_array();
+  for (auto& each : devices) {
+    auto& entry = list.emplace_back(json::object()).get_object();
+    entry["requests"] = list_of_names(each.requests);
+    entry["cdiDevices"] = list_of_names(each.cdi_devices);
+  }
+  return out;
+}
+
+held_claim held_claim::read(const json::value& document) {
+  auto text = [&](std::string_view member) { return std::string(api::string_at(document, {member})); };
+  held_claim out{text("namespace"),
+                 text("name"),
+                 text("uid"),
+                 names_at(document, "drivers"),
+                 names_at(document, "pods"),
+                 api::bool_at(document, {"prepared"})};
+  for (auto& each : list_at(document, {"devices"}))
+    out.devices.push_back({names_at(each, "requests"), names_at(each, "cdiDevices")});
+  return out;
+}
+
+tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_claim& entry, const api::object& claim) {
+  if (auto why = foreign_claim(pod, entry, claim); !why.empty()) return tl::unexpected(why);
+  auto* allocation = allocation_of(claim);
+  if (!allocation || !is_reserved_for(claim, pod.uid()))
+    return tl::unexpected(fmt::format("pod {} ({}) is not allowed to use ResourceClaim {} ({})", pod.name(), pod.uid(),
+                                      claim.name(), claim.uid()));
+  held_claim out{std::string(claim.ns()), std::string(claim.name()), std::string(claim.uid())};
+  for (auto& result : list_at(*allocation, {"devices", "results"}))
+    out.drivers.insert(std::string(api::string_at(result, {"driver"})));
+  out.pods.insert(std::string(pod.uid()));
+  return out;
+}
+
+std::set<std::string> cdi_devices_of(const json::object& container, std::string_view entry, const held_claim& held) {
+  std::set<std::string> out;
+  for (auto& use : list_at(container, {"resources", "claims"})) {
+    if (api::string_at(use, {"name"}) != entry) continue;
+    auto wanted = api::string_at(use, {"request"});
+    for (auto& each : held.devices) {
+      bool meant = wanted.empty() || each.requests.empty();
+      // Containers name a request, whichever of its alternatives was met.
+      for (std::string_view request : each.requests)
+        meant |= request.substr(0, request.find('/')) == wanted;
+      if (meant) out.insert(each.cdi_devices.begin(), each.cdi_devices.end());
+    }
+  }
+  return out;
+}
+
+} // namespace troupe::policies::dra

@@ -1,0 +1,134 @@
+#include "policies/api/schema/registry.hpp"
+#include "policies/api/schema/custom_schema.hpp"
+#include "policies/api/schema/descriptor_loader.hpp"
+#include "policies/api/schema/embedded_tables.hpp"
+#include "policies/api/schema/fingerprint.hpp"
+#include "policies/api/schema/type_loader.hpp"
+#include "policies/api/schema/version_order.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+#include <unordered_map>
+
+namespace troupe::policies::schema {
+
+namespace {
+
+std::uint64_t builtin_fingerprint() {
+  static const auto hash = [] {
+    auto out = fingerprint(resource_table(), fingerprint(description_table()));
+    for (auto& table : type_tables())
+      out = fingerprint(table.text, out);
+    return out;
+  }();
+  return hash;
+}
+
+const type_tables_loaded& builtin_types() {
+  static const type_tables_loaded all;
+  return all;
+}
+
+std::string key(std::string_view group, std::string_view version, std::string_view name) {
+  std::string out;
+  out.reserve(group.size() + version.size() + name.size() + 2);
+  return out.append(group).append(1, '/').append(version).append(1, '/').append(name);
+}
+
+/// Kinds of meta/v1 that every group version has.
+constexpr std::string_view common_kinds[] = {"DeleteOptions", "CreateOptions", "UpdateOptions", "PatchOptions",
+                                             "GetOptions",    "ListOptions",   "WatchEvent"};
+
+} // namespace
+
+struct registry::tables {
+  const type_tables_loaded& types = builtin_types();
+  std::vector<descriptor> descriptors;
+  std::vector<remote_group> remote;
+  std::int64_t revision;
+  bool complete;
+  std::unordered_map<std::string, const descriptor*> by_plural;
+  std::unordered_map<std::string, const descriptor*> by_kind;
+  std::unordered_map<api::group_resource, const descriptor*> by_storage;
+  std::vector<group_version> versions;
+  std::string print;
+
+  tables(std::vector<descriptor> builtin, extensions more)
+      : descriptors(std::move(builtin)), remote(std::move(more.remote)), revision(more.revision),
+        complete(more.complete) {
+    std::ranges::sort(more.custom, {}, [](auto& d) { return std::tie(d.resource.resource, d.gvk); });
+    std::ranges::move(more.custom, std::back_inserter(descriptors));
+    auto hash = builtin_fingerprint();
+    for (auto& d : descriptors) {
+      if (d.custom) hash = schema::fingerprint(d.custom->identity(), hash);
+      if (find_remote(d.gvk.group, d.gvk.version)) d.served = false;
+      by_plural.emplace(key(d.gvk.group, d.gvk.version, d.resource.resource), &d);
+      by_kind.emplace(key(d.gvk.group, d.gvk.version, d.gvk.kind), &d);
+      if (d.storage_version) by_storage.emplace(d.resource, &d);
+    }
+    for (auto& r : remote)
+      hash = schema::fingerprint(r.resources ? "+" : "-", schema::fingerprint(r.service->name(), hash));
+    print = fmt::format("{:016x}", hash);
+    versions = in_discovery_order(descriptors, remote);
+  }
+
+  [[nodiscard]] const remote_group* find_remote(std::string_view group, std::string_view version) const noexcept {
+    auto found = std::ranges::find_if(remote, [&](auto& r) { return r.group() == group && r.version() == version; });
+    return found == remote.end() ? nullptr : &*found;
+  }
+};
+
+registry::registry(std::unique_ptr<tables> t) : tables_(std::move(t)) {}
+registry::~registry() = default;
+
+const registry_ptr& registry::shared_builtin() {
+  static const registry_ptr all(
+      new registry(std::make_unique<tables>(load_descriptors(resource_table(), builtin_types()), extensions{})));
+  return all;
+}
+
+registry_ptr registry::extended(extensions more) {
+  return registry_ptr(new registry(std::make_unique<tables>(builtin().tables_->descriptors, std::move(more))));
+}
+
+const descriptor* registry::find(std::string_view group, std::string_view version,
+                                 std::string_view plural) const noexcept {
+  auto found = tables_->by_plural.find(key(group, version, plural));
+  return found == tables_->by_plural.end() ? nullptr : found->second;
+}
+
+const descriptor* registry::find(const api::group_version_kind& gvk) const noexcept {
+  auto found = tables_->by_kind.find(key(gvk.group, gvk.version, gvk.kind));
+  return found == tables_->by_kind.end() ? nullptr : found->second;
+}
+
+const descriptor* registry::find_stored(const api::group_resource& storage) const noexcept {
+  auto found = tables_->by_storage.find(storage);
+  return found == tables_->by_storage.end() ? nullptr : found->second;
+}
+
+const remote_group* registry::remote(std::string_view group, std::string_view version) const noexcept {
+  return tables_->find_remote(group, version);
+}
+
+std::int64_t registry::revision() const noexcept { return tables_->revision; }
+bool registry::complete() const noexcept { return tables_->complete; }
+std::span<const descriptor> registry::all() const noexcept { return tables_->descriptors; }
+std::span<const registry::group_version> registry::group_versions() const noexcept { return tables_->versions; }
+std::span<const type_info> registry::types() const noexcept { return tables_->types.all(); }
+std::string_view registry::fingerprint() const noexcept { return tables_->print; }
+
+const type_info* registry::type(const api::group_version_kind& gvk) const noexcept {
+  if (auto* found = tables_->types.by_kind(key(gvk.group, gvk.version, gvk.kind))) return found;
+  if (std::find(std::begin(common_kinds), std::end(common_kinds), gvk.kind) == std::end(common_kinds)) return nullptr;
+  auto served = [&](auto& v) { return v.group == gvk.group && v.version == gvk.version; };
+  const bool meta = gvk.group == "meta.k8s.io" && gvk.version == "v1";
+  if (!meta && std::none_of(tables_->versions.begin(), tables_->versions.end(), served)) return nullptr;
+  return tables_->types.by_name("io.k8s.apimachinery.pkg.apis.meta.v1." + gvk.kind);
+}
+
+const type_info* registry::type(std::string_view name) const noexcept { return tables_->types.by_name(name); }
+
+std::size_t registry::bytes() const noexcept { return tables_->types.bytes(); }
+
+} // namespace troupe::policies::schema

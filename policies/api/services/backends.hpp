@@ -1,0 +1,46 @@
+#pragma once
+#include "policies/api/object.hpp"
+#include "policies/text/address.hpp"
+#include <compare>
+#include <limits>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::policies::services {
+
+/// Where traffic of a service port may go.
+struct endpoint {
+  ipv4 address = 0;
+  std::uint16_t port = 0;
+  auto operator<=>(const endpoint&) const = default;
+};
+
+/// Ready ones, or those that end but still serve if none is ready (KEP-1669). Both lists are sorted and unique.
+struct backends {
+  std::vector<endpoint> cluster; ///< on any node
+  std::vector<endpoint> local;   ///< on the given node
+};
+
+/// Label of an EndpointSlice that names its service.
+inline constexpr std::string_view service_name_label = "kubernetes.io/service-name";
+
+/// The IPv4 endpoints of one Service. The slices are parsed once, so a lookup costs only as much as its result.
+class backend_index {
+public:
+  backend_index(const std::vector<api::object_ptr>& slices, std::string_view node);
+  /// The endpoints of one Service port, at most `count_max` in each list. Different nodes get different subsets.
+  [[nodiscard]] backends of(std::string_view port_name, std::string_view protocol,
+                            std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
+
+private:
+  struct slice_addresses {
+    std::vector<ipv4> ready, ending, local_ready, local_ending;
+  };
+  std::vector<slice_addresses> slices_;
+  /// By name and protocol: the port's number in each slice that has it, by the index of the slice.
+  std::map<std::pair<std::string, std::string>, std::map<std::size_t, std::uint16_t>> ports_;
+};
+
+} // namespace troupe::policies::services

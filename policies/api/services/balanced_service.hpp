@@ -1,0 +1,39 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/text/address_span.hpp"
+#include <map>
+
+/// What a Service of the type LoadBalancer says about itself.
+namespace troupe::policies::services {
+
+/// The condition of a Service whose addresses the nodes announce on their networks.
+inline constexpr std::string_view announced_condition = "troupe.dev/AnnouncedByNodes";
+
+[[nodiscard]] bool is_balanced(const api::object& service) noexcept;
+[[nodiscard]] bool is_announced(const api::object& service) noexcept;
+/// Its `externalTrafficPolicy` is Local.
+[[nodiscard]] bool keeps_client_addresses(const api::object& service) noexcept;
+
+/// The clients that its load balancer lets in, by `loadBalancerSourceRanges` or the older annotation. Nothing: all.
+[[nodiscard]] std::optional<std::vector<address_span>> source_ranges(const api::object& service);
+
+/// The entries of `status.loadBalancer.ingress`.
+[[nodiscard]] const api::json::array& ingress_of(const api::object& service) noexcept;
+
+[[nodiscard]] std::vector<api::object_ptr> slices_of(const api::object_table& slices, const api::object_key& service);
+/// How many ready IPv4 endpoints each node has; nodes without any are left out.
+[[nodiscard]] std::map<std::string, std::size_t, std::less<>>
+ready_endpoints_by_node(const std::vector<api::object_ptr>& slices);
+
+/// What a node answers at the `healthCheckNodePort` of a Service.
+struct health_check {
+  std::uint16_t port = 0;
+  int status = 503;
+  std::size_t endpoints = 0;
+  std::string body;
+};
+/// Nothing for a Service without such a port.
+[[nodiscard]] std::optional<health_check>
+health_check_of(const api::object& service, const std::vector<api::object_ptr>& slices, std::string_view node);
+
+} // namespace troupe::policies::services

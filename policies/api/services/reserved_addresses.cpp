@@ -1,0 +1,51 @@
+#include "policies/api/services/reserved_addresses.hpp"
+#include <algorithm>
+#include <charconv>
+
+namespace troupe::policies::services {
+
+std::set<std::uint16_t> ingress_ports_of(const api::object& node) {
+  std::set<std::uint16_t> out;
+  for (auto word : comma_separated(api::string_at(node.annotations(), {ingress_ports_annotation}))) {
+    std::uint16_t port = 0;
+    std::from_chars(word.data(), word.data() + word.size(), port);
+    if (port != 0) out.insert(port);
+  }
+  return out;
+}
+
+std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
+  constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh = 22;
+  if (!tcp && std::ranges::count(cluster_udp_ports, port) > 0) return "is in use by the cluster itself";
+  if (port >= node_ports_first && port <= node_ports_last) return "is reserved for node ports";
+  if (tcp && port == ssh) return "is reserved for SSH";
+  return {};
+}
+
+void reserved_addresses::add_node(const api::object& node) {
+  const auto kubelet_port = api::int_at(node.status(), {"daemonEndpoints", "kubeletEndpoint", "Port"});
+  if (kubelet_port > 0 && kubelet_port < 65536) tcp_ports.insert(static_cast<std::uint16_t>(kubelet_port));
+  auto* addresses = api::array_at(node.status(), {"addresses"});
+  if (!addresses) return;
+  const auto ports = ingress_ports_of(node);
+  for (auto& each : *addresses)
+    if (auto address = parse_ipv4(api::string_at(each, {"address"}))) {
+      nodes.insert(*address);
+      if (!ports.empty()) ingress_ports[*address].insert(ports.begin(), ports.end());
+    }
+}
+
+std::string_view reserved_addresses::conflict(ipv4 address, bool tcp, std::uint16_t port, bool from_balancer) const {
+  if (cluster_ips.contains(address)) return "is the cluster IP of a Service";
+  for (auto& range : ranges)
+    if (auto first = as_ipv4(range.first); first && *first <= address && address <= as_ipv4(range.last))
+      return "is in the Service CIDR or the pod CIDR";
+  if (!nodes.contains(address)) return {};
+  if (tcp && tcp_ports.contains(port)) return "is in use by the cluster itself";
+  if (auto found = ingress_ports.find(address);
+      tcp && !from_balancer && found != ingress_ports.end() && found->second.contains(port))
+    return "serves Ingresses";
+  return fixed_port_use(tcp, port);
+}
+
+} // namespace troupe::policies::services

@@ -1,0 +1,73 @@
+#include "policies/apiserver/admission/plugins.hpp"
+#include "policies/text/base64.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::admission {
+
+namespace {
+
+constexpr std::string_view client_signer = "kubernetes.io/kube-apiserver-client";
+
+/// A right on a signer is given by its name, or for all of a domain as "example.com/*".
+bool may_with_signer(const request& req, std::string_view verb, std::string_view signer) {
+  if (!req.may) return false;
+  const api::group_resource signers{"certificates.k8s.io", "signers"};
+  return (*req.may)(verb, signers, "", signer) ||
+         (*req.may)(verb, signers, "", fmt::format("{}/*", signer.substr(0, signer.find('/'))));
+}
+
+/// The DER bytes of a signing request: base64 of a PEM block.
+std::optional<std::string> decode_request(std::string_view text) {
+  constexpr std::string_view begin = "-----BEGIN CERTIFICATE REQUEST-----", end = "-----END";
+  auto pem = defaulting::decode_base64(text);
+  if (!pem) return {};
+  auto from = pem->find(begin), to = from == std::string::npos ? from : pem->find(end, from + begin.size());
+  if (to == std::string::npos) return {};
+  auto body = pem->substr(from + begin.size(), to - from - begin.size());
+  std::erase_if(body, [](char c) { return c == '\n' || c == '\r' || c == ' ' || c == '\t'; });
+  return defaulting::decode_base64(body);
+}
+
+/// True if the subject has that organization: object identifier 2.5.4.10, and a text of any kind.
+bool has_organization(std::string_view der, std::string_view name) {
+  constexpr std::string_view organization("\x06\x03\x55\x04\x0a", 5);
+  for (auto at = der.find(organization); at != std::string_view::npos; at = der.find(organization, at + 1)) {
+    auto value = der.substr(at + organization.size());
+    if (value.size() > 2 + name.size() && static_cast<std::size_t>(value[1]) == name.size() &&
+        value.substr(2, name.size()) == name)
+      return true;
+  }
+  return false;
+}
+
+bool same_status(const request& req, std::string_view field) {
+  static const json::value nothing;
+  auto *now = api::find(*req.object, {"status", field}), *old = api::find(*req.old, {"status", field});
+  return api::semantically_equal(now ? *now : nothing, old ? *old : nothing);
+}
+
+/// Nobody becomes an administrator of the cluster by a certificate that somebody approves in passing.
+outcome check_subject(const request& req) {
+  if (api::string_at(*req.object, {"spec", "signerName"}) != client_signer) return {};
+  auto der = decode_request(api::string_at(*req.object, {"spec", "request"}));
+  if (!der) return refuse(req, "failed to parse CSR: PEM block type must be CERTIFICATE REQUEST");
+  if (!has_organization(*der, "system:masters")) return {};
+  return refuse(req, fmt::format("use of {} signer with system:masters group is not allowed", client_signer));
+}
+
+} // namespace
+
+outcome check_certificates(const request& req) {
+  if (req.resource.group != "certificates.k8s.io" || req.resource.resource != "certificatesigningrequests") return {};
+  if (req.what == operation::create) return req.subresource.empty() ? check_subject(req) : outcome{};
+  if (req.what != operation::update || !req.old) return {};
+  auto signer = api::string_at(*req.old, {"spec", "signerName"});
+  if (req.subresource == "approval" && !may_with_signer(req, "approve", signer))
+    return refuse(req, fmt::format("user not permitted to approve requests with signerName \"{}\"", signer));
+  bool signs = req.subresource == "status" && !(same_status(req, "certificate") && same_status(req, "conditions"));
+  if (signs && !may_with_signer(req, "sign", signer))
+    return refuse(req, fmt::format("user not permitted to sign requests with signerName \"{}\"", signer));
+  return {};
+}
+
+} // namespace troupe::policies::admission

@@ -1,0 +1,107 @@
+#include "policies/apiserver/admission/chain.hpp"
+#include "policies/apiserver/admission/plugins.hpp"
+#include <type_traits>
+
+namespace troupe::policies::admission {
+
+api::failure refuse(const request& req, std::string_view why) {
+  std::string_view name = req.name;
+  if (name.empty()) {
+    name = "Unknown";
+    if (req.object) {
+      auto given = api::string_at(*req.object, {"metadata", "name"}),
+           base = api::string_at(*req.object, {"metadata", "generateName"});
+      if (!given.empty())
+        name = given;
+      else if (!base.empty())
+        name = base;
+    }
+  }
+  return api::failure(api::forbidden(req.resource, name, why));
+}
+
+bool about_pod(const request& req) {
+  return req.resource.group.empty() && req.resource.resource == "pods" && req.subresource.empty();
+}
+
+namespace {
+
+/// A part that refuses nothing.
+template <auto Act> outcome always(request& req, const lookup& view) {
+  if constexpr (std::is_invocable_v<decltype(Act), request&, const lookup&>)
+    Act(req, view);
+  else
+    Act(req);
+  return {};
+}
+
+/// One that only looks.
+template <outcome (*Look)(const request&, const lookup&)> outcome looks(request& req, const lookup& view) {
+  return Look(req, view);
+}
+
+outcome check_requests(const request& req, const lookup&) { return check_certificates(req); }
+
+} // namespace
+
+std::span<const plugin> chain() {
+  using namespace types;
+  static const plugin all[] = {
+      {"NamespaceLifecycle", find_namespace, looks<namespace_lifecycle>, {}, {namespaces}},
+      {"LimitRanger", {}, apply_limit_ranges, check_limit_ranges, {limit_ranges}},
+      {"ServiceAccount", find_service_account, apply_service_account, check_service_account, {service_accounts}},
+      {"NodeRestriction", find_restricted, looks<restrict_node>, {}, {nodes}, find_token_takers},
+      {"TaintNodesByCondition", {}, always<taint_new_node>},
+      {"PodTopologyLabels", find_node, always<label_topology>, {}, {nodes}},
+      {"PodSecurity", {}, {}, check_pod_security, {namespaces}},
+      {"Priority", find_priority_class, apply_priority, check_priority_class, {priority_classes}},
+      {"RuntimeClass", find_runtime_class, apply_runtime_class, {}, {runtime_classes}},
+      {"DefaultTolerationSeconds", {}, always<add_default_tolerations>},
+      {"DefaultStorageClass and DefaultIngressClass",
+       {},
+       always<apply_default_classes>,
+       {},
+       {storage_classes, ingress_classes}},
+      {"StorageObjectInUseProtection", {}, always<protect_storage>},
+      {"CertificateApproval, CertificateSigning and CertificateSubjectRestriction", {}, {}, check_requests},
+      {"PodResize", find_resized_node, {}, check_pod_resize, {nodes}},
+      {"PersistentVolumeClaimResize", {}, {}, check_claim_growth, {storage_classes}},
+      {"DRAAdminAccess", {}, {}, check_device_access, {namespaces}},
+  };
+  return all;
+}
+
+std::vector<reference> references_of(const request& req) {
+  references out;
+  for (auto& step : chain())
+    if (step.find && req.object) step.find(req, out);
+  return out;
+}
+
+std::vector<reference> references_beyond(const request& req, const lookup& view) {
+  references out;
+  for (auto& step : chain())
+    if (step.find_more && req.object) step.find_more(req, view, out);
+  return out;
+}
+
+api::result<void> mutate(request& req, const lookup& view) {
+  // What has no object is a deletion, which only these two look at.
+  if (!req.object) {
+    if (auto done = namespace_lifecycle(req, view); !done) return done;
+    return restrict_node(req, view);
+  }
+  for (auto& step : chain())
+    if (step.mutate)
+      if (auto done = step.mutate(req, view); !done) return done;
+  return {};
+}
+
+api::result<void> check(const request& req, const lookup& view) {
+  for (auto& step : chain())
+    if (step.check && req.object)
+      if (auto done = step.check(req, view); !done) return done;
+  return {};
+}
+
+} // namespace troupe::policies::admission

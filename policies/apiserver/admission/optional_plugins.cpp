@@ -1,0 +1,51 @@
+#include "policies/apiserver/admission/optional_plugins.hpp"
+#include "policies/apiserver/admission/chain.hpp"
+#include "policies/apiserver/admission/plugins.hpp"
+#include <algorithm>
+#include <set>
+
+namespace troupe::policies::admission {
+
+namespace {
+
+constexpr std::string_view deny_external_ips_name = "DenyServiceExternalIPs";
+
+std::set<std::string_view> external_ips_of(const json::object* service) {
+  std::set<std::string_view> out;
+  if (auto* list = service ? api::array_at(*service, {"spec", "externalIPs"}) : nullptr)
+    for (auto& each : *list)
+      if (each.is_string()) out.emplace(each.get_string());
+  return out;
+}
+
+/// A Service may keep or drop the external IPs that it has, but it gets no new ones.
+outcome deny_new_external_ips(const request& req) {
+  if (!req.resource.group.empty() || req.resource.resource != "services" || !req.subresource.empty()) return {};
+  if (std::ranges::includes(external_ips_of(req.old), external_ips_of(req.object))) return {};
+  return refuse(req, "Use of external IPs is denied by admission control");
+}
+
+} // namespace
+
+std::string plugin_name_error(std::string_view name) {
+  // The first ones are stages of the API server. One step of the chain may stand for several plugins.
+  std::string always_on = " ResourceQuota MutatingAdmissionWebhook ValidatingAdmissionWebhook MutatingAdmissionPolicy "
+                          "ValidatingAdmissionPolicy ";
+  for (auto& step : chain())
+    always_on.append(step.name).append(" ");
+  std::ranges::replace(always_on, ',', ' ');
+  std::string word(" ");
+  word.append(name).append(" ");
+  if (name == deny_external_ips_name || (name != "and" && always_on.find(word) != std::string::npos)) return {};
+  return std::string("the admission plugin \"")
+      .append(name)
+      .append("\" is not supported; the only optional plugin is ")
+      .append(deny_external_ips_name);
+}
+
+api::result<void> check_optional(const std::vector<std::string>& enabled, const request& req) {
+  if (std::ranges::find(enabled, deny_external_ips_name) != enabled.end()) return deny_new_external_ips(req);
+  return {};
+}
+
+} // namespace troupe::policies::admission

@@ -1,0 +1,94 @@
+#include "policies/apiserver/admission_policy/policy.hpp"
+#include "policies/apiserver/validation/report.hpp"
+#include <algorithm>
+
+namespace troupe::policies::admission_policy {
+
+namespace {
+
+using webhooks::compile_expression, webhooks::outcome;
+
+const json::object& or_empty(const json::object* found) {
+  static const json::object none;
+  return found ? *found : none;
+}
+
+} // namespace
+
+bool is_own_type(const api::group_resource& type) noexcept {
+  return type.group == group && !type.resource.ends_with("webhookconfigurations");
+}
+
+expressions::expressions(const json::object& spec, const cel::type_ptr& object, const cel::type_ptr& parameters)
+    : of_conditions(webhooks::request_variables()) {
+  for (auto& each : of_conditions)
+    if (each.name == "object" || each.name == "oldObject") each.type = object;
+  of_conditions.push_back({"namespaceObject", cel::dyn_type()});
+  if (spec.contains("paramKind")) of_conditions.push_back({"params", parameters});
+  auto known = of_conditions;
+  known.push_back({"variables", cel::object_type("kubernetes.variables", {})});
+  auto each_of = [&](std::string_view list, const std::function<void(const json::object&)>& act) {
+    validation::for_each(api::array_at(spec, {list}), [&](std::size_t, const json::object& entry) { act(entry); });
+  };
+  each_of("variables", [&](const json::object& entry) {
+    auto name = "variables." + std::string(api::string_at(entry, {"name"}));
+    auto made = compile_expression(api::string_at(entry, {"expression"}), known, outcome::anything);
+    known.push_back(
+        {name, made.program ? std::make_shared<const cel::type>(made.program->result_type()) : cel::dyn_type()});
+    variables.emplace_back(std::move(name), std::move(made));
+  });
+  auto for_texts = known;
+  std::erase_if(for_texts, [](auto& each) { return each.name.starts_with("authorizer"); });
+  each_of("validations", [&](const json::object& entry) {
+    validations.push_back(compile_expression(api::string_at(entry, {"expression"}), known, outcome::truth));
+    messages.push_back(compile_expression(api::string_at(entry, {"messageExpression"}), for_texts, outcome::text));
+  });
+  each_of("auditAnnotations", [&](const json::object& entry) {
+    annotations.push_back(compile_expression(api::string_at(entry, {"valueExpression"}), known, outcome::text_or_null));
+  });
+  each_of("mutations", [&](const json::object& entry) {
+    const bool patch = api::string_at(entry, {"patchType"}) == "JSONPatch";
+    const auto source = api::string_at(entry, {patch ? "jsonPatch" : "applyConfiguration", "expression"});
+    mutations.push_back(compile_expression(source, known, patch ? outcome::json_patch : outcome::object));
+  });
+}
+
+policy::policy(api::object_ptr stored)
+    : object(std::move(stored)), spec(object->spec()), compiled(spec),
+      conditions(api::array_at(spec, {"matchConditions"}), compiled.of_conditions),
+      match(or_empty(api::object_at(spec, {"matchConstraints"})), "resourceRules") {}
+
+bound_policy::bound_policy(policy_ptr what, api::object_ptr by)
+    : rules(std::move(what)), binding(std::move(by)),
+      match(or_empty(api::object_at(binding->spec(), {"matchResources"})), "resourceRules") {}
+
+const schema::descriptor* bound_policy::wanted_version(const webhooks::subject& of,
+                                                       const schema::registry& types) const {
+  // A policy that refuses everything can still be taken out.
+  if (is_own_type(of.type->storage) || !match.wanted_version(of, types)) return nullptr;
+  return rules->match.wanted_version(of, types);
+}
+
+bool bound_policy::selects(const webhooks::subject& of, const api::object* object, const api::object* old,
+                           const api::object* home) const {
+  return rules->match.selects(of, object, old, home) && match.selects(of, object, old, home);
+}
+
+std::vector<bound_policy_ptr> bind_policies(const api::object_table& policies, const api::object_table& bindings,
+                                            const std::vector<bound_policy_ptr>& before) {
+  std::map<const api::object*, policy_ptr> compiled;
+  for (auto& each : before)
+    compiled[each->rules->object.get()] = each->rules;
+  std::vector<bound_policy_ptr> out;
+  for (auto& binding : bindings) {
+    auto named = policies.find({"", std::string(api::string_at(binding->spec(), {"policyName"}))});
+    if (!named) continue;
+    auto& rules = compiled[named.get()];
+    if (!rules) rules = std::make_shared<const policy>(named);
+    out.push_back(std::make_shared<const bound_policy>(rules, binding));
+  }
+  std::ranges::stable_sort(out, {}, [](auto& each) { return each->rules->object->name(); });
+  return out;
+}
+
+} // namespace troupe::policies::admission_policy

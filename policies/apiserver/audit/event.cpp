@@ -1,0 +1,154 @@
+#include "policies/apiserver/audit/event.hpp"
+#include "policies/api/schema/decode.hpp"
+#include <algorithm>
+#include <arpa/inet.h>
+
+namespace troupe::policies::audit {
+
+namespace {
+
+namespace json = api::json;
+
+json::object document(const identity& who) {
+  json::object out;
+  if (!who.name.empty()) out["username"] = who.name;
+  if (!who.uid.empty()) out["uid"] = who.uid;
+  if (!who.groups.empty()) out["groups"] = json::array(who.groups.begin(), who.groups.end());
+  if (who.extra.empty()) return out;
+  json::object extra;
+  for (auto& [key, values] : who.extra)
+    extra[key] = json::array(values.begin(), values.end());
+  out["extra"] = std::move(extra);
+  return out;
+}
+
+/// The body of a request in JSON; null if it can't be read.
+json::value read(const request_body& from) {
+  auto format = schema::parse_content_type(from.content_type);
+  const bool patch = from.kind.kind.empty();
+  if (patch)
+    format =
+        from.content_type.find("yaml") != std::string::npos ? schema::body_format::yaml : schema::body_format::json;
+  if (!format || from.bytes.empty()) return {};
+  if (!patch)
+    if (auto found = schema::decode(*format, from.bytes, from.kind, schema::field_validation::ignore))
+      return std::move(found->body);
+  // Options of a delete have a kind of their own, and what does not fit its kind is still shown.
+  if (*format == schema::body_format::protobuf) {
+    auto any = schema::decode_any(*format, from.bytes, schema::field_validation::ignore);
+    return any ? json::value(std::move(any->body)) : json::value();
+  }
+  auto found = schema::parse_document(*format, from.bytes);
+  return found ? std::move(*found) : json::value();
+}
+
+json::value parse(const std::shared_ptr<const std::string>& text) {
+  if (!text) return {};
+  boost::system::error_code error;
+  auto out = json::parse(*text, error);
+  return error ? json::value() : out;
+}
+
+void forget_managed_fields(json::value& v) {
+  auto* o = v.if_object();
+  if (!o) return;
+  api::erase_at(*o, {"metadata", "managedFields"});
+  auto* items = o->if_contains("items");
+  if (items && items->is_array())
+    for (auto& item : items->get_array())
+      if (auto* each = item.if_object()) api::erase_at(*each, {"metadata", "managedFields"});
+}
+
+json::object document(const object_reference& about, const json::value& body) {
+  json::object out;
+  auto put = [&](std::string_view member, std::string_view value) {
+    if (!value.empty()) out[member] = value;
+  };
+  auto or_body = [&](const std::string& known, std::string_view name) {
+    return known.empty() ? api::string_at(body, {"metadata", name}) : std::string_view(known);
+  };
+  put("resource", about.resource);
+  put("namespace", about.ns);
+  put("name", or_body(about.name, "name"));
+  put("uid", api::string_at(body, {"metadata", "uid"}));
+  put("apiGroup", about.group);
+  put("apiVersion", about.version);
+  put("resourceVersion", api::string_at(body, {"metadata", "resourceVersion"}));
+  put("subresource", about.subresource);
+  return out;
+}
+
+json::object status_of(const event& e) {
+  json::object out{{"metadata", json::object{}}};
+  auto said = parse(e.status);
+  for (auto name : {"status", "message", "reason", "details"})
+    if (auto* found = api::find(said, {name})) out[name] = *found;
+  if (!e.message.empty()) out["message"] = e.message;
+  if (e.code != 0) out["code"] = e.code;
+  return out;
+}
+
+} // namespace
+
+std::string log_line(const event& e) {
+  json::object out{{"kind", "Event"}, {"apiVersion", "audit.k8s.io/v1"}, {"level", text(e.at)},
+                   {"auditID", e.id}, {"stage", text(e.when)},           {"requestURI", e.uri},
+                   {"verb", e.verb},  {"user", document(e.who)}};
+  if (e.impersonated) out["impersonatedUser"] = document(*e.impersonated);
+  if (!e.source_ips.empty()) out["sourceIPs"] = json::array(e.source_ips.begin(), e.source_ips.end());
+  if (!e.user_agent.empty()) out["userAgent"] = e.user_agent;
+  auto body = e.request ? read(*e.request) : json::value();
+  if (e.object) out["objectRef"] = document(*e.object, body);
+  if (e.code != 0) out["responseStatus"] = status_of(e);
+  if (e.at >= level::request && !body.is_null()) {
+    if (e.omit_managed_fields) forget_managed_fields(body);
+    out["requestObject"] = std::move(body);
+  }
+  if (e.at == level::request_response)
+    if (auto answer = parse(e.response); !answer.is_null()) {
+      if (e.omit_managed_fields) forget_managed_fields(answer);
+      out["responseObject"] = std::move(answer);
+    }
+  out["requestReceivedTimestamp"] = api::format_micro_time(e.received);
+  out["stageTimestamp"] = api::format_micro_time(e.now);
+  if (!e.annotations.empty()) {
+    json::object annotations;
+    for (auto& [key, value] : e.annotations)
+      annotations[key] = value;
+    out["annotations"] = std::move(annotations);
+  }
+  return json::serialize(out) + "\n";
+}
+
+std::vector<std::string> source_ips(std::string_view forwarded_for, std::string_view real_ip, std::string_view peer) {
+  std::vector<std::string> out;
+  auto read = [](std::string_view text) {
+    while (text.starts_with(' '))
+      text.remove_prefix(1);
+    while (text.ends_with(' '))
+      text.remove_suffix(1);
+    std::string address(text);
+    unsigned char bytes[sizeof(in6_addr)];
+    const bool good =
+        inet_pton(AF_INET, address.c_str(), bytes) == 1 || inet_pton(AF_INET6, address.c_str(), bytes) == 1;
+    return good ? address : std::string();
+  };
+  while (!forwarded_for.empty()) {
+    auto end = std::min(forwarded_for.find(','), forwarded_for.size());
+    if (auto one = read(forwarded_for.substr(0, end)); !one.empty()) out.push_back(std::move(one));
+    forwarded_for.remove_prefix(std::min(end + 1, forwarded_for.size()));
+  }
+  if (auto one = read(real_ip); !one.empty() && std::find(out.begin(), out.end(), one) == out.end())
+    out.push_back(std::move(one));
+  // Who sent it can't be made up, so it is always there, at the end.
+  if (auto one = read(peer); !one.empty() && (out.empty() || out.back() != one)) out.push_back(std::move(one));
+  return out;
+}
+
+std::string shortened_agent(std::string_view agent) {
+  constexpr std::size_t most = 1024;
+  if (agent.size() <= most) return std::string(agent);
+  return std::string(agent.substr(0, most)) + "...TRUNCATED";
+}
+
+} // namespace troupe::policies::audit

@@ -1,0 +1,65 @@
+#include "policies/apiserver/authorization/default_roles.hpp"
+#include <algorithm>
+#include <array>
+
+// One object a line; what all of them have is added below. The assembler copies the file as it is.
+asm(".pushsection .rodata\n"
+    "troupe_default_objects:\n.incbin \"" TROUPE_DEFAULT_OBJECTS "\"\n"
+    "troupe_default_objects_end:\n.byte 0\n.popsection\n");
+extern "C" const char troupe_default_objects[];
+extern "C" const char troupe_default_objects_end[];
+
+namespace troupe::policies::authorization {
+
+namespace {
+
+namespace json = api::json;
+constexpr std::string_view group = "rbac.authorization.k8s.io", last_binding = "cluster-admin";
+
+/// The object as Kubernetes writes it, from what distinguishes it.
+json::object complete(json::object object) {
+  object["apiVersion"] = std::string(group) + "/v1";
+  api::set_at(object, {"metadata", "labels", "kubernetes.io/bootstrapping"}, json::value("rbac-defaults"));
+  api::set_at(object, {"metadata", "annotations", "rbac.authorization.kubernetes.io/autoupdate"}, json::value("true"));
+  if (auto* role = object.if_contains("roleRef")) role->get_object()["apiGroup"] = group;
+  if (auto* subjects = object.if_contains("subjects"))
+    for (auto& subject : subjects->get_array())
+      if (api::string_at(subject, {"kind"}) != "ServiceAccount") subject.get_object()["apiGroup"] = group;
+  return object;
+}
+
+bool is_binding(const json::object& object) { return api::string_at(object, {"kind"}).ends_with("Binding"); }
+
+} // namespace
+
+std::vector<json::object> default_objects() {
+  std::string_view text(troupe_default_objects,
+                        static_cast<std::size_t>(troupe_default_objects_end - troupe_default_objects));
+  std::vector<json::object> out;
+  auto all = json::parse(text);
+  for (auto& object : all.as_array()) out.push_back(complete(std::move(object.get_object())));
+  std::ranges::stable_sort(out, {}, [](auto& o) {
+    return is_binding(o) ? 1 + (api::string_at(o, {"metadata", "name"}) == last_binding) : 0;
+  });
+  return out;
+}
+
+const role_index& initial_roles() {
+  static const role_index all = [] {
+    constexpr std::array<std::string_view, 4> names{"system:basic-user", "system:discovery",
+                                                    "system:public-info-viewer",
+                                                    "system:service-account-issuer-discovery"};
+    role_index out;
+    for (auto& object : default_objects())
+      if (std::ranges::find(names, api::string_at(object, {"metadata", "name"})) != names.end()) {
+        auto* resource = is_binding(object) ? "clusterrolebindings" : "clusterroles";
+        out.put(resource, *api::object::make(std::move(object)));
+      }
+    return out;
+  }();
+  return all;
+}
+
+bool has_defaults(const role_index& roles) { return roles.has_binding({}, last_binding); }
+
+} // namespace troupe::policies::authorization

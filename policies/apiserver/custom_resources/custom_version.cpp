@@ -1,0 +1,234 @@
+#include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/api/list_index.hpp"
+#include "policies/api/schema/fingerprint.hpp"
+#include "policies/api/schema/scalar.hpp"
+#include "policies/api/schema/version_order.hpp"
+#include "policies/apiserver/custom_resources/constraints.hpp"
+#include "policies/apiserver/custom_resources/field_types.hpp"
+#include "policies/apiserver/custom_resources/pruning.hpp"
+#include "policies/apiserver/custom_resources/published.hpp"
+#include "policies/apiserver/custom_resources/rule_check.hpp"
+#include "policies/apiserver/custom_resources/rule_compiler.hpp"
+#include "policies/apiserver/printing/cells.hpp"
+#include "policies/apiserver/validation/metadata.hpp"
+#include "policies/apiserver/validation/validate.hpp"
+#include <fmt/format.h>
+#include <limits>
+
+namespace troupe::policies::custom_resources {
+
+namespace {
+
+std::string_view accepted_name(const api::object& definition, std::string_view which) {
+  return api::string_at(definition.status(), {"acceptedNames", which});
+}
+
+std::vector<std::string> accepted_names(const api::object& definition, std::string_view which) {
+  std::vector<std::string> out;
+  validation::for_each_string(api::array_at(definition.status(), {"acceptedNames", which}),
+                              [&](std::size_t, std::string_view name) { out.emplace_back(name); });
+  return out;
+}
+
+schema::value_path path_in(const json::value& holder, std::string_view member) {
+  auto parsed = parse_member_path(api::string_at(holder, {member}));
+  return parsed ? std::move(parsed->names) : schema::value_path();
+}
+
+void check_replicas(validation::report& out, const json::object& body, const schema::value_path& path) {
+  auto* count = schema::value_at(body, path);
+  if (!count) return;
+  const auto text = fmt::format(".{}", fmt::join(path, "."));
+  const validation::field_path at(text);
+  if (!count->is_int64() || count->get_int64() < 0)
+    out.invalid(at, count, "should be a non-negative integer");
+  else if (count->get_int64() > std::numeric_limits<std::int32_t>::max())
+    out.invalid(at, count, "should be less than or equal to 2147483647");
+}
+
+void add_subresources(schema::descriptor& type, const json::object& declared) {
+  schema::verb_set verbs;
+  for (auto verb : {schema::verb::get, schema::verb::patch, schema::verb::update})
+    verbs.add(verb);
+  const api::group_version_kind scale{"autoscaling", "v1", "Scale"};
+  if (api::object_at(declared, {"subresources", "scale"}))
+    type.subresources.push_back({"scale", scale, verbs, schema::registry::builtin().type(scale)});
+  if (api::object_at(declared, {"subresources", "status"}))
+    type.subresources.push_back({"status", type.gvk, verbs, type.type});
+  type.status_cleared_on_create = type.status_kept_on_update = type.has_status();
+}
+
+void add_selectable_fields(schema::descriptor& type, const json::object& declared) {
+  type.unknown_field_message = "field label not supported: <label>";
+  type.fields = {{"metadata.name", {"metadata", "name"}}, {"metadata.namespace", {"metadata", "namespace"}}};
+  if (auto* more = api::array_at(declared, {"selectableFields"}))
+    for (auto& field : *more)
+      type.fields.push_back(
+          {std::string(api::string_at(field, {"jsonPath"}, ".").substr(1)), path_in(field, "jsonPath")});
+}
+
+/// Clients only compare it with the one that they saw before.
+std::string storage_hash(const api::object& definition) {
+  auto hash = schema::fingerprint(definition.name());
+  validation::for_each(api::array_at(definition.spec(), {"versions"}), [&](std::size_t, const json::object& declared) {
+    if (api::bool_at(declared, {"storage"})) hash = schema::fingerprint(api::string_at(declared, {"name"}), hash);
+  });
+  return schema::encode_base64(fmt::format("{:016x}", hash).substr(8));
+}
+
+schema::descriptor descriptor_of(const api::object_ptr& definition, const json::object& declared) {
+  auto version = std::make_shared<const custom_version>(definition, declared);
+  schema::descriptor out;
+  out.gvk = out.storage_kind = version->kind();
+  out.resource = out.storage = {out.gvk.group, std::string(accepted_name(*definition, "plural"))};
+  out.singular = accepted_name(*definition, "singular");
+  out.list_kind = accepted_name(*definition, "listKind");
+  out.short_names = accepted_names(*definition, "shortNames");
+  out.categories = accepted_names(*definition, "categories");
+  out.namespaced = api::string_at(definition->spec(), {"scope"}) == "Namespaced";
+  for (unsigned verb = 0; verb <= static_cast<unsigned>(schema::verb::watch); ++verb)
+    out.verbs.add(static_cast<schema::verb>(verb));
+  out.type = &version->type();
+  out.custom = std::move(version);
+  out.served = api::bool_at(declared, {"served"});
+  out.storage_version = api::bool_at(declared, {"storage"});
+  out.storage_version_hash = storage_hash(*definition);
+  out.generation = schema::generation_rule::exact;
+  out.first_generation = 1;
+  out.unconditional_update = false;
+  add_subresources(out, declared);
+  add_selectable_fields(out, declared);
+  return out;
+}
+
+bool holds(const api::object& definition, std::string_view condition) {
+  auto* found = printing::condition(definition.body(), condition);
+  return found && api::string_at(*found, {"status"}) == "True";
+}
+
+} // namespace
+
+struct custom_version::compiled {
+  static structural with_rules(const json::object* document) {
+    static const json::object nothing;
+    auto out = read_schema(document ? *document : nothing);
+    compile_rules(out);
+    return out;
+  }
+  explicit compiled(const json::object* document) : root(with_rules(document)), fields(root) {}
+
+  structural root;
+  field_types fields;
+};
+
+custom_version::custom_version(api::object_ptr definition, const json::object& declared)
+    : definition_(std::move(definition)),
+      declared_(declared), kind_{std::string(api::string_at(definition_->spec(), {"group"})),
+                                 std::string(api::string_at(declared, {"name"})),
+                                 std::string(accepted_name(*definition_, "kind"))},
+      name_(published_name(kind_)), columns_(declared) {
+  type_.name = name_;
+  type_.short_name = type_.go_type = type_.kind = kind_.kind;
+  type_.group = kind_.group;
+  type_.version = kind_.version;
+  type_.custom = this;
+  if (auto* paths = api::find(declared, {"subresources", "scale"}))
+    scale = {path_in(*paths, "specReplicasPath"), path_in(*paths, "statusReplicasPath"),
+             path_in(*paths, "labelSelectorPath")};
+}
+
+custom_version::~custom_version() { delete compiled_.load(); }
+
+const custom_version::compiled& custom_version::in_use() const {
+  auto* there = compiled_.load(std::memory_order_acquire);
+  if (there) return *there;
+  // Two threads may both make it; the first one's stays.
+  auto made = std::make_unique<const compiled>(api::object_at(declared_, {"schema", "openAPIV3Schema"}));
+  return compiled_.compare_exchange_strong(there, made.get()) ? *made.release() : *there;
+}
+
+const structural& custom_version::root() const { return in_use().root; }
+
+const schema::type_info& custom_version::fields() const { return in_use().fields.root(); }
+
+tl::expected<schema::conformed, std::string> custom_version::conform(json::object body) const {
+  auto out = prune(std::move(body), root());
+  if (!out) return out;
+  if (!set_defaults(out->body, root()))
+    return tl::unexpected(
+        fmt::format("the defaults of the schema would add more than {} bytes to the object", defaults_bytes_max));
+  make_integers(out->body);
+  return out;
+}
+
+void custom_version::publish(schema::openapi_version version, json::object& schemas) const {
+  publish_schemas(declared_, kind_, accepted_name(*definition_, "listKind"), version, schemas);
+}
+
+std::string custom_version::list_name() const {
+  return published_name({kind_.group, kind_.version, std::string(accepted_name(*definition_, "listKind"))});
+}
+
+std::string custom_version::identity() const {
+  return fmt::format("{}/{}/{}", definition_->uid(), definition_->generation(), name_);
+}
+
+api::field_errors custom_version::validate(const json::object& body, const json::object* old) const {
+  constexpr validation::rules common{.finalizers = validation::finalizer_rule::any_name};
+  const auto where = api::string_at(definition_->spec(), {"scope"}) == "Namespaced" ? validation::scope::namespaced
+                                                                                    : validation::scope::cluster;
+  api::field_errors errors;
+  validation::report out(errors);
+  if (auto said = api::string_at(body, {"kind"}); said != kind_.kind) {
+    out.invalid(validation::field_path("kind"), said, "must be " + kind_.kind);
+    return errors;
+  }
+  errors = old ? validation::validate_update(common, body, *old) : validation::validate_create(common, where, body);
+  const json::value now = body, before = old ? json::value(*old) : nullptr;
+  const validation::field_path top;
+  check_constraints(errors, top, now, old ? &before : nullptr, root());
+  if (api::object_at(declared_, {"subresources", "scale"})) {
+    check_replicas(out, body, scale.wanted);
+    check_replicas(out, body, scale.present);
+  }
+  check_rules(errors, top, now, old ? &before : nullptr, root());
+  return errors;
+}
+
+std::string custom_version::deprecation_warning() const {
+  if (!api::bool_at(declared_, {"deprecated"})) return {};
+  if (declared_.contains("deprecationWarning")) return std::string(api::string_at(declared_, {"deprecationWarning"}));
+  std::string_view better = kind_.version;
+  validation::for_each(api::array_at(definition_->spec(), {"versions"}), [&](std::size_t, const json::object& other) {
+    auto name = api::string_at(other, {"name"});
+    if (api::bool_at(other, {"served"}) && !api::bool_at(other, {"deprecated"}) && schema::is_preferred(name, better))
+      better = name;
+  });
+  auto out = fmt::format("{} {} is deprecated", kind_.api_version(), kind_.kind);
+  return better == kind_.version ? out : fmt::format("{}; use {}/{} {}", out, kind_.group, better, kind_.kind);
+}
+
+std::vector<std::string> finalizer_warnings(const json::object& body, const json::object* old) {
+  std::vector<std::string> out;
+  const auto before = api::string_set(old ? api::array_at(*old, {"metadata", "finalizers"}) : nullptr);
+  validation::for_each_string(api::array_at(body, {"metadata", "finalizers"}), [&](std::size_t, std::string_view name) {
+    if (validation::is_standard_or_qualified_finalizer(name) || before.contains(name)) return;
+    out.push_back(fmt::format(R"(metadata.finalizers: "{}": prefer a domain-qualified finalizer name {}to avoid )"
+                              "accidental conflicts with other finalizer writers",
+                              name, name.find('.') == name.npos ? "" : "including a path (/) "));
+  });
+  return out;
+}
+
+std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition) {
+  std::vector<schema::descriptor> out;
+  // Objects of a built-in type of that name lie at the same keys of the store.
+  if (schema::registry::builtin().find_stored(api::parse_group_resource(definition->name()))) return out;
+  if (!holds(*definition, "NamesAccepted") && !holds(*definition, "Established")) return out;
+  validation::for_each(api::array_at(definition->spec(), {"versions"}), [&](std::size_t, const json::object& declared) {
+    out.push_back(descriptor_of(definition, declared));
+  });
+  return out;
+}
+
+} // namespace troupe::policies::custom_resources

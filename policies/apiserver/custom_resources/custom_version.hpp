@@ -1,0 +1,62 @@
+#pragma once
+#include "policies/api/object.hpp"
+#include "policies/api/schema/custom_schema.hpp"
+#include "policies/apiserver/custom_resources/printer_columns.hpp"
+#include <atomic>
+#include <memory>
+#include <vector>
+
+namespace troupe::policies::custom_resources {
+
+struct structural;
+
+/// One version of a custom resource, as one state of its definition has it. The schema is read when the first object
+/// meets it: most types of a cluster are never used.
+class custom_version final : public schema::custom_schema {
+public:
+  /// `declared` is one of `spec.versions` of the definition.
+  custom_version(api::object_ptr definition, const api::json::object& declared);
+  ~custom_version() override;
+
+  [[nodiscard]] tl::expected<schema::conformed, std::string> conform(api::json::object body) const override;
+  [[nodiscard]] const schema::type_info& fields() const override;
+  void publish(schema::openapi_version version, api::json::object& schemas) const override;
+  [[nodiscard]] std::string list_name() const override;
+  [[nodiscard]] std::string identity() const override;
+
+  /// What is wrong with an object that was conformed and prepared; `old` is null for a new one.
+  [[nodiscard]] api::field_errors validate(const api::json::object& body, const api::json::object* old) const;
+  /// What clients of this version are told; empty unless it is deprecated.
+  [[nodiscard]] std::string deprecation_warning() const;
+
+  [[nodiscard]] const api::object& definition() const noexcept { return *definition_; }
+  [[nodiscard]] const structural& root() const;
+  [[nodiscard]] const schema::type_info& type() const noexcept { return type_; }
+  [[nodiscard]] const api::group_version_kind& kind() const noexcept { return kind_; }
+  [[nodiscard]] const printer_columns& columns() const noexcept { return columns_; }
+
+private:
+  struct compiled;
+  [[nodiscard]] const compiled& in_use() const;
+
+  api::object_ptr definition_;
+  const api::json::object& declared_;
+  api::group_version_kind kind_;
+  std::string name_;
+  schema::type_info type_;
+  printer_columns columns_;
+  mutable std::atomic<const compiled*> compiled_{nullptr};
+};
+
+/// Of a type that is a custom resource.
+[[nodiscard]] inline const custom_version& version_of(const schema::descriptor& type) noexcept {
+  return static_cast<const custom_version&>(*type.custom);
+}
+
+/// About finalizers without a domain that a custom object gets; `old` is null for a new one.
+[[nodiscard]] std::vector<std::string> finalizer_warnings(const api::json::object& body, const api::json::object* old);
+
+/// The types of a definition, one for each of its versions; none before its names were accepted.
+[[nodiscard]] std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition);
+
+} // namespace troupe::policies::custom_resources

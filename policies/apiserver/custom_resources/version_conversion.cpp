@@ -1,0 +1,125 @@
+#include "policies/apiserver/custom_resources/version_conversion.hpp"
+#include "policies/api/document_text.hpp"
+#include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/apiserver/custom_resources/pruning.hpp"
+#include "policies/apiserver/validation/metadata.hpp"
+#include "policies/apiserver/validation/webhook_client.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::custom_resources {
+
+namespace {
+
+const json::object& conversion_of(const schema::descriptor& type) {
+  static const json::object none;
+  auto* found = api::object_at(version_of(type).definition().spec(), {"conversion"});
+  return found ? *found : none;
+}
+
+bool is_in_version(const schema::descriptor& type, const json::object& body) {
+  const auto said = api::string_at(body, {"apiVersion"});
+  return said.substr(said.find('/') + 1) == type.gvk.version;
+}
+
+/// Of metadata a webhook may change labels and annotations; all else is as it was.
+tl::expected<json::object, std::string> accept_converted(const schema::descriptor& to, const api::object& original,
+                                                         const json::value& converted) {
+  if (auto said = api::string_at(converted, {"apiVersion"}); said != to.gvk.api_version())
+    return tl::unexpected(fmt::format("invalid groupVersion (expected {}, received {})", to.gvk.api_version(), said));
+  if (auto said = api::string_at(converted, {"kind"}); said != original.kind())
+    return tl::unexpected(fmt::format("invalid kind (expected {}, received {})", original.kind(), said));
+  for (auto name : {"name", "namespace", "uid"})
+    if (auto was = api::string_at(original.metadata(), {name}), is = api::string_at(converted, {"metadata", name});
+        was != is)
+      return tl::unexpected(fmt::format("must have the same {}: {} != {}", name, was, is));
+  json::object out(converted.get_object(), json::storage_ptr());
+  auto& metadata = out["metadata"].emplace_object();
+  metadata = original.metadata();
+  for (auto name : {"labels", "annotations"}) {
+    metadata.erase(name);
+    if (auto* members = api::object_at(converted, {"metadata", name})) metadata[name] = *members;
+  }
+  api::field_errors errors;
+  validation::report complaints(errors);
+  validation::check_labels(complaints, validation::field_path("metadata.labels"), api::object_at(metadata, {"labels"}));
+  validation::check_annotations(complaints, validation::field_path("metadata.annotations"),
+                                api::object_at(metadata, {"annotations"}));
+  if (!errors.empty()) return tl::unexpected(errors.front().field + ": " + errors.front().message());
+  auto conformed = to.custom->conform(std::move(out));
+  if (!conformed) return tl::unexpected(conformed.error());
+  return std::move(conformed->body);
+}
+
+} // namespace
+
+bool needs_webhook(const schema::descriptor& to, const json::object& body) noexcept {
+  return to.custom && !is_in_version(to, body) && api::string_at(conversion_of(to), {"strategy"}) == "Webhook";
+}
+
+json::object in_version_of(const schema::descriptor& to, json::object body) {
+  body["apiVersion"] = to.gvk.api_version();
+  return schema::to_wire(body, *to.type);
+}
+
+api::object_ptr in_version_of(const schema::descriptor& to, const api::object_ptr& object) {
+  if (is_in_version(to, object->body()) && is_settled(object->body(), version_of(to).root())) return object;
+  return api::object::make(in_version_of(to, json::object(object->body(), json::storage_ptr())));
+}
+
+conversion_review::conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid)
+    : to_(std::move(to)), objects_(std::move(objects)), uid_(std::move(uid)) {
+  for (std::size_t i = 0; i < objects_.size(); ++i)
+    if (objects_[i] && needs_webhook(*to_, objects_[i]->body())) sent_.push_back(i);
+}
+
+routing::destination conversion_review::destination() const {
+  return routing::destination_of(api::object_at(conversion_of(*to_), {"webhook", "clientConfig"}));
+}
+
+std::string conversion_review::request() const {
+  auto out = fmt::format(
+      R"({{"kind":"ConversionReview","apiVersion":"apiextensions.k8s.io/{}","request":{{"uid":"{}","desiredAPIVersion":"{}","objects":[)",
+      validation::review_version(api::array_at(conversion_of(*to_), {"webhook", "conversionReviewVersions"})), uid_,
+      to_->gvk.api_version());
+  for (auto place : sent_)
+    out.append(place == sent_.front() ? "" : ",").append(api::document_text(objects_[place]->body()));
+  return out + "]}}";
+}
+
+tl::expected<std::vector<api::object_ptr>, std::string> conversion_review::read(std::string_view answer) const {
+  constexpr schema::decode_limits of_lists{.bytes_max = 1U << 30U, .values_max = 100'000'000};
+  auto review = schema::parse_document(schema::body_format::json, answer, of_lists);
+  if (!review) return tl::unexpected("failed: " + review.error().message);
+  auto* response = api::object_at(*review, {"response"});
+  if (!response) return tl::unexpected<std::string>("failed: no response provided");
+  if (auto uid = api::string_at(*response, {"uid"}); uid != uid_)
+    return tl::unexpected(fmt::format(R"(failed: expected response.uid="{}", got "{}")", uid_, uid));
+  if (auto status = api::string_at(*response, {"result", "status"}); status != "Success") {
+    const auto otherwise = fmt::format("response.result.status was '{}', not 'Success'", status);
+    return tl::unexpected(fmt::format("failed: {}", api::string_at(*response, {"result", "message"}, otherwise)));
+  }
+  auto* converted = api::array_at(*response, {"convertedObjects"});
+  if (!converted || converted->size() != sent_.size())
+    return tl::unexpected(
+        fmt::format("returned {} objects, expected {}", converted ? converted->size() : 0, sent_.size()));
+  auto out = objects_;
+  for (std::size_t i = 0; i < sent_.size(); ++i) {
+    auto body = accept_converted(*to_, *objects_[sent_[i]], (*converted)[i]);
+    if (!body) return tl::unexpected(fmt::format("returned invalid converted object at index {}: {}", i, body.error()));
+    out[sent_[i]] = api::object::make(std::move(*body));
+  }
+  return out;
+}
+
+api::result<std::vector<api::object_ptr>>
+conversion_review::objects(const tl::expected<std::string, std::string>& answer) const {
+  auto out = answer ? read(*answer) : tl::unexpected("failed: " + answer.error());
+  if (out) return std::move(*out);
+  auto& first = *objects_[sent_.front()];
+  api::status refusal;
+  refusal.message =
+      fmt::format("conversion webhook for {}, Kind={} {}", first.api_version(), first.kind(), out.error());
+  return api::failure(std::move(refusal));
+}
+
+} // namespace troupe::policies::custom_resources

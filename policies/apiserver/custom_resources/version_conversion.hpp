@@ -1,0 +1,40 @@
+#pragma once
+#include "policies/api/object.hpp"
+#include "policies/api/schema/registry.hpp"
+#include "policies/apiserver/routing/destination.hpp"
+#include <span>
+
+namespace troupe::policies::custom_resources {
+
+/// Whether only the definition's webhook can bring this document into the version of `to`.
+[[nodiscard]] bool needs_webhook(const schema::descriptor& to, const api::json::object& body) noexcept;
+
+/// An object as a client of `to` sees it: in that version, with its defaults, without what it does not have. Most are
+/// that as they are. What needs the webhook must have been there.
+[[nodiscard]] api::object_ptr in_version_of(const schema::descriptor& to, const api::object_ptr& object);
+/// The same for a document that is about to be stored.
+[[nodiscard]] api::json::object in_version_of(const schema::descriptor& to, api::json::object body);
+
+/// One call of a conversion webhook.
+class conversion_review {
+public:
+  /// `uid` tells its answer from others.
+  conversion_review(schema::descriptor_ptr to, std::vector<api::object_ptr> objects, std::string uid);
+
+  [[nodiscard]] routing::destination destination() const;
+  /// A ConversionReview with those of the objects that need it.
+  [[nodiscard]] std::string request() const;
+  /// All objects in their order, from the webhook's answer or from why there is none.
+  [[nodiscard]] api::result<std::vector<api::object_ptr>>
+  objects(const tl::expected<std::string, std::string>& answer) const;
+
+private:
+  [[nodiscard]] tl::expected<std::vector<api::object_ptr>, std::string> read(std::string_view answer) const;
+
+  schema::descriptor_ptr to_;
+  std::vector<api::object_ptr> objects_;
+  std::vector<std::size_t> sent_; ///< places in `objects_`
+  std::string uid_;
+};
+
+} // namespace troupe::policies::custom_resources

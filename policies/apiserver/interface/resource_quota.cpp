@@ -1,0 +1,281 @@
+#include "policies/apiserver/interface/resource_quota.hpp"
+#include "policies/apiserver/admission/amounts.hpp"
+#include "policies/apiserver/admission/plugins.hpp"
+#include "policies/apiserver/strategy/qos.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::admission {
+
+namespace {
+
+constexpr std::array<std::string_view, 7> named_counts{
+    "pods", "services", "replicationcontrollers", "resourcequotas", "secrets", "configmaps", "persistentvolumeclaims"};
+constexpr std::array<std::string_view, 8> container_amounts{"cpu",
+                                                            "memory",
+                                                            "requests.cpu",
+                                                            "requests.memory",
+                                                            "requests.ephemeral-storage",
+                                                            "limits.cpu",
+                                                            "limits.memory",
+                                                            "limits.ephemeral-storage"};
+
+const api::quantity& one() {
+  static const auto unit = api::quantity::from_units(1);
+  return unit;
+}
+
+bool is(const api::group_resource& type, std::string_view resource) {
+  return type.group.empty() && type.resource == resource;
+}
+
+/// Pods that have ended, or whose time to end is over, hold no compute.
+bool holds_compute(const json::object& pod, api::time_point now) {
+  auto phase = api::string_at(pod, {"status", "phase"});
+  if (phase == "Succeeded" || phase == "Failed") return false;
+  auto end = api::parse_time(api::string_at(pod, {"metadata", "deletionTimestamp"}));
+  auto grace = std::chrono::seconds(api::int_at(pod, {"metadata", "deletionGracePeriodSeconds"}));
+  return !end || now <= *end + grace;
+}
+
+void raise_to(json::object& container, std::string_view list, const json::object* held) {
+  auto wanted = read_amounts(api::object_at(container, {"resources", list}));
+  for (auto& [name, amount] : read_amounts(held))
+    if (wanted[name] < amount) api::ensure_object(container, {"resources", list})[name] = amount.text();
+}
+
+/// Only a pod whose spec has changed can hold other amounts than it asks for.
+bool may_be_resized(const json::object& pod) { return api::int_at(pod, {"metadata", "generation"}) > 1; }
+
+/// Until the kubelet has applied a resize, each container counts with the larger of its spec and its status.
+json::object with_held_resources(json::object pod) {
+  for (auto [list, status_list] :
+       {std::pair{"containers", "containerStatuses"}, {"initContainers", "initContainerStatuses"}}) {
+    auto* statuses = api::array_at(pod, {"status", status_list});
+    if (!statuses || !api::array_at(pod, {"spec", list})) continue;
+    std::map<std::string_view, const json::value*> by_name;
+    for (auto& status : *statuses) by_name[api::string_at(status, {"name"})] = &status;
+    for (auto& container : pod.at("spec").at(list).get_array()) {
+      auto found = by_name.find(api::string_at(container, {"name"}));
+      if (found == by_name.end() || !container.is_object()) continue;
+      raise_to(container.get_object(), "requests", api::object_at(*found->second, {"allocatedResources"}));
+      for (auto amounts : {"requests", "limits"})
+        raise_to(container.get_object(), amounts, api::object_at(*found->second, {"resources", amounts}));
+    }
+  }
+  return pod;
+}
+
+void add_pod(resource_amounts& out, const json::object& pod, api::time_point now) {
+  if (!holds_compute(pod, now)) return;
+  out["pods"] = one();
+  for (auto& [name, amount] : pod_amounts(pod, "requests")) {
+    bool extended = name.find('/') != std::string::npos;
+    if (!extended) out[name] = amount;
+    out["requests." + name] = amount;
+  }
+  for (auto& [name, amount] : pod_amounts(pod, "limits"))
+    if (name == "cpu" || name == "memory" || name == "ephemeral-storage") out["limits." + name] = amount;
+}
+
+void add_service(resource_amounts& out, const json::object& service) {
+  auto type = api::string_at(service, {"spec", "type"});
+  std::int64_t ports = 0;
+  if (auto* list = api::array_at(service, {"spec", "ports"})) ports = static_cast<std::int64_t>(list->size());
+  bool balanced = type == "LoadBalancer";
+  out["services.loadbalancers"] = api::quantity::from_units(balanced ? 1 : 0);
+  bool on_nodes =
+      type == "NodePort" || (balanced && api::bool_at(service, {"spec", "allocateLoadBalancerNodePorts"}, true));
+  out["services.nodeports"] = api::quantity::from_units(on_nodes ? ports : 0);
+}
+
+void add_claim(resource_amounts& out, const json::object& claim) {
+  auto size = api::quantity::parse(api::string_at(claim, {"spec", "resources", "requests", "storage"}, "0"));
+  auto type = api::string_at(claim, {"spec", "storageClassName"});
+  if (size) out["requests.storage"] = *size;
+  if (type.empty()) return;
+  out[fmt::format("{}.storageclass.storage.k8s.io/persistentvolumeclaims", type)] = one();
+  if (size) out[fmt::format("{}.storageclass.storage.k8s.io/requests.storage", type)] = *size;
+}
+
+/// Whether a class name, which may be empty, satisfies a scope selector. No selector means `Exists`.
+bool selects_class(const json::object* selector, std::string_view name) {
+  auto operation = selector ? api::string_at(*selector, {"operator"}) : "Exists";
+  if (operation == "Exists") return !name.empty();
+  if (operation == "DoesNotExist") return name.empty();
+  auto* values = selector ? api::array_at(*selector, {"values"}) : nullptr;
+  bool listed = values && std::any_of(values->begin(), values->end(),
+                                      [&](const json::value& v) { return v.is_string() && v.get_string() == name; });
+  return operation == "In" ? listed : operation == "NotIn" && !listed;
+}
+
+/// While a volume is being modified, its PVC counts for the old class and for the new one.
+bool claim_in_scope(std::string_view scope, const json::object* selector, const json::object& claim) {
+  if (scope != "VolumeAttributesClass") return false;
+  std::vector<std::string_view> names{
+      api::string_at(claim, {"spec", "volumeAttributesClassName"}),
+      api::string_at(claim, {"status", "currentVolumeAttributesClassName"}),
+      api::string_at(claim, {"status", "modifyVolumeStatus", "targetVolumeAttributesClassName"})};
+  std::erase(names, std::string_view());
+  if (names.empty()) return selects_class(selector, {});
+  return std::ranges::any_of(names, [&](auto name) { return selects_class(selector, name); });
+}
+
+bool pod_in_scope(std::string_view scope, const json::object* selector, const json::object& pod) {
+  static const json::object none;
+  auto* spec = api::object_at(pod, {"spec"});
+  auto best_effort = strategy::qos_class(spec ? *spec : none) == "BestEffort";
+  bool ends = api::find(pod, {"spec", "activeDeadlineSeconds"});
+  if (scope == "BestEffort") return best_effort;
+  if (scope == "NotBestEffort") return !best_effort;
+  if (scope == "Terminating") return ends;
+  if (scope == "NotTerminating") return !ends;
+  if (scope == "CrossNamespacePodAffinity") {
+    for (auto kind : {"podAffinity", "podAntiAffinity"})
+      for (auto list :
+           {"requiredDuringSchedulingIgnoredDuringExecution", "preferredDuringSchedulingIgnoredDuringExecution"})
+        if (auto* terms = api::array_at(pod, {"spec", "affinity", kind, list}))
+          for (auto& term : *terms) {
+            auto* inner = api::object_at(term, {"podAffinityTerm"});
+            auto& rule = inner ? *inner : term.as_object();
+            if (rule.contains("namespaceSelector") || rule.contains("namespaces")) return true;
+          }
+    return false;
+  }
+  return scope == "PriorityClass" && selects_class(selector, api::string_at(pod, {"spec", "priorityClassName"}));
+}
+
+/// What a quota limits and each container has to say. Empty, or the text of what is missing.
+std::string missing_amounts(const json::object& pod, const resource_amounts& hard) {
+  std::map<std::string, std::set<std::string>> missing;
+  for_each_container(pod, {"containers", "initContainers"}, [&](const json::object& container) {
+    for (auto& [name, amount] : hard) {
+      if (std::find(container_amounts.begin(), container_amounts.end(), name) == container_amounts.end()) continue;
+      bool limit = name.starts_with("limits.");
+      auto plain = name.find('.') == std::string::npos ? name : name.substr(name.find('.') + 1);
+      if (!api::find(container, {"resources", limit ? "limits" : "requests", plain}))
+        missing[name].insert(std::string(api::string_at(container, {"name"})));
+    }
+  });
+  std::string out;
+  for (auto& [name, containers] : missing)
+    out += fmt::format("{}{} for: {}", out.empty() ? "" : "; ", name, fmt::join(containers, ","));
+  return out;
+}
+
+bool covered(const request& req) {
+  if (req.ns.empty() || !req.object) return false;
+  if (!req.subresource.empty()) return resizes_pod(req);
+  if (req.what == operation::create) return true;
+  if (req.what != operation::update) return false;
+  // Setting a deadline moves a pod into the Terminating scope.
+  auto has_deadline = [](const json::object& pod) { return api::find(pod, {"spec", "activeDeadlineSeconds"}); };
+  if (is(req.resource, "pods")) return req.old && has_deadline(*req.object) && !has_deadline(*req.old);
+  return is(req.resource, "services") || is(req.resource, "persistentvolumeclaims");
+}
+
+/// What a write adds to one quota. An update that moves an object into the quota's scope is charged in full.
+resource_amounts added_usage(const request& req, const api::object& quota) {
+  auto delta = usage_of(req.resource, *req.object, req.now);
+  if (req.what != operation::update || !req.old || !in_scopes(quota.body(), req.resource, *req.old)) return delta;
+  for (auto& [name, amount] : usage_of(req.resource, *req.old, req.now)) {
+    auto& left = delta[name];
+    left -= amount;
+    if (left.negative()) left = {};
+  }
+  return delta;
+}
+
+json::object charged_body(const api::object& quota, const resource_amounts& used) {
+  auto body = quota.body();
+  auto& target = api::ensure_object(body, {"status", "used"});
+  for (auto& [name, amount] : used)
+    target[name] = amount.text();
+  return body;
+}
+
+} // namespace
+
+resource_amounts usage_of(const api::group_resource& type, const json::object& body, api::time_point now) {
+  resource_amounts out;
+  out["count/" + type.text()] = one();
+  if (type.group.empty() && type.resource != "pods" &&
+      std::find(named_counts.begin(), named_counts.end(), type.resource) != named_counts.end())
+    out[type.resource] = one();
+  if (is(type, "pods") && may_be_resized(body)) add_pod(out, with_held_resources(body), now);
+  else if (is(type, "pods")) add_pod(out, body, now);
+  if (is(type, "services")) add_service(out, body);
+  if (is(type, "persistentvolumeclaims")) add_claim(out, body);
+  return out;
+}
+
+bool counts_for(const api::group_resource& type, std::string_view quota_name) {
+  constexpr std::string_view count = "count/";
+  if (quota_name.starts_with(count)) return quota_name.substr(count.size()) == type.text();
+  if (!type.group.empty()) return false;
+  if (quota_name == type.resource)
+    return std::find(named_counts.begin(), named_counts.end(), quota_name) != named_counts.end();
+  bool of_storage = quota_name == "requests.storage" ||
+                    quota_name.find(".storageclass.storage.k8s.io/") != std::string_view::npos;
+  if (type.resource == "persistentvolumeclaims") return of_storage;
+  if (type.resource == "services") return quota_name == "services.loadbalancers" || quota_name == "services.nodeports";
+  if (type.resource != "pods" || of_storage) return false;
+  return quota_name.starts_with("requests.") || quota_name.starts_with("limits.") ||
+         quota_name.starts_with("hugepages-") || quota_name == "cpu" || quota_name == "memory" ||
+         quota_name == "ephemeral-storage";
+}
+
+bool in_scopes(const json::object& quota, const api::group_resource& type, const json::object& body) {
+  auto *scopes = api::array_at(quota, {"spec", "scopes"}),
+       *selectors = api::array_at(quota, {"spec", "scopeSelector", "matchExpressions"});
+  bool scoped = (scopes && !scopes->empty()) || (selectors && !selectors->empty());
+  if (!scoped) return true;
+  if (!is(type, "pods") && !is(type, "persistentvolumeclaims")) return false;
+  auto* in_scope = is(type, "pods") ? pod_in_scope : claim_in_scope;
+  if (scopes)
+    for (auto& scope : *scopes)
+      if (!scope.is_string() || !in_scope(scope.get_string(), nullptr, body)) return false;
+  if (selectors)
+    for (auto& selector : *selectors)
+      if (!selector.is_object() || !in_scope(api::string_at(selector, {"scopeName"}), &selector.get_object(), body))
+        return false;
+  return true;
+}
+
+api::result<std::vector<quota_charge>> charge_quota(const request& req, const lookup& view) {
+  std::vector<quota_charge> charges;
+  if (!covered(req)) return charges;
+  for (auto& quota : view.list(types::quotas, req.ns)) {
+    if (!in_scopes(quota->body(), req.resource, *req.object)) continue;
+    auto hard = read_amounts(api::object_at(quota->status(), {"hard"})),
+         used = read_amounts(api::object_at(quota->status(), {"used"}));
+    if (is(req.resource, "pods") && req.what == operation::create)
+      if (auto missing = missing_amounts(*req.object, hard); !missing.empty())
+        return refuse(req, fmt::format("failed quota: {}: must specify {}", quota->name(), missing));
+    resource_amounts requested, next, exceeded_request, exceeded_used, exceeded_hard;
+    std::string unknown;
+    for (auto& [name, amount] : added_usage(req, *quota)) {
+      auto limit = hard.find(name);
+      if (limit == hard.end()) continue;
+      if (!used.contains(name)) unknown += (unknown.empty() ? "" : ",") + name;
+      if (amount.zero()) continue;
+      auto total = used[name];
+      total += amount;
+      next[name] = total;
+      if (total <= limit->second) continue;
+      exceeded_request[name] = amount;
+      exceeded_used[name] = used[name];
+      exceeded_hard[name] = limit->second;
+    }
+    if (!unknown.empty())
+      return refuse(req, fmt::format("status unknown for quota: {}, resources: {}", quota->name(), unknown));
+    if (!exceeded_request.empty())
+      return refuse(req, fmt::format("exceeded quota: {}, requested: {}, used: {}, limited: {}", quota->name(),
+                                     text_of(exceeded_request), text_of(exceeded_used), text_of(exceeded_hard)));
+    if (!next.empty() && !req.dry_run) charges.push_back({quota, charged_body(*quota, next)});
+  }
+  return charges;
+}
+
+} // namespace troupe::policies::admission

@@ -1,0 +1,100 @@
+#include "policies/apiserver/managed_fields/configuration.hpp"
+#include "policies/api/schema/decode.hpp"
+#include "policies/apiserver/managed_fields/check.hpp"
+#include "policies/apiserver/managed_fields/conflict.hpp"
+#include "policies/apiserver/managed_fields/last_applied.hpp"
+#include "policies/apiserver/managed_fields/rules.hpp"
+#include "policies/apiserver/managed_fields/versions.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::managed_fields {
+
+namespace {
+
+/// Kubernetes answers so where it has no better word.
+api::failure failed(std::string message) {
+  api::status out;
+  out.message = std::move(message);
+  return api::failure(std::move(out));
+}
+
+std::string shown_kind(const api::group_version_kind& kind) {
+  return fmt::format("{}/{}, Kind={}", kind.group, kind.version, kind.kind);
+}
+
+std::string shown_object(const json::value& config, const api::group_version_kind& kind) {
+  return fmt::format("{}/{}; {}", api::string_at(config, {"metadata", "namespace"}),
+                     api::string_at(config, {"metadata", "name"}), shown_kind(kind));
+}
+
+api::result<void> check_configuration(const schema::descriptor& type, const json::value& config) {
+  auto kind = api::group_version_kind::parse(api::string_at(config, {"apiVersion"}), api::string_at(config, {"kind"}));
+  if (kind != type.gvk) return api::failure(api::bad_request("invalid object type: " + shown_kind(kind)));
+  if (api::array_at(config, {"metadata", "managedFields"}))
+    return api::failure(api::bad_request("metadata.managedFields must be nil"));
+  auto wrong = complaints_about(config, shape::of(*type.type));
+  if (!wrong.empty())
+    return failed(fmt::format("failed to create typed patch object ({}): {}", shown_object(config, kind), wrong));
+  return {};
+}
+
+/// An object that nobody applied so far: what is there gets an owner, so that it is not overwritten unasked.
+register_of_owners first_owners(const author& by, const schema::descriptor& type, const json::object& live) {
+  const author before{"before-first-apply", by.subresource, by.now};
+  auto unowned = live;
+  api::erase_at(unowned, {"metadata", "managedFields"});
+  track(before, type, nullptr, unowned);
+  auto* entries = api::array_at(unowned, {"metadata", "managedFields"});
+  return entries ? read_entries(*entries).value_or(register_of_owners{}) : register_of_owners{};
+}
+
+register_of_owners owners_of(const author& by, const schema::descriptor& type, const json::object* live) {
+  if (!live) return {};
+  auto* entries = api::array_at(*live, {"metadata", "managedFields"});
+  auto known = entries ? read_entries(*entries) : std::nullopt;
+  return known && !known->managers.empty() ? std::move(*known) : first_owners(by, type, *live);
+}
+
+json::object seen_without_entries(const schema::descriptor& type, const json::object* live) {
+  if (!live) return nothing(type);
+  auto out = served(type, *live);
+  api::erase_at(out, {"metadata", "managedFields"});
+  return out;
+}
+
+} // namespace
+
+api::result<json::object> apply_configuration(const author& by, const schema::descriptor& type,
+                                              const json::object* live, const json::value& config, bool force) {
+  if (auto ok = check_configuration(type, config); !ok) return api::failure(ok.error());
+  const auto rules = rules_of(type, by.subresource);
+  const versioned before{seen_without_entries(type, live), type.gvk.api_version()};
+  const auto me = identifier(by.manager, true, {}, by.subresource);
+  auto all = owners_of(by, type, live);
+  auto done = apply(rules, before, config, all.managers, me, force);
+  if (!done && by.manager == annotating_manager) {
+    auto left = without_last_applied(done.error(), before, shape::of(*type.type));
+    done = left.empty() ? apply(rules, before, config, all.managers, me, true) : tl::unexpected(std::move(left));
+  }
+  if (!done) return api::failure(conflict_status(done.error()));
+  all.managers = std::move(done->managers);
+  // Only now: what names the object must not go with the rest of what the applier leaves out.
+  if (auto own = all.managers.find(me); own != all.managers.end()) {
+    drop_ownerless(own->second.fields);
+    if (own->second.fields.empty()) all.managers.erase(own);
+  }
+  if (!done->same) all.times[me] = api::format_time(by.now);
+  auto conformed = schema::conform(done->body, *type.type);
+  if (!conformed)
+    return failed(fmt::format("failed to convert new object ({}) to proper version: {}", shown_object(config, type.gvk),
+                              conformed.error()));
+  auto& body = conformed->body;
+  body["apiVersion"] = before.version;
+  body["kind"] = type.gvk.kind;
+  if (by.manager == annotating_manager) renew_last_applied(body, config.get_object());
+  if (type.convert) body = type.convert->to_stored(std::move(body));
+  if (!all.managers.empty()) api::set_at(body, {"metadata", "managedFields"}, write_entries(all));
+  return std::move(body);
+}
+
+} // namespace troupe::policies::managed_fields

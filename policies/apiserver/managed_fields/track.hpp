@@ -1,0 +1,21 @@
+#pragma once
+#include "policies/api/schema/descriptor.hpp"
+#include "policies/api/time.hpp"
+#include "policies/apiserver/managed_fields/entries.hpp"
+#include <string>
+
+namespace troupe::policies::managed_fields {
+
+/// Who writes an object, and on which way.
+struct author {
+  std::string manager;
+  std::string subresource; ///< empty for the object itself
+  api::time_point now;
+};
+
+/// Notes in `metadata.managedFields` of `body` who owns what after a create, an update or a patch that is no apply.
+/// `live` is what it is written over, null for a new object. Both are in the stored version. Objects that have no
+/// entries get none before somebody applies them; a body with `[]` or `[{}]` takes them away.
+void track(const author& by, const schema::descriptor& type, const json::object* live, json::object& body);
+
+} // namespace troupe::policies::managed_fields

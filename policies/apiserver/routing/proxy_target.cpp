@@ -1,0 +1,134 @@
+#include "policies/apiserver/routing/proxy_target.hpp"
+#include <algorithm>
+#include <charconv>
+#include <fmt/format.h>
+
+namespace troupe::policies::routing {
+
+namespace {
+
+api::status not_allowed() { return api::bad_request("address not allowed"); }
+
+std::optional<std::uint64_t> number(std::string_view text) {
+  std::uint64_t out = 0;
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
+  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  return out;
+}
+
+/// A proxy leads to pods and nodes, not to the loopback, the link or a group of hosts.
+bool is_global_unicast(std::string_view ip) {
+  unsigned parts[4] = {};
+  for (auto& part : parts) {
+    auto [end, error] = std::from_chars(ip.data(), ip.data() + ip.size(), part);
+    if (error != std::errc{} || part > 255) return false;
+    ip.remove_prefix(static_cast<std::size_t>(end - ip.data()));
+    if (&part != parts + 3) {
+      if (!ip.starts_with('.')) return false;
+      ip.remove_prefix(1);
+    }
+  }
+  if (!ip.empty() || parts[0] == 127 || (parts[0] == 169 && parts[1] == 254)) return false;
+  const bool nobody = parts[0] == 0 && parts[1] == 0 && parts[2] == 0 && parts[3] == 0;
+  const bool everybody = parts[0] == 255 && parts[1] == 255 && parts[2] == 255 && parts[3] == 255;
+  return !nobody && !everybody && (parts[0] & 0xf0) != 0xe0;
+}
+
+api::result<std::uint16_t> port_of(const proxy_name& asked, std::uint64_t otherwise) {
+  if (asked.port.empty()) return static_cast<std::uint16_t>(otherwise);
+  auto port = number(asked.port);
+  if (port && *port > 0 && *port <= 0xffff) return static_cast<std::uint16_t>(*port);
+  return api::failure(api::service_unavailable(
+      fmt::format("error trying to reach service: dial tcp: {}",
+                  port ? "address " + asked.port + ": invalid port" : "lookup tcp/" + asked.port + ": unknown port")));
+}
+
+std::uint64_t usual_port(const proxy_name& asked) { return asked.secure() ? 443 : 80; }
+
+} // namespace
+
+std::optional<proxy_name> split_proxy_name(std::string_view text) {
+  std::vector<std::string> parts;
+  for (;;) {
+    auto colon = text.find(':');
+    parts.emplace_back(text.substr(0, colon));
+    if (colon == text.npos) break;
+    text.remove_prefix(colon + 1);
+  }
+  if (parts.size() > 3) return std::nullopt;
+  proxy_name out;
+  if (parts.size() == 3) out.scheme = std::move(parts[0]);
+  out.name = std::move(parts[parts.size() == 3 ? 1 : 0]);
+  if (parts.size() > 1) out.port = std::move(parts.back());
+  if (out.name.empty() || (!out.scheme.empty() && out.scheme != "http" && out.scheme != "https")) return std::nullopt;
+  return out;
+}
+
+api::result<proxy_address> proxy_address_of_pod(const api::object& pod, const proxy_name& asked) {
+  auto first = usual_port(asked);
+  if (auto* containers = api::array_at(pod.spec(), {"containers"}))
+    for (auto& c : *containers)
+      if (auto* ports = api::array_at(c, {"ports"}); ports && !ports->empty()) {
+        first = static_cast<std::uint64_t>(api::int_at(ports->front(), {"containerPort"}));
+        break;
+      }
+  proxy_address out{std::string(api::string_at(pod.status(), {"podIP"})), 0, std::string(pod.name())};
+  if (!is_global_unicast(out.ip)) return api::failure(not_allowed());
+  auto port = port_of(asked, first);
+  if (!port) return api::failure(port.error());
+  out.port = *port;
+  return out;
+}
+
+bool has_address(const api::object& pod, std::string_view ip) {
+  auto* all = api::array_at(pod.status(), {"podIPs"});
+  return all && std::ranges::any_of(*all, [&](auto& each) { return api::string_at(each, {"ip"}) == ip; });
+}
+
+api::result<std::string> port_name_of(const api::object& service, const proxy_name& asked) {
+  auto wanted = number(asked.port);
+  if (!wanted) return asked.port;
+  if (auto* ports = api::array_at(service.spec(), {"ports"}))
+    for (auto& p : *ports)
+      if (static_cast<std::uint64_t>(api::int_at(p, {"port"})) == *wanted)
+        return std::string(api::string_at(p, {"name"}));
+  return api::failure(
+      api::service_unavailable(fmt::format("no service port {} found for service \"{}\"", *wanted, asked.name)));
+}
+
+std::vector<proxy_address> proxy_addresses_of(const api::object& endpoints, std::string_view port_name,
+                                              std::uint64_t seed) {
+  std::vector<proxy_address> out;
+  auto* subsets = api::array_at(endpoints.body(), {"subsets"});
+  if (!subsets) return out;
+  for (auto& subset : *subsets) {
+    auto *ports = api::array_at(subset, {"ports"}), *addresses = api::array_at(subset, {"addresses"});
+    if (!ports || !addresses) continue;
+    for (auto& p : *ports) {
+      if (api::string_at(p, {"name"}) != port_name) continue;
+      for (auto& a : *addresses) {
+        if (api::string_at(a, {"targetRef", "kind"}) != "Pod" ||
+            api::string_at(a, {"targetRef", "namespace"}) != endpoints.ns())
+          continue;
+        out.push_back({std::string(api::string_at(a, {"ip"})), static_cast<std::uint16_t>(api::int_at(p, {"port"})),
+                       std::string(api::string_at(a, {"targetRef", "name"}))});
+      }
+    }
+  }
+  if (!out.empty()) std::ranges::rotate(out, out.begin() + static_cast<std::ptrdiff_t>(seed % out.size()));
+  return out;
+}
+
+api::result<proxy_address> proxy_address_of_node(const api::object& node, const proxy_name& asked) {
+  proxy_address out;
+  if (auto* addresses = api::array_at(node.status(), {"addresses"}))
+    for (auto& a : *addresses)
+      if (api::string_at(a, {"type"}) == "InternalIP" && out.ip.empty()) out.ip = api::string_at(a, {"address"});
+  if (!is_global_unicast(out.ip)) return api::failure(not_allowed());
+  auto port = port_of(asked, usual_port(asked));
+  if (!port) return api::failure(port.error());
+  out.port = *port;
+  return out;
+}
+
+} // namespace troupe::policies::routing

@@ -1,0 +1,132 @@
+#include "policies/apiserver/strategy/strategy.hpp"
+#include "policies/api/schema/disabled.hpp"
+#include "policies/apiserver/strategy/kinds.hpp"
+#include <algorithm>
+#include <utility>
+
+namespace troupe::policies::strategy {
+
+namespace {
+
+bool same(const json::object& a, const json::object& b, std::string_view name) {
+  static const json::value nothing;
+  auto *x = a.if_contains(name), *y = b.if_contains(name);
+  return api::semantically_equal(x ? *x : nothing, y ? *y : nothing);
+}
+
+const json::object& metadata_of(const json::object& body) {
+  static const json::object none;
+  auto* found = api::object_at(body, {"metadata"});
+  return found ? *found : none;
+}
+
+/// What no request may change, or what it may leave out.
+void keep_system_fields(json::object& metadata, const json::object& old) {
+  metadata.erase("selfLink");
+  if (api::string_at(metadata, {"uid"}).empty()) take(metadata, old, "uid");
+  take(metadata, old, "creationTimestamp");
+  if (old.contains("deletionTimestamp")) take(metadata, old, "deletionTimestamp");
+  if (!metadata.contains("deletionGracePeriodSeconds")) take(metadata, old, "deletionGracePeriodSeconds");
+  take(metadata, old, "generation");
+}
+
+} // namespace
+
+void take(json::object& body, const json::object& from, std::string_view name) {
+  if (auto* value = from.if_contains(name))
+    body[name] = *value;
+  else
+    body.erase(name);
+}
+
+api::result<void> check_creatable(const json::object& body) {
+  auto version = api::string_at(body, {"metadata", "resourceVersion"});
+  // A text that is no number is no revision: it is dropped like any other system field.
+  bool number = !version.empty() && version.find_first_not_of("0123456789") == std::string_view::npos;
+  if (!number || version.find_first_not_of('0') == std::string_view::npos) return {};
+  api::status refusal;
+  refusal.code = 500;
+  refusal.message = "resourceVersion should not be set on objects to be created";
+  return api::failure(std::move(refusal));
+}
+
+void prepare_for_create(const schema::descriptor& type, const hooks& kind, json::object& body, const context& ctx) {
+  auto& metadata = api::ensure_object(body, {"metadata"});
+  metadata.reserve(metadata.size() + 4);
+  for (auto name : {"deletionTimestamp", "deletionGracePeriodSeconds", "selfLink", "resourceVersion", "generation"})
+    metadata.erase(name);
+  metadata["uid"] = random_uuid(ctx.random);
+  metadata["creationTimestamp"] = api::format_time(ctx.now);
+  if (api::string_at(metadata, {"name"}).empty())
+    if (auto base = std::string(api::string_at(metadata, {"generateName"})); !base.empty())
+      metadata["name"] = generate_name(base, ctx.random);
+  if (!type.custom) schema::drop_disabled(type.storage_kind, body, nullptr);
+  if (type.first_generation > 0) metadata["generation"] = type.first_generation;
+  if (type.status_cleared_on_create && type.custom)
+    body.erase("status");
+  else if (type.status_cleared_on_create)
+    body["status"] = type.new_status;
+  if (kind.create) kind.create(body, ctx);
+}
+
+void prepare_for_update(const schema::descriptor& type, const hooks& kind, std::string_view subresource,
+                        json::object& body, const json::object& old, const context& ctx) {
+  auto& metadata = api::ensure_object(body, {"metadata"});
+  keep_system_fields(metadata, metadata_of(old));
+  if (!type.custom) schema::drop_disabled(type.storage_kind, body, &old);
+  if (subresource == "status" && type.custom) {
+    // The status and its owners, and nothing else.
+    const auto sent = std::exchange(body, json::object(old, json::storage_ptr()));
+    take(body, sent, "status");
+    take(api::ensure_object(body, {"metadata"}), metadata_of(sent), "managedFields");
+  } else if (subresource == "status" || subresource == "approval") {
+    // The status, and nothing else but metadata.
+    auto status = body.contains("status") ? body["status"] : json::value(json::object{});
+    auto kept = metadata;
+    body = old;
+    body["metadata"] = std::move(kept);
+    body["status"] = std::move(status);
+  } else if (type.status_kept_on_update) {
+    take(body, old, "status");
+  }
+  if (kind.update) kind.update(subresource, body, old, ctx);
+  if (subresource != "status" && type.raises_generation(old, body))
+    api::set_at(body, {"metadata", "generation"}, api::int_at(old, {"metadata", "generation"}) + 1);
+}
+
+namespace {
+
+/// Whether `b` has all members of `a`, but for those that change at every write.
+bool covers(const json::object& a, const json::object& b, std::string_view passing) {
+  return std::all_of(a.begin(), a.end(),
+                     [&](auto& member) { return member.key() == passing || same(a, b, member.key()); });
+}
+
+bool same_owners(const json::object& a, const json::object& b) {
+  auto *x = api::array_at(a, {"managedFields"}), *y = api::array_at(b, {"managedFields"});
+  if (!x || !y) return (!x || x->empty()) && (!y || y->empty());
+  return std::equal(x->begin(), x->end(), y->begin(), y->end(), [](auto& one, auto& other) {
+    auto *p = one.if_object(), *q = other.if_object();
+    return p && q && covers(*p, *q, "time") && covers(*q, *p, "time");
+  });
+}
+
+bool same_metadata(const json::object& a, const json::object& b) {
+  auto lasting = [](auto& member) { return member.key() != "resourceVersion" && member.key() != "managedFields"; };
+  for (auto* half : {&a, &b})
+    for (auto& member : *half)
+      if (lasting(member) && !same(a, b, member.key())) return false;
+  return same_owners(a, b);
+}
+
+} // namespace
+
+bool unchanged(const json::object& body, const json::object& old) {
+  for (auto& member : body)
+    if (member.key() != "metadata" && !same(body, old, member.key())) return false;
+  for (auto& member : old)
+    if (member.key() != "metadata" && !same(body, old, member.key())) return false;
+  return same_metadata(metadata_of(body), metadata_of(old));
+}
+
+} // namespace troupe::policies::strategy

@@ -1,0 +1,223 @@
+#include "policies/apiserver/validation/report.hpp"
+#include "policies/api/schema/internal_form.hpp"
+#include "policies/api/schema/registry.hpp"
+#include "policies/apiserver/validation/difference.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <vector>
+
+namespace troupe::policies::validation {
+
+using api::field_error_type;
+
+std::string shown(std::string_view text) {
+  std::string out = "\"";
+  for (char c : text) {
+    switch (c) {
+    case '"':
+      out += "\\\"";
+      break;
+    case '\\':
+      out += "\\\\";
+      break;
+    case '\n':
+      out += "\\n";
+      break;
+    case '\r':
+      out += "\\r";
+      break;
+    case '\t':
+      out += "\\t";
+      break;
+    default:
+      if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f)
+        out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+      else
+        out += c;
+    }
+  }
+  return out += '"';
+}
+
+namespace {
+
+/// As Go writes JSON into a text: what HTML could take for markup is escaped.
+std::string escaped(std::string text) {
+  std::string out;
+  for (char c : text)
+    if (c == '<' || c == '>' || c == '&')
+      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
+    else
+      out += c;
+  return out;
+}
+
+} // namespace
+
+std::string shown(const json::value* value) {
+  if (!value || value->is_null()) return "null";
+  if (auto* text = value->if_string()) return shown(std::string_view(*text));
+  return escaped(json::serialize(*value));
+}
+
+std::string shown_map(const json::object* map) {
+  if (!map) return "null";
+  std::vector<std::pair<std::string_view, const json::value*>> members;
+  for (auto& member : *map)
+    members.emplace_back(member.key(), &member.value());
+  std::sort(members.begin(), members.end());
+  json::object sorted;
+  for (auto& [key, value] : members)
+    sorted[key] = *value;
+  return escaped(json::serialize(sorted));
+}
+
+std::string shown_selector(const json::value* selector) {
+  if (!selector || !selector->is_object()) return "null";
+  std::string out;
+  if (auto* labels = api::object_at(*selector, {"matchLabels"}); labels && !labels->empty())
+    out = "\"matchLabels\":" + shown_map(labels);
+  if (auto* list = api::array_at(*selector, {"matchExpressions"}); list && !list->empty())
+    out += (out.empty() ? "" : ",") + ("\"matchExpressions\":" + escaped(json::serialize(*list)));
+  return "{" + out + "}";
+}
+
+namespace {
+
+json::value internal(std::string_view type, const json::value& value) {
+  auto* known = schema::registry::builtin().type("io.k8s.api." + std::string(type));
+  return known ? schema::internal_form(value, *known) : value;
+}
+
+} // namespace
+
+std::string shown_as(std::string_view type, const json::value* value) {
+  return value && !value->is_null() ? escaped(json::serialize(internal(type, *value))) : "null";
+}
+
+std::string difference_of(std::string_view type, const json::value& before, const json::value& after) {
+  return escaped(unified_diff(pretty(internal(type, before)), pretty(internal(type, after))));
+}
+
+bool report::was_there(std::string_view text) const {
+  auto collect = [&](auto& self, const json::value& in) -> void {
+    if (auto* own = in.if_string()) old_strings_.emplace(*own);
+    if (auto* list = in.if_array())
+      for (auto& item : *list)
+        self(self, item);
+    if (auto* object = in.if_object())
+      for (auto& member : *object)
+        self(self, member.value());
+  };
+  if (old_ && old_strings_.empty())
+    for (auto& member : *old_)
+      collect(collect, member.value());
+  return old_strings_.contains(text);
+}
+
+bool report::full() const noexcept {
+  constexpr std::size_t errors_max = 1000, bytes_max = 1 << 20;
+  return !out_.empty() && (out_.size() >= errors_max || bytes_ >= bytes_max);
+}
+
+void report::invalid_if_new(const field_path& at, std::string_view value, const messages& details) {
+  if (!details.empty() && !was_there(value)) invalid(at, value, details);
+}
+
+void report::add_shown(field_error_type type, const field_path& at, std::string value, std::string_view detail) {
+  if (full()) {
+    ++omitted_;
+    return;
+  }
+  out_.push_back({type, at.text(), std::move(value), std::string(detail)});
+  bytes_ += out_.back().field.size() + out_.back().value.size() + detail.size();
+}
+
+void report::required(const field_path& at, std::string_view detail) {
+  add_shown(field_error_type::required, at, {}, detail);
+}
+void report::invalid(const field_path& at, std::string_view value, std::string_view detail) {
+  add_shown(field_error_type::invalid, at, full() ? std::string() : shown(value), detail);
+}
+void report::invalid(const field_path& at, std::int64_t value, std::string_view detail) {
+  add_shown(field_error_type::invalid, at, std::to_string(value), detail);
+}
+void report::invalid(const field_path& at, const json::value* value, std::string_view detail) {
+  add_shown(field_error_type::invalid, at, full() ? std::string() : shown(value), detail);
+}
+void report::invalid(const field_path& at, std::string_view value, const messages& details) {
+  for (auto& detail : details)
+    invalid(at, value, std::string_view(detail));
+}
+void report::invalid_shown(const field_path& at, std::string value, std::string_view detail) {
+  add_shown(field_error_type::invalid, at, std::move(value), detail);
+}
+void report::forbidden(const field_path& at, std::string_view detail) {
+  add_shown(field_error_type::forbidden, at, {}, detail);
+}
+void report::duplicate(const field_path& at, std::string_view value) {
+  add_shown(field_error_type::duplicate, at, shown(value), {});
+}
+void report::duplicate_shown(const field_path& at, std::string value) {
+  add_shown(field_error_type::duplicate, at, std::move(value), {});
+}
+void report::not_found(const field_path& at, std::string_view value) {
+  add_shown(field_error_type::not_found, at, shown(value), {});
+}
+
+void report::not_supported(const field_path& at, std::string_view value, std::span<const std::string_view> supported) {
+  std::string detail = "supported values: ";
+  for (std::size_t i = 0; i < supported.size(); ++i)
+    detail += (i ? ", " : "") + shown(supported[i]);
+  add_shown(field_error_type::not_supported, at, shown(value), detail);
+}
+void report::not_supported(const field_path& at, std::string_view value,
+                           std::initializer_list<std::string_view> supported) {
+  not_supported(at, value, std::span(supported.begin(), supported.size()));
+}
+void report::too_long(const field_path& at, std::size_t bytes_max) {
+  add_shown(field_error_type::too_long, at, {}, fmt::format("may not be more than {} bytes", bytes_max));
+}
+void report::too_many(const field_path& at, std::size_t actual, std::size_t count_max) {
+  add_shown(field_error_type::too_many, at, std::to_string(actual),
+            fmt::format("must have at most {} items", count_max));
+}
+
+bool absent(const json::object& in, std::string_view name) noexcept {
+  auto* value = in.if_contains(name);
+  return !value || value->is_null();
+}
+
+void check_not_negative(report& out, const field_path& at, const json::object& in, std::string_view name) {
+  if (auto number = api::int_at(in, {name}); number < 0) out.invalid(at / name, number, not_negative);
+}
+
+void check_immutable(report& out, const field_path& at, const json::value* now, const json::value* before,
+                     std::string_view type) {
+  static const json::value nothing;
+  if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing))
+    out.invalid_shown(at, type.empty() ? shown(now) : shown_as(type, now), immutable);
+}
+
+void check_one_of(report& out, const field_path& at, std::string_view value,
+                  std::initializer_list<std::string_view> supported) {
+  if (value.empty())
+    out.required(at);
+  else if (std::find(supported.begin(), supported.end(), value) == supported.end())
+    out.not_supported(at, value, supported);
+}
+
+void check_optional_one_of(report& out, const field_path& at, const json::object& in, std::string_view name,
+                           std::initializer_list<std::string_view> supported) {
+  if (absent(in, name)) return;
+  auto value = api::string_at(in, {name});
+  if (std::find(supported.begin(), supported.end(), value) == supported.end())
+    out.not_supported(at / name, value, supported);
+}
+
+void check_required(report& out, const field_path& at, const json::object& in, std::string_view name,
+                    std::string_view detail) {
+  if (api::string_at(in, {name}).empty()) out.required(at / name, detail);
+}
+
+} // namespace troupe::policies::validation

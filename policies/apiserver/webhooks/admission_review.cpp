@@ -1,0 +1,159 @@
+#include "policies/apiserver/webhooks/admission_review.hpp"
+#include "policies/api/patch/json_patch.hpp"
+#include "policies/api/schema/decode.hpp"
+#include "policies/api/schema/scalar.hpp"
+#include "policies/apiserver/validation/webhook_client.hpp"
+#include "policies/apiserver/webhooks/admission_request.hpp"
+#include "policies/apiserver/webhooks/patch_failure.hpp"
+#include <fmt/format.h>
+#include <ranges>
+
+namespace troupe::policies::webhooks {
+
+namespace {
+
+namespace json = api::json;
+
+api::status denial(std::string_view webhook_name, const json::object& response) {
+  constexpr std::int64_t least = 400, most = 599;
+  api::status out;
+  const auto code = api::int_at(response, {"status", "code"});
+  out.code = static_cast<int>(code < least || code > most ? least : code);
+  out.reason = api::string_at(response, {"status", "reason"});
+  auto why = api::string_at(response, {"status", "message"});
+  if (why.empty()) why = out.reason;
+  out.message = fmt::format(R"(admission webhook "{}" denied the request{}{})", webhook_name,
+                            why.empty() ? " without explanation" : ": ", why);
+  out.details.name = api::string_at(response, {"status", "details", "name"});
+  out.details.group = api::string_at(response, {"status", "details", "group"});
+  out.details.kind = api::string_at(response, {"status", "details", "kind"});
+  validation::for_each(
+      api::array_at(response, {"status", "details", "causes"}), [&](std::size_t, const json::object& cause) {
+        auto said = [&](std::string_view member) { return std::string(api::string_at(cause, {member})); };
+        out.details.causes.push_back({said("reason"), said("message"), said("field")});
+      });
+  return out;
+}
+
+} // namespace
+
+admission_review::admission_review(webhook_ptr hook, const subject& of, const schema::descriptor& version,
+                                   const api::object* object, const api::object* old, std::string uid)
+    : hook_(std::move(hook)), resource_(of.type->resource), type_(&type_of_object(of, version)),
+      request_(admission_request(of, version, object, old, std::move(uid))) {}
+
+std::optional<verdict> admission_review::without_call(const cel::access_review& review) const {
+  auto wanted = hook_->conditions().hold_for(request_, review);
+  if (wanted && *wanted) return std::nullopt;
+  if (wanted || hook_->fails_open()) return verdict{};
+  return verdict{api::forbidden(resource_, api::string_at(request_, {"name"}), wanted.error())};
+}
+
+routing::destination admission_review::destination() const {
+  return routing::destination_of(api::object_at(hook_->declared(), {"clientConfig"}));
+}
+
+std::chrono::seconds admission_review::timeout() const {
+  return std::chrono::seconds(api::int_at(hook_->declared(), {"timeoutSeconds"}));
+}
+
+std::string admission_review::api_version() const {
+  return fmt::format("admission.k8s.io/{}",
+                     validation::review_version(api::array_at(hook_->declared(), {"admissionReviewVersions"})));
+}
+
+std::string admission_review::request() const {
+  return fmt::format(R"({{"kind":"AdmissionReview","apiVersion":"{}","request":{}}})", api_version(),
+                     json::serialize(request_));
+}
+
+api::result<api::object_ptr> admission_review::patched(const json::value& operations) const {
+  auto& before = request_.at("object");
+  if (before.is_null())
+    return api::failure(api::internal_error(fmt::format(
+        R"(admission webhook "{}" attempted to modify the object, which is not supported for this operation)",
+        hook_->name())));
+  auto after = patch::apply_json_patch(before, operations);
+  if (!after)
+    return api::failure(api::internal_error(fmt::format(R"(patch of admission webhook "{}": {})", hook_->name(),
+                                                        why_not(before, operations, after.error()).text)));
+  auto changed = read_back(before, *after, *type_);
+  if (!changed) return api::failure(api::internal_error(changed.error()));
+  return std::move(*changed);
+}
+
+tl::expected<verdict, std::string> admission_review::read(std::string_view answer) const {
+  auto review = schema::parse_document(schema::body_format::json, answer);
+  if (!review) return tl::unexpected(review.error().message);
+  auto* response = api::object_at(*review, {"response"});
+  if (!response) return tl::unexpected<std::string>("webhook response was absent");
+  // Webhooks of the beta version need not say what they answer.
+  if (const auto version = api_version(); version.ends_with("/v1")) {
+    if (auto sent = api::string_at(request_, {"uid"}), got = api::string_at(*response, {"uid"}); sent != got)
+      return tl::unexpected(fmt::format(R"(expected response.uid="{}", got "{}")", sent, got));
+    if (auto got = api::string_at(*review, {"apiVersion"}), kind = api::string_at(*review, {"kind"});
+        got != version || kind != "AdmissionReview")
+      return tl::unexpected(
+          fmt::format("expected webhook response of {}, Kind=AdmissionReview, got {}, Kind={}", version, got, kind));
+    const bool patches = !api::string_at(*response, {"patch"}).empty();
+    if (hook_->mutates() && patches == api::string_at(*response, {"patchType"}).empty())
+      return tl::unexpected<std::string>(patches ? "webhook returned response.patch but not response.patchType"
+                                                 : "webhook returned response.patchType but not response.patch");
+  }
+  const auto encoded = api::string_at(*response, {"patch"});
+  if (!encoded.empty() && !hook_->mutates())
+    return tl::unexpected<std::string>("validating webhook may not return response.patch");
+  verdict out;
+  validation::for_each_string(api::array_at(*response, {"warnings"}),
+                              [&](std::size_t, std::string_view warning) { out.notes.warnings.emplace_back(warning); });
+  validation::for_each_member(api::object_at(*response, {"auditAnnotations"}),
+                              [&](std::string_view key, std::string_view value) {
+                                out.notes.annotations.emplace(fmt::format("{}/{}", hook_->name(), key), value);
+                              });
+  if (!api::bool_at(*response, {"allowed"})) out.refusal = denial(hook_->name(), *response);
+  if (out.refusal || encoded.empty()) return out;
+  std::size_t wrong_at = 0;
+  auto operations =
+      schema::parse_document(schema::body_format::json, schema::decode_base64(encoded, wrong_at).value_or(""));
+  if (!operations || !(operations->is_array() || operations->is_null()))
+    return tl::unexpected<std::string>("the patch is not a base64-encoded JSON patch");
+  if (operations->is_null() || operations->get_array().empty()) return out;
+  if (auto changed = patched(*operations))
+    out.changed = std::move(*changed);
+  else
+    out.refusal = std::move(changed.error());
+  return out;
+}
+
+verdict admission_review::judge(const tl::expected<std::string, std::string>& answer) const {
+  auto said = answer ? read(*answer) : tl::unexpected(answer.error());
+  if (said) return std::move(*said);
+  verdict out;
+  if (hook_->fails_open())
+    out.notes.annotations.emplace(fmt::format("failed-open.{}.webhook.admission.k8s.io/{}",
+                                              hook_->mutates() ? "mutation" : "validating", hook_->name()),
+                                  hook_->name());
+  else
+    out.refusal = api::internal_error(
+        fmt::format(R"(failed calling webhook "{}": {}: {})", hook_->name(),
+                    answer ? "received invalid webhook response" : "failed to call webhook", said.error()));
+  return out;
+}
+
+api::object_ptr connect_options(const schema::subresource& of, const std::map<std::string, std::string>& query) {
+  json::object out{{"kind", of.kind.kind}, {"apiVersion", of.kind.api_version()}};
+  for (auto& [name, value] : query) {
+    auto* field = of.type->find(name);
+    if (!field || out.contains(name)) continue;
+    if (field->value.kind == schema::value_kind::string) out[name] = value;
+    if (field->value.kind == schema::value_kind::boolean && value != "false" && value != "False" && value != "0")
+      out[name] = true;
+    if (name != "command") continue;
+    auto& words = out[name].emplace_array();
+    for (auto word : std::views::split(value, '\0'))
+      words.emplace_back(std::string(word.begin(), word.end()));
+  }
+  return api::object::make(std::move(out));
+}
+
+} // namespace troupe::policies::webhooks

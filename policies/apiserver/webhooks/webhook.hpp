@@ -1,0 +1,44 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/apiserver/webhooks/match_conditions.hpp"
+#include "policies/apiserver/webhooks/request_match.hpp"
+#include <memory>
+#include <vector>
+
+/// Admission webhooks: which requests they get, what they are sent, and what their answers mean.
+namespace troupe::policies::webhooks {
+
+/// One entry of a configuration.
+class webhook {
+public:
+  webhook(api::object_ptr configuration, const api::json::object& declared);
+
+  [[nodiscard]] const api::json::object& declared() const noexcept { return declared_; }
+  [[nodiscard]] std::string_view name() const noexcept { return api::string_at(declared_, {"name"}); }
+  [[nodiscard]] bool mutates() const noexcept { return configuration_->kind() == "MutatingWebhookConfiguration"; }
+  [[nodiscard]] bool fails_open() const noexcept { return api::string_at(declared_, {"failurePolicy"}) == "Ignore"; }
+  [[nodiscard]] const match_conditions& conditions() const noexcept { return conditions_; }
+
+  /// The version in which its rules want such requests; null pointer if they do not.
+  [[nodiscard]] const schema::descriptor* wanted_version(const subject& of, const schema::registry& types) const;
+  /// Whether its selectors choose the objects, either of which may be null. `home` is their namespace, if it is known.
+  [[nodiscard]] bool selects(const subject& of, const api::object* object, const api::object* old,
+                             const api::object* home) const {
+    return match_.selects(of, object, old, home);
+  }
+
+private:
+  api::object_ptr configuration_;
+  const api::json::object& declared_;
+  request_match match_;
+  match_conditions conditions_;
+};
+using webhook_ptr = std::shared_ptr<const webhook>;
+
+inline const api::group_resource mutating_type{"admissionregistration.k8s.io", "mutatingwebhookconfigurations"},
+    validating_type{"admissionregistration.k8s.io", "validatingwebhookconfigurations"};
+
+/// All webhooks of some configurations, in the order in which they are called.
+[[nodiscard]] std::vector<webhook_ptr> webhooks_of(const api::object_table& configurations);
+
+} // namespace troupe::policies::webhooks

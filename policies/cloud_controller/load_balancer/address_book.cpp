@@ -1,0 +1,282 @@
+#include "policies/cloud_controller/load_balancer/address_book.hpp"
+#include "policies/api/services/balanced_service.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/served_ports.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+namespace troupe::policies::load_balancer {
+
+using services::any_ip;
+
+namespace {
+
+template <class Map> bool erase_uid(Map& all, std::string_view uid) { return all.erase(std::string(uid)) > 0; }
+
+template <class Range> bool intersect(const Range& some, const Range& others) {
+  return std::ranges::find_first_of(some, others) != some.end();
+}
+
+bool intersect(const std::set<port>& some, const std::set<port>& others) {
+  return std::ranges::any_of(some, [&](auto& each) { return others.contains(each); });
+}
+
+/// The first address of the pool, in one family, that passes the test.
+template <class Test> std::optional<any_ip> first_of(const address_pool& pool, bool v4, Test passes) {
+  for (auto& span : pool) {
+    if (services::as_ipv4(span.first).has_value() != v4) continue;
+    for (auto address = span.first;; address = services::next_address(address)) {
+      if (passes(address)) return address;
+      if (address == span.last) break;
+    }
+  }
+  return std::nullopt;
+}
+
+} // namespace
+
+address_book::claim address_book::claim_of(const api::object& service) {
+  claim out{.service = service.key()};
+  if (auto* ports = api::array_at(service.spec(), {"ports"}))
+    for (auto& each : *ports)
+      out.ports.insert({std::string(api::string_at(each, {"protocol"}, "TCP")), api::int_at(each, {"port"})});
+  out.sharing = api::string_at(service.annotations(), {sharing_annotation});
+  if (out.sharing.empty() || !services::keeps_client_addresses(service)) return out;
+  // The one node that has the address needs endpoints of all who share it.
+  auto* selector = api::object_at(service.spec(), {"selector"});
+  std::set<std::string> terms;
+  if (selector)
+    for (auto& term : *selector)
+      terms.insert(fmt::format("{}={}", std::string_view(term.key()), api::string_at(*selector, {term.key()})));
+  out.sharing += fmt::format("\n{}\n{}", service.ns(), fmt::join(terms, ","));
+  return out;
+}
+
+bool address_book::clash(const claim& one, const claim& other) {
+  if (one.on_nodes && other.on_nodes) return intersect(one.ports, other.ports);
+  if (!intersect(one.addresses, other.addresses)) return false;
+  return intersect(one.ports, other.ports) ||
+         (!one.on_nodes && !other.on_nodes && (one.sharing.empty() || one.sharing != other.sharing));
+}
+
+void address_book::observe(const api::object& service) {
+  auto now = claim_of(service);
+  for (auto& entry : services::ingress_of(service)) {
+    if (auto address = services::parse_any_ip(api::string_at(entry, {"ip"}))) now.addresses.push_back(*address);
+    const services::served_ports served(entry);
+    std::erase_if(now.ports, [&](auto& p) { return !served.contains(p.protocol, p.number); });
+  }
+  now.on_nodes = !services::is_announced(service) &&
+                 api::string_at(service.spec(), {"loadBalancerClass"}, builtin_class) == builtin_class;
+  if (auto before = seen_.find(service.uid()); before != seen_.end()) {
+    if (before->second == now) return;
+    seen_.erase(before);
+    wake_waiting();
+  }
+  if (!now.addresses.empty()) seen_.emplace(service.uid(), std::move(now));
+}
+
+void address_book::forget(std::string_view uid) {
+  release(uid);
+  if (erase_uid(seen_, uid)) wake_waiting();
+}
+
+void address_book::release(std::string_view uid) {
+  erase_uid(waiting_, uid);
+  if (erase_uid(granted_, uid)) wake_waiting();
+}
+
+void address_book::reserve(std::set<any_ip> addresses, std::set<std::int64_t> ports) {
+  if (addresses == member_addresses_ && ports == member_ports_) return;
+  member_addresses_ = std::move(addresses);
+  member_ports_ = std::move(ports);
+  for (auto& [uid, each] : granted_)
+    woken_.insert(each.service);
+  wake_waiting();
+}
+
+void address_book::set_gateway_ports(std::map<std::int64_t, std::string> protocols) {
+  if (std::exchange(gateway_ports_, std::move(protocols)) != gateway_ports_) wake_waiting();
+}
+
+void address_book::wake_waiting() {
+  for (auto& [uid, service] : std::exchange(waiting_, {}))
+    woken_.insert(service);
+}
+
+std::set<api::object_key> address_book::take_woken() { return std::exchange(woken_, {}); }
+
+const address_book::claim* address_book::held_by(std::string_view uid) const {
+  for (auto* all : {&granted_, &seen_})
+    if (auto found = all->find(uid); found != all->end()) return &found->second;
+  return nullptr;
+}
+
+std::vector<const address_book::claim*> address_book::rivals_of(std::string_view uid) const {
+  std::vector<const claim*> out;
+  auto* own = held_by(uid);
+  for (auto& [other, each] : granted_)
+    if (other != uid) out.push_back(&each);
+  for (auto& [other, each] : seen_)
+    if (other != uid && !granted_.contains(other) && !(own && clash(*own, each))) out.push_back(&each);
+  return out;
+}
+
+std::string address_book::reserved_port(const claim& wanted, const api::json::array& nodes) const {
+  auto cluster_ports = member_ports_;
+  for (auto& node : nodes)
+    cluster_ports.insert(api::int_at(node, {"kubeletPort"}));
+  for (auto& [protocol, number] : wanted.ports) {
+    const bool tcp = protocol == "TCP";
+    const std::string_view user = tcp && cluster_ports.contains(number) ? "is in use by the cluster itself"
+                                                                        : services::fixed_port_use(tcp, number);
+    if (!user.empty())
+      return fmt::format("port {}/{} of the nodes {}; choose another, or start the cluster with --load-balancer-pool",
+                         number, protocol, user);
+  }
+  return {};
+}
+
+/// A Service that had the port before the first Ingress keeps it. Otherwise anyone who may create an Ingress could take
+/// the ports from another ingress controller.
+std::string address_book::ingress_port(const api::object& service, const api::json::array& nodes) const {
+  std::set<std::int64_t> in_use;
+  for (auto& node : nodes)
+    if (auto* ports = api::array_at(node, {"ingressPorts"}))
+      for (auto& each : *ports)
+        if (each.is_int64()) in_use.insert(each.get_int64());
+  auto* ports = api::array_at(service.spec(), {"ports"});
+  if (!ports) return {};
+  auto* own = held_by(service.uid());
+  for (auto& each : *ports) {
+    const auto number = api::int_at(each, {"port"});
+    if (api::string_at(each, {"protocol"}, "TCP") != "TCP" || !in_use.contains(number)) continue;
+    if (own && own->on_nodes && own->ports.contains({"TCP", number})) continue;
+    // A Gateway passes the requests that it has no route for to the Ingresses. Its node port cannot be forged.
+    auto gateway = gateway_ports_.find(api::int_at(each, {"nodePort"}));
+    if (gateway != gateway_ports_.end() &&
+        ((gateway->second == "HTTP" && number != 443) || (gateway->second == "HTTPS" && number != 80)))
+      continue;
+    return fmt::format("port {}/TCP of the nodes serves Ingresses; choose another, or start the cluster with "
+                       "--load-balancer-pool",
+                       number);
+  }
+  return {};
+}
+
+address_book::outcome address_book::from_nodes(const api::object& service, const api::json::array& nodes) const {
+  auto wanted = claim_of(service);
+  wanted.on_nodes = true;
+  if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
+  if (auto why = ingress_port(service, nodes); !why.empty()) return tl::unexpected(why);
+  const auto asked = api::string_at(service.spec(), {"loadBalancerIP"});
+  for (bool with_endpoints : {true, false}) {
+    if (!wanted.addresses.empty()) break;
+    for (auto& node : nodes) {
+      auto text = api::string_at(node, {"address"});
+      auto address = services::parse_any_ip(text);
+      if (!address || api::bool_at(node, {"hollow"}) || !api::bool_at(node, {"ready"})) continue;
+      if ((!asked.empty() && text != asked) || (with_endpoints && api::int_at(node, {"endpoints"}) == 0)) continue;
+      if (wanted.addresses.size() < node_addresses_max && std::ranges::count(wanted.addresses, *address) == 0)
+        wanted.addresses.push_back(*address);
+    }
+  }
+  if (wanted.addresses.empty())
+    return tl::unexpected(asked.empty() ? std::string("no node that runs containers is ready to receive its traffic")
+                                        : fmt::format("loadBalancerIP {} is not the address of a ready node, and "
+                                                      "the cluster has no --load-balancer-pool",
+                                                      asked));
+  for (auto* rival : rivals_of(service.uid()))
+    if (clash(wanted, *rival)) {
+      auto taken = std::ranges::find_if(wanted.ports, [&](auto& p) { return rival->ports.contains(p); });
+      return tl::unexpected(fmt::format("port {}/{} of the nodes is taken by the Service {}; choose another, or start "
+                                        "the cluster with --load-balancer-pool",
+                                        taken->number, taken->protocol, rival->service.text()));
+    }
+  return wanted;
+}
+
+address_book::outcome address_book::from_pool(const api::object& service, const address_pool& pool,
+                                              const api::json::array& nodes) const {
+  auto wanted = claim_of(service);
+  auto of_nodes = member_addresses_;
+  for (auto& node : nodes)
+    if (auto address = services::parse_any_ip(api::string_at(node, {"address"}))) of_nodes.insert(*address);
+  std::vector<any_ip> preferred;
+  if (auto* own = held_by(service.uid())) preferred = own->addresses;
+  std::multimap<any_ip, const claim*> users;
+  for (auto* rival : rivals_of(service.uid()))
+    for (auto& address : rival->addresses) {
+      users.emplace(address, rival);
+      if (!wanted.sharing.empty() && rival->sharing == wanted.sharing) preferred.push_back(address);
+    }
+  auto is_free = [&](const any_ip& address) {
+    auto [from, to] = users.equal_range(address);
+    return !of_nodes.contains(address) && std::all_of(from, to, [&](auto& user) {
+      return !wanted.sharing.empty() && wanted.sharing == user.second->sharing &&
+             !intersect(wanted.ports, user.second->ports);
+    });
+  };
+  auto in_pool = [&](const any_ip& a) { return std::ranges::any_of(pool, [&](auto& s) { return s.contains(a); }); };
+  if (auto text = api::string_at(service.spec(), {"loadBalancerIP"}); !text.empty()) {
+    auto asked = services::parse_any_ip(text);
+    if (!asked || !in_pool(*asked)) return tl::unexpected(fmt::format("loadBalancerIP {} is not in the pool", text));
+    if (auto user = users.find(*asked); !is_free(*asked))
+      return tl::unexpected(
+          fmt::format("loadBalancerIP {} is in use by {}", text,
+                      user == users.end() ? "a node" : "the Service " + user->second->service.text()));
+    preferred.insert(preferred.begin(), *asked);
+  }
+  for (bool v4 : {true, false}) {
+    // Connections to IPv6 addresses are relayed, which hides the client.
+    if (!v4 && services::keeps_client_addresses(service)) break;
+    auto kept = std::ranges::find_if(
+        preferred, [&](auto& a) { return services::as_ipv4(a).has_value() == v4 && in_pool(a) && is_free(a); });
+    if (auto address = kept != preferred.end() ? *kept : first_of(pool, v4, is_free))
+      wanted.addresses.push_back(*address);
+    else if (v4 && first_of(pool, v4, [](auto&) { return true; }))
+      break;
+  }
+  if (wanted.addresses.empty()) return tl::unexpected(std::string("the pool has no free address for it"));
+  return wanted;
+}
+
+/// What the Service has stays unless it must not have that either.
+api::json::object address_book::refuse(const api::object& service, const api::json::array& nodes,
+                                       const std::string& why) {
+  api::json::object out{{"error", why}, {"final", true}};
+  auto* own = held_by(service.uid());
+  if (own && ((own->on_nodes && !reserved_port(*own, nodes).empty()) ||
+              std::ranges::any_of(rivals_of(service.uid()), [own](auto* rival) { return clash(*own, *rival); }))) {
+    out["ingress"] = api::json::array();
+    release(service.uid());
+  }
+  waiting_.insert_or_assign(std::string(service.uid()), service.key());
+  return out;
+}
+
+api::json::object address_book::ensure(const api::json::object& request) {
+  auto* body = api::object_at(request, {"service"});
+  auto* nodes = api::array_at(request, {"nodes"});
+  if (!body || !nodes) return {{"error", "the request has no service or no nodes"}, {"final", true}};
+  const auto service = api::object::make(*body);
+  auto pool = pool_;
+  // A control-plane node that was started without the pool must not take addresses from their users.
+  if (auto* own = held_by(service->uid()); pool.empty() && own && !own->on_nodes)
+    for (auto& address : own->addresses)
+      pool.push_back({address, address});
+  auto found = pool.empty() ? from_nodes(*service, *nodes) : from_pool(*service, pool, *nodes);
+  if (!found) return refuse(*service, *nodes, found.error());
+  erase_uid(waiting_, service->uid());
+  if (auto* own = held_by(service->uid()); own && *own != *found) wake_waiting();
+  granted_.insert_or_assign(std::string(service->uid()), *found);
+  api::json::array ports, ingress;
+  for (auto& each : found->ports)
+    ports.push_back(api::json::object{{"port", each.number}, {"protocol", each.protocol}});
+  for (auto& address : found->addresses)
+    ingress.push_back(api::json::object{{"ip", services::to_text(address)}, {"ports", ports}});
+  return {{"ingress", std::move(ingress)}, {"announce", !found->on_nodes}};
+}
+
+} // namespace troupe::policies::load_balancer

@@ -1,0 +1,82 @@
+#pragma once
+#include "policies/api/object.hpp"
+#include "policies/cloud_controller/load_balancer/address_pool.hpp"
+#include <map>
+#include <set>
+
+namespace troupe::policies::load_balancer {
+
+inline constexpr std::string_view builtin_class = "troupe.dev/load-balancer";
+/// Services with the same value may have one address, if their ports differ.
+inline constexpr std::string_view sharing_annotation = "troupe.dev/shared-address";
+/// Of so many nodes the addresses are given to a Service.
+inline constexpr std::size_t node_addresses_max = 16;
+
+struct port {
+  std::string protocol;
+  std::int64_t number = 0;
+  auto operator<=>(const port&) const = default;
+};
+
+/// Which Service has which addresses and ports: the decisions of the built-in provider. It keeps nothing that the
+/// statuses of the Services do not tell a new one. Where these have the same twice, the first that asks keeps it.
+class address_book {
+public:
+  explicit address_book(address_pool pool = {}) : pool_(std::move(pool)) {}
+
+  /// What the status of a Service says, whoever wrote it. All are observed before the first request.
+  void observe(const api::object& service);
+  /// The Service is gone.
+  void forget(std::string_view uid);
+  /// The addresses and TCP ports that members of the cluster use themselves.
+  void reserve(std::set<services::any_ip> addresses, std::set<std::int64_t> ports);
+  /// The protocols of the listeners of all Gateways, by their node ports.
+  void set_gateway_ports(std::map<std::int64_t, std::string> protocols);
+
+  /// The answer to `ensureLoadBalancer`.
+  [[nodiscard]] api::json::object ensure(const api::json::object& request);
+  void release(std::string_view uid);
+  /// Services that would get another answer now, once each.
+  [[nodiscard]] std::set<api::object_key> take_woken();
+
+  [[nodiscard]] std::size_t granted() const noexcept { return granted_.size(); }
+  [[nodiscard]] std::size_t waiting() const noexcept { return waiting_.size(); }
+
+private:
+  struct claim {
+    api::object_key service;
+    std::vector<services::any_ip> addresses;
+    std::set<port> ports;
+    bool on_nodes = false; ///< its ports are taken on all nodes, whichever of them it lists just now
+    std::string sharing;   ///< who has the same, and not the empty one, may share its addresses
+    bool operator==(const claim&) const = default;
+  };
+  using claims = std::map<std::string, claim, std::less<>>; ///< by uid
+  using outcome = tl::expected<claim, std::string>;
+
+  static claim claim_of(const api::object& service);
+  static bool clash(const claim& one, const claim& other);
+  [[nodiscard]] const claim* held_by(std::string_view uid) const;
+  /// The claims that this Service has to give way to.
+  [[nodiscard]] std::vector<const claim*> rivals_of(std::string_view uid) const;
+  /// Why it cannot have these ports of the nodes; empty if it can.
+  [[nodiscard]] std::string reserved_port(const claim& wanted, const api::json::array& nodes) const;
+  /// Why it cannot have a port on which the nodes serve Ingresses; empty if it needs none or may have it.
+  [[nodiscard]] std::string ingress_port(const api::object& service, const api::json::array& nodes) const;
+  [[nodiscard]] outcome from_nodes(const api::object& service, const api::json::array& nodes) const;
+  [[nodiscard]] outcome from_pool(const api::object& service, const address_pool& pool,
+                                  const api::json::array& nodes) const;
+  [[nodiscard]] api::json::object refuse(const api::object& service, const api::json::array& nodes,
+                                         const std::string& why);
+  void wake_waiting();
+
+  address_pool pool_;
+  claims seen_, granted_; ///< by statuses, and by answers of this book, which go before
+  std::set<services::any_ip> member_addresses_;
+  std::set<std::int64_t> member_ports_;
+  std::map<std::int64_t, std::string> gateway_ports_;
+  std::map<std::string, api::object_key, std::less<>> waiting_;
+  std::set<api::object_key> woken_;
+};
+
+} // namespace troupe::policies::load_balancer

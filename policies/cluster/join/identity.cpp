@@ -1,0 +1,45 @@
+#include "policies/cluster/join/identity.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::joining {
+
+namespace {
+
+namespace json = api::json;
+
+constexpr std::int64_t format = 1;
+
+tl::unexpected<std::string> bad(std::string why) { return tl::make_unexpected(std::move(why)); }
+
+} // namespace
+
+std::string encode(const cluster_identity& c) {
+  json::object out{{"format", format}, {"program", c.program}, {"cluster", document(c.settings)},
+                   {"authority", c.authority}};
+  if (c.has_keys()) out["authorityKey"] = c.authority_key;
+  if (c.has_keys()) out["serviceAccountKey"] = c.service_account_key;
+  return json::serialize(out);
+}
+
+tl::expected<cluster_identity, std::string> decode_cluster_identity(std::string_view text) {
+  boost::system::error_code error;
+  auto value = json::parse(text, error);
+  auto* o = error ? nullptr : value.if_object();
+  if (!o) return bad("its cluster description is not a JSON object");
+  if (auto version = api::int_at(*o, {"format"}); version != format)
+    return bad(fmt::format("it describes its cluster in format {}, which this version does not support", version));
+  auto text_of = [&](std::string_view name) { return std::string(api::string_at(*o, {name})); };
+  cluster_identity out;
+  if (auto* c = api::object_at(*o, {"cluster"})) out.settings = settings_in(*c);
+  out.program = text_of("program");
+  out.authority = text_of("authority");
+  out.authority_key = text_of("authorityKey");
+  out.service_account_key = text_of("serviceAccountKey");
+  auto& s = out.settings;
+  if (s.id.empty() || s.cluster_cidr.empty() || s.service_cidr.empty() || out.authority.empty() ||
+      out.authority_key.empty() != out.service_account_key.empty())
+    return bad("its cluster description is incomplete");
+  return out;
+}
+
+} // namespace troupe::policies::joining

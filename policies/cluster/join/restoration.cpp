@@ -1,0 +1,74 @@
+#include "policies/cluster/join/restoration.hpp"
+#include "policies/cluster/join/admission.hpp"
+#include "policies/proxy/interface/subnet.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::joining {
+
+namespace {
+
+using cluster::node_record;
+
+bool is_free(const std::string& pod_cidr, const std::vector<node_record>& nodes) {
+  auto wanted = network::parse_subnet(pod_cidr);
+  return wanted && std::none_of(nodes.begin(), nodes.end(), [&](auto& n) {
+           auto used = n.removed ? std::nullopt : network::parse_subnet(n.pod_cidr);
+           return used && used->overlaps(*wanted);
+         });
+}
+
+} // namespace
+
+std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t last, const std::string& name) {
+  auto same = std::find_if(nodes.begin(), nodes.end(),
+                           [&](auto& n) { return n.name == name && n.control_plane && !n.removed; });
+  return same != nodes.end() ? same->id : next_id(nodes, last);
+}
+
+tl::expected<restored_members, std::string> restore_members(std::vector<node_record> nodes, node_record own,
+                                                            const std::string& cluster_cidr) {
+  restored_members out;
+  bool known = false;
+  for (auto& n : nodes) {
+    if (n.removed) continue;
+    if (n.id == own.id && n.name == own.name) {
+      known = true;
+      own.pod_cidr = n.pod_cidr;
+      own.joined = n.joined;
+    } else if (n.control_plane || n.id == own.id || n.name == own.name) {
+      n.removed = true;
+      out.lost.insert(n.name);
+      if (n.control_plane && n.name != own.name) out.former.insert(n.name);
+    }
+  }
+  std::erase_if(nodes, [&](auto& n) { return n.id == own.id; });
+  // A like-named node of before had another range for its pods, which its object would keep.
+  if (!known) out.lost.insert(own.name);
+  if (!is_free(own.pod_cidr, nodes)) {
+    auto range = free_pod_range(cluster_cidr, nodes);
+    if (!range)
+      return tl::make_unexpected(fmt::format("all pod CIDRs in the cluster's {} are allocated", cluster_cidr));
+    own.pod_cidr = std::move(*range);
+  }
+  own.control_plane = true;
+  own.removed = false;
+  nodes.push_back(own);
+  std::sort(nodes.begin(), nodes.end(), [](auto& a, auto& b) { return a.id < b.id; });
+  out.own = std::move(own);
+  out.nodes = std::move(nodes);
+  return out;
+}
+
+cluster::shard_map restore_shards(cluster::shard_map map) {
+  std::erase_if(map.types, [&](auto& type) {
+    auto* s = map.find(type.second.shard);
+    return s && s->in_memory;
+  });
+  for (auto& s : map.shards)
+    if (s.in_memory) s.in_memory = forsaken(std::move(*s.in_memory));
+  ++map.changes;
+  return map;
+}
+
+} // namespace troupe::policies::joining

@@ -1,0 +1,255 @@
+#include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
+#include "policies/api/quantity.hpp"
+#include "policies/api/resource_amounts.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <fmt/format.h>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using text_error = tl::unexpected<std::string>;
+
+/// What one pod uses, as its PodMetrics say.
+struct measured_pod {
+  std::int64_t milli = 0;
+  api::time_point at{};
+  api::duration window{};
+};
+using measured_pods = std::map<std::string, measured_pod, std::less<>>;
+
+std::optional<std::int64_t> milli_of(const json::value& container, api::path where) {
+  auto q = api::quantity::parse(api::string_at(container, where));
+  return q ? std::optional(q->milli()) : std::nullopt;
+}
+
+/// Go's text of a duration ("1m0.5s") as far as PodMetrics have it.
+api::duration window_of(std::string_view text) {
+  double seconds = 0;
+  while (!text.empty()) {
+    double number = 0;
+    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (error != std::errc{} || end == text.data() + text.size()) break;
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+    seconds += text.starts_with("ms") ? number / 1000
+               : text[0] == 'h'       ? number * 3600
+               : text[0] == 'm'       ? number * 60
+                                      : number;
+    text.remove_prefix(text.starts_with("ms") ? 2 : 1);
+  }
+  return std::chrono::duration_cast<api::duration>(std::chrono::duration<double>(seconds));
+}
+
+tl::expected<measured_pods, std::string> measure(const resource_target& target, const scaled_pods& of) {
+  auto failed = [&](std::string_view why) {
+    return text_error(fmt::format("unable to get metrics for resource {}: {}", target.resource, why));
+  };
+  if (!of.metrics) return failed(of.metrics.error());
+  if (of.metrics->empty()) return failed("no metrics returned from resource metrics API");
+  measured_pods out;
+  for (auto& m : *of.metrics) {
+    measured_pod pod{.at = api::parse_time(api::string_at(m->body(), {"timestamp"})).value_or(api::time_point{}),
+                     .window = window_of(api::string_at(m->body(), {"window"}))};
+    // A pod of which a part is not known has no figures.
+    bool found = false, whole = true;
+    if (auto* containers = api::array_at(m->body(), {"containers"}))
+      for (auto& c : *containers)
+        if (target.container.empty() || api::string_at(c, {"name"}) == target.container) {
+          auto used = milli_of(c, {"usage", target.resource});
+          pod.milli += used.value_or(0);
+          whole = whole && used;
+          found = true;
+        }
+    if (!found && !target.container.empty())
+      return failed(fmt::format("failed to get container metrics: container {} not present in metrics for pod {}/{}",
+                                target.container, m->ns(), m->name()));
+    if (found && whole) out.emplace(m->name(), pod);
+  }
+  return out;
+}
+
+/// A pod whose figures say nothing of the load yet: it starts, or it has never been ready.
+bool too_young(const api::object& pod, const measured_pod& figures, const autoscaler_config& config,
+               api::time_point now) {
+  auto* ready = condition(pod.status(), "Ready");
+  auto started = api::parse_time(api::string_at(pod.status(), {"startTime"}));
+  if (!ready || !started) return true;
+  const bool is_unready = api::string_at(*ready, {"status"}) == "False";
+  auto since = api::parse_time(api::string_at(*ready, {"lastTransitionTime"})).value_or(api::time_point{});
+  if (*started + config.cpu_initialization_period > now) return is_unready || figures.at < since + figures.window;
+  return is_unready && *started + config.initial_readiness_delay > since;
+}
+
+struct pod_groups {
+  std::int64_t ready = 0;
+  std::vector<std::string> unready, missing;
+};
+
+/// Takes the figures of those that do not count out of `figures`.
+pod_groups group(const resource_target& target, const scaled_pods& of, measured_pods& figures,
+                 const autoscaler_config& config, api::time_point now) {
+  pod_groups out;
+  for (auto& pod : of.pods) {
+    auto phase = api::string_at(pod->status(), {"phase"});
+    auto found = figures.find(pod->name());
+    if (pod->deleting() || phase == "Failed") {
+      if (found != figures.end()) figures.erase(found);
+    } else if (phase == "Pending") {
+      out.unready.emplace_back(pod->name());
+      if (found != figures.end()) figures.erase(found);
+    } else if (found == figures.end()) {
+      out.missing.emplace_back(pod->name());
+    } else if (target.resource == "cpu" && too_young(*pod, found->second, config, now)) {
+      out.unready.emplace_back(pod->name());
+      figures.erase(found);
+    } else {
+      ++out.ready;
+    }
+  }
+  return out;
+}
+
+/// What a pod with requests of its own asks for; those of its containers count where it says nothing.
+tl::expected<std::int64_t, std::string> request_of_whole(const api::object& pod, std::string_view resource) {
+  constexpr std::int64_t thousand = 1000;
+  auto all = scheduling::pod_requests(pod.spec(), scheduling::missing_requests::count_as_zero);
+  auto milli =
+      resource == "cpu" ? all.milli_cpu : (resource == "memory" ? all.memory : all.scalar(resource)) * thousand;
+  if (milli > 0) return milli;
+  return text_error(fmt::format("missing pod-level request for {} in Pod {}", resource, pod.name()));
+}
+
+/// What a pod requests of the resource, in thousandths.
+tl::expected<std::int64_t, std::string> request_of(const api::object& pod, const resource_target& target) {
+  if (target.container.empty() && api::object_at(pod.spec(), {"resources", "requests"}))
+    return request_of_whole(pod, target.resource);
+  std::int64_t sum = 0;
+  bool found = false;
+  for (auto* list : {api::array_at(pod.spec(), {"containers"}), api::array_at(pod.spec(), {"initContainers"})}) {
+    if (!list) continue;
+    const bool init = list == api::array_at(pod.spec(), {"initContainers"});
+    for (auto& c : *list) {
+      auto name = api::string_at(c, {"name"});
+      if (init && api::string_at(c, {"restartPolicy"}) != "Always") continue;
+      if (!target.container.empty() && name != target.container) continue;
+      auto wanted = api::quantity::parse(api::string_at(c, {"resources", "requests", target.resource}));
+      if (!wanted)
+        return text_error(
+            fmt::format("missing request for {} in container {} of Pod {}", target.resource, name, pod.name()));
+      sum += wanted->milli();
+      found = true;
+    }
+  }
+  if (!found && !target.container.empty())
+    return text_error(fmt::format("container {} not found in Pod {}", target.container, pod.name()));
+  return sum;
+}
+
+using pod_requests = std::map<std::string, std::int64_t, std::less<>>;
+
+/// Usage against its target; above 1: too much.
+struct usage_ratio {
+  double ratio = 0;
+  std::int64_t utilization = 0, average_milli = 0;
+};
+
+tl::expected<usage_ratio, std::string> ratio_of(const resource_target& target, const measured_pods& figures,
+                                                const pod_requests& requests) {
+  std::int64_t used = 0, requested = 0, count = 0;
+  for (auto& [name, pod] : figures) {
+    if (target.utilization > 0) {
+      auto request = requests.find(name);
+      if (request == requests.end()) continue; // A pod that the cache does not know any more.
+      requested += request->second;
+    }
+    used += pod.milli;
+    ++count;
+  }
+  if (target.utilization > 0 && requested == 0) return text_error("no metrics returned matched known pods");
+  usage_ratio out;
+  out.average_milli = count > 0 ? used / count : 0;
+  if (target.utilization > 0) {
+    out.utilization = used * 100 / requested;
+    out.ratio = static_cast<double>(out.utilization) / static_cast<double>(target.utilization);
+  } else {
+    out.ratio =
+        static_cast<double>(out.average_milli) / static_cast<double>(std::max<std::int64_t>(target.average_milli, 1));
+  }
+  return out;
+}
+
+std::int64_t rounded_up(double replicas) { return static_cast<std::int64_t>(std::ceil(replicas)); }
+
+tl::expected<replica_proposal, std::string> propose_from(measured_pods figures, const resource_target& target,
+                                                         const scaled_pods& of, const tolerances& tolerated,
+                                                         const autoscaler_config& config, api::time_point now) {
+  if (of.pods.empty()) return text_error("no pods returned by selector while calculating replica count");
+  auto groups = group(target, of, figures, config, now);
+  if (figures.empty()) return text_error("did not receive metrics for targeted pods (pods might be unready)");
+  pod_requests requests;
+  if (target.utilization > 0)
+    for (auto& pod : of.pods) {
+      auto request = request_of(*pod, target);
+      if (!request) return text_error(request.error());
+      requests.emplace(pod->name(), *request);
+    }
+  auto now_used = ratio_of(target, figures, requests);
+  if (!now_used) return text_error(now_used.error());
+  const double ratio = now_used->ratio;
+  replica_proposal out{of.replicas, now_used->utilization, now_used->average_milli};
+  const bool more_with_unready = !groups.unready.empty() && ratio > 1;
+  if (!more_with_unready && groups.missing.empty()) {
+    if (!tolerated.covers(ratio)) out.replicas = rounded_up(ratio * static_cast<double>(groups.ready));
+    return out;
+  }
+  // Whatever is not known speaks against the change: all of their request where there is too little load, or the whole
+  // target if that is more, and nothing where there is too much.
+  constexpr std::int64_t whole = 100;
+  for (auto& name : groups.missing) {
+    if (ratio == 1) break;
+    auto request = requests.find(name);
+    auto assumed = ratio > 1                ? 0
+                   : target.utilization > 0 ? request->second * std::max(whole, target.utilization) / whole
+                                            : target.average_milli;
+    figures[name] = {.milli = assumed};
+  }
+  if (more_with_unready)
+    for (auto& name : groups.unready)
+      figures[name] = {};
+  auto assumed = ratio_of(target, figures, requests);
+  if (!assumed) return text_error(assumed.error());
+  const double again = assumed->ratio;
+  if (tolerated.covers(again) || (ratio < 1 && again > 1) || (ratio > 1 && again < 1)) return out;
+  auto wanted = rounded_up(again * static_cast<double>(figures.size()));
+  if ((again < 1 && wanted > of.replicas) || (again > 1 && wanted < of.replicas)) return out;
+  out.replicas = wanted;
+  return out;
+}
+
+} // namespace
+
+tl::expected<replica_proposal, std::string> propose_replicas(const resource_target& target, const scaled_pods& of,
+                                                             const tolerances& tolerated,
+                                                             const autoscaler_config& config, api::time_point now) {
+  auto figures = measure(target, of);
+  if (!figures) return text_error(figures.error());
+  return propose_from(std::move(*figures), target, of, tolerated, config, now);
+}
+
+tl::expected<replica_proposal, std::string>
+propose_replicas(std::span<const std::pair<std::string, std::int64_t>> figures, std::int64_t average_milli,
+                 const scaled_pods& of, const tolerances& tolerated) {
+  measured_pods by_pod;
+  for (auto& [name, milli] : figures)
+    by_pod[name].milli = milli;
+  // Only figures of the processor depend on the time since a pod's start.
+  return propose_from(std::move(by_pod), {.average_milli = average_milli}, of, tolerated, {}, {});
+}
+
+} // namespace troupe::policies::controllers

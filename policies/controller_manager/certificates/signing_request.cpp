@@ -1,0 +1,179 @@
+#include "policies/controller_manager/certificates/signing_request.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include "policies/text/base64.hpp"
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::string_at;
+using usage_set = std::set<std::string, std::less<>>;
+
+constexpr api::duration longest_life = std::chrono::hours(24 * 365);
+constexpr api::duration decided_stays = std::chrono::hours(1), undecided_stays = std::chrono::hours(24);
+constexpr std::string_view apiserver_client = "kubernetes.io/kube-apiserver-client",
+                           kubelet_client = "kubernetes.io/kube-apiserver-client-kubelet",
+                           kubelet_serving = "kubernetes.io/kubelet-serving", any_use = "kubernetes.io/legacy-unknown";
+
+usage_set usages_of(const api::object& request) {
+  usage_set out;
+  if (auto* list = api::array_at(request.spec(), {"usages"}))
+    for (auto& usage : *list)
+      if (auto* text = usage.if_string()) out.emplace(*text);
+  return out;
+}
+
+/// Keys that cannot encrypt do without the usage for it.
+bool serves_only(usage_set usages, std::string_view purpose) {
+  usages.erase("key encipherment");
+  return usages == usage_set{"digital signature", std::string(purpose)};
+}
+
+/// Only who joins the cluster gets a certificate by which nodes know each other.
+bool is_of_cluster(const certificate_wish& wish) {
+  return std::ranges::any_of(wish.organizations, [](auto& o) { return o.starts_with("troupe:"); }) ||
+         std::ranges::any_of(wish.dns_names, [](auto& name) { return name.ends_with(".troupe.internal"); });
+}
+
+std::string client_objection(const usage_set& usages) {
+  for (auto& usage : usages)
+    if (usage != "digital signature" && usage != "key encipherment" && usage != "client auth")
+      return "invalid usage for client certificate: " + usage;
+  return usages.contains("client auth") ? "" : "missing required usage for client certificate: client auth";
+}
+
+std::string kubelet_objection(bool serving, const certificate_wish& wish, const usage_set& usages) {
+  std::string_view purpose = serving ? "server auth" : "client auth";
+  if (wish.organizations != std::vector<std::string>{"system:nodes"}) return "subject organization is not system:nodes";
+  if (serving && wish.dns_names.empty() && wish.ip_addresses == 0) return "DNS or IP subjectAltName is required";
+  if (!serving && !wish.dns_names.empty()) return "DNS subjectAltNames are not allowed";
+  if (wish.email_addresses > 0) return "Email subjectAltNames are not allowed";
+  if (!serving && wish.ip_addresses > 0) return "IP subjectAltNames are not allowed";
+  if (wish.uris > 0) return "URI subjectAltNames are not allowed";
+  if (!wish.common_name.starts_with("system:node:")) return "subject common name does not begin with system:node:";
+  if (serves_only(usages, purpose)) return {};
+  return serving ? "usages did not match [digital signature key encipherment server auth]"
+                 : "usages did not match [client auth digital signature key encipherment]";
+}
+
+/// Why the signer does not give that, in the words of Kubernetes; empty if it does.
+std::string objection(std::string_view signer, const certificate_wish& wish, const usage_set& usages) {
+  if (is_of_cluster(wish)) return "certificates for the cluster's own node names are issued only when a node joins";
+  if (signer == apiserver_client) return client_objection(usages);
+  return signer == any_use ? std::string() : kubelet_objection(signer == kubelet_serving, wish, usages);
+}
+
+/// Kubernetes' names of usages in those of X.509; what is for authorities is not given.
+certificate_use use_of(const usage_set& usages) {
+  static const std::map<std::string_view, std::string_view> plain{
+      {"signing", "digitalSignature"},          {"digital signature", "digitalSignature"},
+      {"content commitment", "nonRepudiation"}, {"key encipherment", "keyEncipherment"},
+      {"key agreement", "keyAgreement"},        {"data encipherment", "dataEncipherment"},
+      {"encipher only", "encipherOnly"},        {"decipher only", "decipherOnly"}};
+  static const std::map<std::string_view, std::string_view> extended{{"any", "anyExtendedKeyUsage"},
+                                                                     {"server auth", "serverAuth"},
+                                                                     {"client auth", "clientAuth"},
+                                                                     {"code signing", "codeSigning"},
+                                                                     {"email protection", "emailProtection"},
+                                                                     {"s/mime", "emailProtection"},
+                                                                     {"ipsec end system", "ipsecEndSystem"},
+                                                                     {"ipsec tunnel", "ipsecTunnel"},
+                                                                     {"ipsec user", "ipsecUser"},
+                                                                     {"timestamping", "timeStamping"},
+                                                                     {"ocsp signing", "OCSPSigning"},
+                                                                     {"microsoft sgc", "msSGC"},
+                                                                     {"netscape sgc", "nsSGC"}};
+  auto add = [&](std::string& to, const auto& names, std::string_view usage) {
+    auto found = names.find(usage);
+    if (found == names.end() || to.find(found->second) != std::string::npos) return;
+    to += (to.empty() ? "" : ",") + std::string(found->second);
+  };
+  certificate_use out;
+  for (auto& usage : usages) {
+    add(out.usages, plain, usage);
+    add(out.extended, extended, usage);
+  }
+  return out;
+}
+
+step request_status(const api::object& request, json::object status) {
+  auto body = editable(request);
+  body["status"] = std::move(status);
+  return update(signing_requests_type, std::move(body), "status");
+}
+
+step failed_request(const api::object& request, const std::string& why, api::time_point now) {
+  json::object status(request.status(), json::storage_ptr());
+  set_condition(status, {"Failed", "True", "SignerValidationFailure", why}, now, update_time::present);
+  return request_status(request, std::move(status));
+}
+
+api::duration lifetime_of(const api::object& request) {
+  auto* wanted = api::find(request.spec(), {"expirationSeconds"});
+  if (!wanted || !wanted->is_number()) return longest_life;
+  // Kubernetes' signers give no certificate for less than ten minutes.
+  return std::clamp<api::duration>(std::chrono::seconds(api::int_at(request.spec(), {"expirationSeconds"})),
+                                   std::chrono::minutes(10), longest_life);
+}
+
+step signed_request(const api::object& request, const certificate_maker& maker, api::time_point now) {
+  auto pem = defaulting::decode_base64(string_at(request.spec(), {"request"})).value_or("");
+  auto wish = maker.read(pem);
+  if (!wish) return failed_request(request, "unable to parse csr: " + wish.error(), now);
+  auto usages = usages_of(request);
+  if (auto why = objection(string_at(request.spec(), {"signerName"}), *wish, usages); !why.empty())
+    return failed_request(request, why, now);
+  auto certificate = maker.sign(pem, use_of(usages), lifetime_of(request));
+  if (!certificate) return failed_request(request, certificate.error(), now);
+  json::object status(request.status(), json::storage_ptr());
+  status["certificate"] = defaulting::encode_base64(*certificate);
+  return request_status(request, std::move(status));
+}
+
+bool has_condition(const api::object& request, std::string_view type) {
+  return condition(request.status(), type) != nullptr;
+}
+
+/// When nobody needs the request any more.
+api::time_point end_of_request(const api::object& request, const certificate_maker& maker) {
+  auto made = api::parse_time(string_at(request.metadata(), {"creationTimestamp"})).value_or(api::time_point{});
+  auto out = made + undecided_stays;
+  for (std::string_view type : {"Approved", "Denied", "Failed"})
+    if (auto* c = condition(request.status(), type)) {
+      auto at = api::parse_time(string_at(*c, {"lastUpdateTime"}));
+      out = at.value_or(made) + decided_stays;
+    }
+  auto certificate = defaulting::decode_base64(string_at(request.status(), {"certificate"}));
+  if (certificate && !certificate->empty())
+    if (auto end = maker.end_of(*certificate)) out = std::min(out, *end);
+  return out;
+}
+
+} // namespace
+
+plan plan_signing_request(const api::object_table& requests, const certificate_maker& maker, const api::object_key& key,
+                          api::time_point now) {
+  plan out;
+  auto request = requests.find(key);
+  if (!request || request->deleting()) return out;
+  if (auto end = end_of_request(*request, maker); end > now) {
+    out.look_again_after(end - now);
+  } else {
+    out.then(remove(signing_requests_type, *request));
+    out.reason = "the request is no longer needed";
+    return out;
+  }
+  auto signer = string_at(request->spec(), {"signerName"});
+  bool ours = signer == apiserver_client || signer == kubelet_client || signer == kubelet_serving || signer == any_use;
+  if (!ours || !has_condition(*request, "Approved") || has_condition(*request, "Denied") ||
+      has_condition(*request, "Failed") || !string_at(request->status(), {"certificate"}).empty())
+    return out;
+  out.then(signed_request(*request, maker, now));
+  out.reason = "signs an approved request";
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,41 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/framework/controller/plan.hpp"
+#include <functional>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace troupe::policies::controllers {
+
+inline const api::group_resource signing_requests_type{"certificates.k8s.io", "certificatesigningrequests"};
+
+/// What the request inside asks for.
+struct certificate_wish {
+  std::string common_name;
+  std::vector<std::string> organizations, dns_names;
+  std::size_t ip_addresses = 0, email_addresses = 0, uris = 0;
+};
+
+/// What a certificate may be used for, in the words of X.509: "digitalSignature,keyEncipherment" and "clientAuth".
+struct certificate_use {
+  std::string usages, extended;
+};
+
+/// The keys stay behind these functions. Texts are PEM; errors are sentences.
+struct certificate_maker {
+  std::function<tl::expected<certificate_wish, std::string>(const std::string& request)> read;
+  std::function<tl::expected<std::string, std::string>(const std::string& request, const certificate_use& use,
+                                                       api::duration lifetime)>
+      sign;
+  /// When a certificate ends; empty if it cannot be read.
+  std::function<std::optional<api::time_point>(const std::string& certificate)> end_of;
+};
+
+/// Signs an approved CertificateSigningRequest if it is for one of Kubernetes' own signers and asks for nothing that
+/// the signer does not give, and says Failed otherwise. Requests go an hour after they were decided, a day after they
+/// were made if nobody decides, and when their certificate has ended.
+[[nodiscard]] plan plan_signing_request(const api::object_table& requests, const certificate_maker& maker,
+                                        const api::object_key& key, api::time_point now);
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,98 @@
+#include "policies/controller_manager/common/controller_revisions.hpp"
+#include "policies/controller_manager/common/owner.hpp"
+#include "policies/controller_manager/common/template_hash.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <tuple>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+/// With members in order of name: kubectl compares revisions byte by byte with what Go's encoder makes of a template.
+json::value in_order(const json::value& v) {
+  if (auto* list = v.if_array()) {
+    json::array out;
+    for (auto& item : *list)
+      out.push_back(in_order(item));
+    return out;
+  }
+  auto* object = v.if_object();
+  if (!object) return json::value(v, json::storage_ptr());
+  std::vector<const json::key_value_pair*> members;
+  for (auto& m : *object)
+    members.push_back(&m);
+  std::ranges::sort(members, {}, [](auto* m) { return std::string_view(m->key()); });
+  json::object out;
+  for (auto* m : members)
+    out[m->key()] = in_order(m->value());
+  return out;
+}
+
+json::object new_revision(const claimant& who, const json::object& pod_template, const json::value& data,
+                          std::string_view hash_label, const std::string& hash, std::int64_t number) {
+  json::object metadata{{"name", fmt::format("{}-{}", who.owner.name(), hash)}, {"namespace", who.owner.ns()}};
+  // Among them is the cause of the change, which the history shows.
+  if (!who.owner.annotations().empty()) metadata["annotations"] = who.owner.annotations();
+  if (auto* labels = api::object_at(pod_template, {"metadata", "labels"})) metadata["labels"] = *labels;
+  json::object body{{"apiVersion", "apps/v1"},
+                    {"kind", "ControllerRevision"},
+                    {"metadata", std::move(metadata)},
+                    {"data", data},
+                    {"revision", number}};
+  api::set_at(body, {"metadata", "labels", hash_label}, json::value(hash));
+  add_owner(body, controller_reference(who.owner, who.api_version, who.kind));
+  return body;
+}
+
+} // namespace
+
+revision_list revisions_of(const claimant& who, const api::label_selector& selector,
+                           const api::object_table& revisions) {
+  auto& owner = who.owner;
+  revision_list out;
+  out.all = revisions.controlled_by(owner.ns(), owner.uid());
+  auto orphans = revisions.without_controller(owner.ns());
+  out.all.insert(out.all.end(), orphans.begin(), orphans.end());
+  std::erase_if(out.all, [&](auto& r) { return !selector.matches(r->labels()); });
+  std::ranges::sort(out.all, {}, [](auto& r) {
+    // RFC 3339 in UTC sorts as text.
+    return std::tuple(number_of_revision(*r), api::string_at(r->metadata(), {"creationTimestamp"}), r->name());
+  });
+  for (auto& r : out.all) {
+    if (r->controller_owner() || r->deleting() || owner.deleting()) continue;
+    auto body = editable(*r);
+    add_owner(body, controller_reference(owner, who.api_version, who.kind));
+    out.adoptions.push_back(update(revisions_type, std::move(body)));
+  }
+  return out;
+}
+
+std::int64_t number_of_revision(const api::object& revision) { return api::int_at(revision.body(), {"revision"}); }
+
+const json::value& data_of_revision(const api::object& revision) {
+  static const json::value none;
+  auto* found = revision.body().if_contains("data");
+  return found ? *found : none;
+}
+
+json::value revision_data(const json::object& pod_template) {
+  json::object replaced(pod_template, json::storage_ptr());
+  replaced["$patch"] = "replace";
+  return in_order(json::object{{"spec", json::object{{"template", std::move(replaced)}}}});
+}
+
+revision_draft draft_revision(const claimant& who, const json::object& pod_template, std::string_view hash_label,
+                              std::int64_t number, std::int64_t collisions, const api::object_table& revisions) {
+  auto data = revision_data(pod_template);
+  for (;; ++collisions) {
+    auto hash = template_hash(pod_template, collisions);
+    revision_draft out{new_revision(who, pod_template, data, hash_label, hash, number), collisions};
+    auto name = std::string(api::string_at(out.body, {"metadata", "name"}));
+    auto taken = revisions.find({std::string(who.owner.ns()), std::move(name)});
+    out.is_there = taken && api::semantically_equal(data_of_revision(*taken), data);
+    if (!taken || out.is_there) return out;
+  }
+}
+
+} // namespace troupe::policies::controllers

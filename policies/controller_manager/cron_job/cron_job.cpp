@@ -1,0 +1,153 @@
+#include "policies/controller_manager/cron_job/cron_job.hpp"
+#include "policies/controller_manager/common/owner.hpp"
+#include "policies/controller_manager/cron_job/cron_job_history.hpp"
+#include "policies/controller_manager/cron_job/cron_starts.hpp"
+#include "policies/controller_manager/job/job_census.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using namespace std::chrono;
+using api::string_at;
+
+/// RFC 3339 with the zone's distance to UTC, as Go writes it.
+std::string time_on_clock(sys_seconds t, const cron_zone& zone) {
+  auto offset = zone.offset_at(t);
+  auto text = api::format_time(t + offset);
+  if (offset == seconds(0)) return text;
+  text.pop_back();
+  hh_mm_ss distance(abs(offset));
+  return fmt::format("{}{}{:02}:{:02}", text, offset < seconds(0) ? '-' : '+', distance.hours().count(),
+                     distance.minutes().count());
+}
+
+json::object scheduled_job(const api::object& cron_job, sys_seconds start, const cron_zone& zone) {
+  json::object metadata{{"name", scheduled_job_name(cron_job, start)}, {"namespace", cron_job.ns()}};
+  json::object body{{"apiVersion", "batch/v1"}, {"kind", "Job"}};
+  if (auto* job_template = api::object_at(cron_job.spec(), {"jobTemplate"})) {
+    for (auto member : {"labels", "annotations"})
+      if (auto* value = api::find(*job_template, {"metadata", member})) metadata[member] = *value;
+    if (auto* spec = job_template->if_contains("spec")) body["spec"] = *spec;
+  }
+  body["metadata"] = std::move(metadata);
+  api::set_at(body, {"metadata", "annotations", scheduled_time_key}, json::value(time_on_clock(start, zone)));
+  add_owner(body, controller_reference(cron_job, "batch/v1", "CronJob"));
+  return body;
+}
+
+/// One turn of work on one CronJob.
+class cron_job_turn {
+public:
+  cron_job_turn(const cron_job_view& view, api::object_ptr cron_job, api::time_point now)
+    : view_(view), cron_job_(std::move(cron_job)), now_(now),
+      history_(history_of(cron_job_, view.jobs.controlled_by(cron_job_->ns(), cron_job_->uid()))) {}
+
+  plan run() {
+    out_.events = std::move(history_.events);
+    remove_jobs(history_.surplus);
+    if (!cron_job_->deleting() && !api::bool_at(cron_job_->spec(), {"suspend"})) follow_schedule();
+    if (!same_status(history_.status, cron_job_->status())) {
+      auto body = editable(*cron_job_);
+      body["status"] = std::move(history_.status);
+      out_.then(update(cron_jobs_type, std::move(body), "status"));
+    }
+    return std::move(out_);
+  }
+
+private:
+  void follow_schedule() {
+    auto zone = this->zone();
+    if (!zone) return;
+    auto text = string_at(cron_job_->spec(), {"schedule"});
+    auto schedule = cron_expression::parse(text);
+    if (!schedule) return tell(true, "UnparseableSchedule", fmt::format("unparseable schedule: \"{}\"", text));
+    auto starts = starts_since(*schedule, *zone, earliest_start(), floor<seconds>(now_));
+    // Timers may be a little early.
+    if (starts.next) out_.look_again_after(*starts.next - now_ + milliseconds(100));
+    if (!starts.due) return;
+    if (starts.many_missed)
+      tell(true, "TooManyMissedTimes",
+           "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew");
+    if (may_start()) start(*starts.due, *zone);
+  }
+
+  const cron_zone* zone() {
+    static const cron_zone utc;
+    auto name = std::string(string_at(cron_job_->spec(), {"timeZone"}));
+    if (name.empty()) return &utc;
+    auto* found = view_.zone(name);
+    if (!found) tell(true, "UnknownTimeZone", fmt::format("invalid timeZone: \"{0}\": unknown time zone {0}", name));
+    return found;
+  }
+
+  /// Starts up to this time are made, or it is too late for them.
+  sys_seconds earliest_start() const {
+    auto last = api::parse_time(string_at(history_.status, {"lastScheduleTime"}));
+    if (!last) last = api::parse_time(string_at(cron_job_->metadata(), {"creationTimestamp"}));
+    auto out = floor<seconds>(last.value_or(now_));
+    if (cron_job_->spec().contains("startingDeadlineSeconds"))
+      out = std::max(out, floor<seconds>(now_) - seconds(api::int_at(cron_job_->spec(), {"startingDeadlineSeconds"})));
+    return out;
+  }
+
+  bool may_start() {
+    auto policy = string_at(cron_job_->spec(), {"concurrencyPolicy"});
+    if (history_.active.empty() || (policy != "Forbid" && policy != "Replace")) return true;
+    if (policy == "Forbid") {
+      tell(false, "JobAlreadyActive",
+           "Not starting job because prior execution is running and concurrency policy is Forbid");
+      return false;
+    }
+    remove_jobs(history_.active);
+    history_.status.erase("active");
+    return true;
+  }
+
+  void start(sys_seconds time, const cron_zone& zone) {
+    // The new job is listed as active when it is seen: its uid is not known yet.
+    history_.status["lastScheduleTime"] = api::format_time(time);
+    auto s = create(jobs_type, scheduled_job(*cron_job_, time, zone));
+    // There is one job a minute at most, whatever "@every" says.
+    if (view_.jobs.find(s.key)) return;
+    s.exists_is_success = true;
+    s.on_success = event{cron_job_, false, "SuccessfulCreate", fmt::format("Created job {}", s.key.name)};
+    s.on_failure = event{cron_job_, true, "FailedCreate", "Error creating job: {error}"};
+    out_.then(std::move(s));
+    out_.reason = "starts a job";
+  }
+
+  void remove_jobs(const std::vector<api::object_ptr>& jobs) {
+    batch removals;
+    for (auto& job : jobs) {
+      auto s = remove(jobs_type, *job);
+      s.policy = propagation::background;
+      s.on_success = event{cron_job_, false, "SuccessfulDelete", fmt::format("Deleted job {}", job->name())};
+      s.on_failure = event{cron_job_, true, "FailedDelete", "Deleted job: {error}"};
+      removals.push_back(std::move(s));
+    }
+    out_.then(std::move(removals));
+  }
+
+  void tell(bool warning, std::string reason, std::string message) {
+    out_.events.push_back({cron_job_, warning, std::move(reason), std::move(message)});
+  }
+
+  const cron_job_view& view_;
+  api::object_ptr cron_job_;
+  api::time_point now_;
+  cron_job_history history_;
+  plan out_;
+};
+
+} // namespace
+
+plan plan_cron_job(const cron_job_view& view, const api::object_key& key, api::time_point now) {
+  auto cron_job = view.cron_jobs.find(key);
+  return cron_job ? cron_job_turn(view, cron_job, now).run() : plan{};
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,22 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/controller_manager/cron_job/cron_zone.hpp"
+#include "policies/framework/controller/plan.hpp"
+
+namespace troupe::policies::controllers {
+
+inline const api::group_resource cron_jobs_type{"batch", "cronjobs"};
+/// When a Job was to start, on the clocks of its CronJob's zone.
+inline constexpr std::string_view scheduled_time_key = "batch.kubernetes.io/cronjob-scheduled-timestamp";
+
+struct cron_job_view {
+  const api::object_table& cron_jobs;
+  const api::object_table& jobs;
+  /// The zone of a name in the time zone database; null if it has none.
+  std::function<const cron_zone*(const std::string& name)> zone;
+};
+
+/// Starts a Job when its time has come, as far as the concurrency policy permits, and removes old finished ones.
+[[nodiscard]] plan plan_cron_job(const cron_job_view& view, const api::object_key& key, api::time_point now);
+
+} // namespace troupe::policies::controllers

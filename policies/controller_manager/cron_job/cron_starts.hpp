@@ -1,0 +1,17 @@
+#pragma once
+#include "policies/controller_manager/cron_job/cron_expression.hpp"
+
+namespace troupe::policies::controllers {
+
+/// Where a schedule stands.
+struct cron_starts {
+  std::optional<std::chrono::sys_seconds> due;  ///< the last start up to now; older ones are not made up for
+  std::optional<std::chrono::sys_seconds> next; ///< the first one after now
+  bool many_missed = false;                     ///< over 100: perhaps a clock was wrong
+};
+
+/// `since`: the last start that was made, or the beginning of the schedule.
+[[nodiscard]] cron_starts starts_since(const cron_expression& schedule, const cron_zone& zone,
+                                       std::chrono::sys_seconds since, std::chrono::sys_seconds now);
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,261 @@
+#include "policies/controller_manager/daemon_set/daemon_set.hpp"
+#include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::int_at, api::string_at;
+
+constexpr std::size_t daemon_burst_max = 250; ///< pods that one plan makes, and as many that it deletes
+
+step daemon_status_step(const api::object& set, json::object status) {
+  auto body = editable(set);
+  body["status"] = std::move(status);
+  return update(daemon_sets_type, std::move(body), "status");
+}
+
+/// One turn of work on one DaemonSet.
+class daemon_turn {
+public:
+  daemon_turn(const daemon_set_view& view, api::object_ptr set, const daemon_revisions& revisions,
+              const std::vector<api::object_ptr>& pods, daemon_backoff& backoff, api::time_point now)
+      : set_(std::move(set)), revisions_(revisions), owned_(pods), backoff_(backoff), now_(now),
+        min_ready_seconds_(int_at(set_->spec(), {"minReadySeconds"})), surges_(allows_surge(*set_)) {
+    for (auto& pod : pods)
+      if (auto node = target_node_of(*pod); !node.empty()) by_node_[std::string(node)].push_back(pod);
+    for (auto& [node, here] : by_node_)
+      sort_daemons(here);
+    daemon_places places(*set_);
+    for (auto& node : view.nodes)
+      look_at(*node, places.on(*node));
+    drop_strays(view.nodes);
+  }
+
+  plan run() {
+    auto changes = std::move(changes_);
+    // Kubernetes' controller, too, goes on with an update only when nothing else is to be done.
+    if (changes.empty()) {
+      auto with_all = by_node_;
+      for (auto& node : wanted_)
+        with_all.try_emplace(node);
+      changes = roll_daemons({*set_, revisions_.hash, wanted_, now_}, with_all);
+    }
+    remove_pods(changes.removals);
+    create_pods(changes.nodes);
+    write_status();
+    out_.then(remove_old_daemon_revisions(*set_, revisions_.old, owned_));
+    return std::move(out_);
+  }
+
+private:
+  void look_at(const api::object& node, daemon_places::verdict place) {
+    auto found = by_node_.find(node.name());
+    if (place.runs) wanted_.emplace(node.name());
+    if (found == by_node_.end()) {
+      if (place.runs) changes_.nodes.emplace_back(node.name());
+      return;
+    }
+    misplaced_ += !place.runs;
+    std::vector<api::object_ptr> running;
+    for (auto& pod : found->second) {
+      if (pod->deleting()) continue;
+      if (!place.stays)
+        changes_.removals.push_back(pod);
+      else if (!is_finished(*pod))
+        running.push_back(pod);
+      else if (may_replace(*pod, node))
+        changes_.removals.push_back(pod);
+    }
+    if (!place.stays) return;
+    if (surges_) return keep_pair(node, running, place.runs);
+    for (std::size_t i = 1; i < running.size(); ++i)
+      changes_.removals.push_back(running[i]);
+  }
+
+  bool may_replace(const api::object& pod, const api::object& node) {
+    if (string_at(pod.status(), {"phase"}) == "Succeeded") {
+      out_.events.push_back({set_, false, "SucceededDaemonPod",
+                             fmt::format("Found succeeded daemon pod {} on node {}, will try to delete it",
+                                         pod.key().text(), node.name())});
+      return true;
+    }
+    auto place = fmt::format("{}/{}/{}", set_->uid(), int_at(set_->status(), {"observedGeneration"}), node.name());
+    if (auto left = backoff_.left(place, now_); left > api::duration{}) {
+      out_.look_again_after(left);
+      return false;
+    }
+    backoff_.note(place, now_);
+    out_.events.push_back(
+        {set_, true, "FailedDaemonPod",
+         fmt::format("Found failed daemon pod {} on node {}, will try to kill it", pod.key().text(), node.name())});
+    return true;
+  }
+
+  /// Two pods may be on a node while the old one works and the new one does not yet.
+  void keep_pair(const api::object& node, const std::vector<api::object_ptr>& running, bool wanted) {
+    if (running.empty() && wanted) changes_.nodes.emplace_back(node.name());
+    if (running.size() <= 1) return;
+    api::object_ptr fresh, old;
+    for (auto& pod : running) {
+      auto& slot = string_at(pod->labels(), {revision_hash_label}) == revisions_.hash ? fresh : old;
+      if (slot)
+        changes_.removals.push_back(pod);
+      else
+        slot = pod;
+    }
+    if (fresh && old && (!is_ready(*old) || is_available(*fresh, min_ready_seconds_, now_)))
+      changes_.removals.push_back(old);
+  }
+
+  /// No kubelet ends what waits for a node that is gone, and the collector only takes what was bound.
+  void drop_strays(const api::object_table& nodes) {
+    for (auto& [node, here] : by_node_) {
+      if (nodes.find({"", node})) continue;
+      for (auto& pod : here)
+        if (!pod->deleting() && string_at(pod->spec(), {"nodeName"}).empty()) changes_.removals.push_back(pod);
+    }
+  }
+
+  void remove_pods(const std::vector<api::object_ptr>& pods) {
+    batch steps;
+    for (auto& pod : pods) {
+      if (steps.size() == daemon_burst_max) break;
+      auto s = remove(pods_type, *pod);
+      s.on_success = event{set_, false, "SuccessfulDelete", fmt::format("Deleted pod: {}", pod->name())};
+      s.on_failure = event{set_, true, "FailedDelete", "Error deleting: {error}"};
+      steps.push_back(std::move(s));
+    }
+    if (!steps.empty()) out_.reason = fmt::format("deletes {} pods", steps.size());
+    out_.then(std::move(steps));
+  }
+
+  void create_pods(const std::vector<std::string>& nodes) {
+    if (nodes.empty()) return;
+    auto body = daemon_pod(*set_, revisions_.hash);
+    std::vector<step> steps;
+    for (auto& node : nodes) {
+      if (steps.size() == daemon_burst_max) break;
+      auto pinned = body;
+      pin_to_node(pinned, node);
+      auto s = create(pods_type, std::move(pinned));
+      s.on_success = event{set_, false, "SuccessfulCreate", "Created pod: {name}"};
+      s.on_failure = event{set_, true, "FailedCreate", "Error creating: {error}"};
+      steps.push_back(std::move(s));
+    }
+    out_.reason = fmt::format("creates {} pods for {} nodes", steps.size(), wanted_.size());
+    for (auto& b : slow_start(std::move(steps)))
+      out_.then(std::move(b));
+  }
+
+  json::object counted() {
+    std::int64_t current = 0, ready = 0, available = 0, updated = 0;
+    for (auto& [node, here] : by_node_) {
+      if (!wanted_.contains(node)) continue;
+      auto& first = *here.front();
+      ++current;
+      ready += is_ready(first);
+      available += is_available(first, min_ready_seconds_, now_);
+      updated += is_updated(*set_, first, revisions_.hash);
+    }
+    auto wanted = static_cast<std::int64_t>(wanted_.size());
+    json::object status(set_->status(), json::storage_ptr());
+    status["currentNumberScheduled"] = current;
+    status["numberMisscheduled"] = misplaced_;
+    status["desiredNumberScheduled"] = wanted;
+    status["numberReady"] = ready;
+    status["observedGeneration"] = set_->generation();
+    for (auto& [name, value] : {std::pair{"updatedNumberScheduled", updated},
+                                {"numberAvailable", available},
+                                {"numberUnavailable", wanted - available},
+                                {"collisionCount", revisions_.collisions}})
+      if (value != 0)
+        status[name] = value;
+      else
+        status.erase(name);
+    return status;
+  }
+
+  /// Also after a failure: what is there does not depend on what could not be done.
+  void write_status() {
+    auto status = counted();
+    look_again();
+    if (same_status(status, set_->status())) return;
+    auto s = daemon_status_step(*set_, std::move(status));
+    if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
+    out_.then(std::move(s));
+  }
+
+  /// Pods become available by time alone.
+  void look_again() {
+    if (min_ready_seconds_ == 0) return;
+    for (auto& pod : owned_) {
+      auto since = is_ready(*pod) ? ready_since(*pod) : std::nullopt;
+      if (since && !is_available(*pod, min_ready_seconds_, now_))
+        out_.look_again_after(*since + std::chrono::seconds(min_ready_seconds_) - now_);
+    }
+  }
+
+  api::object_ptr set_;
+  const daemon_revisions& revisions_;
+  const std::vector<api::object_ptr>& owned_;
+  daemon_backoff& backoff_;
+  api::time_point now_;
+  std::int64_t min_ready_seconds_;
+  bool surges_;
+  daemon_pods by_node_;
+  std::set<std::string, std::less<>> wanted_; ///< nodes that shall have a pod
+  std::int64_t misplaced_ = 0;                ///< nodes that have one all the same
+  daemon_changes changes_;
+  plan out_;
+};
+
+} // namespace
+
+plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, daemon_backoff& backoff,
+                     api::time_point now) {
+  auto set = view.daemon_sets.find(key);
+  // Who deletes the set says what becomes of its pods and revisions.
+  if (!set || set->deleting()) return {};
+  plan out;
+  auto selector = api::label_selector::from_document(api::object_at(set->spec(), {"selector"}));
+  if (!selector) return out;
+  if (selector->selects_everything()) {
+    out.events.push_back(
+        {set, true, "SelectingAll", "This daemon set is selecting all pods. A non-empty selector is required."});
+    return out;
+  }
+  claimant who{*set, "apps/v1", "DaemonSet"};
+  auto revisions = revisions_of(who, *selector, view.revisions);
+  auto candidates = view.pods.controlled_by(set->ns(), set->uid());
+  std::ranges::move(view.pods.without_controller(set->ns()), std::back_inserter(candidates));
+  auto pods = claim(who, pods_type, *selector, candidates);
+  std::ranges::move(pods.changes, std::back_inserter(revisions.adoptions));
+  // What changes hands is not changed with the same breath: the second update would find a newer version.
+  if (!revisions.adoptions.empty()) {
+    out.then(std::move(revisions.adoptions));
+    out.reason = "adopts and releases";
+    return out;
+  }
+  auto known = daemon_revisions_of(*set, revisions.all, pods.owned, view.revisions);
+  if (known.changes.empty()) return daemon_turn(view, set, known, pods.owned, backoff, now).run();
+  // Pods are made when their revision is there.
+  out.then(std::move(known.changes));
+  if (known.collisions != int_at(set->status(), {"collisionCount"})) {
+    json::object status(set->status(), json::storage_ptr());
+    status["collisionCount"] = known.collisions;
+    out.then(daemon_status_step(*set, std::move(status)));
+  }
+  out.reason = "writes a revision";
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,110 @@
+#include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
+#include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/controller_manager/deployment/deployment_state.hpp"
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+const json::value* rolling_update(const api::object& set, std::string_view member) {
+  return api::find(set.spec(), {"updateStrategy", "rollingUpdate", member});
+}
+
+/// The pods of one node that are not on their way out; `odd` where there are several of a kind, which the rule for
+/// single nodes puts right.
+struct pair_on_node {
+  api::object_ptr fresh, old;
+  bool odd = false;
+};
+
+pair_on_node pair_of(const daemon_rollout& r, const std::vector<api::object_ptr>& pods) {
+  pair_on_node out;
+  for (auto& pod : pods) {
+    if (pod->deleting()) continue;
+    auto& slot = is_updated(r.set, *pod, r.hash) ? out.fresh : out.old;
+    out.odd |= slot != nullptr;
+    slot = pod;
+  }
+  return out;
+}
+
+bool works(const daemon_rollout& r, const api::object& pod) {
+  return is_available(pod, api::int_at(r.set.spec(), {"minReadySeconds"}), r.now);
+}
+
+/// As many of the candidates as there is room for.
+template <class T> void take(std::vector<T>& to, std::vector<T>& candidates, std::int64_t room) {
+  auto count = std::clamp<std::int64_t>(room, 0, std::ssize(candidates));
+  std::move(candidates.begin(), candidates.begin() + count, std::back_inserter(to));
+}
+
+daemon_changes replace_in_place(const daemon_rollout& r, const daemon_pods& pods, std::int64_t unavailable_max) {
+  daemon_changes out;
+  std::vector<api::object_ptr> candidates;
+  std::int64_t unavailable = 0;
+  for (auto& [node, here] : pods) {
+    auto pair = pair_of(r, here);
+    if (pair.odd || !pair.fresh == !pair.old)
+      ++unavailable;
+    else if (pair.fresh)
+      unavailable += !works(r, *pair.fresh);
+    else
+      (works(r, *pair.old) ? candidates : out.removals).push_back(pair.old);
+  }
+  take(out.removals, candidates, unavailable_max - unavailable);
+  return out;
+}
+
+daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, std::int64_t surge_max) {
+  daemon_changes out;
+  std::vector<std::string> candidates;
+  std::int64_t surplus = 0;
+  for (auto& [node, here] : pods) {
+    auto pair = pair_of(r, here);
+    if (pair.odd)
+      ++surplus;
+    else if (!pair.old)
+      continue;
+    // Where no pod is wanted any more the old one may stay, but no other would be let in.
+    else if (!pair.fresh && !r.wanted.contains(node))
+      continue;
+    else if (!pair.fresh)
+      (works(r, *pair.old) ? candidates : out.nodes).push_back(node);
+    else if (works(r, *pair.fresh))
+      out.removals.push_back(pair.old);
+    else
+      ++surplus;
+  }
+  take(out.nodes, candidates, surge_max - surplus);
+  return out;
+}
+
+} // namespace
+
+bool allows_surge(const api::object& set) noexcept {
+  if (api::string_at(set.spec(), {"updateStrategy", "type"}, "RollingUpdate") != "RollingUpdate") return false;
+  return number_or_share(rolling_update(set, "maxSurge"), 100, rounding::up) > 0;
+}
+
+daemon_changes roll_daemons(const daemon_rollout& r, const daemon_pods& pods) {
+  if (api::string_at(r.set.spec(), {"updateStrategy", "type"}, "RollingUpdate") != "RollingUpdate") return {};
+  auto total = static_cast<std::int64_t>(r.wanted.size());
+  auto surge = number_or_share(rolling_update(r.set, "maxSurge"), total, rounding::up);
+  if (surge > 0) return replace_beside(r, pods, surge);
+  auto* most = rolling_update(r.set, "maxUnavailable");
+  // A rollout that may neither lack a pod nor have one more would never end.
+  return replace_in_place(r, pods, std::max<std::int64_t>(1, number_or_share(most, total, rounding::up)));
+}
+
+void sort_daemons(std::vector<api::object_ptr>& pods) {
+  std::ranges::sort(pods, {}, [](auto& pod) {
+    return std::tuple(api::string_at(pod->spec(), {"nodeName"}).empty(),
+                      api::string_at(pod->metadata(), {"creationTimestamp"}), pod->name());
+  });
+}
+
+} // namespace troupe::policies::controllers

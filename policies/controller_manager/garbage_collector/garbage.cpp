@@ -1,0 +1,238 @@
+#include "policies/controller_manager/garbage_collector/garbage.hpp"
+#include "policies/api/list_at.hpp"
+#include "policies/controller_manager/common/owner.hpp"
+#include <algorithm>
+#include <unordered_set>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::array_at, api::bool_at, api::string_at;
+using node = owner_graph::node;
+
+constexpr std::string_view foreground_finalizer = "foregroundDeletion";
+constexpr std::string_view orphan_finalizer = "orphan";
+
+/// Being deleted in the foreground: it waits for its dependents.
+bool waits_for_dependents(const api::object& object) {
+  return object.deleting() && api::has_finalizer(object.metadata(), foreground_finalizer);
+}
+
+std::vector<owner_reference> read_owners(const api::object& object) {
+  std::vector<owner_reference> out;
+  if (auto* list = array_at(object.metadata(), {"ownerReferences"}))
+    for (auto& o : *list)
+      out.push_back({std::string(string_at(o, {"apiVersion"})), std::string(string_at(o, {"kind"})),
+                     std::string(string_at(o, {"name"})), std::string(string_at(o, {"uid"})),
+                     bool_at(o, {"blockOwnerDeletion"})});
+  return out;
+}
+
+step without_finalizer(const node& n, std::string_view finalizer) {
+  auto body = editable(*n.object);
+  if (auto* value = api::ensure_object(body, {"metadata"}).if_contains("finalizers"))
+    if (auto* list = value->if_array()) {
+      auto is_it = [&](auto& f) { return f.is_string() && std::string_view(f.get_string()) == finalizer; };
+      list->erase(std::remove_if(list->begin(), list->end(), is_it), list->end());
+    }
+  return update(n.type, std::move(body));
+}
+
+step without_owners(const node& n, const std::vector<std::string>& uids) {
+  auto body = editable(*n.object);
+  const std::unordered_set<std::string_view> dropped(uids.begin(), uids.end());
+  json::array kept;
+  for (auto& owner : api::list_at(n.object->metadata(), {"ownerReferences"}))
+    if (!dropped.contains(string_at(owner, {"uid"}))) kept.push_back(owner);
+  if (kept.empty()) api::erase_at(body, {"metadata", "ownerReferences"});
+  else api::set_at(body, {"metadata", "ownerReferences"}, std::move(kept));
+  return update(n.type, std::move(body));
+}
+
+/// No reference blocks any more: breaks a circle of objects that wait for each other.
+step without_blocking(const node& n) {
+  auto body = editable(*n.object);
+  if (auto* value = api::ensure_object(body, {"metadata"}).if_contains("ownerReferences"))
+    for (auto& o : value->as_array())
+      if (auto* reference = o.if_object()) (*reference)["blockOwnerDeletion"] = false;
+  return update(n.type, std::move(body));
+}
+
+step removal(const node& n, propagation policy) {
+  auto s = remove(n.type, *n.object);
+  s.policy = policy;
+  // Somebody may just be giving it another owner, or none.
+  if (n.object->revision() > 0) s.resource_version = std::to_string(n.object->revision());
+  return s;
+}
+
+/// A namespaced owner must be in the dependent's namespace; elsewhere it does not exist. Nor does one under another
+/// kind or name.
+const node* find_owner(const owner_graph& graph, const node& dependent, const owner_reference& reference) {
+  auto* owner = graph.find(reference.uid);
+  if (!owner || owner->object->kind() != reference.kind || owner->object->name() != reference.name) return nullptr;
+  bool reachable = owner->object->ns().empty() || owner->object->ns() == dependent.object->ns();
+  return reachable ? owner : nullptr;
+}
+
+std::string text_of(const owner_reference& owner, std::string_view dependent_ns) {
+  std::string out(dependent_ns);
+  for (auto* part : {&owner.api_version, &owner.kind, &owner.name}) out.append("\n").append(*part);
+  return out;
+}
+
+bool blocks(const node& dependent, std::string_view owner_uid) {
+  return std::ranges::any_of(dependent.owners,
+                             [&](auto& o) { return o.uid == owner_uid && o.blocks_owner_deletion; });
+}
+
+void finish_foreground(const garbage_view& view, const node& n, plan& out) {
+  auto dependents = view.graph.dependents(n.object->uid());
+  if (std::ranges::any_of(dependents, [&](auto* d) { return blocks(*d, n.object->uid()); })) return;
+  out.then(without_finalizer(n, foreground_finalizer));
+  out.reason = "no dependent blocks the owner's deletion";
+}
+
+void release_dependents(const garbage_view& view, const node& n, plan& out) {
+  batch releases;
+  for (auto* d : view.graph.dependents(n.object->uid()))
+    releases.push_back(without_owners(*d, {std::string(n.object->uid())}));
+  out.then(std::move(releases));
+  out.then(without_finalizer(n, orphan_finalizer));
+  out.reason = "orphans the dependents of an owner";
+}
+
+/// The owners of an object by what became of them.
+struct owners {
+  int solid = 0;
+  std::vector<std::string> gone, waiting;
+  std::vector<owner_reference> unknown;
+};
+
+owners classify(const garbage_view& view, const node& n) {
+  owners out;
+  for (auto& reference : n.owners) {
+    if (auto* owner = find_owner(view.graph, n, reference)) {
+      if (waits_for_dependents(*owner->object)) out.waiting.push_back(reference.uid);
+      else ++out.solid;
+    } else if (view.absent.contains(reference, n.object->ns())) {
+      out.gone.push_back(reference.uid);
+    } else {
+      out.unknown.push_back(reference);
+    }
+  }
+  return out;
+}
+
+void collect(const garbage_view& view, const node& n, const owners& o, plan& out) {
+  if (o.solid > 0) {
+    auto lost = o.gone;
+    lost.insert(lost.end(), o.waiting.begin(), o.waiting.end());
+    if (!lost.empty()) out.then(without_owners(n, lost));
+    return;
+  }
+  auto dependents = view.graph.dependents(n.object->uid());
+  if (!o.waiting.empty() && !dependents.empty()) {
+    if (std::ranges::any_of(dependents, [](auto* d) { return waits_for_dependents(*d->object); }))
+      out.then(without_blocking(n));
+    out.then(removal(n, propagation::foreground));
+    out.reason = "its owner is waiting for its deletion";
+    return;
+  }
+  auto policy = api::has_finalizer(n.object->metadata(), orphan_finalizer)       ? propagation::orphan
+                : api::has_finalizer(n.object->metadata(), foreground_finalizer) ? propagation::foreground
+                                                                 : propagation::background;
+  out.then(removal(n, policy));
+  out.reason = "all of its owners were deleted";
+}
+
+} // namespace
+
+void absent_owners::add(const owner_reference& owner, std::string_view dependent_ns) {
+  all_[owner.uid].insert(text_of(owner, dependent_ns));
+}
+
+bool absent_owners::contains(const owner_reference& owner, std::string_view dependent_ns) const {
+  auto found = all_.find(owner.uid);
+  return found != all_.end() && found->second.contains(text_of(owner, dependent_ns));
+}
+
+void owner_graph::unlink(const node& n) {
+  for (auto& owner : n.owners) {
+    auto found = dependents_.find(owner.uid);
+    if (found == dependents_.end()) continue;
+    found->second.erase(std::string(n.object->uid()));
+    if (found->second.empty()) dependents_.erase(found);
+  }
+}
+
+std::vector<std::string> owner_graph::put(const api::group_resource& type, api::object_ptr object) {
+  std::string uid(object->uid());
+  auto [at, added] = nodes_.try_emplace(uid);
+  std::vector<owner_reference> before;
+  if (!added) {
+    unlink(at->second);
+    before = std::move(at->second.owners);
+  }
+  at->second = {type, object, read_owners(*object)};
+  for (auto& owner : at->second.owners) dependents_[owner.uid].insert(uid);
+  std::vector<std::string> out;
+  // An owner that the object no longer has, or no longer blocks, may have waited for it.
+  std::unordered_set<std::string_view> blocked;
+  for (auto& owner : at->second.owners)
+    if (owner.blocks_owner_deletion) blocked.insert(owner.uid);
+  for (auto& owner : before)
+    if (owner.blocks_owner_deletion && !blocked.contains(owner.uid)) out.push_back(owner.uid);
+  if (!at->second.owners.empty() || object->deleting()) out.push_back(uid);
+  // An owner that starts to wait makes its dependents garbage.
+  if (object->deleting())
+    if (auto found = dependents_.find(uid); found != dependents_.end())
+      out.insert(out.end(), found->second.begin(), found->second.end());
+  return out;
+}
+
+std::vector<std::string> owner_graph::erase(const api::object& object) {
+  // The graph may hold the last handle on the object.
+  std::string uid(object.uid());
+  auto found = nodes_.find(uid);
+  if (found == nodes_.end()) return {};
+  std::vector<std::string> out;
+  // Owners in the foreground wait for this object.
+  for (auto& owner : found->second.owners) out.push_back(owner.uid);
+  unlink(found->second);
+  nodes_.erase(found);
+  if (auto d = dependents_.find(uid); d != dependents_.end())
+    out.insert(out.end(), d->second.begin(), d->second.end());
+  return out;
+}
+
+const node* owner_graph::find(std::string_view uid) const {
+  auto found = nodes_.find(uid);
+  return found == nodes_.end() ? nullptr : &found->second;
+}
+
+std::vector<const node*> owner_graph::dependents(std::string_view owner_uid) const {
+  std::vector<const node*> out;
+  if (auto found = dependents_.find(owner_uid); found != dependents_.end())
+    for (auto& uid : found->second) out.push_back(find(uid));
+  return out;
+}
+
+garbage_plan plan_garbage(const garbage_view& view, std::string_view uid) {
+  garbage_plan out;
+  auto* n = view.graph.find(uid);
+  if (!n) return out;
+  if (n->object->deleting()) {
+    if (api::has_finalizer(n->object->metadata(), orphan_finalizer)) release_dependents(view, *n, out.steps);
+    else if (api::has_finalizer(n->object->metadata(), foreground_finalizer)) finish_foreground(view, *n, out.steps);
+    return out;
+  }
+  if (n->owners.empty()) return out;
+  auto owners = classify(view, *n);
+  out.verify = owners.unknown;
+  if (out.verify.empty()) collect(view, *n, owners, out.steps);
+  return out;
+}
+
+} // namespace troupe::policies::controllers

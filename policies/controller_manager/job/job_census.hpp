@@ -1,0 +1,69 @@
+#pragma once
+#include "policies/controller_manager/job/job_indexes.hpp"
+#include "policies/controller_manager/job/job_pod.hpp"
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace troupe::policies::controllers {
+
+inline const api::group_resource jobs_type{"batch", "jobs"};
+
+/// What a Job's spec asks for.
+struct job_terms {
+  explicit job_terms(const api::object& job);
+
+  bool indexed = false;
+  bool suspended = false;
+  /// Pods that are going are replaced when they have ended, and count as failed only then.
+  bool replaces_ended_only = false;
+  std::int64_t parallelism = 1;
+  std::optional<std::int64_t> completions; ///< without it the first success ends the Job
+  std::int64_t backoff_limit = 6;
+  std::optional<std::int64_t> backoff_limit_per_index;
+  std::optional<std::int64_t> failed_indexes_max;
+  std::optional<std::int64_t> active_seconds_max;
+  const json::object* failure_policy = nullptr; ///< in the Job's document
+  const json::object* success_policy = nullptr;
+};
+
+/// Complete or Failed.
+[[nodiscard]] bool is_finished_job(const api::object& job) noexcept;
+/// Whether `managedBy` leaves the Job to this controller.
+[[nodiscard]] bool is_own_job(const api::object& job) noexcept;
+
+/// A Job and its pods, counted. A pod counts once: either its finalizer is there, or it is in the Job's status.
+struct job_census {
+  job_census(api::object_ptr of, std::vector<api::object_ptr> its_pods);
+
+  api::object_ptr job;
+  job_terms terms;
+  std::vector<api::object_ptr> pods;    ///< of indexed Jobs in order of the index
+  std::vector<api::object_ptr> active;
+  std::int64_t ready = 0;               ///< of the active ones
+  std::int64_t terminating = 0;         ///< deleted and not yet ended
+  /// Uids of pods that the status knows as ended, but has not added to its numbers.
+  std::set<std::string, std::less<>> noted_succeeded, noted_failed;
+  std::int64_t succeeded = 0;           ///< pods; of indexed Jobs indexes
+  std::int64_t failed = 0;              ///< without those that the failure policy ignores
+
+  // Of indexed Jobs
+  job_indexes noted_indexes;            ///< completed ones that the status has already
+  job_indexes succeeded_indexes;
+  std::optional<job_indexes> failed_indexes; ///< with a limit per index only
+  /// Failed pods that keep their finalizer until their index has a new pod, which takes over their number of failures.
+  std::map<std::int64_t, api::object_ptr> to_replace;
+
+  [[nodiscard]] bool has_failed(const api::object& pod) const noexcept;
+  /// The index of the pod if the Job has such an index.
+  [[nodiscard]] std::optional<std::int64_t> index_of(const api::object& pod) const noexcept;
+
+private:
+  void count_ended();
+  void count_indexes();
+  void choose_to_replace();
+  [[nodiscard]] bool fails_index(const api::object& pod) const;
+};
+
+} // namespace troupe::policies::controllers

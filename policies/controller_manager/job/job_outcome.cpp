@@ -1,0 +1,104 @@
+#include "policies/controller_manager/job/job_outcome.hpp"
+#include "policies/controller_manager/job/job_failure_policy.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::array_at, api::int_at, api::string_at;
+
+std::optional<job_outcome> told_outcome(const json::object& status) {
+  for (bool success : {true, false}) {
+    auto* c = condition(status, success ? "SuccessCriteriaMet" : "FailureTarget");
+    if (c && string_at(*c, {"status"}) == "True")
+      return job_outcome{success, std::string(string_at(*c, {"reason"})), std::string(string_at(*c, {"message"}))};
+  }
+  return std::nullopt;
+}
+
+std::optional<job_outcome> outcome_by_policy(const job_census& census) {
+  if (!census.terms.failure_policy) return std::nullopt;
+  for (auto& pod : census.pods) {
+    if (!census.has_failed(*pod)) continue;
+    auto verdict = judge_failure(census.terms.failure_policy, *pod);
+    if (verdict.what == failure_verdict::action::fail_job)
+      return job_outcome{false, "PodFailurePolicy", std::move(verdict.message)};
+  }
+  return std::nullopt;
+}
+
+/// Where containers start again in their pod, their restarts use up the limit.
+bool restarts_too_often(const job_census& census) {
+  if (string_at(census.job->spec(), {"template", "spec", "restartPolicy"}) != "OnFailure") return false;
+  std::int64_t restarts = 0;
+  for (auto& pod : census.pods) {
+    auto phase = string_at(pod->status(), {"phase"});
+    if (phase != "Running" && phase != "Pending") continue;
+    for (auto list : {"initContainerStatuses", "containerStatuses"})
+      if (auto* statuses = array_at(pod->status(), {list}))
+        for (auto& s : *statuses) restarts += int_at(s, {"restartCount"});
+  }
+  return restarts > 0 && restarts >= census.terms.backoff_limit;
+}
+
+std::optional<job_outcome> outcome_by_limits(const job_census& census, api::time_point now) {
+  if (census.failed > census.terms.backoff_limit || restarts_too_often(census))
+    return job_outcome{false, "BackoffLimitExceeded", "Job has reached the specified backoff limit"};
+  // A Job that was suspended until now starts anew.
+  auto* suspended = condition(census.job->status(), "Suspended");
+  if (suspended && string_at(*suspended, {"status"}) == "True") return std::nullopt;
+  auto start = api::parse_time(string_at(census.job->status(), {"startTime"}));
+  if (auto deadline = start ? job_deadline(census, *start) : std::nullopt; deadline && *deadline <= now)
+    return job_outcome{false, "DeadlineExceeded", "Job was active longer than specified deadline"};
+  return std::nullopt;
+}
+
+std::optional<job_outcome> outcome_by_failed_indexes(const job_census& census) {
+  if (!census.failed_indexes || census.failed_indexes->empty()) return std::nullopt;
+  auto failed = census.failed_indexes->size();
+  if (census.terms.failed_indexes_max && failed > *census.terms.failed_indexes_max)
+    return job_outcome{false, "MaxFailedIndexesExceeded",
+                       "Job has exceeded the specified maximal number of failed indexes"};
+  if (failed + census.succeeded_indexes.size() >= census.terms.completions.value_or(0))
+    return job_outcome{false, "FailedIndexes", "Job has failed indexes"};
+  return std::nullopt;
+}
+
+bool meets(const json::value& rule, const job_census& census) {
+  auto* object = rule.if_object();
+  if (!object) return false;
+  auto* indexes = object->if_contains("succeededIndexes");
+  auto* count = object->if_contains("succeededCount");
+  if (!indexes) return count && census.succeeded_indexes.size() >= int_at(*object, {"succeededCount"});
+  auto wanted = job_indexes::parse(string_at(*object, {"succeededIndexes"}), census.terms.completions.value_or(0));
+  auto there = wanted.common_with(census.succeeded_indexes);
+  return !wanted.empty() && (there == wanted.size() || (count && there >= int_at(*object, {"succeededCount"})));
+}
+
+std::optional<job_outcome> outcome_by_success_policy(const job_census& census) {
+  auto* rules = census.terms.success_policy ? array_at(*census.terms.success_policy, {"rules"}) : nullptr;
+  if (!rules || !census.terms.indexed || census.succeeded_indexes.empty()) return std::nullopt;
+  for (std::size_t i = 0; i < rules->size(); ++i)
+    if (meets((*rules)[i], census))
+      return job_outcome{true, "SuccessPolicy", fmt::format("Matched rules at index {}", i)};
+  return std::nullopt;
+}
+
+} // namespace
+
+std::optional<api::time_point> job_deadline(const job_census& census, api::time_point start) {
+  if (!census.terms.active_seconds_max || census.terms.suspended) return std::nullopt;
+  return start + std::chrono::seconds(*census.terms.active_seconds_max);
+}
+
+std::optional<job_outcome> job_outcome_of(const job_census& census, api::time_point now) {
+  if (auto told = told_outcome(census.job->status())) return told;
+  if (auto by_policy = outcome_by_policy(census)) return by_policy;
+  if (auto by_limits = outcome_by_limits(census, now)) return by_limits;
+  if (auto by_indexes = outcome_by_failed_indexes(census)) return by_indexes;
+  return outcome_by_success_policy(census);
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,35 @@
+#pragma once
+#include "policies/controller_manager/job/job_outcome.hpp"
+#include "policies/framework/controller/plan.hpp"
+
+namespace troupe::policies::controllers {
+
+/// Writes a condition as Job conditions are: with a time of probe, dated anew with each change, and not written at all
+/// while it only would say False. True if something changed.
+bool set_job_condition(json::object& status, std::string_view type, bool holds, std::string_view reason,
+                       std::string_view message, api::time_point now);
+
+/// What a turn leaves behind, as far as it is known before its steps run.
+struct job_progress {
+  std::int64_t active = 0;
+  std::int64_t ready = 0;
+  std::int64_t terminating = 0;
+  std::optional<job_outcome> outcome;
+  bool scaled = false; ///< pods were made or removed as the spec wants, so the Suspended condition is true to it
+};
+
+/// The next status, and what follows from it.
+///
+///   pod ends → its uid is noted in the status → its finalizer goes → the status counts it and forgets the uid
+///
+/// Each arrow is one write that may be the last one before a crash; whoever goes on finds in pods and status how far it
+/// came, so each pod is counted exactly once. For successes of indexed Jobs the index does the service of the uid.
+struct job_record {
+  json::object status;
+  /// Pods whose finalizers may go as soon as this status is stored.
+  std::vector<api::object_ptr> released;
+  std::vector<event> events;
+};
+[[nodiscard]] job_record record_job(const job_census& census, const job_progress& progress, api::time_point now);
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,167 @@
+#include "policies/controller_manager/namespace/namespace_deletion.hpp"
+#include "policies/controller_manager/common/pods.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <map>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::array_at, api::string_at;
+
+const api::group_resource namespaces_type{"", "namespaces"};
+constexpr auto look_again = std::chrono::milliseconds(500);
+/// While only API services are waited for.
+constexpr auto ask_again = std::chrono::milliseconds(2000);
+
+/// What is left in a namespace.
+struct remains {
+  std::map<std::string, int> by_type;      ///< "pods." → number
+  std::map<std::string, int> by_finalizer;
+  batch removals;
+};
+
+step remove_all(const api::group_resource& type, const std::string& ns) {
+  step s;
+  s.what = action::remove_collection;
+  s.type = type;
+  s.key.ns = ns;
+  s.policy = propagation::background;
+  return s;
+}
+
+/// That step for each type of an API service.
+batch for_remote(action what, const remote_content& remote, const std::string& ns) {
+  batch out;
+  for (auto& type : remote.types) {
+    auto& s = out.emplace_back(remove_all(type.name, ns));
+    s.what = what;
+    s.version = type.version;
+  }
+  return out;
+}
+
+remains look(const namespace_deletion_view& view, const std::string& ns) {
+  remains out;
+  for (auto& t : view.types) {
+    int count = 0;
+    bool alive = false;
+    for_each_in(*t.objects, ns, [&](const api::object_ptr& object) {
+      ++count;
+      alive |= !object->deleting();
+      if (auto* finalizers = array_at(object->metadata(), {"finalizers"}))
+        for (auto& f : *finalizers)
+          if (auto* text = f.if_string()) ++out.by_finalizer[std::string(*text)];
+    });
+    if (count > 0) out.by_type[fmt::format("{}.{}", t.type.resource, t.type.group)] = count;
+    if (alive) out.removals.push_back(remove_all(t.type, ns));
+  }
+  std::ranges::move(for_remote(action::remove_collection, view.remote, ns), std::back_inserter(out.removals));
+  // Pods go first, while what they use is still there.
+  if (out.by_type.contains("pods."))
+    std::erase_if(out.removals, [](const step& s) { return s.type.resource != "pods"; });
+  return out;
+}
+
+std::string listed(const std::map<std::string, int>& counts, std::string_view between) {
+  std::vector<std::string> out;
+  for (auto& [what, count] : counts) out.push_back(fmt::format("{} {} {} resource instances", what, between, count));
+  return fmt::format("{}", fmt::join(out, ", "));
+}
+
+/// A new message counts here: it says how much is left.
+void set_with_message(json::object& status, const condition_change& change, api::time_point now) {
+  auto* old = condition(status, change.type);
+  if (!old || string_at(*old, {"message"}) == change.message || string_at(*old, {"reason"}) != change.reason)
+    return void(set_condition(status, change, now));
+  auto since = std::string(string_at(*old, {"lastTransitionTime"}));
+  remove_condition(status, change.type);
+  set_condition(status, change, now);
+  status["conditions"].as_array().back().as_object()["lastTransitionTime"] = since;
+}
+
+/// Nothing if the namespace has that status already.
+batch write_status(const api::object& ns, json::object status) {
+  if (same_status(status, ns.status())) return {};
+  auto body = editable(ns);
+  body["status"] = std::move(status);
+  return {update(namespaces_type, std::move(body), "status")};
+}
+
+batch tell_failure(const api::object& ns, const std::string& error, api::time_point now) {
+  json::object status(ns.status(), json::storage_ptr());
+  set_with_message(status,
+                   {"NamespaceDeletionContentFailure", "True", "ContentDeletionFailed",
+                    "Failed to delete all resource types, 1 remaining: " + error},
+                   now);
+  return write_status(ns, std::move(status));
+}
+
+void describe(json::object& status, const remains& left, const remote_content& remote, api::time_point now) {
+  auto set = [&](std::string type, bool bad, std::string reason, std::string message) {
+    set_with_message(status, {std::move(type), bad ? "True" : "False", std::move(reason), std::move(message)}, now);
+  };
+  status["phase"] = "Terminating";
+  if (remote.unanswered.empty())
+    set("NamespaceDeletionDiscoveryFailure", false, "ResourcesDiscovered", "All resources successfully discovered");
+  else
+    set("NamespaceDeletionDiscoveryFailure", true, "DiscoveryFailed",
+        fmt::format("Discovery failed for some groups, {} failing: unable to retrieve the complete list of server "
+                    "APIs: {}: the server is currently unable to handle the request",
+                    remote.unanswered.size(), fmt::join(remote.unanswered, ", ")));
+  set("NamespaceDeletionGroupVersionParsingFailure", false, "ParsedGroupVersions",
+      "All legacy kube types successfully parsed");
+  set("NamespaceDeletionContentFailure", false, "ContentDeleted",
+      "All content successfully deleted, may be waiting on finalization");
+  if (left.by_type.empty())
+    set("NamespaceContentRemaining", false, "ContentRemoved", "All content successfully removed");
+  else
+    set("NamespaceContentRemaining", true, "SomeResourcesRemain",
+        "Some resources are remaining: " + listed(left.by_type, "has"));
+  if (left.by_finalizer.empty())
+    set("NamespaceFinalizersRemaining", false, "ContentHasNoFinalizers", "All content-preserving finalizers finished");
+  else
+    set("NamespaceFinalizersRemaining", true, "SomeFinalizersRemain",
+        "Some content in the namespace has finalizers remaining: " + listed(left.by_finalizer, "in"));
+}
+
+step finalize(const api::object& ns) {
+  auto body = editable(ns);
+  auto* value = api::ensure_object(body, {"spec"}).if_contains("finalizers");
+  if (auto* list = value ? value->if_array() : nullptr)
+    list->erase(std::remove_if(list->begin(), list->end(), [](auto& f) { return f == "kubernetes"; }), list->end());
+  return update(namespaces_type, std::move(body), "finalize");
+}
+
+} // namespace
+
+plan plan_namespace_deletion(const namespace_deletion_view& view, const api::object_key& key, api::time_point now) {
+  plan out;
+  auto ns = view.namespaces.find(key);
+  auto* finalizers = ns && ns->deleting() ? array_at(ns->spec(), {"finalizers"}) : nullptr;
+  if (!finalizers || std::ranges::none_of(*finalizers, [](auto& f) { return f == "kubernetes"; })) return out;
+  auto left = look(view, key.name);
+  bool empty = left.by_type.empty();
+  const bool swept = empty && condition_reason(ns->status(), "NamespaceContentRemaining") == "ContentRemoved";
+  out.after_failure = [ns, now](const std::string& error) { return tell_failure(*ns, error, now); };
+  if (empty && !swept)
+    for (auto& t : view.types) left.removals.push_back(remove_all(t.type, key.name));
+  out.then(std::move(left.removals));
+  if (swept && view.remote.unanswered.empty()) {
+    out.then(for_remote(action::confirm_empty, view.remote, key.name));
+    out.then(finalize(*ns));
+    if (!view.remote.types.empty()) out.look_again_after(ask_again);
+    out.reason = "the namespace is empty";
+    return out;
+  }
+  json::object status(ns->status(), json::storage_ptr());
+  describe(status, left, view.remote, now);
+  out.then(write_status(*ns, std::move(status)));
+  out.look_again_after(swept ? ask_again : look_again);
+  out.reason = empty ? "checks again for content" : "deletes the remaining content";
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,169 @@
+#include "policies/controller_manager/node/node_eviction.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include "policies/framework/mutations.hpp"
+#include <algorithm>
+#include <vector>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::array_at, api::string_at;
+
+const api::group_resource nodes_type{"", "nodes"};
+constexpr std::string_view exclusion_label = "node.kubernetes.io/exclude-disruption";
+
+/// One look at all nodes.
+class zones_turn {
+public:
+  zones_turn(const node_lifecycle_view& view, const eviction_rates& rates, node_watch& watch, api::time_point now)
+      : view_(view), rates_(rates), watch_(watch), now_(now) {}
+
+  plan run() {
+    count();
+    bool was = watch_.all_disrupted;
+    watch_.all_disrupted = any_counts_ && std::ranges::all_of(watch_.zones, [](auto& z) {
+                             return z.second.census.nodes == 0 || z.second.state == zone_state::fully_disrupted;
+                           });
+    if (was && !watch_.all_disrupted) watch_.begin_anew(now_);
+    if (active(mutations::bug::unbraked_eviction)) return without_brake();
+    if (watch_.all_disrupted)
+      take_back();
+    else if (*watch_.since + view_.config.grace <= now_)
+      give_up();
+    out_.look_again_after(zones_period);
+    return std::move(out_);
+  }
+
+private:
+  api::duration silence(const api::object& node) const {
+    auto known = watch_.health.find(node.key());
+    return known == watch_.health.end() ? api::duration{0} : now_ - known->second.seen;
+  }
+
+  /// Nodes that lose the network at the same time are found silent one after the other, as their last signs of life
+  /// were. Who is overdue counts, so that the first one is not given up before the others are missed.
+  bool is_healthy(const api::object& node) const {
+    auto* ready = condition(node.status(), "Ready");
+    return ready && string_at(*ready, {"status"}) == "True" && silence(node) < view_.config.grace / 2;
+  }
+
+  void count() {
+    std::map<std::string, zone_census> counts;
+    for (auto& node : view_.nodes) {
+      auto& c = counts[zone_of(*node)];
+      if (node->labels().contains(exclusion_label)) continue;
+      any_counts_ = true;
+      ++c.nodes;
+      if (!is_healthy(*node)) ++c.unhealthy;
+    }
+    std::erase_if(watch_.zones, [&](auto& z) { return !counts.contains(z.first); });
+    for (auto& [name, census] : counts) {
+      auto& zone = watch_.zones[name];
+      zone.census = census;
+      zone.state = judge_zone(census, rates_);
+      zone.rate = eviction_rate(census, zone.state, rates_);
+    }
+  }
+
+  plan without_brake() {
+    for (auto& [name, all] : lost())
+      for (auto& node : all)
+        out_.then(given_up(*node));
+    out_.look_again_after(zones_period);
+    return std::move(out_);
+  }
+
+  void take_back() {
+    batch steps;
+    for (auto& node : view_.nodes) {
+      if (!is_given_up(*node) || node->deleting()) continue;
+      auto body = editable(*node);
+      auto& taints = body["spec"].as_object()["taints"].as_array();
+      auto end = std::remove_if(taints.begin(), taints.end(), [](auto& t) { return is_loss_taint(t); });
+      taints.erase(end, taints.end());
+      steps.push_back(update(nodes_type, std::move(body)));
+    }
+    if (!steps.empty()) out_.reason = "no node is ready: nothing is evicted";
+    out_.then(std::move(steps));
+  }
+
+  /// The nodes that may be given up, by zone; the longest silent ones first.
+  std::map<std::string, std::vector<api::object_ptr>> lost() const {
+    std::map<std::string, std::vector<api::object_ptr>> out;
+    for (auto& node : view_.nodes) {
+      auto taint = loss_taint(node->status());
+      if (taint.empty() || node->deleting() || is_given_up(*node) || !is_marked(*node, taint)) continue;
+      // What a former holder has found holds when this one finds it, too.
+      if (is_silent(*node) && silence(*node) < view_.config.grace) continue;
+      out[zone_of(*node)].push_back(node);
+    }
+    for (auto& [name, all] : out)
+      std::ranges::stable_sort(all, std::greater{}, [this](auto& n) { return silence(*n); });
+    return out;
+  }
+
+  void give_up() {
+    batch steps;
+    for (auto& [name, all] : lost()) {
+      auto& zone = watch_.zones.at(name);
+      if (zone.rate <= 0) continue;
+      if (zone.next <= now_) {
+        steps.push_back(given_up(*all.front()));
+        zone.next = now_ + std::chrono::duration_cast<api::duration>(std::chrono::duration<double>(1 / zone.rate));
+        if (all.size() == 1) continue;
+      }
+      out_.look_again_after(zone.next - now_);
+    }
+    if (!steps.empty()) out_.reason = "evicts the pods of nodes that are not ready";
+    out_.then(std::move(steps));
+  }
+
+  step given_up(const api::object& node) const {
+    auto body = editable(node);
+    json::object taint{{"key", loss_taint(node.status())}, {"effect", "NoExecute"}};
+    taint["timeAdded"] = api::format_time(now_);
+    body["spec"].as_object()["taints"].as_array().push_back(std::move(taint));
+    return update(nodes_type, std::move(body));
+  }
+
+  /// Whether the node's own turn has found it lost, too; two writers at once would be in each other's way.
+  static bool is_marked(const api::object& node, std::string_view taint) {
+    auto* list = array_at(node.spec(), {"taints"});
+    return list && std::ranges::any_of(*list, [&](auto& t) {
+             return string_at(t, {"key"}) == taint && string_at(t, {"effect"}) == "NoSchedule";
+           });
+  }
+
+  static bool is_silent(const api::object& node) {
+    return string_at(*condition(node.status(), "Ready"), {"status"}) == "Unknown";
+  }
+
+  const node_lifecycle_view& view_;
+  const eviction_rates& rates_;
+  node_watch& watch_;
+  api::time_point now_;
+  bool any_counts_ = false;
+  plan out_;
+};
+
+} // namespace
+
+void node_watch::begin_anew(api::time_point now) {
+  since = now;
+  for (auto& [key, seen] : health)
+    seen.seen = now;
+}
+
+void node_watch::look(api::time_point now, const node_lifecycle_config& config) {
+  if (!since || now < last || now - last > config.grace / 2) begin_anew(now);
+  last = now;
+}
+
+plan plan_node_eviction(const node_lifecycle_view& view, const eviction_rates& rates, node_watch& watch,
+                        api::time_point now) {
+  watch.look(now, view.config);
+  return zones_turn(view, rates, watch, now).run();
+}
+
+} // namespace troupe::policies::controllers

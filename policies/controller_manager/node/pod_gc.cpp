@@ -1,0 +1,96 @@
+#include "policies/controller_manager/node/pod_gc.hpp"
+#include "policies/controller_manager/common/pods.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <set>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::string_at;
+
+std::string_view node_of(const api::object& pod) { return string_at(pod.spec(), {"nodeName"}); }
+
+step at_once(const api::object& pod) {
+  auto s = remove(pods_type, pod);
+  s.grace_period_seconds = 0;
+  return s;
+}
+
+/// Whether somebody vouches, by a taint, that a node which is not ready is off: nothing runs there any more.
+bool is_out_of_service(const api::object* node) {
+  auto* taints = node ? api::array_at(node->spec(), {"taints"}) : nullptr;
+  if (!taints) return false;
+  auto* ready = condition(node->status(), "Ready");
+  return (!ready || string_at(*ready, {"status"}) != "True") && std::ranges::any_of(*taints, [](auto& t) {
+    return string_at(t, {"key"}) == "node.kubernetes.io/out-of-service";
+  });
+}
+
+step failed_status(const api::object& pod) {
+  auto body = editable(pod);
+  api::ensure_object(body, {"status"})["phase"] = "Failed";
+  return update(pods_type, std::move(body), "status");
+}
+
+/// A lost pod is Failed before it goes, so that its owners and its watchers learn what happened.
+step lost_status(const api::object& pod, api::time_point now) {
+  auto body = editable(pod);
+  auto& status = api::ensure_object(body, {"status"});
+  if (!is_finished(pod)) status["phase"] = "Failed";
+  set_condition(status, {"DisruptionTarget", "True", "DeletionByPodGC", "PodGC: node no longer exists"}, now);
+  return update(pods_type, std::move(body), "status");
+}
+
+batch surplus(const pod_gc_view& view) {
+  batch out;
+  std::vector<api::object_ptr> finished;
+  for (auto& pod : view.pods)
+    if (is_finished(*pod)) finished.push_back(pod);
+  auto most = view.config.terminated_pods_max;
+  if (most == 0 || finished.size() <= most) return out;
+  std::ranges::stable_sort(finished, {}, [](auto& p) { return string_at(p->metadata(), {"creationTimestamp"}); });
+  finished.resize(finished.size() - most);
+  for (auto& pod : finished) out.push_back(at_once(*pod));
+  return out;
+}
+
+} // namespace
+
+missing_nodes observe_missing(const pod_gc_view& view, const missing_nodes& before, api::time_point now) {
+  missing_nodes out;
+  for (auto& pod : view.pods) {
+    auto node = node_of(*pod);
+    if (node.empty() || out.contains(node) || view.nodes.find({"", std::string(node)})) continue;
+    auto known = before.find(node);
+    out.emplace(node, known == before.end() ? now : known->second);
+  }
+  return out;
+}
+
+plan plan_pod_gc(const pod_gc_view& view, const missing_nodes& missing, api::time_point now) {
+  plan out;
+  batch statuses, removals = surplus(view);
+  std::set<std::string> leaving;
+  for (auto& s : removals) leaving.insert(s.key.text());
+  for (auto& pod : view.pods) {
+    if (!leaving.empty() && leaving.contains(pod->key().text())) continue;
+    auto node = node_of(*pod);
+    auto since = missing.find(node);
+    bool lost = since != missing.end() && since->second + view.config.quarantine <= now;
+    bool never_bound = pod->deleting() && node.empty();
+    if (lost && condition_reason(pod->status(), "DisruptionTarget") != "DeletionByPodGC")
+      statuses.push_back(lost_status(*pod, now));
+    bool stranded = !lost && pod->deleting() && !never_bound &&
+                    is_out_of_service(view.nodes.find({"", std::string(node)}).get());
+    if (stranded && !is_finished(*pod)) statuses.push_back(failed_status(*pod));
+    if (lost || never_bound || stranded) removals.push_back(at_once(*pod));
+  }
+  out.then(std::move(statuses));
+  out.then(std::move(removals));
+  out.look_again_after(view.config.period);
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,69 @@
+#include "policies/controller_manager/service_account/account_token.hpp"
+#include "policies/text/base64.hpp"
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::string_at;
+
+/// An account that was made before its Secret may be seen after it.
+constexpr auto account_may_come = std::chrono::seconds(10);
+
+std::string_view token_data(const api::object& secret, std::string_view member) {
+  return string_at(secret.body(), {"data", member});
+}
+
+plan without_account(const api::object& secret, api::time_point now) {
+  plan out;
+  auto made = api::parse_time(string_at(secret.metadata(), {"creationTimestamp"}));
+  bool had_one = !string_at(secret.annotations(), {account_uid_annotation}).empty();
+  if (!had_one && made && *made <= now && now < *made + account_may_come) {
+    out.look_again_after(*made + account_may_come - now);
+    return out;
+  }
+  auto s = remove(secrets_type, secret);
+  s.resource_version = string_at(secret.metadata(), {"resourceVersion"});
+  out.then(std::move(s));
+  out.reason = "the service account was deleted";
+  return out;
+}
+
+} // namespace
+
+bool is_account_token(const api::object& secret) noexcept {
+  return string_at(secret.body(), {"type"}) == account_token_type;
+}
+
+api::object_key account_of_token(const api::object& secret) {
+  return {std::string(secret.ns()), std::string(string_at(secret.annotations(), {account_name_annotation}))};
+}
+
+plan plan_account_token(const account_token_view& view, const api::object_key& key, api::time_point now) {
+  plan out;
+  auto secret = view.secrets.find(key);
+  if (!secret || !is_account_token(*secret) || secret->deleting()) return out;
+  auto account = view.accounts.find(account_of_token(*secret));
+  auto uid = string_at(secret->annotations(), {account_uid_annotation});
+  if (!account || (!uid.empty() && uid != account->uid())) return without_account(*secret, now);
+  auto certificate = defaulting::encode_base64(view.certificate);
+  bool has_token = !token_data(*secret, "token").empty();
+  if (has_token && !uid.empty() && token_data(*secret, "ca.crt") == certificate &&
+      !token_data(*secret, "namespace").empty())
+    return out;
+  auto body = editable(*secret);
+  auto& data = api::ensure_object(body, {"data"});
+  if (!has_token) {
+    auto token = view.make_token(*account, secret->name());
+    if (token.empty()) return out;
+    data["token"] = defaulting::encode_base64(token);
+  }
+  data["ca.crt"] = std::move(certificate);
+  if (token_data(*secret, "namespace").empty()) data["namespace"] = defaulting::encode_base64(secret->ns());
+  api::set_at(body, {"metadata", "annotations", account_uid_annotation}, json::value(account->uid()));
+  out.then(update(secrets_type, std::move(body)));
+  out.reason = "populates the token";
+  return out;
+}
+
+} // namespace troupe::policies::controllers

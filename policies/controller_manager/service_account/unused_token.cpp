@@ -1,0 +1,64 @@
+#include "policies/controller_manager/service_account/unused_token.hpp"
+#include <algorithm>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::string_at;
+
+/// Made by the cluster, and not by somebody who wants it.
+bool is_generated(const api::object& account, std::string_view secret) {
+  auto* listed = api::array_at(account.body(), {"secrets"});
+  return listed && std::ranges::any_of(*listed, [&](auto& s) { return string_at(s, {"name"}) == secret; });
+}
+
+bool mounts(const api::object& pod, std::string_view secret) {
+  auto* volumes = api::array_at(pod.spec(), {"volumes"});
+  return volumes && std::ranges::any_of(*volumes, [&](auto& v) {
+           return string_at(v, {"secret", "secretName"}) == secret;
+         });
+}
+
+std::optional<api::time_point> labeled_date(const api::object& secret, std::string_view label) {
+  auto date = string_at(secret.labels(), {label});
+  return date.empty() ? std::nullopt : api::parse_time(std::string(date) + "T00:00:00Z");
+}
+
+} // namespace
+
+std::string date_of(api::time_point time) { return api::format_time(time).substr(0, 10); }
+
+plan plan_unused_token(const unused_token_view& view, const api::object_key& key, api::time_point now) {
+  plan out;
+  auto secret = view.secrets.find(key);
+  if (!secret || !is_account_token(*secret) || secret->deleting()) return out;
+  auto account = view.accounts.find(account_of_token(*secret));
+  if (!account || !is_generated(*account, secret->name())) return out;
+  auto used = labeled_date(*secret, last_used_label), invalid = labeled_date(*secret, invalid_since_label);
+  auto made = api::parse_time(string_at(secret->metadata(), {"creationTimestamp"}));
+  if (!made) return out;
+  auto since = std::max(*made, used.value_or(*made));
+  if (invalid) since = std::max(since, *invalid);
+  if (now < since + view.patience) {
+    out.look_again_after(since + view.patience - now);
+    return out;
+  }
+  auto pods = view.pods.in_namespace(secret->ns());
+  if (std::ranges::any_of(pods, [&](auto& pod) { return mounts(*pod, secret->name()); })) {
+    out.look_again_after(std::chrono::hours(24));
+    return out;
+  }
+  if (invalid) {
+    out.then(remove(secrets_type, *secret));
+    out.reason = "the invalidated token is still unused";
+    return out;
+  }
+  auto body = editable(*secret);
+  api::set_at(body, {"metadata", "labels", invalid_since_label}, json::value(date_of(now)));
+  out.then(update(secrets_type, std::move(body)));
+  out.reason = "the token is unused";
+  return out;
+}
+
+} // namespace troupe::policies::controllers

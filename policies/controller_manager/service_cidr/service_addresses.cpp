@@ -1,0 +1,99 @@
+#include "policies/controller_manager/service_cidr/service_addresses.hpp"
+#include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include "policies/text/address_span.hpp"
+#include <algorithm>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+constexpr std::string_view range_finalizer = "networking.k8s.io/service-cidr-finalizer";
+constexpr api::duration range_grace = std::chrono::seconds(10);
+
+std::string_view cluster_ip_of(const api::object& service) { return api::string_at(service.spec(), {"clusterIP"}); }
+
+bool is_left_behind(const api::object& address, const api::object_table& all_services) {
+  if (!strategy::is_of_service(address.body())) return false;
+  auto parent = all_services.find(strategy::parent_of(address));
+  return !parent || cluster_ip_of(*parent) != address.name();
+}
+
+void add_spans(std::vector<services::address_span>& out, const api::object& range) {
+  if (auto* cidrs = api::array_at(range.spec(), {"cidrs"}))
+    for (auto& each : *cidrs)
+      if (auto span = each.is_string() ? services::parse_span(each.get_string()) : std::nullopt) out.push_back(*span);
+}
+
+bool is_range_needed(const service_addresses_view& view, const api::object& range) {
+  std::vector<services::address_span> own, others;
+  add_spans(own, range);
+  for (auto& each : view.ranges)
+    if (!each->deleting()) add_spans(others, *each);
+  auto depends = [&](std::string_view text) {
+    auto address = services::parse_any_ip(text);
+    auto has = [&](auto& span) { return span.contains(*address); };
+    return address && std::ranges::any_of(own, has) && std::ranges::none_of(others, has);
+  };
+  for (auto& each : view.services)
+    if (depends(cluster_ip_of(*each))) return true;
+  for (auto& each : view.addresses)
+    if (strategy::is_of_service(each->body()) && depends(each->name())) return true;
+  return false;
+}
+
+} // namespace
+
+plan plan_address_of_service(const service_addresses_view& view, const api::object_key& key) {
+  plan out;
+  auto service = view.services.find(key);
+  if (!service || !services::parse_ipv4(cluster_ip_of(*service))) return out;
+  if (auto there = view.addresses.find({"", std::string(cluster_ip_of(*service))})) {
+    if (!is_left_behind(*there, view.services)) return out;
+    out.then(remove(strategy::addresses_type, *there));
+  }
+  out.then(create(strategy::addresses_type, strategy::address_object(*service)));
+  return out;
+}
+
+plan plan_ip_address(const service_addresses_view& view, const api::object_key& key) {
+  plan out;
+  if (auto address = view.addresses.find(key);
+      address && !address->deleting() && is_left_behind(*address, view.services))
+    out.then(remove(strategy::addresses_type, *address));
+  return out;
+}
+
+plan plan_service_range(const service_addresses_view& view, const api::object_key& key, api::time_point now) {
+  plan out;
+  auto range = view.ranges.find(key);
+  if (!range) return out;
+  auto body = editable(*range);
+  auto& listed = api::ensure_object(body, {"metadata"})["finalizers"];
+  auto& finalizers = listed.is_array() ? listed.get_array() : listed.emplace_array();
+  auto ours = std::find(finalizers.begin(), finalizers.end(), json::value(range_finalizer));
+  auto tell = [&](const condition_change& change) {
+    if (set_condition(api::ensure_object(body, {"status"}), change, now))
+      out.then(update(strategy::ranges_type, body, "status"));
+  };
+  if (ours == finalizers.end()) {
+    if (range->deleting()) return out;
+    finalizers.emplace_back(range_finalizer);
+    out.then(update(strategy::ranges_type, body));
+  } else if (!range->deleting()) {
+    tell({"Ready", "True", "", "Kubernetes Service CIDR is ready"});
+  } else if (is_range_needed(view, *range)) {
+    tell({"Ready", "False", "Terminating",
+          "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR"});
+  } else if (auto due =
+                 api::parse_time(api::string_at(range->metadata(), {"deletionTimestamp"})).value_or(now) + range_grace;
+             due > now) {
+    out.look_again_after(due - now);
+  } else {
+    finalizers.erase(ours);
+    out.then(update(strategy::ranges_type, body));
+  }
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,304 @@
+#include "policies/controller_manager/stateful_set/stateful_set.hpp"
+#include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/pods.hpp"
+#include "policies/controller_manager/replica_set/replica_set.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_status.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+#include <map>
+#include <set>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using api::int_at, api::object_at, api::string_at;
+
+const api::group_resource stateful_sets_type{"apps", "statefulsets"};
+
+step stateful_status_step(const api::object& set, json::object status) {
+  auto body = editable(set);
+  body["status"] = std::move(status);
+  return update(stateful_sets_type, std::move(body), "status");
+}
+
+void append(batch& to, batch from) { std::ranges::move(from, std::back_inserter(to)); }
+
+/// One turn of work on one StatefulSet.
+class stateful_turn {
+public:
+  stateful_turn(const stateful_set_view& view, api::object_ptr set, revision_choice revisions,
+                std::vector<api::object_ptr> pods, api::time_point now)
+    : view_(view), set_(std::move(set)), revisions_(std::move(revisions)), owned_(std::move(pods)), now_(now),
+      range_(ordinals_of(*set_)), ordered_(string_at(set_->spec(), {"podManagementPolicy"}) != "Parallel") {
+    for (auto& pod : owned_)
+      if (auto identity = stateful_identity_of(pod->name())) pods_[identity->ordinal] = pod;
+  }
+
+  plan run(const std::vector<api::object_ptr>& own_revisions) {
+    // Scaling comes before updates, and pods that are wanted before those that are not.
+    if (!set_->deleting() && keep_wanted() == progress::goes_on && drop_unwanted() == progress::goes_on) roll();
+    write_status();
+    std::set<std::string, std::less<>> in_use{revisions_.current, revisions_.update};
+    for (auto& pod : owned_) in_use.emplace(revision_of_pod(*pod));
+    out_.then(remove_old_revisions(*set_, own_revisions, in_use));
+    look_again();
+    return std::move(out_);
+  }
+
+private:
+  enum class progress { waits, goes_on };
+
+  /// A pod to make, after the claims that it needs.
+  struct creation {
+    batch claims;
+    step pod;
+  };
+
+  progress keep_wanted() {
+    batch repairs;
+    std::vector<creation> creations;
+    auto result = progress::goes_on;
+    for (auto i = range_.first; i < range_.first + range_.count; ++i) {
+      auto found = pods_.find(i);
+      auto here = found == pods_.end() ? make(i, creations) : keep(i, found->second, repairs);
+      if (here == progress::waits && ordered_) result = progress::waits;
+      // The rest of a burst follows when this one is done.
+      if (creations.size() == burst_replicas_max) result = progress::waits;
+      if (result == progress::waits) break;
+    }
+    out_.then(std::move(repairs));
+    begin(std::move(creations));
+    return result;
+  }
+
+  progress make(std::int64_t ordinal, std::vector<creation>& creations) {
+    claim_user user{set_, ordinal, nullptr};
+    auto name = stateful_pod_name(*set_, ordinal);
+    // Two pods with one identity could write to the same data.
+    if (view_.pods.find({std::string(set_->ns()), name})) {
+      out_.reason = fmt::format("waits for the name {}", name);
+      return progress::waits;
+    }
+    if (auto obstacle = obstacle_of(user, view_.claims); !obstacle.reason.empty()) {
+      if (obstacle.warn) out_.events.push_back(told("Create", name, obstacle.reason));
+      out_.reason = obstacle.reason;
+      return progress::waits;
+    }
+    auto s = create(pods_type, new_pod(ordinal));
+    s.on_success = told("Create", name);
+    s.on_failure = told("Create", name, "{error}");
+    auto claims_first = missing_claims(user, view_.claims);
+    append(claims_first, claim_owners(user));
+    creations.push_back({std::move(claims_first), std::move(s)});
+    return progress::waits;
+  }
+
+  /// Below the partition pods keep the current revision, whatever happens to them; without one, those that the rollout
+  /// has not reached.
+  json::object new_pod(std::int64_t ordinal) const {
+    static const json::object nothing;
+    auto* strategy = object_at(set_->spec(), {"updateStrategy"});
+    auto* rolling = strategy ? object_at(*strategy, {"rollingUpdate"}) : nullptr;
+    auto old = rolling ? int_at(*rolling, {"partition"}) : std::ranges::count_if(owned_, [&](auto& pod) {
+      return !pod->deleting() && revision_of_pod(*pod) == revisions_.current;
+    });
+    bool rolls = !strategy || string_at(*strategy, {"type"}) != "OnDelete";
+    if (rolls && ordinal < range_.first + old)
+      return stateful_pod(*set_, revisions_.current_template, revisions_.current, ordinal);
+    auto* pod_template = object_at(set_->spec(), {"template"});
+    return stateful_pod(*set_, pod_template ? *pod_template : nothing, revisions_.update, ordinal);
+  }
+
+  /// Grows like `slow_start`; what stands before a pod that cannot be made is made all the same.
+  void begin(std::vector<creation> creations) {
+    std::size_t at = 0;
+    for (std::size_t size = 1; at < creations.size(); size *= 2) {
+      batch claims, pods;
+      for (auto end = std::min(at + size, creations.size()); at < end; ++at) {
+        append(claims, std::move(creations[at].claims));
+        pods.push_back(std::move(creations[at].pod));
+      }
+      out_.then(std::move(claims));
+      out_.then(std::move(pods));
+    }
+    if (!creations.empty()) out_.reason = fmt::format("creates {} pods of {}", creations.size(), range_.count);
+  }
+
+  progress keep(std::int64_t ordinal, const api::object_ptr& pod, batch& repairs) {
+    claim_user user{set_, ordinal, pod};
+    // Evicted pods may end as Succeeded: whatever the containers said, the pod is to run.
+    if (is_finished(*pod)) {
+      if (!pod->deleting()) repairs.push_back(removal(*pod, "replaces a finished pod"));
+      return progress::waits;
+    }
+    bool pending = string_at(pod->status(), {"phase"}) == "Pending";
+    bool waits = ordered_ && (pod->deleting() || !is_settled(*pod));
+    // Without its claims a pod stays pending for ever.
+    if (pending || !has_stateful_volumes(*set_, *pod)) append(repairs, missing_claims(user, view_.claims));
+    if (pending || !waits) append(repairs, claim_owners(user));
+    if (waits) return progress::waits;
+    correct(*pod, repairs);
+    return progress::goes_on;
+  }
+
+  /// Adopted pods may lack what those of the controller have.
+  void correct(const api::object& pod, batch& repairs) const {
+    if (has_stateful_volumes(*set_, pod) && has_stateful_labels(pod)) return;
+    auto s = update(pods_type, corrected_stateful_pod(*set_, pod));
+    s.on_success = told("Update", pod.name());
+    s.on_failure = told("Update", pod.name(), "{error}");
+    repairs.push_back(std::move(s));
+  }
+
+  progress drop_unwanted() {
+    std::vector<api::object_ptr> unwanted;
+    api::object_ptr first_broken;
+    batch claim_changes;
+    for (auto& [ordinal, pod] : pods_) {
+      if (range_.contains(ordinal)) continue;
+      if (!first_broken && !is_healthy(*pod)) first_broken = pod;
+      unwanted.push_back(pod);
+      append(claim_changes, claim_owners({set_, ordinal, pod}));
+    }
+    out_.then(std::move(claim_changes));
+    if (unwanted.empty()) return progress::goes_on;
+    if (ordered_) {
+      // Of several broken ones the first is the one that may go before it works.
+      auto& last = unwanted.back();
+      if (!last->deleting() && (last == first_broken || is_settled(*last))) out_.then(removal(*last, "scales down"));
+      return progress::waits;
+    }
+    std::vector<step> removals;
+    for (auto pod = unwanted.rbegin(); pod != unwanted.rend(); ++pod)
+      if (!(*pod)->deleting()) removals.push_back(removal(**pod, "scales down"));
+    for (auto& b : slow_start(std::move(removals))) out_.then(std::move(b));
+    return progress::goes_on;
+  }
+
+  /// Replaces the last pod that has not the update revision, when all after it work.
+  void roll() {
+    auto& spec = set_->spec();
+    if (string_at(spec, {"updateStrategy", "type"}) == "OnDelete") return;
+    auto least = range_.first + int_at(spec, {"updateStrategy", "rollingUpdate", "partition"});
+    for (auto i = range_.first + range_.count - 1; i >= least; --i) {
+      auto found = pods_.find(i);
+      if (found == pods_.end() || is_finished(*found->second)) return;
+      auto& pod = *found->second;
+      if (revision_of_pod(pod) != revisions_.update && !pod.deleting())
+        return out_.then(removal(pod, "replaces a pod of an old revision"));
+      if (!is_healthy(pod)) return;
+    }
+  }
+
+  [[nodiscard]] bool is_settled(const api::object& pod) const {
+    return runs_and_is_ready(pod) && is_available(pod, int_at(set_->spec(), {"minReadySeconds"}), now_);
+  }
+  static bool is_healthy(const api::object& pod) { return runs_and_is_ready(pod) && !pod.deleting(); }
+
+  batch claim_owners(const claim_user& user) {
+    auto found = own_claims(user, view_.claims);
+    std::ranges::move(found.events, std::back_inserter(out_.events));
+    return std::move(found.changes);
+  }
+
+  step removal(const api::object& pod, std::string reason) {
+    auto s = remove(pods_type, pod);
+    s.on_success = told("Delete", pod.name());
+    s.on_failure = told("Delete", pod.name(), "{error}");
+    out_.reason = std::move(reason);
+    return s;
+  }
+
+  /// In the words of Kubernetes: "create Pod web-0 in StatefulSet web successful".
+  [[nodiscard]] event told(std::string_view what, std::string_view pod, std::string_view error = {}) const {
+    std::string verb(what);
+    verb.front() = static_cast<char>(verb.front() - 'A' + 'a');
+    auto text = fmt::format("{} Pod {} in StatefulSet {} ", verb, pod, set_->name());
+    if (error.empty()) return {set_, false, fmt::format("Successful{}", what), text + "successful"};
+    return {set_, true, fmt::format("Failed{}", what), fmt::format("{}failed error: {}", text, error)};
+  }
+
+  /// Also after a failure: what is there does not depend on what could not be done.
+  void write_status() {
+    auto status = stateful_status(*set_, revisions_, owned_, now_);
+    if (same_status(status, set_->status())) return;
+    auto s = stateful_status_step(*set_, std::move(status));
+    if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
+    out_.then(std::move(s));
+  }
+
+  /// Pods become available by time alone.
+  void look_again() {
+    auto seconds = int_at(set_->spec(), {"minReadySeconds"});
+    for (auto& pod : owned_) {
+      auto since = seconds > 0 && runs_and_is_ready(*pod) ? ready_since(*pod) : std::nullopt;
+      if (since && !is_available(*pod, seconds, now_))
+        out_.look_again_after(*since + std::chrono::seconds(seconds) - now_);
+    }
+  }
+
+  const stateful_set_view& view_;
+  api::object_ptr set_;
+  revision_choice revisions_;
+  std::vector<api::object_ptr> owned_;
+  api::time_point now_;
+  ordinal_range range_;
+  bool ordered_;
+  std::map<std::int64_t, api::object_ptr> pods_; ///< by ordinal
+  plan out_;
+};
+
+/// What the set does not select by name, it neither keeps nor adopts, whatever the labels say.
+claims claim_pods(const api::object& set, const api::label_selector& selector, const api::object_table& pods) {
+  auto candidates = pods.controlled_by(set.ns(), set.uid());
+  std::ranges::move(pods.without_controller(set.ns()), std::back_inserter(candidates));
+  auto strangers = std::ranges::stable_partition(candidates, [&](auto& pod) {
+    auto identity = stateful_identity_of(pod->name());
+    return identity && identity->set == set.name();
+  });
+  auto none = api::label_selector::nothing();
+  auto released = claim({set, "apps/v1", "StatefulSet"}, pods_type, none, {strangers.begin(), strangers.end()});
+  candidates.erase(strangers.begin(), strangers.end());
+  auto out = claim({set, "apps/v1", "StatefulSet"}, pods_type, selector, candidates);
+  append(out.changes, std::move(released.changes));
+  return out;
+}
+
+} // namespace
+
+plan plan_stateful_set(const stateful_set_view& view, const api::object_key& key, api::time_point now) {
+  auto set = view.stateful_sets.find(key);
+  if (!set) return {};
+  auto selector = api::label_selector::from_document(object_at(set->spec(), {"selector"}));
+  if (!selector || selector->selects_everything()) return {};
+  plan out;
+  auto revisions = revisions_of({*set, "apps/v1", "StatefulSet"}, *selector, view.revisions);
+  auto pods = claim_pods(*set, *selector, view.pods);
+  append(revisions.adoptions, std::move(pods.changes));
+  // What changes hands is not changed with the same breath: the second update would find a newer version.
+  if (!revisions.adoptions.empty()) {
+    out.then(std::move(revisions.adoptions));
+    out.reason = "adopts and releases";
+    return out;
+  }
+  auto choice = choose_revisions(*set, revisions.all, view.revisions);
+  if (choice.changes.empty())
+    return stateful_turn(view, set, std::move(choice), std::move(pods.owned), now).run(revisions.all);
+  // Pods are made when their revision is there. The status must not name one that is not.
+  out.then(std::move(choice.changes));
+  if (choice.collisions != int_at(set->status(), {"collisionCount"})) {
+    json::object status(set->status(), json::storage_ptr());
+    status["collisionCount"] = choice.collisions;
+    out.then(stateful_status_step(*set, std::move(status)));
+  }
+  out.reason = "writes a revision";
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,200 @@
+#include "policies/controller_manager/volume/persistent_volume.hpp"
+#include "policies/api/storage/match.hpp"
+#include "policies/controller_manager/volume/provisioning.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using volumes::volumes_type;
+
+std::string_view phase_of(const api::object& volume) { return api::string_at(volume.status(), {"phase"}, "Pending"); }
+std::string_view reclaim_policy_of(const api::object& volume) {
+  return api::string_at(volume.spec(), {"persistentVolumeReclaimPolicy"}, "Retain");
+}
+
+step phase_step(const api::object& volume, std::string_view phase, std::string_view why = {}) {
+  auto body = editable(volume);
+  auto& status = api::ensure_object(body, {"status"});
+  status["phase"] = phase;
+  status.erase("message");
+  if (!why.empty()) status["message"] = why;
+  return update(volumes_type, std::move(body), "status");
+}
+
+void enter(plan& out, const api::object& volume, std::string_view phase) {
+  if (phase_of(volume) != phase) out.then(phase_step(volume, phase));
+}
+
+/// A failure that waits for an administrator.
+void give_up(plan& out, const api::object_ptr& volume, std::string reason, std::string why) {
+  if (phase_of(*volume) == "Failed" && api::string_at(volume->status(), {"message"}) == why) return;
+  auto s = phase_step(*volume, "Failed", why);
+  s.on_success = event{volume, true, std::move(reason), std::move(why)};
+  out.then(std::move(s));
+}
+
+bool holds_directory(const api::object& volume) {
+  auto* all = api::array_at(volume.metadata(), {"finalizers"});
+  return all && std::ranges::find(*all, json::value(directory_finalizer)) != all->end();
+}
+
+step directory_held(const api::object& volume, bool held) {
+  auto body = editable(volume);
+  auto& all = api::ensure_object(body, {"metadata"})["finalizers"];
+  if (!all.is_array()) all = json::array();
+  auto& names = all.get_array();
+  if (held)
+    names.emplace_back(directory_finalizer);
+  else if (auto at = std::ranges::find(names, json::value(directory_finalizer)); at != names.end())
+    names.erase(at);
+  return update(volumes_type, std::move(body));
+}
+
+step on_node(action what, const api::object& volume) {
+  step s;
+  s.what = what;
+  s.node = volumes::node_of(volume);
+  s.key = {"", std::string(volumes::handle_of(volume))};
+  s.bytes = volumes::capacity_of(volume).value();
+  return s;
+}
+
+/// Removes the directory and then the volume, which the finalizer holds until the next round has seen to it once more.
+/// What was on a node that is gone for good is gone, too.
+void remove_directory(plan& out, const storage_view& view, const api::object_ptr& volume) {
+  auto s = on_node(action::remove_volume, *volume);
+  auto then = volume->deleting() ? directory_held(*volume, false) : remove(volumes_type, *volume);
+  if (view.nodes.find({"", s.node})) {
+    s.on_failure = event{volume, true, "VolumeFailedDelete", "{error}"};
+    if (phase_of(*volume) != "Failed")
+      out.after_failure = [volume](const std::string& why) { return batch{phase_step(*volume, "Failed", why)}; };
+  } else {
+    out.after_failure = [then](const std::string&) { return batch{then}; };
+  }
+  out.then(std::move(s));
+  out.then(std::move(then));
+  out.reason = "its directory is not needed any more";
+}
+
+void reclaim(plan& out, const storage_view& view, const api::object_ptr& volume) {
+  auto policy = reclaim_policy_of(*volume);
+  if (policy == "Recycle")
+    return give_up(out, volume, "VolumeFailedRecycle", "No recycler plugin found for the volume!");
+  if (policy != "Delete") return;
+  if (volumes::is_local(*volume) && !(volume->deleting() && !holds_directory(*volume)))
+    return remove_directory(out, view, volume);
+  // Who has made it removes it; the own ones are on their way.
+  auto maker = volumes::annotation(*volume, volumes::provisioned_by);
+  if (!maker.empty() && !maker.starts_with("kubernetes.io/")) return;
+  give_up(out, volume, "VolumeFailedDelete",
+          fmt::format("error getting deleter volume plugin for volume \"{}\": no deletable volume plugin matched",
+                      volume->name()));
+}
+
+/// The claim that it was bound to is gone, or has another volume.
+void release(plan& out, const storage_view& view, const api::object_ptr& volume, std::optional<step> proof) {
+  auto phase = phase_of(*volume);
+  if (phase == "Released" || phase == "Failed") return reclaim(out, view, volume);
+  if (proof) out.then(std::move(*proof));
+  out.then(phase_step(*volume, "Released"));
+  out.reason = "its claim was deleted";
+}
+
+/// The claim of a volume; null if there is none of that uid.
+api::object_ptr claim_behind(const storage_view& view, const json::object& reference) {
+  auto claim = view.claims.find(
+      {std::string(api::string_at(reference, {"namespace"})), std::string(api::string_at(reference, {"name"}))});
+  return claim && claim->uid() == api::string_at(reference, {"uid"}) ? claim : nullptr;
+}
+
+/// A new volume of the own provisioner: until its node has made it nobody may use it. Where the node is lost before it
+/// has done so, another volume is made on another one.
+void make_directory(plan& out, const storage_view& view, const api::object_ptr& volume, const api::object_ptr& claim) {
+  if (claim && !is_node_ready(view.nodes.find({"", std::string(volumes::node_of(*volume))}))) {
+    out.then(remove(volumes_type, *volume));
+    out.reason = "its node was lost before the volume was created";
+    return;
+  }
+  auto s = on_node(action::make_volume, *volume);
+  auto type = volumes::class_of(*volume);
+  s.on_failure = event{claim ? claim : volume, true, "ProvisioningFailed",
+                       fmt::format("failed to provision volume with StorageClass \"{}\": {{error}}", type)};
+  out.then(std::move(s));
+  auto made = phase_step(*volume, "Available");
+  if (claim)
+    made.on_success =
+        event{claim, false, "ProvisioningSucceeded", fmt::format("Successfully provisioned volume {}", volume->name())};
+  out.then(std::move(made));
+}
+
+/// The claim chose another volume before this one was its own.
+void unbind(plan& out, const api::object& volume) {
+  auto body = editable(volume);
+  if (volume.annotations().contains(volumes::bound_by_controller)) {
+    api::erase_at(body, {"spec", "claimRef"});
+    api::erase_at(body, {"metadata", "annotations", volumes::bound_by_controller});
+  } else {
+    api::erase_at(body, {"spec", "claimRef", "uid"});
+  }
+  out.then(update(volumes_type, std::move(body)));
+  out.reason = "its claim is bound to another volume";
+}
+
+} // namespace
+
+bool is_node_ready(const api::object_ptr& node) noexcept {
+  auto* ready = node ? condition(node->status(), "Ready") : nullptr;
+  return ready && api::string_at(*ready, {"status"}) == "True";
+}
+
+plan plan_persistent_volume(const storage_view& view, const api::object_key& key) {
+  plan out;
+  auto volume = view.volumes.find(key);
+  if (!volume) return out;
+  bool local = volumes::is_local(*volume), fresh = local && phase_of(*volume) == "Pending";
+  auto* reference = api::object_at(volume->spec(), {"claimRef"});
+  bool claimed = reference && !api::string_at(*reference, {"uid"}).empty();
+  auto claim = claimed ? claim_behind(view, *reference) : nullptr;
+  auto chosen = claim ? api::string_at(claim->spec(), {"volumeName"}) : std::string_view();
+  if (bool held = reclaim_policy_of(*volume) == "Delete";
+      local && held != holds_directory(*volume) && !(held && volume->deleting())) {
+    out.then(directory_held(*volume, held)); // The policy may change at any time.
+    return out;
+  }
+  if (claimed && !claim) {
+    step proof;
+    proof.what = action::confirm_gone;
+    proof.type = volumes::claims_type;
+    proof.key = {std::string(api::string_at(*reference, {"namespace"})),
+                 std::string(api::string_at(*reference, {"name"}))};
+    proof.uid = api::string_at(*reference, {"uid"});
+    release(out, view, volume, std::move(proof));
+  } else if (!chosen.empty() && chosen == volume->name()) {
+    enter(out, *volume, "Bound");
+  } else if (!chosen.empty()) {
+    bool made = !volumes::annotation(*volume, volumes::provisioned_by).empty();
+    if (made && reclaim_policy_of(*volume) == "Delete")
+      release(out, view, volume, {});
+    else
+      unbind(out, *volume);
+  } else if (volume->deleting()) {
+    if (local && holds_directory(*volume)) remove_directory(out, view, volume);
+  } else if (fresh) {
+    make_directory(out, view, volume, claim);
+  } else if (claim) {
+    if (!volumes::same_mode(*claim, *volume))
+      out.events.push_back({volume, true, "VolumeMismatch",
+                            fmt::format("Cannot bind PersistentVolume to requested PersistentVolumeClaim \"{}\" due to "
+                                        "incompatible volumeMode.",
+                                        claim->name())});
+  } else {
+    enter(out, *volume, "Available");
+  }
+  return out;
+}
+
+} // namespace troupe::policies::controllers

@@ -1,0 +1,58 @@
+#include "policies/diagnostics/chaos/scenario.hpp"
+#include <charconv>
+#include <fmt/format.h>
+
+// Durations and shares as people write them.
+namespace troupe::policies::chaos {
+
+tl::expected<std::uint64_t, std::string> read_duration(std::string_view text) {
+  constexpr std::pair<std::string_view, std::uint64_t> units[] = {
+      {"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}};
+  constexpr std::uint64_t longest_ms = 7ull * 24 * 3'600'000;
+  std::uint64_t sum = 0;
+  auto wrong = tl::make_unexpected(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
+  if (text.empty()) return wrong;
+  for (auto rest = text; !rest.empty();) {
+    std::uint64_t n = 0;
+    auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), n);
+    if (error != std::errc{} || n > longest_ms) return wrong;
+    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
+    std::uint64_t factor = 0;
+    for (auto& [name, ms] : units)
+      if (rest.substr(0, rest.find_first_of("0123456789")) == name) {
+        factor = ms;
+        rest.remove_prefix(name.size());
+        break;
+      }
+    if (factor == 0) return wrong;
+    sum += n * factor;
+    if (sum > longest_ms) return wrong;
+  }
+  return sum;
+}
+
+tl::expected<std::uint32_t, std::string> read_share(std::string_view text) {
+  std::uint32_t n = 0;
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+  const bool right = error == std::errc{} && std::string_view(end, text.data() + text.size()) == "%";
+  if (right && n >= 1 && n <= 100) return n;
+  return tl::make_unexpected(fmt::format("\"{}\" is not a percentage from 1% to 100%", text));
+}
+
+std::string duration_text(std::uint64_t ms) {
+  if (ms == 0 || ms % 1'000 != 0) return fmt::format("{}ms", ms);
+  const auto s = ms / 1'000;
+  std::string out;
+  for (auto [number, unit] : {std::pair(s / 3'600, 'h'), {s / 60 % 60, 'm'}, {s % 60, 's'}})
+    if (number > 0) out += fmt::format("{}{}", number, unit);
+  return out;
+}
+
+tl::expected<std::int64_t, std::string> read_signed_duration(std::string_view text) {
+  const bool minus = text.starts_with("-");
+  return read_duration(minus ? text.substr(1) : text).map([minus](std::uint64_t d) {
+    return minus ? -static_cast<std::int64_t>(d) : static_cast<std::int64_t>(d);
+  });
+}
+
+} // namespace troupe::policies::chaos

@@ -1,0 +1,360 @@
+#include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/api/documents/words.hpp"
+#include "policies/api/json.hpp"
+#include "policies/diagnostics/inspector/actor_names.hpp"
+#include <algorithm>
+#include <charconv>
+#include <fmt/format.h>
+#include <functional>
+
+namespace troupe::policies::chaos {
+
+namespace {
+
+namespace json = api::json;
+
+constexpr std::pair<fault_kind, std::string_view> names[] = {
+  {fault_kind::crash, "crash"},     {fault_kind::power, "power"},     {fault_kind::pause, "pause"},
+  {fault_kind::cut, "cut"},         {fault_kind::one_way, "oneWay"},  {fault_kind::isolate, "isolate"},
+  {fault_kind::split, "split"},     {fault_kind::slow, "slow"},       {fault_kind::reset, "reset"},
+  {fault_kind::skew, "skew"},       {fault_kind::slow_disk, "slowDisk"}, {fault_kind::full_disk, "fullDisk"},
+  {fault_kind::failing_sync, "failingSync"}, {fault_kind::bit_rot, "bitRot"}, {fault_kind::slow_actor, "slowActor"},
+  {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"}};
+
+constexpr std::uint64_t number_max = 10'000;
+
+template <class Map> std::vector<std::string> names_in(const Map& known) {
+  std::vector<std::string> out;
+  for (auto& each : known)
+    out.emplace_back(each.first);
+  return out;
+}
+
+std::vector<std::string> kinds_of_faults() {
+  std::vector<std::string> out;
+  for (auto& each : names)
+    out.emplace_back(each.second);
+  return out;
+}
+
+/// Reads fields and remembers the first that is wrong.
+struct reader {
+  std::string wrong, wrong_at;
+
+  using field = std::function<void(const std::string& path, const json::value&)>;
+  void object(const std::string& path, const json::value& v, const std::map<std::string, field, std::less<>>& fields) {
+    auto* o = v.if_object();
+    if (!o) return fail(path, "is not a mapping");
+    for (auto& m : *o) {
+      auto found = fields.find(std::string_view(m.key()));
+      auto at = path.empty() ? std::string(m.key()) : path + "." + std::string(m.key());
+      if (found == fields.end())
+        fail(at, "is not a known field", documents::advice_for(m.key(), names_in(fields)));
+      else found->second(at, m.value());
+    }
+  }
+  void fail(const std::string& path, std::string_view what, std::string_view advice = {}) {
+    if (!wrong.empty()) return;
+    wrong = fmt::format("{} {}{}{}", path.empty() ? "the scenario" : path, what, advice.empty() ? "" : "; ", advice);
+    wrong_at = path;
+  }
+  field text(std::string& to) {
+    return [&, this](const std::string& path, const json::value& v) {
+      if (v.is_string()) to = v.get_string();
+      else if (v.is_null())
+        fail(path, "has no value", "add a value or remove the line");
+      else
+        fail(path, "is not a string", v.is_object() || v.is_array() ? "" : "put it in quotes");
+    };
+  }
+  template <class Number> field number(Number& to, std::uint64_t least = 0) {
+    return [&, this, least](const std::string& path, const json::value& v) {
+      boost::system::error_code error;
+      std::uint64_t n = 0;
+      if (auto* quoted = v.if_string()) {
+        auto [end, why] = std::from_chars(quoted->begin(), quoted->end(), n);
+        if (why != std::errc{} || end != quoted->end()) error = json::make_error_code(json::error::not_number);
+      } else {
+        n = v.to_number<std::uint64_t>(error);
+      }
+      if (error || n < least || n > number_max)
+        return fail(path, fmt::format("is not a number from {} to {}", least, number_max));
+      to = static_cast<Number>(n);
+    };
+  }
+  field duration(std::uint64_t& to) {
+    return [&, this](const std::string& path, const json::value& v) {
+      using result = tl::expected<std::uint64_t, std::string>;
+      auto d = v.is_string() ? read_duration(v.get_string()) : result(tl::unexpect, "");
+      if (d) to = *d;
+      else fail(path, "is not a duration such as 90s");
+    };
+  }
+  field signed_duration(std::int64_t& to) {
+    return [&, this](const std::string& path, const json::value& v) {
+      auto d = read_signed_duration(v.is_string() ? std::string_view(v.get_string()) : std::string_view{});
+      if (d) to = *d;
+      else fail(path, "is not a duration such as 90s or -90s");
+    };
+  }
+};
+
+std::uint64_t node_of(std::string_view name, const shape& nodes) {
+  for (std::uint64_t n = 1; n <= nodes.control_plane + nodes.workers; ++n)
+    if (name == fmt::format("{}{}", n <= nodes.control_plane ? "master" : "worker", n)) return n;
+  return 0;
+}
+
+reader::field node_field(reader& r, std::uint64_t& to, const shape& nodes) {
+  return [&](const std::string& path, const json::value& v) {
+    to = v.is_string() ? node_of(v.get_string(), nodes) : 0;
+    if (to == 0) r.fail(path, "is not a node of the cluster: nodes are named master<n> and worker<n>");
+  };
+}
+
+void read_fault(reader& r, const std::string& path, const json::value& item, scenario& out) {
+  fault f;
+  std::int64_t amount = 0;
+  auto by = [&](const std::string& at, const json::value& v) {
+    auto share = read_share(v.is_string() ? std::string_view(v.get_string()) : std::string_view{});
+    if (share)
+      f.percent = *share;
+    else
+      r.signed_duration(amount)(at, v);
+  };
+  r.object(path, item,
+           {{"at", r.duration(f.at_ms)},
+            {"for", r.duration(f.for_ms)},
+            {"by", by},
+            {"actor", r.text(f.actor)},
+            {"node", node_field(r, f.node, out.cluster)},
+            {"other", node_field(r, f.other, out.cluster)},
+            {"side",
+             [&](const std::string& at, const json::value& list) {
+               if (!list.is_array()) return r.fail(at, "is not a list");
+               for (auto& n : list.get_array()) {
+                 std::uint64_t id = 0;
+                 node_field(r, id, out.cluster)(at, n);
+                 f.side.insert(id);
+               }
+             }},
+            {"fault", [&](const std::string& at, const json::value& name) {
+               auto kind = name.is_string() ? read_fault_kind(name.get_string()) : std::nullopt;
+               if (kind)
+                 f.what = *kind;
+               else
+                 r.fail(at, "is not a known fault",
+                        documents::advice_for(name.is_string() ? std::string_view(name.get_string()) : "",
+                                              kinds_of_faults()));
+             }}});
+  f.amount_ms = amount;
+  f.actor = inspection::current_name(f.actor);
+  bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
+  bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way;
+  if (!everywhere && f.node == 0) r.fail(path, "has a fault without a node");
+  if (of_disk(f.what) && f.node > out.cluster.control_plane) r.fail(path, "has a disk fault on a node without a store");
+  if (f.what == fault_kind::slow_actor && f.actor.empty()) r.fail(path, "has a slow actor without the actor's name");
+  if (f.what == fault_kind::loss && f.percent == 0) r.fail(path, "has a loss without a percentage such as 20%");
+  if (f.what != fault_kind::loss && f.percent > 0) r.fail(path, "has a percentage on a fault that is not a loss");
+  if (pair && f.other == 0) r.fail(path, "has a fault between two nodes without the second node");
+  if (f.what == fault_kind::split && f.side.empty()) r.fail(path, "has a split without a side");
+  out.schedule.push_back(std::move(f));
+}
+
+void read_schedule(reader& r, const std::string& path, const json::value& v, scenario& out) {
+  if (!v.is_array()) return r.fail(path, "is not a list");
+  for (std::size_t i = 0; i < v.get_array().size(); ++i)
+    read_fault(r, fmt::format("{}[{}]", path, i), v.get_array()[i], out);
+}
+
+void read_random(reader& r, const std::string& path, const json::value& v, fault_mix& out) {
+  r.object(path, v,
+           {{"every", r.duration(out.every_ms)},
+            {"shortest", r.duration(out.for_min_ms)},
+            {"longest", r.duration(out.for_max_ms)},
+            {"controlPlanePercent", r.number(out.control_plane_percent)},
+            {"kinds", [&](const std::string& at, const json::value& kinds) {
+               if (!kinds.is_object()) return r.fail(at, "is not a mapping");
+               for (auto& m : kinds.get_object()) {
+                 auto kind = read_fault_kind(m.key());
+                 if (!kind)
+                   return r.fail(at + "." + std::string(m.key()), "is not a known fault",
+                                 documents::advice_for(m.key(), kinds_of_faults()));
+                 r.number(out.weights[*kind], 1)(at + "." + std::string(m.key()), m.value());
+               }
+             }}});
+  if (out.for_max_ms < out.for_min_ms) r.fail(path, "has faults whose maximum duration is less than their minimum");
+}
+
+void read_workload(reader& r, const std::string& path, const json::value& v, workload& out) {
+  r.object(path, v,
+           {{"owner", [&](const std::string& at, const json::value& x) {
+               out.owner.every_ms = 10'000;
+               r.object(at, x, {{"every", r.duration(out.owner.every_ms)}, {"most", r.number(out.owner.most, 1)}});
+             }},
+            {"registers", [&](const std::string& at, const json::value& x) {
+               out.registers.clients = 4;
+               r.object(at, x, {{"keys", r.number(out.registers.keys, 1)}, {"clients", r.number(out.registers.clients)},
+                                {"every", r.duration(out.registers.every_ms)}});
+             }},
+            {"rollouts", [&](const std::string& at, const json::value& x) {
+               out.rollouts.deployments = 1;
+               r.object(at, x, {{"deployments", r.number(out.rollouts.deployments)},
+                                {"replicas", r.number(out.rollouts.replicas)},
+                                {"every", r.duration(out.rollouts.every_ms)}});
+             }},
+            {"handwritten", [&](const std::string& at, const json::value& x) {
+               out.handwritten.sets = 1;
+               r.object(at, x, {{"sets", r.number(out.handwritten.sets)}});
+             }},
+            {"steady", [&](const std::string& at, const json::value& x) {
+               out.steady.deployments = 1;
+               r.object(at, x, {{"deployments", r.number(out.steady.deployments)},
+                                {"replicas", r.number(out.steady.replicas)}});
+             }},
+            {"statefulSets", [&](const std::string& at, const json::value& x) {
+               out.identities.sets = 1;
+               r.object(at, x, {{"sets", r.number(out.identities.sets)},
+                                {"replicas", r.number(out.identities.replicas)},
+                                {"claims", r.number(out.identities.claims)},
+                                {"every", r.duration(out.identities.every_ms)}});
+             }},
+            {"daemonSets", [&](const std::string& at, const json::value& x) {
+               out.daemons.sets = 1;
+               r.object(at, x, {{"sets", r.number(out.daemons.sets)}, {"every", r.duration(out.daemons.every_ms)}});
+             }},
+            {"types", [&](const std::string& at, const json::value& x) {
+               out.types.every_ms = 5'000;
+               r.object(at, x, {{"every", r.duration(out.types.every_ms)}, {"objects", r.number(out.types.objects)}});
+             }},
+            {"autoscalers", [&](const std::string& at, const json::value& x) {
+               out.autoscalers.sets = 1;
+               r.object(at, x,
+                        {{"sets", r.number(out.autoscalers.sets)}, {"every", r.duration(out.autoscalers.every_ms)}});
+             }},
+            {"jobs", [&](const std::string& at, const json::value& x) {
+               out.jobs.every_ms = 10'000;
+               r.object(at, x, {{"every", r.duration(out.jobs.every_ms)},
+                                {"jobs", r.number(out.jobs.jobs, 1)},
+                                {"pods", r.number(out.jobs.pods, 1)}});
+             }},
+            {"namespaces", [&](const std::string& at, const json::value& x) {
+               out.namespaces.every_ms = 10'000;
+               r.object(at, x, {{"every", r.duration(out.namespaces.every_ms)},
+                                {"objects", r.number(out.namespaces.objects)}});
+             }},
+            {"watches", [&](const std::string& at, const json::value& x) {
+               out.watches.clients = 4;
+               r.object(at, x,
+                        {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
+             }},
+            {"guards", [&](const std::string& at, const json::value& x) {
+               out.guards.every_ms = 5'000;
+               r.object(at, x, {{"every", r.duration(out.guards.every_ms)}});
+             }},
+            {"strangers", [&](const std::string& at, const json::value& x) {
+               out.strangers.pods = 1;
+               r.object(at, x, {{"pods", r.number(out.strangers.pods)}});
+             }}});
+}
+
+} // namespace
+
+std::string_view text(fault_kind k) noexcept {
+  for (auto& [kind, name] : names)
+    if (kind == k) return name;
+  return "";
+}
+
+std::optional<fault_kind> read_fault_kind(std::string_view name) noexcept {
+  for (auto& [kind, n] : names)
+    if (documents::same_word(n, name)) return kind;
+  return std::nullopt;
+}
+
+std::string_view text(pod_kind k) noexcept { return k == pod_kind::embedded ? "embedded" : "hollow"; }
+
+std::optional<pod_kind> read_pod_kind(std::string_view name) noexcept {
+  for (auto kind : {pod_kind::hollow, pod_kind::embedded})
+    if (documents::same_word(name, text(kind))) return kind;
+  return std::nullopt;
+}
+
+bool of_disk(fault_kind k) noexcept {
+  return k == fault_kind::slow_disk || k == fault_kind::full_disk || k == fault_kind::failing_sync ||
+         k == fault_kind::bit_rot;
+}
+
+const std::set<std::string>& known_checks() {
+  static const std::set<std::string> all{"writes",     "watches", "leaders", "members", "bindings",
+                                         "identities", "finalizers", "owners", "surge", "leaks", "convergence",
+                                         "autoscaling"};
+  return all;
+}
+
+namespace {
+
+scenario read_all(reader& r, const json::object& document) {
+  scenario out;
+  // The cluster goes first: other fields name its nodes.
+  if (auto* c = document.if_contains("cluster"))
+    r.object("cluster", *c,
+             {{"controlPlane", r.number(out.cluster.control_plane, 1)},
+              {"workers", r.number(out.cluster.workers)},
+              {"runtime", [&](const std::string& at, const json::value& v) {
+                 auto kind = v.is_string() ? read_pod_kind(v.get_string()) : std::nullopt;
+                 if (kind) out.cluster.pods = *kind;
+                 else r.fail(at, "is neither hollow nor embedded");
+               }}});
+  r.object("", json::value(document),
+           {{"name", r.text(out.name)},
+            {"description", r.text(out.description)},
+            {"cluster", [](const std::string&, const json::value&) {}},
+            {"run", r.duration(out.run_ms)},
+            {"ready", r.duration(out.ready_ms)},
+            {"converge", r.duration(out.converge_ms)},
+            {"workload", [&](const std::string& at, const json::value& v) { read_workload(r, at, v, out.load); }},
+            {"faults", [&](const std::string& at, const json::value& v) {
+               r.object(at, v,
+                        {{"random",
+                          [&](const std::string& p, const json::value& x) { read_random(r, p, x, out.random); }},
+                         {"schedule",
+                          [&](const std::string& p, const json::value& x) { read_schedule(r, p, x, out); }}});
+             }},
+            {"checks", [&](const std::string& at, const json::value& v) {
+               if (!v.is_array()) return r.fail(at, "is not a list");
+               for (auto& name : v.get_array()) {
+                 const std::string said(name.is_string() ? std::string_view(name.get_string()) : "");
+                 auto& all = known_checks();
+                 auto known =
+                     std::find_if(all.begin(), all.end(), [&](auto& c) { return documents::same_word(c, said); });
+                 if (known == all.end())
+                   return r.fail(at, "has a check that does not exist",
+                                 documents::advice_for(said, {all.begin(), all.end()}));
+                 out.checks.insert(*known);
+               }
+             }}});
+  if (out.name.empty()) r.fail("name", "is missing");
+  return out;
+}
+
+} // namespace
+
+tl::expected<scenario, std::string> read_scenario(const json::object& document) {
+  reader r;
+  auto out = read_all(r, document);
+  if (!r.wrong.empty()) return tl::make_unexpected(r.wrong);
+  return out;
+}
+
+tl::expected<scenario, std::string> read_scenario(const documents::document& document) {
+  reader r;
+  auto* object = document.value().if_object();
+  if (!object) return tl::make_unexpected(document.wrong("", "the scenario is not a mapping").text());
+  auto out = read_all(r, *object);
+  if (!r.wrong.empty()) return tl::make_unexpected(document.wrong(r.wrong_at, r.wrong).text());
+  return out;
+}
+
+} // namespace troupe::policies::chaos

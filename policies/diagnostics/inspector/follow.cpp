@@ -1,0 +1,160 @@
+#include "policies/diagnostics/inspector/follow.hpp"
+#include "policies/diagnostics/inspector/why.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::inspection {
+
+namespace {
+
+namespace json = api::json;
+
+struct guide {
+  const noted_ways& noted; ///< in order
+  std::vector<station> out;
+
+  void add(std::string_view time, const std::string& object, std::string_view who, std::string what) {
+    auto at = api::parse_time(time);
+    if (!at) return;
+    bool coarse = time.find('.') == std::string_view::npos;
+    if (is_noted(*at + std::chrono::seconds(coarse ? 1 : 0), object, who)) return;
+    out.push_back({*at, object, std::string(who), std::move(what), coarse, {}});
+  }
+
+  /// Whether the steps that are noted reach back to what has happened before `end`. A kubelet may have been started
+  /// anew since, and know less than the others.
+  [[nodiscard]] bool is_noted(api::time_point end, const std::string& object, std::string_view who) const {
+    auto way = noted.find(object);
+    if (way == noted.end()) return false;
+    bool by_kubelet = object.starts_with("pod/") && (who == "kubelet" || who.empty());
+    for (auto& s : way->second) {
+      if (by_kubelet && s.who != "kubelet") continue;
+      return s.what == stage::created || s.what == stage::seen || s.at < end;
+    }
+    return false;
+  }
+  [[nodiscard]] bool is_noted(const std::string& object, std::string_view text) const {
+    auto way = noted.find(object);
+    return way != noted.end() && std::any_of(way->second.begin(), way->second.end(), [&](auto& s) {
+             // The scheduler's event says the same as its step, and in seconds.
+             return (s.what == stage::reported && s.detail == text) ||
+                    (s.what == stage::scheduled && text.starts_with("Scheduled: "));
+           });
+  }
+
+  void object(const json::object& o) {
+    auto name = name_of(o);
+    auto creator = std::string_view();
+    std::string_view first;
+    if (auto* fields = api::array_at(o, {"metadata", "managedFields"}))
+      for (auto& f : *fields) {
+        auto time = api::string_at(f, {"time"}), who = api::string_at(f, {"manager"});
+        if (first.empty() || time < first) {
+          first = time;
+          creator = who;
+        }
+      }
+    add(api::string_at(o, {"metadata", "creationTimestamp"}), name, creator, "written");
+    if (auto* fields = api::array_at(o, {"metadata", "managedFields"}))
+      for (auto& f : *fields) changed(name, f, first);
+    add(api::string_at(o, {"status", "startTime"}), name, "kubelet", "seen by its node");
+    add(api::string_at(o, {"metadata", "deletionTimestamp"}), name, "", "end of its grace period");
+    if (auto* all = api::array_at(o, {"status", "conditions"}))
+      for (auto& c : *all) reached(name, c);
+    for (auto* list : {"initContainerStatuses", "containerStatuses"})
+      if (auto* all = api::array_at(o, {"status", list}))
+        for (auto& c : *all) ran(name, c);
+  }
+
+  void changed(const std::string& name, const json::value& f, std::string_view first) {
+    auto time = api::string_at(f, {"time"});
+    if (time == first) return; // That is the station "written".
+    auto part = api::string_at(f, {"subresource"});
+    add(time, name, api::string_at(f, {"manager"}),
+        part.empty() ? std::string("last change") : fmt::format("last change of its {}", part));
+  }
+
+  void reached(const std::string& name, const json::value& c) {
+    auto type = api::string_at(c, {"type"}), status = api::string_at(c, {"status"});
+    auto why = api::string_at(c, {"reason"});
+    auto what = type == "PodScheduled" && status == "True" ? std::string("bound to its node")
+                : why.empty()                              ? fmt::format("{} is {}", type, status)
+                                                           : fmt::format("{} is {} ({})", type, status, why);
+    add(api::string_at(c, {"lastTransitionTime"}), name, type == "PodScheduled" ? "scheduler" : "", std::move(what));
+  }
+
+  void ran(const std::string& name, const json::value& c) {
+    auto container = api::string_at(c, {"name"});
+    for (auto* state : {"state", "lastState"}) {
+      add(api::string_at(c, {state, "running", "startedAt"}), name, "kubelet",
+          fmt::format("container {} started", container));
+      add(api::string_at(c, {state, "terminated", "startedAt"}), name, "kubelet",
+          fmt::format("container {} started", container));
+      add(api::string_at(c, {state, "terminated", "finishedAt"}), name, "kubelet",
+          fmt::format("container {} exited with {}", container, api::int_at(c, {state, "terminated", "exitCode"})));
+    }
+  }
+
+  void event(const json::object& e) {
+    auto text = fmt::format("{}: {}", api::string_at(e, {"reason"}), api::string_at(e, {"message"}));
+    std::string kind(api::string_at(e, {"involvedObject", "kind"}));
+    auto name = name_of({{"kind", kind}, {"metadata", {{"name", api::string_at(e, {"involvedObject", "name"})}}}});
+    if (is_noted(name, text)) return;
+    auto count = api::int_at(e, {"count"}, 1);
+    if (count > 1) text += fmt::format(" ({} times)", count);
+    auto who = api::string_at(e, {"source", "component"});
+    if (who.empty()) who = api::string_at(e, {"reportingComponent"});
+    auto time = api::string_at(e, {"eventTime"});
+    if (time.empty()) time = api::string_at(e, {"firstTimestamp"});
+    if (auto at = api::parse_time(time))
+      out.push_back({*at, name, std::string(who), std::move(text), time.find('.') == std::string_view::npos, {}});
+  }
+};
+
+/// What has a whole second for its time may have happened anywhere in it.
+std::string after(const station& before, const station& s) {
+  auto us = (s.at - before.at).count();
+  constexpr std::int64_t second = 1'000'000;
+  if ((s.coarse || before.coarse) && us < second) return "?";
+  if (us < 1'000) return fmt::format("+{}us", us);
+  if (us < 1'000'000) return fmt::format("+{:.1f}ms", static_cast<double>(us) / 1e3);
+  return fmt::format("+{:.1f}s", static_cast<double>(us) / 1e6);
+}
+
+} // namespace
+
+std::vector<station> follow(const std::vector<json::object>& objects, const std::vector<json::object>& events,
+                            const noted_ways& noted) {
+  noted_ways ways;
+  for (auto& [object, steps] : noted) ways.emplace(object, ordered(steps));
+  guide g{ways, {}};
+  for (auto& o : objects) g.object(o);
+  for (auto& e : events) g.event(e);
+  for (auto& [object, steps] : ways)
+    for (auto& s : steps) g.out.push_back({s.at, object, s.who, text_of(s), false, s.node});
+  // Within a second whose parts are not known, the order is that in which objects own each other and tell things.
+  std::stable_sort(g.out.begin(), g.out.end(), [](auto& a, auto& b) { return a.at < b.at; });
+  return std::move(g.out);
+}
+
+json::object document(const station& s) {
+  return {{"time", s.coarse ? api::format_time(s.at) : api::format_micro_time(s.at)},
+          {"object", s.object},
+          {"component", s.who},
+          {"node", s.node},
+          {"what", s.what}};
+}
+
+std::vector<std::vector<std::string>> follow_table(const std::vector<station>& all) {
+  std::vector<std::vector<std::string>> out{{"TIME", "AFTER", "OBJECT", "WHO", "NODE", "WHAT"}};
+  const station* before = nullptr;
+  for (auto& s : all) {
+    auto since = before ? after(*before, s) : std::string("-");
+    out.push_back({s.coarse ? api::format_time(s.at) : api::format_micro_time(s.at), since, s.object,
+                   s.who.empty() ? "-" : s.who, s.node.empty() ? "-" : s.node, s.what});
+    before = &s;
+  }
+  return out;
+}
+
+} // namespace troupe::policies::inspection

@@ -1,0 +1,29 @@
+#pragma once
+#include "policies/api/json.hpp"
+#include "policies/framework/tracing/steps.hpp"
+#include <string>
+#include <vector>
+
+namespace troupe::policies::inspection {
+
+/// A station on the way of an object through the cluster.
+struct station {
+  api::time_point at;
+  std::string object; ///< "pod/web-1"
+  std::string who;    ///< the component, as far as it is known
+  std::string what;
+  bool coarse = false; ///< known to the second only
+  std::string node;    ///< whose clock it was; empty: not known
+  bool operator==(const station&) const = default;
+};
+
+/// The way of objects, oldest first: what components have noted, and for the time before that what the objects and the
+/// events about them tell (written, changed by managed fields, conditions reached, containers started).
+[[nodiscard]] std::vector<station> follow(const std::vector<api::json::object>& objects,
+                                          const std::vector<api::json::object>& events, const noted_ways& noted = {});
+
+[[nodiscard]] api::json::object document(const station& s);
+/// TIME, AFTER (since the station before; ? where a time is too coarse to tell), OBJECT, WHO, NODE, WHAT
+[[nodiscard]] std::vector<std::vector<std::string>> follow_table(const std::vector<station>& all);
+
+} // namespace troupe::policies::inspection

@@ -1,1 +1,0 @@
-troupe_library(NAME policies_dra SOURCES * LINKS policies_api PRIVATE_LINKS policies_cel fmt::fmt)

@@ -1,1 +1,0 @@
-troupe_library(NAME policies_election SOURCES elector.cpp lease.cpp LINKS policies_api)

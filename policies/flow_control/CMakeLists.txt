@@ -1,3 +1,0 @@
-troupe_library(NAME policies_flow_control
-  SOURCES *
-  LINKS policies_api policies_authorization)

@@ -1,0 +1,104 @@
+#include "policies/kubelet/images/image_access.hpp"
+#include "policies/api/image_reference.hpp"
+#include "policies/api/json.hpp"
+#include <algorithm>
+
+namespace troupe::policies::node {
+
+namespace {
+
+std::string whole_name(std::string_view image) {
+  auto ref = oci::parse_reference(image);
+  return ref ? ref->text() : std::string(image);
+}
+
+std::string without_tag(std::string_view image) {
+  auto ref = oci::parse_reference(image);
+  return ref ? ref->name() : std::string(image);
+}
+
+} // namespace
+
+image_access image_access::parse(std::string_view json) {
+  image_access out;
+  boost::system::error_code error;
+  auto document = api::json::parse(json, error);
+  if (error) return out;
+  if (auto* open = api::array_at(document, {"pulling"}))
+    for (auto& name : *open)
+      if (name.is_string()) out.open_[std::string(name.as_string())] = 1;
+  auto* images = api::object_at(document, {"images"});
+  if (!images) return out;
+  for (auto& [id, names] : *images) {
+    auto& record = out.images_[std::string(id)];
+    if (!names.is_object()) continue;
+    for (auto& [name, value] : names.as_object()) {
+      auto& rights = record.names[std::string(name)];
+      rights.everybody = api::bool_at(value, {"everybody"});
+      if (auto* secrets = api::array_at(value, {"secrets"}))
+        for (auto& s : *secrets)
+          rights.secrets.insert({std::string(api::string_at(s, {"namespace"})),
+                                 std::string(api::string_at(s, {"name"})), std::string(api::string_at(s, {"uid"})),
+                                 std::string(api::string_at(s, {"hash"}))});
+    }
+  }
+  return out;
+}
+
+std::string image_access::text() const {
+  api::json::object images;
+  for (auto& [id, record] : images_) {
+    api::json::object names;
+    for (auto& [name, rights] : record.names) {
+      api::json::array secrets;
+      for (auto& s : rights.secrets)
+        secrets.push_back({{"namespace", s.ns}, {"name", s.name}, {"uid", s.uid}, {"hash", s.hash}});
+      names[name] = api::json::object{{"everybody", rights.everybody}, {"secrets", std::move(secrets)}};
+    }
+    images[id] = std::move(names);
+  }
+  api::json::array open;
+  for (auto& [name, count] : open_)
+    open.emplace_back(name);
+  return api::json::serialize(api::json::object{{"images", std::move(images)}, {"pulling", std::move(open)}});
+}
+
+bool image_access::may_use(std::string_view image, const std::string& id, bool named,
+                           const std::vector<pull_login>& logins) const {
+  auto record = images_.find(id);
+  if (record == images_.end()) return !open_.contains(whole_name(image));
+  auto rights = record->second.names.find(without_tag(image));
+  if (rights == record->second.names.end()) return named && !open_.contains(whole_name(image));
+  if (rights->second.everybody) return true;
+  // The same password proves as much from another Secret, and so does a Secret whose password was changed.
+  return std::any_of(logins.begin(), logins.end(), [&](auto& login) {
+    return std::any_of(rights->second.secrets.begin(), rights->second.secrets.end(), [&](auto& s) {
+      return (!s.hash.empty() && s.hash == login.hash) ||
+             (!s.uid.empty() && s.uid == login.uid && s.ns == login.ns && s.name == login.name);
+    });
+  });
+}
+
+void image_access::begun(std::string_view image) { ++open_[whole_name(image)]; }
+
+void image_access::failed(std::string_view image) {
+  auto found = open_.find(whole_name(image));
+  if (found != open_.end() && --found->second <= 0) open_.erase(found);
+}
+
+void image_access::pulled(std::string_view image, const std::string& id, const std::optional<pull_login>& by) {
+  failed(image);
+  auto& record = images_[id];
+  record.changed = ++changes_;
+  auto& rights = record.names[without_tag(image)];
+  if (!by || by->uid.empty())
+    rights.everybody = true; // Also what the node itself may see is for all of its pods.
+  else
+    rights.secrets.insert({by->ns, by->name, by->uid, by->hash});
+}
+
+bool image_access::keep_only(const std::set<std::string>& ids, std::uint64_t mark) {
+  return std::erase_if(images_, [&](auto& i) { return i.second.changed <= mark && !ids.contains(i.first); }) > 0;
+}
+
+} // namespace troupe::policies::node

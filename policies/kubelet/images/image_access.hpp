@@ -1,0 +1,54 @@
+#pragma once
+#include "policies/kubelet/images/pull_secret.hpp"
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::policies::node {
+
+/// With which rights images have come to a node, so that a pod without them does not get an image only because another
+/// pod has pulled it (the kubelet's `KubeletEnsureSecretPulledImages`). Images that nobody has pulled for a pod, as
+/// those loaded from files, are for everybody.
+class image_access {
+public:
+  [[nodiscard]] static image_access parse(std::string_view json);
+  [[nodiscard]] std::string text() const;
+
+  /// Whether a pod with these logins may use the image of that id without asking its registry again. `named`: the image
+  /// has the name that the pod calls it by; one that nobody has pulled by this name has it from a file.
+  [[nodiscard]] bool may_use(std::string_view image, const std::string& id, bool named,
+                             const std::vector<pull_login>& logins) const;
+
+  /// To be kept before a pull with credentials begins: who finds the image after a crash must know that it had some.
+  void begun(std::string_view image);
+  void failed(std::string_view image);
+  /// `by`: what the registry wanted to know; nothing: everybody gets the image.
+  void pulled(std::string_view image, const std::string& id, const std::optional<pull_login>& by);
+
+  /// Forgets images that are not there any more. Those pulled after `mark()` was asked for stay: the list may be older.
+  [[nodiscard]] std::uint64_t mark() const noexcept { return changes_; }
+  bool keep_only(const std::set<std::string>& ids, std::uint64_t mark);
+
+private:
+  struct proof {
+    std::string ns, name, uid, hash;
+    friend auto operator<=>(const proof&, const proof&) = default;
+  };
+  struct rights {
+    bool everybody = false;
+    std::set<proof> secrets;
+  };
+  struct record {
+    std::map<std::string, rights, std::less<>> names; ///< by the image's name without tag
+    std::uint64_t changed = 0;
+  };
+  std::map<std::string, record> images_;         ///< by id
+  std::map<std::string, int, std::less<>> open_; ///< pulls that have begun, by the image's full name
+  std::uint64_t changes_ = 0;
+};
+
+} // namespace troupe::policies::node

@@ -1,0 +1,85 @@
+#include "policies/kubelet/node/eviction.hpp"
+#include "policies/api/quantity.hpp"
+#include "policies/kubelet/pod/resources.hpp"
+#include "policies/kubelet/pod/termination.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::node {
+
+namespace {
+
+// Kubernetes ends each of these texts with a space.
+constexpr std::string_view storage = "ephemeral-storage";
+
+/// Of a volume on disk with a limit that the kernel does not enforce; zero for others.
+api::quantity volume_limit(const api::json::value& volume) {
+  if (!api::string_at(volume, {"emptyDir", "medium"}).empty()) return {}; // Memory or huge pages.
+  return api::quantity::parse(api::string_at(volume, {"emptyDir", "sizeLimit"})).value_or(api::quantity{});
+}
+
+bool is_long_lived(const container_ref& c) {
+  return c.kind == container_kind::app || c.kind == container_kind::sidecar;
+}
+
+void add_volumes(const api::object& pod, const std::vector<volume_place>& places, std::vector<disk_limit>& out) {
+  auto* volumes = api::array_at(pod.spec(), {"volumes"});
+  if (!volumes) return;
+  for (auto& v : *volumes) {
+    auto limit = volume_limit(v);
+    auto name = api::string_at(v, {"name"});
+    auto place = std::ranges::find(places, name, &volume_place::name);
+    if (limit.value() <= 0 || place == places.end()) continue;
+    out.push_back({fmt::format("Usage of EmptyDir volume \"{}\" exceeds the limit \"{}\". ", name, limit.text()),
+                   limit.value(), {place->path}, {}});
+  }
+}
+
+} // namespace
+
+bool has_disk_limits(const api::object& pod) {
+  auto* volumes = api::array_at(pod.spec(), {"volumes"});
+  if (volumes && std::ranges::any_of(*volumes, [](auto& v) { return volume_limit(v).value() > 0; })) return true;
+  return std::ranges::any_of(containers_of(pod), [](auto& c) {
+    return is_long_lived(c) && !resource_of(*c.spec, "limits", storage).zero();
+  });
+}
+
+std::vector<disk_limit> disk_limits(const api::object& pod, const pod_record& record,
+                                    const std::vector<volume_place>& places, const std::string& log_directory) {
+  std::vector<disk_limit> out, single;
+  add_volumes(pod, places, out);
+  disk_limit whole;
+  for (auto& place : places)
+    if (place.kind == volume_kind::empty || (place.kind == volume_kind::content && !place.in_memory))
+      whole.directories.push_back(place.path);
+  whole.directories.push_back(log_directory);
+  api::quantity sum;
+  for (auto& c : containers_of(pod)) {
+    if (!is_long_lived(c)) continue;
+    auto& r = record.of(c.name());
+    std::vector<std::uint32_t> processes;
+    if (r.running() && r.current->pid != 0) processes.push_back(r.current->pid);
+    whole.processes.insert(whole.processes.end(), processes.begin(), processes.end());
+    auto limit = resource_of(*c.spec, "limits", storage);
+    if (limit.zero()) continue;
+    // The sum takes the notation of its first part.
+    sum.zero() ? void(sum = limit) : void(sum += limit);
+    single.push_back(
+        {fmt::format("Container {} exceeded its local ephemeral storage limit \"{}\". ", c.name(), limit.text()),
+         limit.value(), {fmt::format("{}/{}", log_directory, c.name())}, std::move(processes)});
+  }
+  if (single.empty()) return out;
+  whole.exceeded =
+      fmt::format("Pod ephemeral local storage usage exceeds the total limit of containers {}. ", sum.text());
+  whole.bytes_max = sum.value();
+  out.push_back(std::move(whole));
+  std::ranges::move(single, std::back_inserter(out));
+  return out;
+}
+
+std::int64_t last_grace_seconds(const api::object& pod, std::string_view reason) {
+  return reason == evicted_reason ? eviction_grace_seconds : grace_seconds(pod);
+}
+
+} // namespace troupe::policies::node

@@ -1,0 +1,168 @@
+#include "policies/kubelet/pod/pod_plan.hpp"
+#include "policies/kubelet/pod/restart_all.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::node {
+
+namespace {
+
+std::string_view restart_policy(const api::object& pod) {
+  return api::string_at(pod.spec(), {"restartPolicy"}, "Always");
+}
+
+bool any_app_was_started(const api::object& pod, const pod_record& record) {
+  for (auto& c : containers_of(pod))
+    if (auto& r = record.of(c.name()); c.kind == container_kind::app && r.current && !r.stale) return true;
+  return false;
+}
+
+/// Whether a container runs with another image than the pod has by now. Others can't change theirs, or run only once.
+bool is_outdated(const container_ref& c, const container_record& r) {
+  return r.running() && (c.kind == container_kind::app || c.kind == container_kind::sidecar) &&
+         !r.current->image.empty() && r.current->image != api::string_at(*c.spec, {"image"});
+}
+
+/// Adds the start of a container that has no run or whose run ended, or its wait.
+void start_or_wait(const api::object& pod, const container_ref& c, const pod_record& record, api::time_point now,
+                   pod_plan& plan) {
+  auto& r = record.of(c.name());
+  auto wake_at = [&](api::time_point t) { plan.wake = plan.wake ? std::min(*plan.wake, t) : t; };
+  if (r.busy) return;
+  if (r.hold_until > now) return wake_at(r.hold_until);
+  if (r.exited() && !r.current->replaced) {
+    auto due = r.crash.due(r.current->ended.value_or(r.current->finished));
+    if (due > now) {
+      plan.waits.push_back({std::string(c.name()), "CrashLoopBackOff", crash_text(pod, c.name(), r.crash.delay)});
+      wake_at(due);
+      return;
+    }
+  }
+  // A created run that was never started comes from a failed start: it is tried again as the same attempt.
+  auto attempt = r.current ? r.current->attempt + (r.exited() ? 1 : 0) : 0;
+  bool hook = api::find(*c.spec, {"lifecycle", "postStart"}) != nullptr;
+  bool again = r.exited() && !r.current->replaced;
+  plan.starts.push_back({std::string(c.name()), attempt, again, hook && (!r.current || r.stale)});
+}
+
+/// Init containers and sidecars; true when the app containers may start.
+bool plan_init(const api::object& pod, const std::vector<container_ref>& all, const pod_record& record,
+               api::time_point now, pod_plan& plan) {
+  bool apps_started = any_app_was_started(pod, record);
+  for (auto& c : all) {
+    auto& r = record.of(c.name());
+    if (c.kind == container_kind::sidecar) {
+      if (!r.running()) start_or_wait(pod, c, record, now, plan);
+      if (!apps_started && !(r.running() && r.started)) return false;
+    } else if (c.kind == container_kind::init && !apps_started) {
+      if (r.exited() && r.current->exit_code == 0 && !r.stale) continue;
+      if (!r.running()) start_or_wait(pod, c, record, now, plan);
+      return false;
+    }
+  }
+  return true;
+}
+
+/// Kubernetes looks at its pods once a second, so that one that fails at once does not take the whole node.
+constexpr api::duration restart_all_pause = std::chrono::seconds(1);
+
+void plan_restart_of_all(const std::vector<container_ref>& all, const pod_record& record, api::time_point now,
+                         pod_plan& plan) {
+  auto due = record.restarted_all ? *record.restarted_all + restart_all_pause : now;
+  if (!record.restarting_all && due > now) {
+    plan.wake = due;
+    return;
+  }
+  plan.restart_all = true;
+  for (auto& c : all)
+    if (c.kind != container_kind::ephemeral && record.of(c.name()).running()) plan.kills.emplace_back(c.name());
+}
+
+} // namespace
+
+std::string crash_text(const api::object& pod, std::string_view container, api::duration delay) {
+  return fmt::format("back-off {} restarting failed container={} pod={}", go_duration(delay), container,
+                     pod_text(pod));
+}
+
+bool restarts(const api::object& pod, const container_ref& container, const container_run& exited) {
+  if (exited.replaced) return true;
+  // What the container says itself goes before what the pod says.
+  auto policy = api::string_at(*container.spec, {"restartPolicy"}, restart_policy(pod));
+  bool ruled = !action_for(*container.spec, exited.exit_code).empty();
+  switch (container.kind) {
+    case container_kind::sidecar: return true;
+    case container_kind::ephemeral: return false;
+    case container_kind::init:
+      return exited.exit_code != 0 && (ruled || policy != "Never");
+    case container_kind::app:
+      return ruled || policy == "Always" || (policy == "OnFailure" && exited.exit_code != 0);
+  }
+  return false;
+}
+
+bool is_finished(const api::object& pod, const pod_record& record) {
+  if (!record.reason.empty()) return true;
+  auto all = containers_of(pod);
+  bool apps_started = any_app_was_started(pod, record);
+  for (auto& c : all) {
+    auto& r = record.of(c.name());
+    if (c.kind == container_kind::init && !apps_started && r.exited() && r.current->exit_code != 0 &&
+        !restarts(pod, c, *r.current))
+      return true;
+  }
+  return std::all_of(all.begin(), all.end(), [&](auto& c) {
+    if (c.kind != container_kind::app) return true;
+    auto& r = record.of(c.name());
+    return r.exited() && !restarts(pod, c, *r.current);
+  });
+}
+
+bool is_initialized(const api::object& pod, const pod_record& record) {
+  if (any_app_was_started(pod, record)) return true;
+  for (auto& c : containers_of(pod)) {
+    auto& r = record.of(c.name());
+    if (c.kind == container_kind::init && !(r.exited() && r.current->exit_code == 0 && !r.stale)) return false;
+    if (c.kind == container_kind::sidecar && !(r.running() && r.started)) return false;
+  }
+  return true;
+}
+
+pod_plan plan_pod(const api::object& pod, const pod_record& record, api::time_point now) {
+  pod_plan plan;
+  if (record.sandbox_busy) return plan;
+  auto all = containers_of(pod);
+  if (is_finished(pod, record)) {
+    plan.finished = true;
+    for (auto c = all.rbegin(); c != all.rend(); ++c)
+      if (record.of(c->name()).running()) plan.kills.emplace_back(c->name());
+    return plan;
+  }
+  if (!record.sandbox_ready) {
+    plan.make_sandbox = record.sandbox_hold_until <= now;
+    if (!plan.make_sandbox) plan.wake = record.sandbox_hold_until;
+    return plan;
+  }
+  if (record.restarting_all || calls_for_restart_of_all(pod, record)) {
+    plan_restart_of_all(all, record, now, plan);
+    return plan;
+  }
+  for (auto& c : all)
+    if (auto& r = record.of(c.name()); !r.busy && !r.replacing && is_outdated(c, r))
+      plan.changed.emplace_back(c.name());
+  bool initialized = plan_init(pod, all, record, now, plan);
+  bool held = false; // By one before it.
+  for (auto& c : all) {
+    auto& r = record.of(c.name());
+    bool app = c.kind == container_kind::app;
+    held = held || (app && r.holds_next);
+    bool due = c.kind == container_kind::ephemeral || (initialized && app && !held);
+    if (!due || r.running()) continue;
+    auto before = plan.starts.size();
+    if (!r.exited() || restarts(pod, c, *r.current)) start_or_wait(pod, c, record, now, plan);
+    held = held || (app && plan.starts.size() > before && plan.starts.back().holds_next);
+  }
+  return plan;
+}
+
+} // namespace troupe::policies::node

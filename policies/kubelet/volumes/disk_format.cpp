@@ -1,0 +1,36 @@
+#include "policies/kubelet/volumes/disk_format.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::volumes {
+
+command_line probe_command(std::string_view device) {
+  return {"blkid", "-p", "-s", "TYPE", "-s", "PTTYPE", "-o", "export", std::string(device)};
+}
+
+std::string format_in(std::string_view answer) {
+  bool partitions = false;
+  while (!answer.empty()) {
+    auto line = answer.substr(0, answer.find('\n'));
+    answer.remove_prefix(std::min(answer.size(), line.size() + 1));
+    if (line.starts_with("TYPE=") && line.size() > 5) return std::string(line.substr(5));
+    partitions = partitions || line.starts_with("PTTYPE=");
+  }
+  return partitions ? "unknown data, probably partitions" : "";
+}
+
+command_line format_command(std::string_view type, std::string_view device) {
+  command_line out{fmt::format("mkfs.{}", type)};
+  if (type == "ext3" || type == "ext4") out.insert(out.end(), {"-F", "-m0"});
+  if (type == "xfs") out.emplace_back("-f");
+  out.emplace_back(device);
+  return out;
+}
+
+command_line check_command(std::string_view device) { return {"fsck", "-a", std::string(device)}; }
+
+bool is_broken(int code) noexcept {
+  constexpr int errors_left = 4;
+  return code > 0 && code < 128 && (code & errors_left) != 0;
+}
+
+} // namespace troupe::policies::volumes

@@ -1,0 +1,19 @@
+#pragma once
+#include "policies/kubelet/volumes/host_mount.hpp"
+#include <string>
+#include <string_view>
+
+/// File systems on disks that a node brings to pods: empty ones are formatted, others are checked.
+namespace troupe::policies::volumes {
+
+/// Asks what is on the disk.
+[[nodiscard]] command_line probe_command(std::string_view device);
+/// What it answers: "ext4"; empty: the disk is empty.
+[[nodiscard]] std::string format_in(std::string_view answer);
+
+[[nodiscard]] command_line format_command(std::string_view type, std::string_view device);
+[[nodiscard]] command_line check_command(std::string_view device);
+/// Whether a check has found what it could not mend.
+[[nodiscard]] bool is_broken(int code) noexcept;
+
+} // namespace troupe::policies::volumes

@@ -1,0 +1,125 @@
+#include "policies/kubelet/volumes/iscsi.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::volumes {
+
+namespace {
+
+constexpr int session_exists = 15, nothing_found = 21; // Exit codes of iscsiadm.
+
+std::string with_port(std::string_view portal) {
+  auto after_address = portal.rfind(']') == portal.npos ? 0 : portal.rfind(']');
+  bool has_port = portal.find(':', after_address) != portal.npos;
+  return has_port ? std::string(portal) : fmt::format("{}:3260", portal);
+}
+
+command_line iscsiadm(std::initializer_list<std::string_view> words, const command_line& rest = {}) {
+  command_line out{"iscsiadm"};
+  out.insert(out.end(), words.begin(), words.end());
+  out.insert(out.end(), rest.begin(), rest.end());
+  return out;
+}
+
+/// Changes settings of a record, each by a call of its own.
+void set_secrets(std::vector<tolerant_command>& out, const command_line& record, std::string_view prefix,
+                 const secret_words& secrets) {
+  auto set = [&](std::string_view name, std::string_view value) {
+    auto words = record;
+    for (auto word : {std::string_view("-o"), std::string_view("update"), std::string_view("-n"), name,
+                      std::string_view("-v"), value})
+      words.emplace_back(word);
+    out.push_back({std::move(words)});
+  };
+  set(fmt::format("{}.authmethod", prefix), "CHAP");
+  for (auto* part : {"username", "password", "username_in", "password_in"}) {
+    auto name = fmt::format("{}.{}", prefix, part);
+    if (auto found = secrets.find(name); found != secrets.end()) set(name, found->second);
+  }
+}
+
+command_line node_record(const iscsi_disk& disk, const std::string& portal) {
+  return iscsiadm({"-m", "node", "-p", portal, "-T", disk.target, "-I", disk.interface});
+}
+
+command_line with(command_line words, std::initializer_list<std::string_view> rest) {
+  words.insert(words.end(), rest.begin(), rest.end());
+  return words;
+}
+
+} // namespace
+
+api::json::object iscsi_disk::record() const {
+  return {{"portals", api::json::array(portals.begin(), portals.end())},
+          {"target", target},
+          {"interface", interface},
+          {"initiator", initiator},
+          {"lun", lun}};
+}
+
+iscsi_disk iscsi_disk::of_record(const api::json::object& record) {
+  iscsi_disk out;
+  if (auto* all = api::array_at(record, {"portals"}))
+    for (auto& each : *all)
+      if (each.is_string()) out.portals.emplace_back(each.get_string());
+  out.target = api::string_at(record, {"target"});
+  out.interface = api::string_at(record, {"interface"});
+  out.initiator = api::string_at(record, {"initiator"});
+  out.lun = api::int_at(record, {"lun"});
+  return out;
+}
+
+iscsi_disk iscsi_disk_of(const api::object& volume) {
+  iscsi_disk out;
+  auto* source = api::object_at(volume.spec(), {"iscsi"});
+  if (!source) return out;
+  out.portals.push_back(with_port(api::string_at(*source, {"targetPortal"})));
+  if (auto* more = api::array_at(*source, {"portals"}))
+    for (auto& each : *more)
+      if (each.is_string()) out.portals.push_back(with_port(each.get_string()));
+  out.target = api::string_at(*source, {"iqn"});
+  out.lun = api::int_at(*source, {"lun"});
+  out.interface = api::string_at(*source, {"iscsiInterface"}, "default");
+  out.initiator = api::string_at(*source, {"initiatorName"});
+  if (!out.initiator.empty()) out.interface = fmt::format("{}:{}", out.portals.front(), volume.name());
+  out.secret_discovery = api::bool_at(*source, {"chapAuthDiscovery"});
+  out.secret_session = api::bool_at(*source, {"chapAuthSession"});
+  return out;
+}
+
+std::vector<tolerant_command> login_commands(const iscsi_disk& disk, const std::string& portal,
+                                             const secret_words& secrets) {
+  std::vector<tolerant_command> out;
+  if (!disk.initiator.empty()) {
+    auto own = iscsiadm({"-m", "iface", "-I", disk.interface});
+    out.push_back({with(own, {"-o", "new"}), {session_exists}});
+    out.push_back({with(own, {"-o", "update", "-n", "iface.transport_name", "-v", "tcp"})});
+    out.push_back({with(own, {"-o", "update", "-n", "iface.initiatorname", "-v", disk.initiator})});
+  }
+  auto discovery = iscsiadm({"-m", "discoverydb", "-t", "sendtargets", "-p", portal, "-I", disk.interface});
+  out.push_back({with(discovery, {"-o", "new"})});
+  if (disk.secret_discovery) set_secrets(out, discovery, "discovery.sendtargets.auth", secrets);
+  out.push_back({with(discovery, {"--discover"})});
+  auto node = node_record(disk, portal);
+  if (disk.secret_session) set_secrets(out, node, "node.session.auth", secrets);
+  out.push_back({with(node, {"--login"}), {session_exists}});
+  // The host must not bring the disk back by itself after a restart.
+  out.push_back({with(node, {"-o", "update", "-n", "node.startup", "-v", "manual"}), {}, true});
+  return out;
+}
+
+std::vector<tolerant_command> logout_commands(const iscsi_disk& disk) {
+  std::vector<tolerant_command> out;
+  for (auto& portal : disk.portals) {
+    out.push_back({with(node_record(disk, portal), {"--logout"}), {nothing_found}});
+    out.push_back({with(node_record(disk, portal), {"-o", "delete"}), {nothing_found}, true});
+  }
+  if (!disk.initiator.empty())
+    out.push_back({iscsiadm({"-m", "iface", "-I", disk.interface, "-o", "delete"}), {}, true});
+  return out;
+}
+
+std::string device_name(const iscsi_disk& disk, std::string_view portal) {
+  return fmt::format("ip-{}-iscsi-{}-lun-{}", portal, disk.target, disk.lun);
+}
+
+} // namespace troupe::policies::volumes

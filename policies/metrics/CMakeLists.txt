@@ -1,3 +1,0 @@
-troupe_library(NAME policies_metrics
-  SOURCES *
-  LINKS policies_api policies_oci fmt::fmt)

@@ -1,0 +1,48 @@
+#include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/text/address_span.hpp"
+#include <algorithm>
+
+namespace troupe::policies::ingress {
+
+namespace {
+
+bool mentions_any(std::string_view text, std::initializer_list<std::string_view> words) {
+  return std::ranges::any_of(words, [text](auto word) { return text.find(word) != text.npos; });
+}
+
+bool is_ingress_controller_prefix(std::string_view prefix) {
+  return mentions_any(prefix, {"ingress", "nginx", "haproxy", "traefik", "konghq.com", "projectcontour.io", "apisix",
+                               "zalando.org", "ngrok.com", "bunkerweb.io"});
+}
+
+bool restricts_access(std::string_view name, std::string_view value) {
+  if (value.empty() || value == "false" || value == "off" || value == "none") return false;
+  // Most snippets only set headers, so the directives decide.
+  if (mentions_any(name, {"snippet", "config-backend", "config-frontend"}))
+    return mentions_any(value,
+                        {"auth_", "http_auth", "request auth", "deny", "allow ", "reject", "silent-drop", "internal;",
+                         "return 4", "status 4", "ssl_verify_client", "ssl_client_verify", "access_by_lua"});
+  if (mentions_any(name, {"whitelist", "white-list", "allowlist", "allow-list", "inbound-cidrs"}))
+    return std::ranges::count(services::comma_separated(value), "0.0.0.0/0") == 0;
+  if (mentions_any(name, {"denylist", "deny-list", "blacklist", "blocklist", "source-range"})) return true;
+  if (mentions_any(name, {"auth", "jwt", "oidc", "mtls", "client-ca", "allowed_"})) return true;
+  // These refer to objects of the other controller, whose effect cannot be seen here.
+  return mentions_any(name, {"middlewares", "tls.options", "plugin", "skipper-filter", "skipper-predicate", "policies",
+                             "traffic-policy"}) ||
+         name == "policy";
+}
+
+} // namespace
+
+std::string_view unenforced_access_annotation(const api::object& ingress) {
+  for (auto& annotation : ingress.annotations()) {
+    const std::string_view key = annotation.key();
+    const auto slash = key.find('/');
+    if (slash != key.npos && is_ingress_controller_prefix(key.substr(0, slash)) && annotation.value().is_string() &&
+        restricts_access(key.substr(slash + 1), annotation.value().get_string()))
+      return key;
+  }
+  return {};
+}
+
+} // namespace troupe::policies::ingress

@@ -1,0 +1,28 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include <optional>
+
+namespace troupe::policies::ingress {
+
+/// A node has it while its proxy runs: the ports, with a comma between.
+inline constexpr std::string_view ports_annotation = services::ingress_ports_annotation;
+
+/// Its value; ports that are 0 are left out.
+[[nodiscard]] std::string ports_text(std::uint16_t http, std::uint16_t https);
+
+/// The node as an entry of `status.loadBalancer.ingress`; null unless it is ready and its proxy runs.
+[[nodiscard]] api::json::value status_entry(const api::object& node);
+
+/// The list that the ingress's status should get; nothing if it stays as it is. It also stays where somebody else has
+/// written an entry, which is told from ours by having no ports. An Ingress of another class only loses a list that
+/// this controller wrote before the class changed.
+[[nodiscard]] std::optional<api::json::array>
+next_addresses(const api::object& ingress, const api::object_table& classes, const api::object_table& nodes);
+
+/// The one of `ports` that the Service's load balancer has on the node's address, where it hides the Ingresses.
+/// Gateways pass requests on to the Ingresses and do not count. 0 if there is none.
+[[nodiscard]] std::uint16_t port_taken_by(const api::object& service, const api::object& node,
+                                          std::initializer_list<std::uint16_t> ports);
+
+} // namespace troupe::policies::ingress

@@ -1,0 +1,213 @@
+#include "policies/proxy/ingress/translation.hpp"
+#include "policies/proxy/ingress/service_lookup.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::ingress {
+
+namespace {
+
+using http_routes::path_match;
+
+/// HAProxy's start time grows with the square of the number of backends, and all Ingresses wait for it.
+constexpr std::size_t ingress_backends_max = 1'000;
+
+const api::json::array& entries_at(const api::json::object& root, api::path where) {
+  static const api::json::array none;
+  auto* found = api::array_at(root, where);
+  return found ? *found : none;
+}
+
+const api::json::array& entries_at(const api::json::value& root, api::path where) {
+  static const api::json::object nothing;
+  return entries_at(root.is_object() ? root.get_object() : nothing, where);
+}
+
+class translator {
+public:
+  translator(const api::object_table& all_services, const api::object_table& slices, const decoder& decode)
+      : services_(all_services), lookup_(all_services, slices), decode_(decode) {}
+
+  void add_rules(const api::object& ingress);
+  void add_certificates(const api::object& ingress);
+  void add_default(const api::object& ingress);
+  translation out;
+
+private:
+  void complain(const api::object& ingress, std::string_view reason, std::string message) {
+    out.problems.insert({ingress.key(), std::string(reason), std::move(message)});
+  }
+  bool valid_host(const api::object& ingress, std::string_view host);
+  void add_route(const api::object& ingress, const http_routes::match& what, const api::json::value* backend);
+  std::string backend_name(const api::object& ingress, const api::json::value* backend);
+
+  const api::object_table& services_;
+  service_lookup lookup_;
+  const decoder& decode_;
+  std::map<http_routes::match, api::object_key> owners_;
+  std::map<api::object_key, std::size_t> backends_added_; ///< by Ingress
+};
+
+/// A backend that cannot be found has no endpoints: its requests must not get to another route.
+std::string translator::backend_name(const api::object& ingress, const api::json::value* backend) {
+  auto* wanted = backend ? api::object_at(*backend, {"service"}) : nullptr;
+  if (!wanted) {
+    if (auto annotation = api::string_at(ingress.body(), {"unenforcedAnnotation"}); !annotation.empty())
+      complain(ingress, "AccessControlNotEnforced",
+               fmt::format("requests get the status 503, because the annotation {} may restrict access and the "
+                           "built-in proxy does not enforce it; use the ingress controller that it is meant for, or "
+                           "remove it to serve all clients",
+                           annotation));
+    else
+      complain(ingress, "UnsupportedBackend", "resource backends are not supported; use a Service");
+    out.table.backends[""];
+    return {};
+  }
+  const api::object_key key{std::string(ingress.ns()), std::string(api::string_at(*wanted, {"name"}))};
+  auto port_name = api::string_at(*wanted, {"port", "name"});
+  auto number = api::int_at(*wanted, {"port", "number"});
+  auto port_text = port_name.empty() ? std::to_string(number) : std::string(port_name);
+  auto name = key.text() + ':' + port_text;
+  if (!out.table.backends.contains(name) && ++backends_added_[ingress.key()] > ingress_backends_max) {
+    complain(ingress, "TooManyBackends",
+             fmt::format("the Ingress names more than {} Service ports, so further paths get the status 503; split it",
+                         ingress_backends_max));
+    out.table.backends[""];
+    return {};
+  }
+  auto [entry, fresh] = out.table.backends.try_emplace(name);
+  out.services.insert(key);
+  auto service = services_.find(key);
+  if (!service) {
+    complain(ingress, "ServiceNotFound", fmt::format("service \"{}\" not found", key.name));
+    return name;
+  }
+  if (api::string_at(service->spec(), {"type"}) == "ExternalName") {
+    complain(ingress, "UnsupportedBackend",
+             fmt::format("service \"{}\" is of type ExternalName, which has no endpoints", key.name));
+    return name;
+  }
+  if (auto* port = lookup_.tcp_port(key, port_text)) {
+    if (fresh) entry->second = lookup_.backend_of(key, *port, ingress.key().text());
+    if (lookup_.exhausted(ingress.key().text())) complain(ingress, "TooManyEndpoints", std::string(too_many_endpoints));
+    return name;
+  }
+  complain(ingress, "ServicePortNotFound", fmt::format("service \"{}\" has no TCP port {}", key.name, port_text));
+  return name;
+}
+
+bool translator::valid_host(const api::object& ingress, std::string_view host) {
+  if (host.empty() || http_routes::is_host(host)) return true;
+  complain(ingress, "InvalidHost", fmt::format("\"{}\" is not a valid hostname", host.substr(0, 253)));
+  return false;
+}
+
+void translator::add_route(const api::object& ingress, const http_routes::match& what,
+                           const api::json::value* backend) {
+  auto [owner, fresh] = owners_.try_emplace(what, ingress.key());
+  if (fresh) {
+    out.table.routes[what] = backend_name(ingress, backend);
+  } else if (owner->second != ingress.key()) {
+    // The other one may be in a namespace that the reader of the event must not see.
+    auto other = owner->second.ns == ingress.ns() ? fmt::format("the older ingress \"{}\"", owner->second.name)
+                                                  : std::string("an older ingress in another namespace");
+    bool fallback = what.how == path_match::text && what.path.empty();
+    complain(ingress, "RouteConflict",
+             fmt::format("{} of {} is served by {}",
+                         fallback ? "the default backend" : "the path " + (what.path.empty() ? "/" : what.path),
+                         what.host.empty() ? "all hosts" : what.host, other));
+  }
+}
+
+void translator::add_rules(const api::object& ingress) {
+  auto* fallback = api::find(ingress.spec(), {"defaultBackend"});
+  for (auto& rule : entries_at(ingress.spec(), {"rules"})) {
+    auto host = api::string_at(rule, {"host"});
+    if (!valid_host(ingress, host)) continue;
+    for (auto& path : entries_at(rule, {"http", "paths"})) {
+      auto type = api::string_at(path, {"pathType"}), text = api::string_at(path, {"path"});
+      auto how = type == "Exact" ? path_match::exact : type == "Prefix" ? path_match::segments : path_match::text;
+      auto what = http_routes::match_of(host, text.empty() ? "/" : text, how);
+      if (what.path.size() <= http_routes::path_bytes_max)
+        add_route(ingress, what, api::find(path, {"backend"}));
+      else
+        complain(
+            ingress, "PathTooLong",
+            fmt::format("the path {}… has more than {} bytes", what.path.substr(0, 40), http_routes::path_bytes_max));
+    }
+    if (fallback && !host.empty()) add_route(ingress, {std::string(host), {}, path_match::text}, fallback);
+  }
+}
+
+/// An ingress with rules has its default backend for its own hosts: that others get another one is no conflict.
+void translator::add_default(const api::object& ingress) {
+  const http_routes::match rest{{}, {}, path_match::text};
+  auto* fallback = api::find(ingress.spec(), {"defaultBackend"});
+  if (fallback && (!owners_.contains(rest) || entries_at(ingress.spec(), {"rules"}).empty()))
+    add_route(ingress, rest, fallback);
+}
+
+void translator::add_certificates(const api::object& ingress) {
+  std::string_view for_rules; // The first Secret without hosts gets those of all rules.
+  for (auto& entry : entries_at(ingress.spec(), {"tls"})) {
+    auto secret_name = api::string_at(entry, {"secretName"});
+    if (secret_name.empty()) continue;
+    auto* secret = api::object_at(ingress.body(), {"secrets", secret_name});
+    if (!secret) {
+      complain(ingress, "SecretNotFound", fmt::format("secret \"{}\" not found", secret_name));
+      continue;
+    }
+    std::set<std::string_view> hosts;
+    for (auto& host : entries_at(entry, {"hosts"}))
+      if (host.is_string()) hosts.insert(std::string_view(host.get_string()));
+    if (hosts.empty() && !for_rules.empty()) {
+      if (secret_name != for_rules)
+        complain(ingress, "CertificateConflict",
+                 fmt::format("secret \"{}\" is not used, because it lists no hosts and secret \"{}\" comes first",
+                             secret_name, for_rules));
+      continue;
+    }
+    if (hosts.empty()) {
+      for_rules = secret_name;
+      for (auto& rule : entries_at(ingress.spec(), {"rules"}))
+        hosts.insert(api::string_at(rule, {"host"}));
+    }
+    if (hosts.empty()) hosts.insert("");
+    auto name = fmt::format("{}/{}", ingress.ns(), secret_name);
+    for (auto host : hosts) {
+      if (!valid_host(ingress, host)) continue;
+      if (out.table.tls_hosts.try_emplace(std::string(host), name).first->second != name) {
+        complain(ingress, "CertificateConflict",
+                 fmt::format("secret \"{}\" is not used for {}, which already has another certificate", secret_name,
+                             host.empty() ? "other hosts" : host));
+        continue;
+      }
+      out.certificate_users[name].insert(ingress.key());
+      if (!out.table.certificates.contains(name))
+        out.table.certificates[name] = {decode_(api::string_at(*secret, {"tls.crt"})),
+                                        decode_(api::string_at(*secret, {"tls.key"}))};
+    }
+  }
+}
+
+} // namespace
+
+translation translate(const api::object_table& served, const api::object_table& services,
+                      const api::object_table& slices, const decoder& decode) {
+  std::vector<api::object_ptr> by_age;
+  for (auto& ingress : served)
+    by_age.push_back(ingress);
+  std::ranges::stable_sort(by_age, {}, [](auto& x) { return api::string_at(x->metadata(), {"creationTimestamp"}); });
+  translator all(services, slices, decode);
+  for (auto& ingress : by_age) {
+    all.add_rules(*ingress);
+    all.add_certificates(*ingress);
+  }
+  // An ingress that has nothing but a default backend is meant for all hosts, and goes first.
+  for (bool with_rules : {false, true})
+    for (auto& ingress : by_age)
+      if (entries_at(ingress->spec(), {"rules"}).empty() != with_rules) all.add_default(*ingress);
+  return std::move(all.out);
+}
+
+} // namespace troupe::policies::ingress

@@ -1,0 +1,31 @@
+#include "policies/proxy/interface/overlay.hpp"
+#include "policies/api/plain_text.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::network {
+
+namespace {
+
+constexpr std::size_t interface_name_limit = 15; // IFNAMSIZ without the zero.
+
+} // namespace
+
+std::string overlay_name(std::string_view instance) {
+  auto plain = fmt::format("tr-{}-v", instance);
+  if (plain.size() <= interface_name_limit) return plain;
+  return fmt::format("{}-{:05x}-v", plain.substr(0, interface_name_limit - 8), api::fnv1a(instance) & 0xfffff);
+}
+
+std::uint32_t overlay_number(std::string_view cluster_id) noexcept {
+  auto hash = api::fnv1a(cluster_id);
+  auto folded = (hash >> 24 ^ hash) & 0xffffff; // All bits of the hash take part.
+  return folded == 0 ? 1 : folded;
+}
+
+hardware_address overlay_hardware(ipv4 node) noexcept {
+  return {0x02, 0x74, std::uint8_t(node >> 24), std::uint8_t(node >> 16), std::uint8_t(node >> 8), std::uint8_t(node)};
+}
+
+std::uint32_t route_metric(std::string_view instance) noexcept { return 20'000 + api::fnv1a(instance) % 10'000; }
+
+} // namespace troupe::policies::network

@@ -1,0 +1,194 @@
+#include "policies/proxy/interface/routes.hpp"
+#include "policies/api/services/balanced_service.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/served_ports.hpp"
+#include "policies/apiserver/validation/network_limits.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::services {
+
+namespace {
+
+/// Slots of both kinds of client share one number range of 65536.
+constexpr std::size_t endpoints_max = 32768;
+
+constexpr std::int64_t affinity_default = 10'800, affinity_max = 86'400; // Kubernetes' limits.
+
+std::uint32_t affinity_seconds(const api::json::object& spec) {
+  if (api::string_at(spec, {"sessionAffinity"}) != "ClientIP") return 0;
+  auto seconds = api::int_at(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"}, affinity_default);
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(seconds, 1, affinity_max));
+}
+
+struct port_rules {
+  protocol proto;
+  std::uint16_t port;
+  std::uint16_t node_port;
+  std::string_view name;
+  backends to{};
+
+  [[nodiscard]] std::string_view protocol_name() const { return proto == protocol::tcp ? "TCP" : "UDP"; }
+};
+
+std::vector<ipv4> strings_to_addresses(const api::json::array* all) {
+  std::vector<ipv4> out;
+  if (!all) return out;
+  for (auto& one : *all)
+    if (one.is_string())
+      if (auto a = parse_ipv4(std::string_view(one.get_string()))) out.push_back(*a);
+  return out;
+}
+
+/// The load balancer's addresses that are not served by the balancer itself (ipMode Proxy).
+std::vector<std::pair<ipv4, served_ports>> balancer_addresses(const api::object& service) {
+  std::vector<std::pair<ipv4, served_ports>> out;
+  if (!is_balanced(service)) return out;
+  for (auto& entry : ingress_of(service))
+    if (api::string_at(entry, {"ipMode"}, "VIP") != "Proxy")
+      if (auto a = parse_ipv4(api::string_at(entry, {"ip"})); a && *a != 0) out.emplace_back(*a, served_ports(entry));
+  return out;
+}
+
+std::optional<std::vector<std::pair<ipv4, ipv4>>> ipv4_sources(const api::object& service) {
+  auto spans = source_ranges(service);
+  if (!spans) return std::nullopt;
+  std::vector<std::pair<ipv4, ipv4>> out;
+  for (auto& span : *spans)
+    if (auto first = as_ipv4(span.first)) out.emplace_back(*first, *as_ipv4(span.last));
+  if (out.size() == 1 && out.front() == std::pair(ipv4{0}, ~ipv4{0})) return std::nullopt;
+  return out;
+}
+
+route to(std::vector<endpoint> endpoints, std::uint32_t sticky, bool masquerade,
+         when_empty otherwise = when_empty::reject) {
+  return {std::move(endpoints), sticky, masquerade, otherwise};
+}
+
+/// With the policy Local: the node's endpoints. If only other nodes have some, packets are dropped, not refused.
+route local_only(const backends& b, std::uint32_t sticky) {
+  return to(b.local, sticky, false, b.cluster.empty() ? when_empty::reject : when_empty::drop);
+}
+
+std::vector<port_rules> ports_of(const api::object& service) {
+  std::vector<port_rules> out;
+  auto* ports = api::array_at(service.spec(), {"ports"});
+  if (!ports) return out;
+  for (auto& p : *ports) {
+    auto proto = api::string_at(p, {"protocol"}, "TCP");
+    auto number = api::int_at(p, {"port"}), node_port = api::int_at(p, {"nodePort"});
+    if ((proto != "TCP" && proto != "UDP") || number < 1 || number > 65535 || node_port < 0 || node_port > 65535)
+      continue;
+    out.push_back({proto == "TCP" ? protocol::tcp : protocol::udp, static_cast<std::uint16_t>(number),
+                   static_cast<std::uint16_t>(node_port), api::string_at(p, {"name"})});
+  }
+  return out;
+}
+
+/// The frontends of a Service for clients outside the cluster: external IPs, load balancer addresses and node ports.
+class outside_frontends {
+public:
+  /// Leaves out the addresses that exceed a limit. Validation rejects most such Services, but older ones may be stored.
+  outside_frontends(const api::object& service, std::size_t ports, const routes_view& view, service_routes& out)
+      : view_(view), out_(out), sticky_(affinity_seconds(service.spec())), local_(keeps_client_addresses(service)),
+        external_(strings_to_addresses(api::array_at(service.spec(), {"externalIPs"}))),
+        balancers_(balancer_addresses(service)), sources_(ipv4_sources(service)) {
+    if (ports * external_.size() > validation::network_product_max) {
+      out_.problems["TooManyExternalIPs"] =
+          fmt::format("the external IPs are not served: {} ports times {} addresses exceeds the limit of {}", ports,
+                      external_.size(), validation::network_product_max);
+      external_.clear();
+    }
+    if (auto entries = ports * balancers_.size() * (1 + (sources_ ? sources_->size() : 0));
+        entries > service_entries_max) {
+      out_.problems["TooManyLoadBalancerRules"] =
+          fmt::format("the load balancer addresses are not served: ports, addresses and source ranges need {} rules, "
+                      "and the limit is {}",
+                      entries, service_entries_max);
+      balancers_.clear();
+    }
+  }
+
+  [[nodiscard]] std::size_t count(const port_rules& p) const {
+    return (external_.size() + balancers_.size() + (p.node_port != 0 ? 1 : 0)) * (local_ ? 2 : 1);
+  }
+
+  void add(const port_rules& p) {
+    for (auto& [address, served] : balancers_)
+      if (served.contains(p.protocol_name(), p.port) && is_free(address, p, true))
+        add_frontend(p, address, p.port).sources = sources_;
+    for (auto address : external_)
+      if (!out_.routes.contains({p.proto, client::any, address, p.port}) && is_free(address, p, false))
+        add_frontend(p, address, p.port).yields = true;
+    if (p.node_port != 0) add_frontend(p, 0, p.node_port);
+  }
+
+private:
+  bool is_free(ipv4 address, const port_rules& p, bool from_balancer) {
+    auto reason = view_.reserved ? view_.reserved->conflict(address, p.proto == protocol::tcp, p.port, from_balancer)
+                                 : std::string_view();
+    if (!reason.empty())
+      out_.problems.try_emplace("AddressReserved", fmt::format("{}:{}/{} is not served, because it {}",
+                                                               to_text(address), p.port, p.protocol_name(), reason));
+    return reason.empty();
+  }
+
+  /// Returns the route for all clients.
+  route& add_frontend(const port_rules& p, ipv4 address, std::uint16_t port) {
+    if (local_) out_.routes.emplace(frontend{p.proto, client::inside, address, port}, to(p.to.cluster, sticky_, true));
+    auto for_all = local_ ? local_only(p.to, sticky_) : to(p.to.cluster, sticky_, true);
+    return out_.routes.emplace(frontend{p.proto, client::any, address, port}, std::move(for_all)).first->second;
+  }
+
+  const routes_view& view_;
+  service_routes& out_;
+  std::uint32_t sticky_;
+  bool local_;
+  std::vector<ipv4> external_;
+  std::vector<std::pair<ipv4, served_ports>> balancers_;
+  std::optional<std::vector<std::pair<ipv4, ipv4>>> sources_;
+};
+
+} // namespace
+
+service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,
+                         const routes_view& view) {
+  service_routes out;
+  auto& spec = service.spec();
+  if (api::string_at(spec, {"type"}) == "ExternalName") return out;
+  if (service.labels().contains("service.kubernetes.io/service-proxy-name")) return out;
+  auto vip = parse_ipv4(api::string_at(spec, {"clusterIP"}));
+  auto ports = ports_of(service);
+  if (!vip || ports.empty()) return out;
+  auto sticky = affinity_seconds(spec);
+  bool inside_local = api::string_at(spec, {"internalTrafficPolicy"}) == "Local";
+  outside_frontends outside(service, ports.size(), view, out);
+  std::size_t frontends = 0;
+  for (auto& p : ports)
+    frontends += 1 + outside.count(p);
+  const auto endpoints_each = std::clamp<std::size_t>(service_entries_max / frontends, 1, endpoints_max);
+  const backend_index index(slices, view.node);
+  for (auto& p : ports) {
+    p.to = index.of(p.name, p.protocol_name(), endpoints_each);
+    if (service.labels().contains(node_proxy_label) && p.node_port != 0 && view.node_address != 0)
+      p.to.cluster = p.to.local = {{view.node_address, p.node_port}};
+    auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
+    if (*vip != view.dns_address || !inner.endpoints.empty())
+      out.routes.emplace(frontend{p.proto, client::any, *vip, p.port}, std::move(inner));
+    outside.add(p);
+    for (auto& e : p.to.local)
+      if (!service.labels().contains(node_proxy_label)) out.hairpins.insert(e.address);
+  }
+  return out;
+}
+
+service_routes dns_routes(ipv4 address, std::uint16_t port) {
+  service_routes out;
+  // A DNS server that runs in pods replaces the built-in one as soon as the Service has endpoints.
+  for (auto proto : {protocol::tcp, protocol::udp})
+    out.routes.emplace(frontend{proto, client::any, address, 53},
+                       route{.endpoints = {{address, port}}, .yields = true});
+  return out;
+}
+
+} // namespace troupe::policies::services

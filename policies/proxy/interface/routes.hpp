@@ -1,0 +1,70 @@
+#pragma once
+#include "policies/api/services/backends.hpp"
+#include <map>
+#include <set>
+
+/// What a node does with traffic to services.
+namespace troupe::policies::services {
+
+enum class protocol : std::uint8_t { tcp, udp };
+
+/// Whose traffic a rule is for. A service with the external policy Local has two rules for its outside addresses:
+/// clients inside the cluster are balanced over all endpoints, others over those of the node.
+enum class client : std::uint8_t { any, inside };
+
+/// Where traffic arrives.
+struct frontend {
+  protocol proto = protocol::tcp;
+  client from = client::any;
+  ipv4 address = 0; ///< 0: all addresses of the node, as for node ports
+  std::uint16_t port = 0;
+  auto operator<=>(const frontend&) const = default;
+};
+
+/// What happens where there is no endpoint: clients learn at once, or, where other nodes have endpoints, try again.
+enum class when_empty : std::uint8_t { reject, drop };
+
+struct route {
+  std::vector<endpoint> endpoints; ///< sorted
+  /// Session affinity ClientIP: a client stays with its endpoint until it was silent for so long; 0: none.
+  std::uint32_t sticky_seconds = 0;
+  bool masquerade = false;         ///< endpoints see the node's address, so that answers come back through it
+  when_empty otherwise = when_empty::reject;
+  /// First and last addresses of the clients that are let in, sorted and apart; nothing: all are.
+  std::optional<std::vector<std::pair<ipv4, ipv4>>> sources{};
+  bool yields = false; ///< other claims to the same frontend go first; set for external IPs, which anyone can choose
+  bool operator==(const route&) const = default;
+};
+
+struct service_routes {
+  std::map<frontend, route> routes;
+  /// Endpoints on this node: where such a one reaches itself through a service, it must not see its own address.
+  std::set<ipv4> hairpins;
+  std::map<std::string, std::string> problems{}; ///< why parts of the Service are not served, by event reason
+};
+
+/// The number of kernel entries for one Service. Above it, each frontend gets a subset of the endpoints.
+inline constexpr std::size_t service_entries_max = 100'000;
+
+struct reserved_addresses;
+
+struct routes_view {
+  std::string_view node; ///< this one's name
+  ipv4 dns_address = 0;  ///< the node answers it itself: without endpoints there is no rule for it
+  ipv4 node_address = 0;
+  const reserved_addresses* reserved = nullptr; ///< null: nothing is reserved
+};
+
+/// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,
+/// where the proxy of Gateways listens.
+inline constexpr std::string_view node_proxy_label = "troupe.dev/served-by-nodes";
+
+/// The rules of one service. Empty for headless ones, for ExternalName, and for those with the label
+/// service.kubernetes.io/service-proxy-name, which another proxy serves.
+[[nodiscard]] service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,
+                                       const routes_view& view);
+
+/// The rules that send port 53 of the cluster DNS address to the port on which the node's DNS server listens.
+[[nodiscard]] service_routes dns_routes(ipv4 address, std::uint16_t port);
+
+} // namespace troupe::policies::services

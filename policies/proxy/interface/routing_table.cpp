@@ -1,0 +1,34 @@
+#include "policies/proxy/interface/routing_table.hpp"
+#include <algorithm>
+
+namespace troupe::policies::http_routes {
+
+match match_of(std::string_view host, std::string_view path, path_match how) {
+  constexpr std::string_view digits = "0123456789ABCDEF", reserved = "\"#<>?`";
+  while (how == path_match::segments && path.ends_with('/'))
+    path.remove_suffix(1);
+  match out{std::string(host), {}, how};
+  for (char c : path) {
+    auto byte = static_cast<unsigned char>(c);
+    if (byte > ' ' && byte < 127 && reserved.find(c) == reserved.npos)
+      out.path += c;
+    else
+      out.path.append({'%', digits[byte >> 4], digits[byte & 15]});
+  }
+  return out;
+}
+
+bool is_host(std::string_view text) noexcept {
+  if (text.starts_with("*.")) text.remove_prefix(2);
+  return !text.empty() && text.size() <= 253 && std::ranges::all_of(text, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
+  });
+}
+
+bool is_field_name(std::string_view text) noexcept {
+  auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); };
+  return !text.empty() && text.size() <= 256 && (is_plain(text[0]) || text[0] == '_') &&
+         std::ranges::all_of(text, [&](char c) { return is_plain(c) || c == '-' || c == '_' || c == '.'; });
+}
+
+} // namespace troupe::policies::http_routes

@@ -1,1 +1,0 @@
-troupe_library(NAME policies_queueing SOURCES token_bucket.cpp)

@@ -1,0 +1,121 @@
+#include "policies/runtime/cdi.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <set>
+
+namespace troupe::policies::oci {
+
+namespace json = api::json;
+
+namespace {
+
+json::object& object_in(json::object& in, std::string_view name) {
+  auto& value = in[name];
+  if (!value.is_object()) value.emplace_object();
+  return value.get_object();
+}
+
+json::array& array_in(json::object& in, std::string_view name) {
+  auto& value = in[name];
+  if (!value.is_array()) value.emplace_array();
+  return value.get_array();
+}
+
+/// A description, and the device of it.
+struct described {
+  const json::value* all = nullptr;
+  const json::value* device = nullptr;
+};
+
+described look_up(std::string_view name, std::span<const json::value> descriptions) {
+  auto equals = name.find('=');
+  if (equals == std::string_view::npos) return {};
+  auto kind = name.substr(0, equals), wanted = name.substr(equals + 1);
+  described out;
+  for (auto& all : descriptions) {
+    auto* devices = api::string_at(all, {"kind"}) == kind ? api::array_at(all, {"devices"}) : nullptr;
+    if (!devices) continue;
+    for (auto& device : *devices)
+      if (api::string_at(device, {"name"}) == wanted) out = {&all, &device};
+  }
+  return out;
+}
+
+tl::expected<void, std::string> add_node(json::object& spec, const json::value& node, const device_finder& find) {
+  std::string path(api::string_at(node, {"path"})), host(api::string_at(node, {"hostPath"}, path));
+  auto found = find({host, path, std::string(api::string_at(node, {"permissions"}, "rwm"))});
+  if (!found) return tl::unexpected(found.error());
+  auto& part = object_in(spec, "linux");
+  json::object entry{{"path", path},
+                     {"type", std::string(1, found->type)},
+                     {"major", found->major},
+                     {"minor", found->minor},
+                     {"fileMode", api::int_at(node, {"fileMode"}, found->mode)}};
+  for (auto* owner : {"uid", "gid"})
+    if (auto* id = api::find(node, {owner})) entry[owner] = *id;
+  array_in(part, "devices").push_back(std::move(entry));
+  array_in(object_in(part, "resources"), "devices")
+      .push_back(json::object{{"allow", true},
+                              {"type", std::string(1, found->type)},
+                              {"major", found->major},
+                              {"minor", found->minor},
+                              {"access", found->permissions}});
+  return {};
+}
+
+tl::expected<void, std::string> add_edits(json::object& spec, const json::value* edits, const device_finder& find) {
+  if (!edits) return {};
+  auto each = [&](std::string_view list, auto act) {
+    if (auto* all = api::array_at(*edits, {list}))
+      for (auto& entry : *all)
+        act(entry);
+  };
+  auto process = [&]() -> json::object& { return object_in(spec, "process"); }; // Other members come meanwhile.
+  each("env", [&](auto& variable) { array_in(process(), "env").push_back(variable); });
+  tl::expected<void, std::string> out;
+  each("deviceNodes", [&](auto& node) {
+    if (out) out = add_node(spec, node, find);
+  });
+  each("mounts", [&](auto& mount) {
+    json::object entry{{"destination", api::string_at(mount, {"containerPath"})},
+                       {"type", api::string_at(mount, {"type"}, "bind")},
+                       {"source", api::string_at(mount, {"hostPath"})}};
+    auto* options = api::array_at(mount, {"options"});
+    entry["options"] = options ? *options : json::array{"rbind", "rprivate", "ro"};
+    array_in(spec, "mounts").push_back(std::move(entry));
+  });
+  each("hooks", [&](auto& hook) {
+    json::object entry;
+    for (auto* member : {"path", "args", "env", "timeout"})
+      if (auto* value = api::find(hook, {member})) entry[member] = *value;
+    array_in(object_in(spec, "hooks"), api::string_at(hook, {"hookName"})).push_back(std::move(entry));
+  });
+  each("additionalGids",
+       [&](auto& group) { array_in(object_in(process(), "user"), "additionalGids").push_back(group); });
+  return out;
+}
+
+} // namespace
+
+tl::expected<void, std::string> add_cdi(json::object& spec, const std::vector<std::string>& names,
+                                        std::span<const json::value> descriptions, const device_finder& find) {
+  std::vector<described> all;
+  std::vector<std::string> missing;
+  for (auto& name : names) {
+    all.push_back(look_up(name, descriptions));
+    if (!all.back().device) missing.push_back(name);
+  }
+  if (!missing.empty())
+    return tl::unexpected(
+        fmt::format("CDI device injection failed: unresolvable CDI devices {}", fmt::join(missing, ", ")));
+  std::set<const json::value*> common; // What a description says of all its devices is done once.
+  for (auto& each : all) {
+    if (common.insert(each.all).second)
+      if (auto done = add_edits(spec, api::find(*each.all, {"containerEdits"}), find); !done) return done;
+    if (auto done = add_edits(spec, api::find(*each.device, {"containerEdits"}), find); !done) return done;
+  }
+  return {};
+}
+
+} // namespace troupe::policies::oci

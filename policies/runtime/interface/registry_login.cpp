@@ -1,0 +1,95 @@
+#include "policies/runtime/interface/registry_login.hpp"
+#include "policies/api/image_reference.hpp"
+#include "policies/api/json.hpp"
+#include "policies/api/schema/scalar.hpp"
+#include <algorithm>
+#include <fnmatch.h>
+
+namespace troupe::policies::oci {
+
+namespace {
+
+constexpr std::string_view docker_hub = "index.docker.io";
+
+struct place_parts {
+  std::string_view host, port, path;
+};
+
+place_parts split_place(std::string_view text) {
+  auto slash = std::min(text.find('/'), text.size());
+  place_parts out{text.substr(0, slash), {}, text.substr(slash)};
+  if (auto colon = out.host.rfind(':'); colon != std::string_view::npos && !out.host.ends_with(']')) {
+    out.port = out.host.substr(colon + 1);
+    out.host = out.host.substr(0, colon);
+  }
+  return out;
+}
+
+/// A key of `auths` without scheme and version of the API.
+std::string place_of(std::string_view key) {
+  for (std::string_view scheme : {"https://", "http://"})
+    if (key.starts_with(scheme)) key.remove_prefix(scheme.size());
+  auto slash = std::min(key.find('/'), key.size());
+  auto host = key.substr(0, slash), path = key.substr(slash);
+  if (path.starts_with("/v1/") || path.starts_with("/v2/")) path.remove_prefix(3);
+  return std::string(host) + (path == "/" ? "" : std::string(path));
+}
+
+bool labels_match(std::string_view pattern, std::string_view host) {
+  while (true) {
+    auto a = std::min(pattern.find('.'), pattern.size()), b = std::min(host.find('.'), host.size());
+    if (::fnmatch(std::string(pattern.substr(0, a)).c_str(), std::string(host.substr(0, b)).c_str(), 0) != 0)
+      return false;
+    if (a == pattern.size() || b == host.size()) return a == pattern.size() && b == host.size();
+    pattern.remove_prefix(a + 1);
+    host.remove_prefix(b + 1);
+  }
+}
+
+} // namespace
+
+std::vector<registry_login> parse_logins(std::string_view json, login_file form) {
+  std::vector<registry_login> out;
+  boost::system::error_code error;
+  auto document = api::json::parse(json, error);
+  if (error) return out;
+  auto* entries = form == login_file::dockercfg ? document.if_object() : api::object_at(document, {"auths"});
+  if (!entries) return out;
+  for (auto& entry : *entries) {
+    registry_login login{place_of(entry.key()), std::string(api::string_at(entry.value(), {"username"})),
+                         std::string(api::string_at(entry.value(), {"password"}))};
+    if (auto encoded = api::string_at(entry.value(), {"auth"}); !encoded.empty()) {
+      std::size_t wrong = 0;
+      auto both = schema::decode_base64(encoded, wrong).value_or("");
+      auto colon = both.find(':');
+      if (colon == std::string::npos) continue;
+      login.user = both.substr(0, colon);
+      login.password = both.substr(colon + 1);
+      // Docker fills its files up with zero bytes.
+      login.password.erase(std::min(login.password.find('\0'), login.password.size()));
+    }
+    if (!login.user.empty() || !login.password.empty()) out.push_back(std::move(login));
+  }
+  return out;
+}
+
+bool covers(std::string_view place, std::string_view image) {
+  auto pattern = split_place(place), name = split_place(image);
+  return pattern.port == name.port && name.path.starts_with(pattern.path) && labels_match(pattern.host, name.host);
+}
+
+std::vector<registry_login> logins_for(std::vector<registry_login> all, std::string_view image) {
+  auto ref = parse_reference(image);
+  if (!ref) return {};
+  auto keep = [&](auto&& fits) {
+    std::vector<registry_login> out;
+    std::copy_if(all.begin(), all.end(), std::back_inserter(out), fits);
+    std::stable_sort(out.begin(), out.end(), [](auto& a, auto& b) { return a.place > b.place; });
+    return out;
+  };
+  auto out = keep([&](auto& login) { return covers(login.place, ref->name()); });
+  if (out.empty() && ref->domain == "docker.io") out = keep([](auto& login) { return login.place == docker_hub; });
+  return out;
+}
+
+} // namespace troupe::policies::oci

@@ -1,0 +1,69 @@
+#include "policies/runtime/interface/registry_response.hpp"
+#include "policies/api/json.hpp"
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+
+namespace troupe::policies::oci {
+
+std::optional<std::chrono::milliseconds> retry_delay(const failed_attempt& attempt) {
+  constexpr int attempts_max = 5;
+  constexpr unsigned retry_after_max = 5;
+  const auto status = attempt.status;
+  const bool throttled = status == 408 || status == 429;
+  const bool new_server_error = (status == 500 || status == 503 || status == 504) && status != attempt.previous_status;
+  if (attempt.number >= attempts_max || !(throttled || (attempt.last_host && (status == 0 || new_server_error))))
+    return std::nullopt;
+  // A longer wait is left to the kubelet's backoff, and another host is better than any wait.
+  unsigned seconds = 0;
+  std::from_chars(attempt.retry_after.data(), attempt.retry_after.data() + attempt.retry_after.size(), seconds);
+  if (attempt.last_host && seconds > 0 && seconds <= retry_after_max) return std::chrono::seconds(seconds);
+  return std::chrono::milliseconds(50 << (attempt.number - 1));
+}
+
+std::string server_message(std::string_view body) {
+  constexpr std::size_t length_max = 1024;
+  boost::system::error_code malformed;
+  const auto document = api::json::parse(body, malformed);
+  const auto* errors = api::array_at(document, {"errors"});
+  if (!errors) return {};
+  std::string out;
+  for (const auto& each : *errors) {
+    std::string code(api::string_at(each, {"code"}));
+    for (auto& c : code)
+      c = c == '_' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const auto message = api::string_at(each, {"message"});
+    if (code.empty() && message.empty()) continue;
+    out += out.empty() ? " - Server message: " : "; ";
+    out += code;
+    if (!code.empty() && !message.empty()) out += ": ";
+    out += message;
+  }
+  if (out.size() > length_max) {
+    auto end = length_max;
+    while ((static_cast<unsigned char>(out[end]) & 0xc0) == 0x80)
+      --end; // Do not cut a UTF-8 sequence.
+    out.resize(end);
+  }
+  std::ranges::replace_if(
+      out, [](unsigned char c) { return std::iscntrl(c) != 0; }, ' ');
+  return out;
+}
+
+std::string redacted_url(std::string_view url) {
+  auto at = std::min(url.find('?'), url.size());
+  std::string out(url.substr(0, at));
+  while (at < url.size()) {
+    const auto end = std::min(url.find('&', at + 1), url.size());
+    const auto parameter = url.substr(at + 1, end - at - 1);
+    out += url[at];
+    if (parameter.starts_with("ns="))
+      out += parameter;
+    else
+      out.append(parameter.substr(0, parameter.find('=') + 1)).append("REDACTED");
+    at = end;
+  }
+  return out;
+}
+
+} // namespace troupe::policies::oci

@@ -1,0 +1,29 @@
+#include "policies/runtime/pull_error.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::oci {
+
+std::string program_message(std::string_view text) {
+  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.remove_suffix(1);
+  if (auto line = text.rfind('\n'); line != std::string_view::npos) text.remove_prefix(line + 1);
+  if (auto msg = text.find("msg=\""); msg != std::string_view::npos) {
+    text.remove_prefix(msg + 5);
+    if (text.ends_with('"')) text.remove_suffix(1);
+  }
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '\\' && i + 1 < text.size() && (text[i + 1] == '"' || text[i + 1] == '\\')) ++i;
+    out += text[i];
+  }
+  return out;
+}
+
+std::string pull_error(const reference& image, pull_step at, bool missing, std::string_view why) {
+  auto name = image.text();
+  return fmt::format("rpc error: code = {} desc = failed to pull and unpack image \"{}\": {}{}{}",
+                     missing ? "NotFound" : "Unknown", name,
+                     at == pull_step::resolve ? fmt::format("failed to resolve reference \"{}\": ", name) : "", why,
+                     missing && !why.ends_with(": not found") ? ": not found" : "");
+}
+
+} // namespace troupe::policies::oci

@@ -1,0 +1,105 @@
+#pragma once
+#include "policies/api/object_table.hpp"
+#include "policies/scheduler/devices/inventory.hpp"
+#include "policies/scheduler/disruption_budgets.hpp"
+#include "policies/scheduler/interface/node_info.hpp"
+#include "policies/scheduler/pod_counts.hpp"
+#include "policies/scheduler/topology.hpp"
+#include <memory>
+#include <unordered_map>
+
+namespace troupe::policies::scheduling {
+
+/// What the volumes of pods are made of.
+struct storage_tables {
+  api::object_table claims, volumes, classes;
+  api::object_table node_drivers; ///< CSINodes
+  api::object_table drivers;      ///< CSIDrivers
+  api::object_table capacities;   ///< CSIStorageCapacities
+};
+
+/// All nodes and the pods on them, changed in place by what is observed and what is assumed, so that a placement costs
+/// what changed since the last one and not the size of the cluster.
+///
+/// Invariants: a pod is in `pods_` exactly if it is on the node that it names; `order_` holds each node with an object
+/// once.
+class cluster {
+public:
+  using nodes = std::vector<const node_info*>;
+
+  /// Adds or replaces the node's object.
+  void put_node(const api::object_ptr& node);
+  /// The pods of the node stay counted until they go too.
+  void erase_node(std::string_view name);
+  /// Adds a pod that is bound, or assumed to be; replaces what was known of it.
+  void put_pod(const pod_ptr& pod);
+  /// Null if it was not there.
+  pod_ptr erase_pod(const api::object_key& key);
+
+  [[nodiscard]] const node_info* find(std::string_view name) const;
+  [[nodiscard]] pod_ptr find_pod(const api::object_key& key) const;
+  /// Nodes with an object; neighbours are of different zones as far as possible.
+  [[nodiscard]] const nodes& order() const;
+  [[nodiscard]] std::size_t size() const noexcept { return present_; }
+  [[nodiscard]] const std::unordered_map<api::object_key, pod_ptr>& pods() const noexcept { return pods_; }
+  /// The rules of these pods about others.
+  [[nodiscard]] const held_rules& rules() const noexcept { return rules_; }
+  /// Of the kind that `name` stands for.
+  [[nodiscard]] const pods_by_node& pods_like(std::string_view name,
+                                              const std::function<pod_counts::test()>& make) const {
+    return counts_.of(name, *this, make);
+  }
+  /// The domains that a label of nodes makes. Holds until a node changes.
+  [[nodiscard]] const topology& topology_of(const std::string& label) const;
+  /// Only for names of nodes that are there or have pods.
+  [[nodiscard]] std::size_t slot_of(std::string_view node) const { return nodes_.find(node)->second->slot(); }
+  /// The node in a slot; null where there is none, or no object of it.
+  [[nodiscard]] const node_info* at(std::size_t slot) const noexcept {
+    auto* node = slot < slots_.size() ? slots_[slot] : nullptr;
+    return node && node->object() ? node : nullptr;
+  }
+  /// Whether this is the node itself, and not a copy with which something is tried.
+  [[nodiscard]] bool holds(const node_info& node) const noexcept {
+    return node.slot() < slots_.size() && slots_[node.slot()] == &node;
+  }
+  /// Labels of a namespace; empty if it is not known.
+  [[nodiscard]] const api::json::object& namespace_labels(const std::string& name) const;
+  void put_namespace(const api::object_ptr& ns);
+  void erase_namespace(const std::string& name);
+  /// Number of nodes that have the image.
+  [[nodiscard]] std::size_t nodes_with_image(std::string_view image) const;
+
+  disruption_budgets budgets;
+  storage_tables storage;
+  dra::inventory devices;
+
+  /// Remembers that preemption makes room on `node` for a pod that waits.
+  void nominate(const pod_ptr& pod, std::string node);
+  void withdraw(const api::object_key& key);
+  /// Pods of at least this priority for which room is made on the node, without the pod itself.
+  [[nodiscard]] std::vector<pod_ptr> nominated_to(std::string_view node, const pod_info& beside) const;
+  /// Pods of a lower priority for which room is made on the node.
+  [[nodiscard]] std::vector<pod_ptr> outranked_on(std::string_view node, std::int64_t priority) const;
+  [[nodiscard]] bool any_nominated() const noexcept { return !nominated_.empty(); }
+
+private:
+  node_info& node_of(const std::string& name);
+  void count_images(const node_info& node, int by);
+  void drop_if_unused(const std::string& name);
+  void count(const pod_info& pod, std::int32_t by);
+
+  std::map<std::string, std::unique_ptr<node_info>, std::less<>> nodes_;
+  std::unordered_map<api::object_key, pod_ptr> pods_;
+  std::vector<const node_info*> slots_; ///< null where one is free
+  held_rules rules_;
+  pod_counts counts_;
+  mutable std::map<std::string, topology> topologies_; ///< those that were asked for since a node changed
+  std::unordered_map<std::string, api::object_ptr> namespaces_;
+  std::map<std::string, std::size_t, std::less<>> image_nodes_;
+  std::map<api::object_key, std::pair<pod_ptr, std::string>> nominated_;
+  std::size_t present_ = 0;
+  mutable nodes order_;
+  mutable bool order_stale_ = false;
+};
+
+} // namespace troupe::policies::scheduling

@@ -1,0 +1,196 @@
+#include "policies/scheduler/devices/allocator.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+/// A depth-first search: request after request, of each its alternatives in order, of each the sets of devices in the
+/// order of the inventory. It goes back when a later request finds nothing.
+namespace troupe::policies::dra {
+
+namespace {
+
+constexpr std::int64_t alternatives_max = 8;
+/// Of all claims of a pod together; it bounds the depth of the search.
+constexpr std::size_t pod_requests_max = 256, pod_devices_max = 1024;
+
+/// Null if the device does not have it. `name` has a domain.
+const json::value* attribute_of(const device& d, std::string_view name) {
+  if (auto* found = api::find(*d.spec, {"attributes", name})) return found;
+  auto slash = name.find('/');
+  if (name.substr(0, slash) != api::string_at(*d.slice, {"driver"})) return nullptr;
+  return api::find(*d.spec, {"attributes", name.substr(slash + 1)});
+}
+
+class device_search {
+public:
+  device_search(const std::vector<wanted_devices>& claims, const inventory& all, const target_node& node,
+                std::uint64_t work_max, std::uint64_t& spent)
+      : claims_(claims), all_(all), node_(node), spent_(spent), limit_(spent + work_max), given_(claims.size()) {
+    for (auto* p : all.pools_for(node.name))
+      for (auto& d : p->devices) {
+        if (!reaches(d.place())) continue;
+        if (p->usable) devices_.push_back(&d);
+        unsettled_ |= !p->usable;
+      }
+    for (std::size_t i = 0; i < claims.size(); ++i)
+      for (auto& ways : claims[i].requests)
+        steps_.push_back({i, &ways, nullptr});
+  }
+
+  tl::expected<allocations, std::string> run() {
+    if (steps_.size() > pod_requests_max)
+      return tl::unexpected(fmt::format("the claims of a pod may have at most {} requests in total", pod_requests_max));
+    if (!meet(0)) return tl::unexpected(stopped_.empty() ? hindrance_ : stopped_);
+    allocations out;
+    for (std::size_t i = 0; i < claims_.size(); ++i) {
+      std::vector<const alternative*> chosen;
+      for (auto& s : steps_) {
+        if (s.claim != i) continue;
+        chosen.push_back(s.chosen);
+        if (s.ways->size() > 1) out.preference += alternatives_max - (s.chosen - s.ways->data());
+      }
+      out.of_claims.push_back(allocation_for(*claims_[i].claim, chosen, given_[i], node_.name));
+    }
+    return out;
+  }
+
+private:
+  struct step {
+    std::size_t claim;
+    const std::vector<alternative>* ways;
+    const alternative* chosen;
+  };
+  struct offer {
+    std::vector<const device*> free;
+    std::string lack; ///< why they do not suffice, whatever other requests take; empty: they may
+  };
+
+  bool reaches(const json::object& place) const {
+    if (auto* terms = api::object_at(place, {"nodeSelector"})) return node_.matches(*terms);
+    return api::bool_at(place, {"allNodes"}) || api::string_at(place, {"nodeName"}) == node_.name;
+  }
+
+  bool goes_on() {
+    if (++spent_ > limit_ && stopped_.empty()) stopped_ = "the search for devices took too long and was stopped";
+    return stopped_.empty();
+  }
+
+  std::string about(const step& s, std::string_view why) const {
+    return fmt::format("claim {}, request {}: {}", claims_[s.claim].claim->name(), s.chosen->name, why);
+  }
+
+  bool is_selected(const step& s, const device& d) {
+    if (d.described.is_null() && !s.chosen->selectors.empty())
+      d.described = describe_device(api::string_at(*d.slice, {"driver"}), *d.spec);
+    for (auto& each : s.chosen->selectors) {
+      if (!goes_on()) return false;
+      auto matches = each.matches(d.described, spent_);
+      if (!matches) stopped_ = about(s, "CEL runtime error: " + matches.error());
+      if (!matches || !*matches) return false;
+    }
+    return true;
+  }
+
+  const offer& offer_for(const step& s) {
+    auto& wanted = *s.chosen;
+    auto [at, fresh] = offers_.try_emplace(&wanted);
+    auto& out = at->second;
+    if (!fresh) return out;
+    std::string_view kept; // Why a device that matches is not to be had.
+    for (auto* d : devices_) {
+      if (!is_selected(s, *d)) continue;
+      auto why = !wanted.admin && all_.is_taken(*d) ? "is in use" : obstacle(wanted, *d);
+      if (why.empty())
+        out.free.push_back(d);
+      else
+        kept = why;
+    }
+    if (wanted.all ? !out.free.empty() && kept.empty() && !unsettled_ : out.free.size() >= wanted.count) return out;
+    auto type = wanted.device_class->name();
+    out.lack = !kept.empty()      ? fmt::format("a matching device of class {} {}", type, kept)
+               : unsettled_       ? std::string("a pool of devices is incomplete or invalid")
+               : out.free.empty() ? fmt::format("no device of class {} matches", type)
+                                  : fmt::format("fewer than {} devices of class {} match", wanted.count, type);
+    return out;
+  }
+
+  bool keeps_constraints(const step& s, const device& d) {
+    for (auto& rule : list_at(claims_[s.claim].claim->spec(), {"devices", "constraints"})) {
+      auto& requests = list_at(rule, {"requests"});
+      if (!s.chosen->is_named_in(requests)) continue;
+      auto same = api::string_at(rule, {"matchAttribute"});
+      auto name = same.empty() ? api::string_at(rule, {"distinctAttribute"}) : same;
+      auto* own = attribute_of(d, name);
+      if (!own) return false;
+      spent_ += given_[s.claim].size();
+      for (auto& other : given_[s.claim])
+        if (other.to->is_named_in(requests) && (*attribute_of(*other.what, name) == *own) == same.empty()) return false;
+    }
+    return true;
+  }
+
+  bool may_take(const step& s, const device& d) {
+    spent_ += taken_ / 16;
+    for (std::size_t i = 0; i <= s.claim; ++i)
+      for (auto& other : given_[i])
+        if (other.what == &d && (i == s.claim || (!other.to->admin && !s.chosen->admin))) return false;
+    return keeps_constraints(s, d);
+  }
+
+  /// Takes `left` more of the devices from `from` on, and meets the requests behind it.
+  bool take(std::size_t index, const std::vector<const device*>& free, std::size_t from, std::size_t left) {
+    if (left == 0) return meet(index + 1);
+    auto& s = steps_[index];
+    for (auto i = from; i + left <= free.size() && goes_on(); ++i) {
+      if (!may_take(s, *free[i])) continue;
+      given_[s.claim].push_back({s.chosen, free[i]});
+      ++taken_;
+      if (take(index, free, i + 1, left - 1)) return true;
+      --taken_;
+      given_[s.claim].pop_back();
+    }
+    return false;
+  }
+
+  bool meet(std::size_t index) {
+    if (index == steps_.size()) return true;
+    auto& s = steps_[index];
+    for (auto& way : *s.ways) {
+      if (!goes_on()) return false;
+      s.chosen = &way;
+      auto& [free, lack] = offer_for(s);
+      auto count = way.all ? free.size() : way.count;
+      bool fits = count <= results_max - given_[s.claim].size() && taken_ + count <= pod_devices_max;
+      if (lack.empty() && fits && stopped_.empty() && take(index, free, 0, count)) return true;
+      // Users are told of the furthest request that the search has come to.
+      if (index < told_) continue;
+      hindrance_ = about(s, !fits           ? "the request exceeds the device limit of a claim or pod"
+                            : !lack.empty() ? std::string_view(lack)
+                                            : "too few devices remain after the constraints and the other requests");
+      told_ = &way == &s.ways->back() ? index + 1 : index;
+    }
+    return false;
+  }
+
+  const std::vector<wanted_devices>& claims_;
+  const inventory& all_;
+  const target_node& node_;
+  std::uint64_t& spent_;
+  std::uint64_t limit_;
+  std::vector<std::vector<given_device>> given_; ///< by claim
+  std::size_t taken_ = 0;                        ///< of all claims
+  std::vector<const device*> devices_;           ///< that the node reaches
+  bool unsettled_ = false;                       ///< it reaches more, of pools that cannot be used
+  std::vector<step> steps_;
+  std::map<const alternative*, offer> offers_;
+  std::size_t told_ = 0; ///< requests before this one do not change `hindrance_` any more
+  std::string hindrance_, stopped_;
+};
+
+} // namespace
+
+tl::expected<allocations, std::string> allocate(const std::vector<wanted_devices>& claims, const inventory& all,
+                                                const target_node& node, std::uint64_t work_max, std::uint64_t& spent) {
+  return device_search(claims, all, node, work_max, spent).run();
+}
+
+} // namespace troupe::policies::dra

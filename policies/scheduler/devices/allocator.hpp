@@ -1,0 +1,26 @@
+#pragma once
+#include "policies/scheduler/devices/request.hpp"
+#include <functional>
+
+namespace troupe::policies::dra {
+
+/// The search for one node ends after so much work; a unit is a device that is tried, or one of CEL's cost.
+inline constexpr std::uint64_t search_work_max = 1'000'000;
+
+struct target_node {
+  std::string name;
+  std::function<bool(const json::object& node_selector)> matches;
+};
+
+struct allocations {
+  std::vector<json::object> of_claims; ///< `status.allocation`, in the order of the claims
+  std::int64_t preference = 0;         ///< the higher, the earlier the entries of `firstAvailable` that were met
+};
+
+/// Free devices that the node reaches for all of the claims at once, or why there are none, in words that do not name
+/// the node. The same input has the same result. Stops when `spent` has grown by `work_max`.
+[[nodiscard]] tl::expected<allocations, std::string> allocate(const std::vector<wanted_devices>& claims,
+                                                              const inventory& all, const target_node& node,
+                                                              std::uint64_t work_max, std::uint64_t& spent);
+
+} // namespace troupe::policies::dra

@@ -1,0 +1,43 @@
+#pragma once
+#include "policies/api/devices/selector.hpp"
+#include "policies/scheduler/devices/inventory.hpp"
+
+namespace troupe::policies::dra {
+
+/// One way to meet a request: its `exactly`, or an entry of its `firstAvailable`.
+struct alternative {
+  std::string request; ///< name of the request
+  std::string name;    ///< as results have it: "request" or "request/entry"
+  const json::object* spec = nullptr;
+  api::object_ptr device_class = {};
+  std::vector<selector> selectors = {}; ///< those of the class first
+  bool all = false, admin = false;
+  std::size_t count = 0; ///< unless `all`
+
+  /// Whether a list of request names means it; an empty one means all.
+  [[nodiscard]] bool is_named_in(const json::array& names) const;
+};
+
+/// What a claim asks for, read once for all nodes.
+struct wanted_devices {
+  api::object_ptr claim;
+  std::vector<std::vector<alternative>> requests;
+};
+
+/// The error says why no node can do.
+[[nodiscard]] tl::expected<wanted_devices, std::string> read_requests(const api::object_ptr& claim,
+                                                                      const api::object_table& classes);
+
+/// What keeps a device that is free and matches from the request, as "is tainted"; empty if nothing does.
+[[nodiscard]] std::string_view obstacle(const alternative& wanted, const device& d);
+
+struct given_device {
+  const alternative* to;
+  const device* what;
+};
+
+/// `status.allocation` of a claim that gets these devices for a pod on the node. `chosen`: one for each request.
+[[nodiscard]] json::object allocation_for(const api::object& claim, const std::vector<const alternative*>& chosen,
+                                          const std::vector<given_device>& devices, std::string_view node);
+
+} // namespace troupe::policies::dra

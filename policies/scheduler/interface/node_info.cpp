@@ -1,0 +1,85 @@
+#include "policies/scheduler/interface/node_info.hpp"
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+namespace troupe::policies::scheduling {
+
+namespace {
+
+/// The order of `node_info::ports_`.
+bool port_order(const host_port& a, const host_port& b) {
+  return std::tie(a.port, a.protocol, a.ip) < std::tie(b.port, b.protocol, b.ip);
+}
+
+std::string zone_of(const api::json::object& labels) {
+  auto region = api::string_at(labels, {"topology.kubernetes.io/region"});
+  auto zone = api::string_at(labels, {"topology.kubernetes.io/zone"});
+  if (region.empty() && zone.empty()) return {};
+  return std::string(region) + ":" + std::string(zone);
+}
+
+} // namespace
+
+void node_info::set_object(const api::object_ptr& node) {
+  object_ = node;
+  zone_ = zone_of(node->labels());
+  unschedulable_ = api::bool_at(node->spec(), {"unschedulable"});
+  allocatable_ = resource_amounts::from_list(api::object_at(node->status(), {"allocatable"}));
+  taints_.clear();
+  if (auto* list = api::array_at(node->spec(), {"taints"}))
+    for (auto& t : *list)
+      taints_.push_back({std::string(api::string_at(t, {"key"})), std::string(api::string_at(t, {"value"})),
+                         std::string(api::string_at(t, {"effect"}))});
+  images_.clear();
+  if (auto* list = api::array_at(node->status(), {"images"}))
+    for (auto& image : *list)
+      if (auto* names = api::array_at(image, {"names"}))
+        for (auto& n : *names)
+          if (auto* s = n.if_string()) images_[std::string(*s)] = api::int_at(image, {"sizeBytes"});
+}
+
+void node_info::clear_object() {
+  object_ = nullptr;
+  zone_.clear();
+  taints_.clear();
+  images_.clear();
+  allocatable_ = {};
+  unschedulable_ = false;
+}
+
+void node_info::add(const pod_ptr& pod) {
+  if (!pods_.emplace(pod->key, pod).second) return;
+  requested_.add(pod->requests);
+  scored_requested_.add(pod->scored_requests);
+  ports_.insert(ports_.end(), pod->ports.begin(), pod->ports.end());
+  if (!pod->ports.empty()) std::ranges::sort(ports_, port_order);
+}
+
+void node_info::remove(const pod_info& pod) {
+  auto found = pods_.find(pod.key);
+  if (found == pods_.end()) return;
+  auto& known = *found->second; // The sums hold what was added, not what the caller has now.
+  requested_.subtract(known.requests);
+  scored_requested_.subtract(known.scored_requests);
+  if (!known.ports.empty()) {
+    auto gone = known.ports;
+    std::ranges::sort(gone, port_order);
+    const auto all = std::exchange(ports_, {});
+    std::ranges::set_difference(all, gone, std::back_inserter(ports_), port_order);
+  }
+  pods_.erase(found);
+}
+
+bool node_info::port_taken(const host_port& p) const noexcept {
+  const auto same_number = std::ranges::equal_range(ports_, p.port, {}, &host_port::port);
+  return std::ranges::any_of(same_number, [&](auto& x) { return x.conflicts(p); });
+}
+
+bool node_info::offers_the_same(const node_info& o) const {
+  return !object_ == !o.object_ && unschedulable_ == o.unschedulable_ && taints_ == o.taints_ &&
+         allocatable_ == o.allocatable_ && (!object_ || object_->labels() == o.object_->labels());
+}
+
+} // namespace troupe::policies::scheduling

@@ -1,0 +1,164 @@
+#include "policies/scheduler/plugins/dynamic_resources.hpp"
+#include "policies/scheduler/devices/allocator.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::scheduling {
+
+/// The claims of a pod in one attempt.
+struct devices_view {
+  std::string refused; ///< for all nodes
+  std::vector<api::object_ptr> allocated;
+  std::vector<dra::wanted_devices> open;
+  mutable std::map<const api::json::object*, std::vector<node_term>> terms; ///< of node selectors, read once
+  mutable std::map<std::string, std::int64_t> preferences;                  ///< by node
+  mutable std::uint64_t spent = 0;
+};
+
+namespace {
+
+constexpr std::string_view claim_elsewhere = "resourceclaim not available on the node";
+/// When the searches of one attempt have had so much, each further node gets only what an easy case needs.
+constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 5'000;
+
+bool selects_node(const devices_view& view, const api::json::object& selector, const node_info& node) {
+  auto [at, fresh] = view.terms.try_emplace(&selector);
+  if (fresh) at->second = node_terms_of(selector);
+  return std::ranges::any_of(at->second, [&](auto& t) { return t.matches(node.name(), node.object()->labels()); });
+}
+
+bool is_available_on(const devices_view& view, const api::object& claim, const node_info& node) {
+  auto* selector = api::object_at(claim.status(), {"allocation", "nodeSelector"});
+  return !selector || selects_node(view, *selector, node);
+}
+
+/// Empty, or why no node can do.
+std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::pod_claim& entry,
+                             const dra::inventory& all) {
+  if (entry.claim.empty()) return fmt::format("pod \"{}\": ResourceClaim not created yet", pod.key.text());
+  auto claim = all.claims().find({pod.key.ns, std::string(entry.claim)});
+  if (!claim) return fmt::format("could not find ResourceClaim \"{}/{}\"", pod.key.ns, entry.claim);
+  if (claim->deleting()) return fmt::format("resourceclaim \"{}\" is being deleted", entry.claim);
+  if (auto why = dra::foreign_claim(*pod.object, entry, *claim); !why.empty()) return why;
+  if (dra::allocation_of(*claim)) {
+    out.allocated.push_back(claim);
+    if (all.is_contested(*claim))
+      return fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim);
+    bool full = dra::users_of(*claim).size() >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
+    return full ? "resourceclaim in use" : "";
+  }
+  if (all.is_assumed(claim->key()))
+    return fmt::format("resource claim {} is in the process of being allocated", claim->key().text());
+  auto wanted = dra::read_requests(claim, all.classes());
+  if (!wanted) return wanted.error();
+  out.open.push_back(std::move(*wanted));
+  return {};
+}
+
+devices_view view_devices(const pod_info& pod, const cluster& all) {
+  devices_view out;
+  std::set<std::string_view> seen;
+  for (auto& entry : dra::claims_of(pod.object->body()))
+    if (out.refused.empty() && seen.insert(entry.claim).second)
+      out.refused = add_device_claim(out, pod, entry, all.devices);
+  return out;
+}
+
+const devices_view& devices_in(const cycle& c) {
+  if (!c.devices) c.devices = std::make_shared<const devices_view>(view_devices(c.pod, c.all));
+  return *c.devices;
+}
+
+tl::expected<dra::allocations, std::string> allocate_on(const devices_view& view, const cluster& all,
+                                                        const node_info& node) {
+  if (!view.refused.empty()) return tl::unexpected(view.refused);
+  for (auto& claim : view.allocated)
+    if (!is_available_on(view, *claim, node)) return tl::unexpected(std::string(claim_elsewhere));
+  if (view.open.empty()) return dra::allocations{};
+  dra::target_node target{node.name(), [&](auto& selector) { return selects_node(view, selector, node); }};
+  auto work = view.spent < attempt_work_max ? dra::search_work_max : easy_search_work;
+  auto found = dra::allocate(view.open, all.devices, target, work, view.spent);
+  if (!found) return tl::unexpected(fmt::format("cannot allocate all claims ({})", found.error()));
+  return found;
+}
+
+status filter_devices(const cycle& c, const node_info& node) {
+  auto& view = devices_in(c);
+  auto found = allocate_on(view, c.all, node);
+  // No pod is preempted for its devices.
+  if (!found) return status(code::unschedulable_and_unresolvable, std::move(found.error()));
+  if (found->preference > 0) view.preferences[node.name()] = found->preference;
+  return {};
+}
+
+bool may_bring_devices(const pod_info& pod, const cluster_event& e) {
+  if (e.what != cluster_event::kind::devices_changed) return e.what != cluster_event::kind::pod_removed;
+  if (!e.storage) return true;
+  auto own = dra::claims_of(pod.object->body());
+  return e.storage->ns() == pod.key.ns &&
+         std::ranges::any_of(own, [&](auto& entry) { return entry.claim == e.storage->name(); });
+}
+
+} // namespace
+
+std::optional<std::vector<device_choice>> choose_devices(const pod_info& pod, const cluster& all,
+                                                         const node_info& node) {
+  auto view = view_devices(pod, all);
+  auto found = allocate_on(view, all, node);
+  if (!found) return std::nullopt;
+  std::vector<device_choice> out;
+  for (auto& claim : view.allocated)
+    out.push_back({claim, std::nullopt});
+  for (std::size_t i = 0; i < view.open.size(); ++i)
+    out.push_back({view.open[i].claim, std::move(found->of_claims[i])});
+  return out;
+}
+
+std::string devices_missing(const pod_info& pod, const cluster& all, const node_info& node) {
+  auto view = view_devices(pod, all);
+  if (!view.refused.empty()) return view.refused;
+  bool kept = view.open.empty() && std::ranges::all_of(view.allocated, [&](auto& claim) {
+                return dra::is_reserved_for(*claim, pod.uid) && is_available_on(view, *claim, node);
+              });
+  return kept ? "" : "a claim got deallocated elsewhere in the meantime";
+}
+
+std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const cluster& all, const diagnosis& why) {
+  std::vector<api::object_ptr> out;
+  if (!dra::has_claims(*pod.object)) return out;
+  auto view = view_devices(pod, all);
+  for (auto& claim : view.allocated) {
+    if (dra::users_of(*claim).size() > (dra::is_reserved_for(*claim, pod.uid) ? 1U : 0U)) continue;
+    bool hinders = std::ranges::any_of(why.rejected, [&](auto& each) {
+      auto& reasons = each.second.reasons();
+      return !reasons.empty() && reasons.front() == claim_elsewhere && !is_available_on(view, *claim, *each.first);
+    });
+    if (hinders || all.devices.is_contested(*claim)) out.push_back(claim);
+  }
+  return out;
+}
+
+plugin dynamic_resources::make() {
+  plugin p;
+  p.name = "DynamicResources";
+  p.pre_filter = [](cycle& c) {
+    if (!dra::has_claims(*c.pod.object)) return status(code::skip);
+    auto& refused = devices_in(c).refused;
+    return refused.empty() ? status() : status(code::unschedulable_and_unresolvable, refused);
+  };
+  p.filter = filter_devices;
+  p.pre_score = [](cycle& c) { return c.devices && !c.devices->preferences.empty() ? status() : status(code::skip); };
+  p.score = [](const cycle& c, const node_info& node) { return c.devices->preferences[node.name()]; };
+  p.normalize = [](std::span<std::int64_t> scores) {
+    auto lowest = std::ranges::min(scores);
+    for (auto& each : scores)
+      each -= lowest;
+    normalize_scores(scores, direction::straight);
+  };
+  p.weight = 2;
+  p.needs_devices = true;
+  p.hint = may_bring_devices;
+  return p;
+}
+
+} // namespace troupe::policies::scheduling

@@ -1,0 +1,230 @@
+#include "policies/scheduler/plugins/topology_spread.hpp"
+#include "policies/scheduler/plugins/node_affinity.hpp"
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+namespace troupe::policies::scheduling {
+
+/// The pods that the rules of one sort count, by domain.
+struct spread_view {
+  struct of_rule {
+    const spread_rule* rule = nullptr;
+    domain_counts pods;
+    std::vector<bool> open;                   ///< domains that have a node which the rule looks at
+    std::int64_t domains = 0;                 ///< number of these
+    std::int32_t emptiest = topology::none;   ///< the one with the fewest pods
+    std::int64_t fewest = 0, next_fewest = 0; ///< pods of that one, and the fewest of any other
+    double weight = 0;                        ///< of a pod, when scoring
+  };
+  std::vector<of_rule> rules;
+  bool every_label = true; ///< nodes that lack the label of any rule do not count
+};
+
+} // namespace troupe::policies::scheduling
+
+namespace troupe::policies::scheduling::topology_spread {
+
+namespace {
+
+using view = spread_view;
+constexpr auto unlimited = std::numeric_limits<std::int64_t>::max();
+
+bool keeps_away(const node_info& node, const pod_info& pod) {
+  return std::any_of(node.taints().begin(), node.taints().end(), [&](auto& t) {
+    return t.effect != "PreferNoSchedule" &&
+           std::none_of(pod.tolerations.begin(), pod.tolerations.end(), [&](auto& x) { return x.tolerates(t); });
+  });
+}
+
+/// Whether the rule looks at the node at all.
+bool looks_at(const cycle& c, const node_info& node, const spread_rule& r) {
+  return (r.counts_unwanted || node_affinity::matches(c.pod, node)) && !(r.skips_tainted && keeps_away(node, c.pod));
+}
+
+bool counts(const spread_rule& r, const pod_info& pod, const pod_info& other) {
+  return other.key.ns == pod.key.ns && !other.deleting && !r.pods.selects_everything() &&
+         r.pods.matches(other.object->labels());
+}
+
+const pods_by_node& counted(const cycle& c, const spread_rule& r) {
+  return c.all.pods_like(r.whom, [&] {
+    return [ns = c.pod.key.ns, selector = r.pods](const pod_info& other, const cluster&) {
+      // As in kube-scheduler, who selects everything counts nothing.
+      return other.key.ns == ns && !other.deleting && !selector.selects_everything() &&
+             selector.matches(other.object->labels());
+    };
+  });
+}
+
+const pods_by_node& replicas(const cycle& c) {
+  return c.all.pods_like("replicas of " + c.pod.replicas_of, [&] {
+    return [owner = c.pod.replicas_of](const pod_info& other, const cluster&) {
+      return !other.deleting && other.replicas_of == owner;
+    };
+  });
+}
+
+void open_domain(view::of_rule& r, std::size_t slot) {
+  auto domain = r.pods.where->of(slot);
+  if (domain == topology::none || r.open[static_cast<std::size_t>(domain)]) return;
+  r.open[static_cast<std::size_t>(domain)] = true;
+  ++r.domains;
+}
+
+bool has_labels(const view& v, std::size_t slot) {
+  return std::all_of(v.rules.begin(), v.rules.end(), [&](auto& r) { return r.pods.where->of(slot) != topology::none; });
+}
+
+view with_rules(const cycle& c, const std::vector<spread_rule>& rules, bool required) {
+  view out;
+  for (auto& r : rules) {
+    if (r.required != required) continue;
+    auto& where = c.all.topology_of(r.topology_key);
+    out.rules.push_back({&r, domain_counts(where), std::vector<bool>(static_cast<std::size_t>(where.size))});
+  }
+  return out;
+}
+
+bool takes_part(const cycle& c, const view& v, const spread_rule& r, const node_info& node) {
+  return (!v.every_label || has_labels(v, node.slot())) && looks_at(c, node, r);
+}
+
+/// Adds the pods on the nodes that count.
+void add_pods(const cycle& c, const view& v, view::of_rule& r, const pods_by_node& pods) {
+  for (std::size_t slot = 0; slot < pods.size(); ++slot)
+    if (pods[slot] != 0)
+      if (auto* node = c.all.at(slot); node && takes_part(c, v, *r.rule, *node)) r.pods.add_at(slot, pods[slot]);
+}
+
+void find_fewest(view::of_rule& r) {
+  r.fewest = r.next_fewest = unlimited;
+  for (std::size_t d = 0; d < r.open.size(); ++d) {
+    if (!r.open[d]) continue;
+    auto pods = r.pods.counts[d];
+    if (pods < r.fewest) {
+      r.next_fewest = std::exchange(r.fewest, pods);
+      r.emptiest = static_cast<std::int32_t>(d);
+    } else {
+      r.next_fewest = std::min(r.next_fewest, pods);
+    }
+  }
+}
+
+view count_required(const cycle& c) {
+  auto out = with_rules(c, c.pod.spread, true);
+  for (auto& r : out.rules) {
+    for (auto* node : c.all.order())
+      if (takes_part(c, out, *r.rule, *node)) open_domain(r, node->slot());
+    add_pods(c, out, r, counted(c, *r.rule));
+    find_fewest(r);
+  }
+  return out;
+}
+
+/// The fewest pods in any domain, when this one has `here`.
+std::int64_t fewest(const view::of_rule& r, std::int32_t domain, std::int64_t here) {
+  if (r.domains < r.rule->domains_min || r.domains == 0) return 0;
+  if (!r.open[static_cast<std::size_t>(domain)]) return r.fewest;
+  return std::min(here, domain == r.emptiest ? r.next_fewest : r.fewest);
+}
+
+status filter(const cycle& c, const node_info& node) {
+  if (!c.spread) c.spread = std::make_shared<view>(count_required(c));
+  auto* known = c.all.holds(node) ? nullptr : c.all.find(node.name());
+  for (auto& r : c.spread->rules) {
+    auto domain = r.pods.where->of(node.slot());
+    if (domain == topology::none)
+      return status(code::unschedulable_and_unresolvable,
+                    "node(s) didn't match pod topology spread constraints (missing required label)");
+    auto here = r.pods.at(node.slot());
+    // The node may be looked at with other pods than it has.
+    if (known && looks_at(c, node, *r.rule))
+      for_each_difference(*known, node, [&](auto& pod, std::int32_t by) { here += counts(*r.rule, c.pod, pod) * by; });
+    auto itself = r.rule->pods.matches(c.pod.object->labels()) ? 1 : 0;
+    if (here + itself - fewest(r, domain, here) > r.rule->max_skew)
+      return status(code::unschedulable, "node(s) didn't match pod topology spread constraints");
+  }
+  return status();
+}
+
+bool any(const pod_info& pod, bool required) {
+  return std::any_of(pod.spread.begin(), pod.spread.end(), [&](auto& r) { return r.required == required; });
+}
+
+/// What holds for replicas of which nobody says how they are to be spread.
+const std::vector<spread_rule>& default_rules() {
+  static const auto rules = [] {
+    std::vector<spread_rule> out(2);
+    out[0].topology_key = "kubernetes.io/hostname";
+    out[0].max_skew = 3;
+    out[1].topology_key = "topology.kubernetes.io/zone";
+    out[1].max_skew = 5;
+    for (auto& r : out)
+      r.required = false;
+    return out;
+  }();
+  return rules;
+}
+
+status pre_score(cycle& c) {
+  bool own = any(c.pod, false);
+  if (!own && (!c.pod.spread.empty() || c.pod.replicas_of.empty())) return status(code::skip);
+  auto v = with_rules(c, own ? c.pod.spread : default_rules(), false);
+  v.every_label = own;
+  for (auto& r : v.rules) {
+    for (auto* node : c.feasible)
+      if (!v.every_label || has_labels(v, node->slot())) open_domain(r, node->slot());
+    // A pod more or less means less where there are many domains.
+    r.weight = std::log(static_cast<double>(r.domains + 2));
+    add_pods(c, v, r, own ? counted(c, *r.rule) : replicas(c));
+  }
+  c.spread = std::make_shared<view>(std::move(v));
+  return status();
+}
+
+constexpr std::int64_t no_domain = -1; ///< score of a node that lacks a label
+
+std::int64_t score(const cycle& c, const node_info& node) {
+  if (c.spread->every_label && !has_labels(*c.spread, node.slot())) return no_domain;
+  double sum = 0;
+  for (auto& r : c.spread->rules)
+    if (r.pods.where->of(node.slot()) != topology::none)
+      sum += static_cast<double>(r.pods.at(node.slot())) * r.weight + static_cast<double>(r.rule->max_skew - 1);
+  return std::llround(sum);
+}
+
+void normalize(std::span<std::int64_t> scores) {
+  auto least = unlimited, most = std::int64_t{0};
+  for (auto s : scores)
+    if (s != no_domain) {
+      least = std::min(least, s);
+      most = std::max(most, s);
+    }
+  for (auto& s : scores)
+    s = s == no_domain ? 0 : most == 0 ? score_max : score_max * (most + least - s) / most;
+}
+
+} // namespace
+
+plugin make() {
+  plugin p;
+  p.name = "PodTopologySpread";
+  p.pre_filter = [](cycle& c) {
+    if (!any(c.pod, true)) return status(code::skip);
+    c.spread = std::make_shared<view>(count_required(c));
+    return status();
+  };
+  p.filter = filter;
+  p.pre_score = pre_score;
+  p.score = score;
+  p.normalize = normalize;
+  p.weight = 2;
+  p.needs_pods = true;
+  // Any pod that comes or goes changes what the fewest are.
+  p.hint = [](const pod_info&, const cluster_event&) { return true; };
+  return p;
+}
+
+} // namespace troupe::policies::scheduling::topology_spread

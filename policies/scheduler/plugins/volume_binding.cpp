@@ -1,0 +1,96 @@
+#include "policies/scheduler/plugins/volume_binding.hpp"
+#include "policies/api/storage/storage.hpp"
+#include "policies/scheduler/pod_claims.hpp"
+#include <algorithm>
+#include <tl/expected.hpp>
+
+namespace troupe::policies::scheduling {
+
+namespace {
+
+/// Whether somebody makes volumes of the claim's class for this node.
+bool may_provision(const api::object& claim, const storage_tables& tables, const node_info& node) {
+  auto type = tables.classes.find({"", std::string(volumes::class_of(claim))});
+  auto provisioner = type ? api::string_at(type->body(), {"provisioner"}) : std::string_view();
+  if (provisioner.empty() || provisioner == "kubernetes.io/no-provisioner") return false;
+  auto* topologies = api::array_at(type->body(), {"allowedTopologies"});
+  if (!topologies || topologies->empty()) return true;
+  auto& labels = node.object()->labels();
+  return std::ranges::any_of(*topologies, [&](auto& topology) {
+    auto* wanted = api::array_at(topology, {"matchLabelExpressions"});
+    return wanted && std::ranges::all_of(*wanted, [&](auto& each) {
+             auto* values = api::array_at(each, {"values"});
+             auto* value = labels.if_contains(api::string_at(each, {"key"}));
+             return values && value && std::ranges::find(*values, *value) != values->end();
+           });
+  });
+}
+
+/// The choices, or why the node has none for a claim.
+tl::expected<std::vector<volume_choice>, std::string_view> choose(const cycle& c, const node_info& node) {
+  constexpr std::string_view no_volume = "node(s) didn't find available persistent volumes to bind";
+  std::vector<volume_choice> out;
+  auto& tables = c.all.storage;
+  for (auto& each : claims_of(c).waiting) {
+    auto& claim = each.claim;
+    // A volume is being made for it, perhaps since before this process began.
+    if (auto chosen = volumes::annotation(*claim, volumes::selected_node); !chosen.empty()) {
+      if (chosen != node.name()) return tl::unexpected(no_volume);
+      out.push_back({claim, nullptr});
+      continue;
+    }
+    auto free = std::ranges::find_if(each.candidates, [&](auto& candidate) {
+      return candidate.reaches(node) &&
+             std::ranges::none_of(out, [&](auto& x) { return x.volume == candidate.volume; });
+    });
+    bool found = free != each.candidates.end();
+    if (!found && !may_provision(*claim, tables, node)) return tl::unexpected(no_volume);
+    if (!found && !each.has_room(node))
+      return tl::unexpected(std::string_view("node(s) did not have enough free storage"));
+    out.push_back({claim, found ? free->volume : nullptr});
+  }
+  return out;
+}
+
+status filter_volumes(const cycle& c, const node_info& node) {
+  auto& claims = claims_of(c);
+  if (!claims.refused.ok()) return claims.refused;
+  for (auto& each : claims.bound) {
+    if (!each.volume)
+      return status(code::unschedulable_and_unresolvable,
+                    "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)");
+    if (!each.reaches(node))
+      return status(code::unschedulable_and_unresolvable, "node(s) had volume node affinity conflict");
+  }
+  auto chosen = choose(c, node);
+  return chosen ? status() : status(code::unschedulable_and_unresolvable, std::string(chosen.error()));
+}
+
+} // namespace
+
+std::optional<std::vector<volume_choice>> choose_volumes(const cycle& c, const node_info& node) {
+  auto chosen = choose(c, node);
+  return chosen ? std::optional(std::move(*chosen)) : std::nullopt;
+}
+
+bool claims_bound(const pod_info& pod, const storage_tables& tables) {
+  return std::ranges::all_of(pod.claims, [&](auto& wanted) {
+    auto claim = tables.claims.find({pod.key.ns, wanted.name});
+    return claim && volumes::is_bound(*claim);
+  });
+}
+
+plugin volume_binding::make() {
+  plugin p;
+  p.name = "VolumeBinding";
+  p.pre_filter = [](cycle& c) { return c.pod.claims.empty() ? status(code::skip) : claims_of(c).refused; };
+  p.filter = filter_volumes;
+  p.needs_storage = true;
+  p.hint = [](const pod_info& pod, const cluster_event& e) {
+    if (e.what == cluster_event::kind::pod_removed) return false;
+    return !e.storage || e.storage->ns().empty() || uses_claim(pod, *e.storage);
+  };
+  return p;
+}
+
+} // namespace troupe::policies::scheduling

@@ -1,0 +1,58 @@
+#include "policies/scheduler/plugins/volume_limits.hpp"
+#include "policies/api/storage/driver_volume.hpp"
+#include "policies/api/storage/storage.hpp"
+#include <algorithm>
+#include <set>
+
+namespace troupe::policies::scheduling::volume_limits {
+
+namespace {
+
+/// Adds the pod's volumes of a driver, by their handles; one that is still to be made counts by its claim.
+void add_volumes(std::set<std::string>& to, const pod_info& pod, const storage_tables& tables,
+                 std::string_view driver) {
+  for (auto& wanted : pod.claims) {
+    auto claim = tables.claims.find({pod.key.ns, wanted.name});
+    if (!claim) continue;
+    if (auto volume = tables.volumes.find({"", std::string(api::string_at(claim->spec(), {"volumeName"}))})) {
+      if (volumes::driver_of(*volume) == driver) to.emplace(volumes::handle_of(*volume));
+      continue;
+    }
+    auto type = tables.classes.find({"", std::string(volumes::class_of(*claim))});
+    if (type && api::string_at(type->body(), {"provisioner"}) == driver) to.insert(claim->key().text());
+  }
+}
+
+status filter_full(const cycle& c, const node_info& node) {
+  auto& tables = c.all.storage;
+  auto known = tables.node_drivers.find({"", std::string(node.name())});
+  auto* drivers = known ? api::array_at(known->spec(), {"drivers"}) : nullptr;
+  if (!drivers) return {};
+  for (auto& each : *drivers) {
+    auto limit = api::int_at(each, {"allocatable", "count"}, -1);
+    if (limit < 0) continue;
+    auto driver = api::string_at(each, {"name"});
+    std::set<std::string> there, all;
+    for (auto& [key, pod] : node.pods())
+      add_volumes(there, *pod, tables, driver);
+    all = there;
+    add_volumes(all, c.pod, tables, driver);
+    if (all.size() > there.size() && std::cmp_greater(all.size(), limit))
+      return status(code::unschedulable, "node(s) exceed max volume count");
+  }
+  return {};
+}
+
+} // namespace
+
+plugin make() {
+  plugin p;
+  p.name = "NodeVolumeLimits";
+  p.pre_filter = [](cycle& c) { return status(c.pod.claims.empty() ? code::skip : code::success); };
+  p.filter = filter_full;
+  p.needs_storage = true;
+  p.hint = [](const pod_info&, const cluster_event&) { return true; };
+  return p;
+}
+
+} // namespace troupe::policies::scheduling::volume_limits

@@ -1,0 +1,59 @@
+#include "policies/scheduler/pod_counts.hpp"
+#include "policies/scheduler/cluster.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::scheduling {
+
+void count_pod(pods_by_node& to, std::size_t slot, std::int32_t by) {
+  if (to.size() <= slot) to.resize(slot + 1);
+  to[slot] += by;
+}
+
+const pods_by_node& pod_counts::of(std::string_view name, const cluster& all, const std::function<test()>& make) const {
+  auto found = kinds_.find(name);
+  if (found == kinds_.end()) {
+    if (kinds_.size() >= kinds_max) forget_old();
+    found = kinds_.emplace(name, kind{make(), {}, 0}).first;
+    for (auto& [key, pod] : all.pods())
+      if (found->second.counts(*pod, all)) count_pod(found->second.pods, all.slot_of(pod->node_name), 1);
+  }
+  found->second.asked = ++questions_;
+  return found->second.pods;
+}
+
+/// The older half.
+void pod_counts::forget_old() const {
+  std::vector<std::uint64_t> ages;
+  ages.reserve(kinds_.size());
+  for (auto& [name, k] : kinds_)
+    ages.push_back(k.asked);
+  auto middle = ages.begin() + static_cast<std::ptrdiff_t>(ages.size() / 2);
+  std::nth_element(ages.begin(), middle, ages.end());
+  std::erase_if(kinds_, [oldest = *middle](auto& k) { return k.second.asked < oldest; });
+}
+
+void pod_counts::change(const pod_info& pod, std::size_t slot, const cluster& all, std::int32_t by) {
+  for (auto& [name, k] : kinds_)
+    if (k.counts(pod, all)) count_pod(k.pods, slot, by);
+}
+
+void held_rules::change(const pod_info& pod, std::size_t slot, std::int32_t by) {
+  if (!pod.neighbours) return;
+  auto each = [&](rules& held, const neighbour_term& term) {
+    auto name = fmt::format("{} {} {}", term.weight, term.topology_key, term.whom);
+    auto [at, fresh] = held.try_emplace(std::move(name));
+    if (fresh) at->second.term = term;
+    count_pod(at->second.holders, slot, by);
+    at->second.total += by;
+    if (at->second.total == 0) held.erase(at);
+  };
+  for (auto& t : pod.neighbours->near)
+    each(near_, t);
+  for (auto& t : pod.neighbours->apart)
+    each(apart_, t);
+  for (auto& t : pod.neighbours->preferred)
+    each(preferred_, t);
+}
+
+} // namespace troupe::policies::scheduling

@@ -1,0 +1,246 @@
+#include "policies/api/json.hpp"
+#include "policies/store/interface/shard_map.hpp"
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <fmt/format.h>
+#include <limits>
+
+namespace troupe::policies::cluster {
+
+namespace {
+
+namespace json = api::json;
+
+/// The second knows volatile shards, the third encrypted values. A map is written in the first that can hold it, so
+/// that older programs read what they can.
+constexpr std::int64_t durable_format = 1, volatile_format = 2, encrypted_format = 3;
+constexpr std::array<std::string_view, 3> phase_names{"begun", "copying", "placed"};
+
+/// Reads one object and remembers the first thing that is wrong with it.
+class strict {
+public:
+  strict(const json::value& v, std::string_view what) : object_(v.if_object()), what_(what) {
+    if (!object_) fail("is not an object");
+  }
+  std::int64_t number(std::string_view name, std::int64_t least,
+                      std::int64_t most = std::numeric_limits<std::int64_t>::max()) {
+    auto* v = member(name);
+    if (!v) return least;
+    auto* n = v->if_int64();
+    if (n && *n >= least && *n <= most) return *n;
+    fail(fmt::format("has no number {}", name));
+    return least;
+  }
+  std::uint32_t id(std::string_view name) {
+    return static_cast<std::uint32_t>(number(name, 0, std::numeric_limits<std::uint32_t>::max()));
+  }
+  std::string text(std::string_view name) {
+    auto* v = member(name);
+    if (!v) return {};
+    if (!v->is_string() || v->get_string().empty()) fail(fmt::format("has no string {}", name));
+    return v->is_string() ? std::string(v->get_string()) : std::string();
+  }
+  const json::value* member(std::string_view name) {
+    auto* v = optional(name);
+    if (!v) fail(fmt::format("has no {}", name));
+    return v;
+  }
+  const json::value* optional(std::string_view name) {
+    auto* v = object_ ? object_->if_contains(name) : nullptr;
+    seen_ += v ? 1 : 0;
+    return v;
+  }
+  void fail(std::string why) {
+    if (error_.empty()) error_ = fmt::format("shard map: {} {}", what_, why);
+  }
+  /// To be called when everything has been read.
+  std::string error() {
+    if (object_ && object_->size() != seen_) fail("has fields that this version does not support");
+    return error_;
+  }
+
+private:
+  const json::object* object_;
+  std::string what_, error_;
+  std::size_t seen_ = 0;
+};
+
+/// A member's id has both in it, and is a positive number of 64 bits.
+constexpr std::int64_t node_max = std::numeric_limits<std::uint32_t>::max();
+constexpr std::int64_t life_max = std::numeric_limits<std::int32_t>::max();
+
+bool read_ids(const json::value& from, std::vector<std::uint64_t>& to) {
+  auto* all = from.if_array();
+  if (!all) return false;
+  for (auto& v : *all) {
+    auto* n = v.if_int64();
+    if (!n || *n <= 0) return false;
+    to.push_back(static_cast<std::uint64_t>(*n));
+  }
+  return true;
+}
+
+std::string read_group(const json::value& from, volatile_group& to) {
+  strict in(from, "a volatile group");
+  to.ended = static_cast<std::uint64_t>(in.number("ended", 0, life_max));
+  to.term = static_cast<std::uint64_t>(in.number("term", 0));
+  to.begun_at = in.number("begunAt", 1);
+  to.reserved = in.number("reserved", to.begun_at);
+  to.losses = in.number("losses", 0);
+  auto *lives = in.member("lives"), *voters = in.member("voters"), *waiting = in.member("waiting");
+  auto* numbers = lives ? lives->if_object() : nullptr;
+  auto* configurations = voters ? voters->if_array() : nullptr;
+  std::vector<std::uint64_t> ids;
+  if (!numbers || !configurations || !waiting || !read_ids(*waiting, ids)) in.fail("does not list its members");
+  if (auto error = in.error(); !error.empty()) return error;
+  to.waiting = {ids.begin(), ids.end()};
+  for (auto& [name, life] : *numbers) {
+    std::uint64_t node = 0;
+    auto end = name.data() + name.size();
+    auto* n = life.if_int64();
+    if (std::from_chars(name.data(), end, node) != std::from_chars_result{end, {}} || node == 0 || node > node_max ||
+        !n || *n <= 0 || *n > life_max)
+      return "shard map: a member of a volatile group has an invalid incarnation number";
+    to.lives[node] = static_cast<std::uint64_t>(*n);
+  }
+  for (auto& c : *configurations)
+    if (!read_ids(c, to.voters.emplace_back()) || to.voters.back().empty())
+      return "shard map: a volatile group has no voters";
+  return {};
+}
+
+json::object written(const volatile_group& g) {
+  json::object lives;
+  json::array voters, waiting(g.waiting.begin(), g.waiting.end());
+  for (auto& [node, life] : g.lives) lives[std::to_string(node)] = life;
+  for (auto& c : g.voters) voters.push_back(json::array(c.begin(), c.end()));
+  return {{"lives", std::move(lives)}, {"ended", g.ended},       {"term", g.term},
+          {"voters", std::move(voters)}, {"waiting", std::move(waiting)}, {"begunAt", g.begun_at},
+          {"reserved", g.reserved},      {"losses", g.losses}};
+}
+
+std::string read_shards(const json::value& from, std::int64_t format, shard_map& to) {
+  auto* all = from.if_array();
+  if (!all || all->empty()) return "shard map: no shards";
+  to.shards.clear();
+  for (auto& v : *all) {
+    strict in(v, "a shard");
+    shard s{in.id("id"), static_cast<std::uint64_t>(in.number("founder", 0))};
+    if (to.shards.empty() ? s.id != 0 : s.id <= to.shards.back().id) in.fail("is out of order");
+    if (auto* group = format >= volatile_format ? in.optional("volatile") : nullptr) {
+      if (s.id == 0 || s.founder != 0) in.fail("can't be volatile");
+      if (auto error = read_group(*group, s.in_memory.emplace()); !error.empty()) return error;
+    }
+    if (auto error = in.error(); !error.empty()) return error;
+    to.shards.push_back(s);
+  }
+  return {};
+}
+
+std::string read_types(const json::value& from, shard_map& to) {
+  auto* all = from.if_object();
+  if (!all) return "shard map: no types";
+  for (auto& [type, v] : *all) {
+    strict in(v, "a type");
+    placement p{in.id("shard"), in.number("since", 1), in.number("until", 1), in.number("moves", 1)};
+    if (type.empty() || !to.find(p.shard)) in.fail("is in a shard that does not exist");
+    if (auto error = in.error(); !error.empty()) return error;
+    to.types.emplace(std::string(type), p);
+  }
+  return {};
+}
+
+std::string read_moves(const json::value& from, shard_map& to) {
+  auto* all = from.if_array();
+  if (!all) return "shard map: no moves";
+  for (auto& v : *all) {
+    strict in(v, "a move");
+    shard_move m{in.text("type"), in.id("from"), in.id("to"), move_phase::begun, in.number("fence", 0)};
+    auto phase = in.text("phase");
+    auto known = std::find(phase_names.begin(), phase_names.end(), phase);
+    if (known == phase_names.end()) in.fail("is in a phase that this version does not support");
+    else m.phase = static_cast<move_phase>(known - phase_names.begin());
+    if (!to.find(m.from) || !to.find(m.to) || m.from == m.to) in.fail("is between shards that do not exist");
+    if (to.move_of(m.type)) in.fail("of this type already exists");
+    if (shard_of(to, m.type) != (m.phase == move_phase::placed ? m.to : m.from))
+      in.fail("contradicts the type's current shard");
+    if ((m.fence > 0) != (m.phase != move_phase::begun)) in.fail("has a fence that does not match its phase");
+    if (auto error = in.error(); !error.empty()) return error;
+    to.moves.push_back(std::move(m));
+  }
+  return {};
+}
+
+std::string read_encryption(const json::value& from, shard_map& to) {
+  strict in(from, "encryption");
+  auto& e = to.encrypted.emplace();
+  auto *key = in.member("key"), *types = in.member("types");
+  if (key && key->is_string()) e.key = key->get_string();
+  else in.fail("has no key");
+  auto* all = types ? types->if_array() : nullptr;
+  if (!all) in.fail("has no types");
+  else
+    for (auto& each : *all) {
+      if (!each.is_string()) in.fail("has a type without a name");
+      else e.types.insert(std::string(each.get_string()));
+    }
+  return in.error();
+}
+
+} // namespace
+
+std::string encode(const shard_map& map) {
+  json::array shards, moves;
+  json::object types;
+  auto format = durable_format;
+  for (auto& s : map.shards) {
+    json::object one{{"id", s.id}, {"founder", s.founder}};
+    if (s.in_memory) {
+      one["volatile"] = written(*s.in_memory);
+      format = volatile_format;
+    }
+    shards.push_back(std::move(one));
+  }
+  for (auto& [type, p] : map.types)
+    types[type] = json::object{{"shard", p.shard}, {"since", p.since}, {"until", p.until}, {"moves", p.moves}};
+  for (auto& m : map.moves)
+    moves.push_back(json::object{{"type", m.type}, {"from", m.from}, {"to", m.to},
+                                 {"phase", phase_names[static_cast<std::size_t>(m.phase)]}, {"fence", m.fence}});
+  json::object out{{"format", format},
+                   {"changes", map.changes},
+                   {"shards", std::move(shards)},
+                   {"types", std::move(types)},
+                   {"moves", std::move(moves)}};
+  if (map.encrypted) {
+    auto& e = *map.encrypted;
+    out["format"] = encrypted_format;
+    out["encryption"] = json::object{{"key", e.key}, {"types", json::array(e.types.begin(), e.types.end())}};
+  }
+  return json::serialize(out);
+}
+
+tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
+  boost::system::error_code error;
+  json::parse_options options;
+  options.max_depth = 8;
+  auto value = json::parse(text, error, {}, options);
+  if (error) return tl::make_unexpected("shard map: invalid JSON: " + error.message());
+  if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
+  strict in(value, "it");
+  auto format = in.number("format", 0);
+  if (format < durable_format || format > encrypted_format)
+    return tl::make_unexpected(fmt::format("shard map: format {} is not supported by this version", format));
+  shard_map map;
+  map.changes = in.number("changes", 0);
+  auto *shards = in.member("shards"), *types = in.member("types"), *moves = in.member("moves");
+  auto* encrypted = format == encrypted_format ? in.member("encryption") : nullptr;
+  if (auto why = in.error(); !why.empty()) return tl::make_unexpected(why);
+  for (auto& why : {read_shards(*shards, format, map), read_types(*types, map), read_moves(*moves, map)})
+    if (!why.empty()) return tl::make_unexpected(why);
+  if (encrypted)
+    if (auto why = read_encryption(*encrypted, map); !why.empty()) return tl::make_unexpected(why);
+  return map;
+}
+
+} // namespace troupe::policies::cluster

@@ -1,0 +1,96 @@
+#include "policies/text/address_span.hpp"
+#include "policies/text/formats.hpp"
+#include <algorithm>
+#include <arpa/inet.h>
+
+namespace troupe::policies::services {
+
+namespace {
+
+constexpr std::size_t mapped_at = 12;
+constexpr any_ip mapped_prefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+
+any_ip widened(const validation::ip_address& address) {
+  if (address.v6) return address.bytes;
+  auto out = mapped_prefix;
+  std::copy_n(address.bytes.begin(), 4, out.begin() + mapped_at);
+  return out;
+}
+
+bool same_family(const any_ip& a, const any_ip& b) { return as_ipv4(a).has_value() == as_ipv4(b).has_value(); }
+
+std::string_view without_blanks(std::string_view text) {
+  while (text.starts_with(' '))
+    text.remove_prefix(1);
+  while (text.ends_with(' '))
+    text.remove_suffix(1);
+  return text;
+}
+
+} // namespace
+
+std::optional<any_ip> parse_any_ip(std::string_view text) {
+  auto address = validation::parse_ip(text);
+  return address ? std::optional(widened(*address)) : std::nullopt;
+}
+
+std::optional<ipv4> as_ipv4(const any_ip& a) noexcept {
+  if (!std::equal(a.begin(), a.begin() + mapped_at, mapped_prefix.begin())) return std::nullopt;
+  return ipv4{a[12]} << 24 | ipv4{a[13]} << 16 | ipv4{a[14]} << 8 | a[15];
+}
+
+std::string to_text(const any_ip& address) {
+  if (auto narrow = as_ipv4(address)) return to_text(*narrow);
+  std::array<char, INET6_ADDRSTRLEN> buffer{};
+  return inet_ntop(AF_INET6, address.data(), buffer.data(), buffer.size());
+}
+
+any_ip next_address(any_ip address) noexcept {
+  for (auto byte = address.rbegin(); byte != address.rend(); ++byte)
+    if (++*byte != 0) break;
+  return address;
+}
+
+std::optional<address_span> parse_span(std::string_view text) {
+  address_span out;
+  if (auto range = validation::parse_cidr(text)) {
+    out.first = out.last = widened(range->base);
+    for (auto bit = static_cast<std::size_t>(range->prefix) + (range->base.v6 ? 0 : mapped_at * 8); bit < 128; ++bit) {
+      const auto mask = static_cast<std::uint8_t>(0x80 >> bit % 8);
+      out.first[bit / 8] &= static_cast<std::uint8_t>(~mask);
+      out.last[bit / 8] |= mask;
+    }
+  } else {
+    auto dash = text.find('-');
+    auto first = parse_any_ip(without_blanks(text.substr(0, dash)));
+    auto last = dash == text.npos ? first : parse_any_ip(without_blanks(text.substr(dash + 1)));
+    if (!first || !last || *last < *first) return std::nullopt;
+    out = {*first, *last};
+  }
+  return same_family(out.first, out.last) ? std::optional(out) : std::nullopt;
+}
+
+std::vector<address_span> merged(std::vector<address_span> spans) {
+  // IPv4 first: a span of IPv6 may lie around all mapped addresses.
+  std::ranges::sort(spans, {}, [](auto& span) { return std::pair(!as_ipv4(span.first), span.first); });
+  std::vector<address_span> out;
+  for (auto& span : spans) {
+    if (!out.empty() && out.back().contains(span.first))
+      out.back().last = std::max(out.back().last, span.last);
+    else
+      out.push_back(span);
+  }
+  return out;
+}
+
+std::vector<std::string_view> comma_separated(std::string_view list) {
+  std::vector<std::string_view> out;
+  while (!without_blanks(list).empty()) {
+    auto comma = list.find(',');
+    out.push_back(without_blanks(list.substr(0, comma)));
+    list.remove_prefix(comma == list.npos ? list.size() : comma + 1);
+  }
+  return out;
+}
+
+} // namespace troupe::policies::services

@@ -1,4 +1,0 @@
-troupe_library(NAME policies_volumes
-  SOURCES *
-  LINKS policies_api
-  PRIVATE_LINKS OpenSSL::Crypto)

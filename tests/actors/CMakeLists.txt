@@ -1,0 +1,1 @@
+troupe_test(actors_test ACTORS LINKS actors support_csi support_devices support_registry LABELS actor)

@@ -1,1 +1,0 @@
-troupe_test(NAME actors_controller_test PCH actor SOURCES controller_test.cpp scale_test.cpp job_test.cpp stateful_set_test.cpp LINKS actors_controller actors_apiserver actors_informer actors_watch_cache tests_support LABELS actor)

@@ -1,0 +1,85 @@
+#include "actors/controller_manager/garbage.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "tests/support/api_fixture.hpp"
+#include <stdexcept>
+
+/// A loop looks at every object when it starts, and mostly has nothing to do.
+namespace troupe::actors::controller {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int many = 30'000;
+const api::group_resource watched{"", "configmaps"};
+
+struct controller_scale_test : api_fixture {
+  static informer::change appeared(int number, const std::string& owner = {}) {
+    auto id = std::to_string(number);
+    api::json::object metadata{{"name", "c" + id}, {"namespace", "a"}, {"uid", "u" + id}, {"resourceVersion", "7"}};
+    if (!owner.empty())
+      metadata["ownerReferences"] =
+          api::json::array{{{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"name", "c0"}, {"uid", owner}}};
+    return {{}, api::object::make({{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"metadata", std::move(metadata)}})};
+  }
+  static shared<informer::update> all_appeared(const std::string& owner = {}) {
+    informer::update first{watched, true, 7, {}};
+    for (int i = 0; i < many; ++i)
+      first.changes.push_back(appeared(i, i > 0 ? owner : std::string{}));
+    return share(std::move(first));
+  }
+  /// A controller of its own that notes which keys it has planned.
+  caf::actor start(std::function<controllers::plan(const api::object_key&)> plan) {
+    binding b;
+    b.name = "test";
+    b.types = {watched};
+    b.keys = [](const api::group_resource&, const informer::change& c, const tables&, const enqueue& add) {
+      add((c.after ? c.after : c.before)->key());
+    };
+    b.plan = [plan = std::move(plan)](const tables&, const api::object_key& key, api::time_point) { return plan(key); };
+    auto made = caf::actor(own(sys.spawn(controller, std::move(b), env, dir, controller_config{})));
+    pass(100ms);
+    return made;
+  }
+};
+
+TEST_F(controller_scale_test, any_number_of_objects_without_work_is_planned) {
+  start_api();
+  std::set<std::string> planned;
+  auto loop = start([&](const api::object_key& key) {
+    planned.insert(key.name);
+    return controllers::plan{};
+  });
+  self->send(loop, changed_atom::value, all_appeared());
+  pass(100ms);
+  EXPECT_EQ(planned.size(), std::size_t{many});
+}
+
+TEST_F(controller_scale_test, a_plan_that_fails_holds_up_no_other) {
+  start_api();
+  std::map<std::string, int> planned;
+  auto loop = start([&](const api::object_key& key) {
+    if (++planned[key.name] < 3 && key.name == "c1") throw std::runtime_error("a rule that cannot take this object");
+    return controllers::plan{};
+  });
+  informer::update first{watched, true, 7, {appeared(1), appeared(2)}};
+  self->send(loop, changed_atom::value, share(std::move(first)));
+  pass(1s);
+  EXPECT_EQ(planned["c2"], 1);
+  EXPECT_EQ(planned["c1"], 3) << "it is tried again after a while";
+}
+
+TEST_F(controller_scale_test, any_number_of_dependents_with_an_owner_is_left_alone) {
+  start_api();
+  auto collector = caf::actor(own(sys.spawn(garbage_collector, env, dir, controller_config{})));
+  pass(100ms);
+  self->send(collector, changed_atom::value, all_appeared("u0"));
+  pass(100ms);
+  auto told = ask<std::string>(collector, inspect_atom::value);
+  ASSERT_TRUE(told);
+  auto state = api::json::parse(*told).as_object();
+  EXPECT_EQ(state["ready"].to_number<int>(), 0) << *told;
+  EXPECT_EQ(state["inWork"].to_number<int>(), 0) << *told;
+}
+
+} // namespace
+} // namespace troupe::actors::controller

@@ -1,0 +1,252 @@
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include "tests/actors/diagnostics/inspector/fixture.hpp"
+#include <caf/forwarding_actor_proxy.hpp>
+#include <caf/make_actor.hpp>
+#include <caf/node_id.hpp>
+#include <caf/scoped_execution_unit.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::inspector {
+namespace {
+
+TEST_F(inspector_test, every_actor_is_shown_with_its_roles_but_the_inspector_only_if_asked_for) {
+  start_store();
+  auto s = actors();
+  EXPECT_EQ(s.name, "host1");
+  EXPECT_GT(s.memory_bytes, 0U);
+  auto* store = find(s, "store");
+  ASSERT_TRUE(store);
+  EXPECT_THAT(store->roles, testing::Contains("store/0"));
+  EXPECT_GT(store->handled, 0U);
+  EXPECT_GT(store->p99_ns, 0U);
+  EXPECT_FALSE(find(s, "inspector"));
+  auto whole = actors(true);
+  ASSERT_TRUE(find(whole, "inspector"));
+  EXPECT_THAT(find(whole, "inspector")->roles, testing::ElementsAre("inspector", "inspector/1"));
+}
+
+TEST_F(inspector_test, it_reads_the_load_once_a_minute_and_tells_the_span_that_is_asked_for) {
+  auto readings = std::make_shared<int>(0);
+  inspector_config c{2, "host2"};
+  c.read_load = [readings] {
+    policies::metrics::load_reading now;
+    now.cpu_seconds = 30.0 * ++*readings;
+    return now;
+  };
+  one = own(sys.spawn(inspector, dir, c));
+  run();
+  for (int second = 0; second < 600; ++second)
+    pass(1s);
+  auto told = ask({{"what", "history"}, {"minutes", 2}});
+  EXPECT_EQ(api::string_at(told, {"name"}), "host2");
+  EXPECT_THAT(json::serialize(told.at("cpuMicroCores")), testing::StartsWith("[500000,500000"));
+  EXPECT_LE(api::array_at(told, {"ageMs"})->size(), 3U);
+  EXPECT_EQ(api::array_at(ask({{"what", "history"}}), {"ageMs"})->size(), static_cast<std::size_t>(*readings - 1));
+}
+
+TEST_F(inspector_test, a_child_is_shown_by_its_label_with_its_restarts_and_the_error_before) {
+  supervisor::supervisor_config c{"top", {}};
+  auto child = std::make_shared<caf::actor>();
+  c.children.push_back({.name = "child/a", .make = [=](caf::event_based_actor* parent) {
+                          return *child = parent->spawn(silent);
+                        }});
+  auto top = own(sys.spawn(supervisor::supervisor, c));
+  run();
+  actors::notify(*child, stop_atom::value);
+  run();
+  pass(2s);
+  auto s = actors();
+  auto* a = find(s, "child/a");
+  ASSERT_TRUE(a);
+  EXPECT_EQ(a->name, "silent");
+  EXPECT_EQ(a->parent, top.id());
+  EXPECT_EQ(a->restarts, 1U);
+  EXPECT_THAT(a->last_error, testing::HasSubstr("storage failed"));
+  *child = nullptr;
+  auto told = ask({{"what", "actor"}, {"id", top.id()}});
+  EXPECT_EQ(api::string_at(told, {"state", "name"}), "top");
+  EXPECT_EQ(api::array_at(told, {"children"})->size(), 1U);
+  actors::notify(top, stop_atom::value);
+  run();
+}
+
+TEST_F(inspector_test, what_a_supervisor_makes_can_be_made_anew_and_nothing_else) {
+  supervisor::supervisor_config c{"top", {}};
+  c.children.push_back(
+    {.name = "child/a", .make = [](caf::event_based_actor* parent) { return parent->spawn(silent); }});
+  auto top = own(sys.spawn(supervisor::supervisor, c));
+  auto stray = own(sys.spawn(silent));
+  run();
+  auto before = find(actors(), "child/a")->id;
+  auto told = ask({{"what", "restart"}, {"id", before}, {"by", "jane"}}, 1s);
+  EXPECT_THAT(api::string_at(told, {"done"}), testing::HasSubstr("child/a"));
+  auto s = actors();
+  auto* fresh = find(s, "child/a");
+  ASSERT_TRUE(fresh);
+  EXPECT_NE(fresh->id, before);
+  EXPECT_THAT(fresh->last_error, testing::HasSubstr("restarted by jane"));
+  EXPECT_THAT(api::string_at(ask({{"what", "restart"}, {"id", stray.id()}}), {"error"}),
+              testing::HasSubstr("no supervisor"));
+  EXPECT_THAT(api::string_at(ask({{"what", "restart"}, {"id", before}}), {"error"}), testing::HasSubstr("no actor"));
+  actors::notify(top, stop_atom::value);
+  run();
+}
+
+/// A remote actor, as a link makes one for each that it hears of.
+caf::actor stranger(caf::actor_system& system, const caf::actor& answers_go_to) {
+  caf::actor_config config;
+  auto elsewhere = *caf::make_node_id(4711, "0123456789abcdef0123456789abcdef01234567");
+  return caf::make_actor<caf::forwarding_actor_proxy, caf::actor>(77, elsewhere, &system, config, answers_go_to);
+}
+
+TEST_F(inspector_test, only_the_inspectors_of_control_plane_nodes_are_answered) {
+  auto post = own(sys.spawn(silent));
+  auto far = stranger(sys, post);
+  auto before = spdlog::get_level();
+  node_list all(2);
+  all[0].id = 1, all[0].name = "host1";
+  all[1].id = 2, all[1].name = "host2";
+  auto ask_to_change_it = [&](bool control_plane, bool known) {
+    all[1].control_plane = control_plane;
+    self->send(one, nodes_atom::value, share(node_list(all)));
+    run();
+    auto player = known ? caf::actor_cast<caf::strong_actor_ptr>(far) : nullptr;
+    self->send(caf::actor_cast<caf::actor>(one), peer_atom::value, std::string("inspector/2"), player);
+    run();
+    spdlog::set_level(before);
+    caf::send_as(far, one, call_atom::value, R"({"what": "logLevel", "level": "critical", "by": "mallory"})");
+    run();
+    auto changed = spdlog::get_level() == spdlog::level::critical;
+    spdlog::set_level(before);
+    return changed;
+  };
+  EXPECT_FALSE(ask_to_change_it(true, false)) << "nobody knows it";
+  EXPECT_FALSE(ask_to_change_it(false, true)) << "a worker";
+  EXPECT_TRUE(ask_to_change_it(true, true));
+}
+
+TEST_F(inspector_test, the_log_level_is_one_that_exists) {
+  auto before = spdlog::get_level();
+  auto told = ask({{"what", "logLevel"}, {"level", "loud"}});
+  EXPECT_THAT(api::string_at(told, {"error"}), testing::HasSubstr("\"loud\" is not a log level"));
+  EXPECT_EQ(spdlog::get_level(), before);
+  EXPECT_EQ(api::string_at(ask({{"what", "logLevel"}, {"level", "error"}}), {"error"}), "");
+  EXPECT_EQ(spdlog::get_level(), spdlog::level::err);
+  spdlog::set_level(before);
+}
+
+TEST_F(inspector_test, an_actor_that_does_not_tell_its_state_is_shown_with_what_is_known) {
+  auto other = own(sys.spawn(silent));
+  auto told = ask({{"what", "actor"}, {"id", other.id()}});
+  EXPECT_EQ(api::string_at(told, {"actor", "name"}), "silent");
+  EXPECT_EQ(api::string_at(told, {"stateError"}), "actors of this kind do not report their state");
+  told = ask({{"what", "actor"}, {"id", 999'999}});
+  EXPECT_EQ(api::string_at(told, {"error"}), "no actor 999999 runs on that node");
+}
+
+TEST_F(inspector_test, the_store_is_told_with_its_term_and_indexes) {
+  EXPECT_EQ(api::string_at(ask({{"what", "store"}}), {"error"}), "it has no store");
+  start_store();
+  auto told = ask({{"what", "store"}});
+  auto* shards = api::array_at(told, {"shards"});
+  ASSERT_TRUE(shards);
+  EXPECT_TRUE(api::bool_at((*shards)[0], {"leading"}));
+  EXPECT_GT(api::int_at((*shards)[0], {"appliedIndex"}), 0);
+}
+
+TEST_F(inspector_test, a_snapshot_of_a_shard_is_taken_and_shown) {
+  EXPECT_EQ(api::string_at(ask({{"what", "snapshot"}}), {"error"}), "it has no store");
+  start_store();
+  put({"", "things"}, "shop", "a");
+  auto told = ask({{"what", "snapshot"}, {"by", "jane"}}, 1s);
+  EXPECT_THAT(api::string_at(told, {"done"}), testing::StartsWith("shard 0 has a snapshot at entry "));
+  auto store = ask({{"what", "store"}});
+  auto& shard_0 = api::array_at(store, {"shards"})->at(0);
+  EXPECT_GT(api::int_at(shard_0, {"snapshotIndex"}), 0);
+  told = ask({{"what", "snapshot"}, {"shard", 7}}, 6s);
+  EXPECT_EQ(api::string_at(told, {"error"}), "the node is not a member of shard 7");
+}
+
+TEST_F(inspector_test, what_was_noted_of_objects_is_told_by_their_names) {
+  auto two = own(sys.spawn(inspector, dir, inspector_config{.node_id = 2, .node_name = "host2", .env = env}));
+  env->note({"apps", "deployments"}, {"shop", "web"}, policies::inspection::stage::reconciled, "deployment controller");
+  self->send(two, call_atom::value,
+             json::serialize(json::object{{"what", "steps"}, {"objects", "pods/shop/a,deployments.apps/shop/web"}}));
+  run();
+  json::object told;
+  self->receive([&](const std::string& text) { told = json::parse(text).as_object(); });
+  auto steps = policies::inspection::read_steps({{"nodes", json::array{told}}}, "deployments.apps/shop/web");
+  ASSERT_EQ(steps.size(), 1U);
+  EXPECT_EQ(text_of(steps[0]), "reconciled: nothing to do");
+  EXPECT_EQ(steps[0].node, "host2");
+  EXPECT_EQ(steps[0].at, env->now());
+}
+
+TEST_F(inspector_test, a_question_that_is_not_understood_is_answered_with_an_error) {
+  EXPECT_THAT(api::string_at(ask({{"what", "future"}}), {"error"}), testing::HasSubstr("\"future\""));
+  EXPECT_FALSE(api::string_at(ask({}), {"error"}).empty());
+}
+
+struct gathering_test : inspector_test {
+  json::array gather(std::string_view node = {}, caf::timespan wait = 0s) {
+    json::array out;
+    bool done = false;
+    auto* asker = caf::actor_cast<inspector_state::self_pointer>(one);
+    caf::scoped_execution_unit here(&sys); // As if it ran.
+    asker->context(&here);
+    asker->state.gather({{"what", "store"}}, node, [&](json::array all) {
+      out = std::move(all);
+      done = true;
+    });
+    asker->context(nullptr);
+    run();
+    pass(wait);
+    EXPECT_TRUE(done);
+    return out;
+  }
+  void nodes(std::vector<std::pair<std::uint64_t, std::string>> all) {
+    node_list r;
+    for (auto& [id, name] : all) {
+      policies::cluster::node_record n;
+      n.id = id;
+      n.name = name;
+      r.push_back(n);
+    }
+    self->send(one, nodes_atom::value, share(std::move(r)));
+    run();
+  }
+  void link(std::uint64_t node, const caf::strong_actor_ptr& to) {
+    actors::notify(dir, offer_atom::value, "inspector/" + std::to_string(node), to, node);
+    run();
+  }
+};
+
+TEST_F(gathering_test, all_nodes_answer_in_their_order_and_who_is_not_reached_is_told) {
+  auto far = own(sys.spawn(directory::directory));
+  auto two = own(sys.spawn(inspector, far, inspector_config{2, "host2"}));
+  nodes({{3, "host3"}, {2, "host2"}, {1, "host1"}});
+  link(2, caf::actor_cast<caf::strong_actor_ptr>(two));
+  auto all = gather();
+  ASSERT_EQ(all.size(), 3U);
+  EXPECT_EQ(api::string_at(all[0], {"name"}), "host1");
+  EXPECT_EQ(api::string_at(all[1], {"name"}), "host2");
+  EXPECT_EQ(api::string_at(all[1], {"error"}), "it has no store");
+  EXPECT_EQ(api::string_at(all[2], {"error"}), "the node is not connected");
+  EXPECT_EQ(gather("host2").size(), 1U);
+  EXPECT_EQ(gather("nobody").size(), 0U);
+  nodes({{1, "host1"}});
+  EXPECT_EQ(gather().size(), 1U) << "who was removed is not asked";
+}
+
+TEST_F(gathering_test, a_node_that_is_silent_does_not_hold_up_the_others_for_long) {
+  auto mute = own(sys.spawn(silent));
+  nodes({{1, "host1"}, {2, "host2"}});
+  link(2, caf::actor_cast<caf::strong_actor_ptr>(mute));
+  auto all = gather({}, 4s);
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_FALSE(api::string_at(all[1], {"error"}).empty());
+}
+
+} // namespace
+} // namespace troupe::actors::inspector

@@ -1,0 +1,94 @@
+#include "actors/framework/base/scheduling.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include <caf/actor_system_config.hpp>
+#include <caf/scoped_actor.hpp>
+#include <caf/send.hpp>
+#include <future>
+#include <gtest/gtest.h>
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct settings : caf::actor_system_config {
+  explicit settings(std::size_t threads) {
+    load<scheduler>();
+    set("scheduler.max-threads", threads);
+  }
+};
+
+struct player_state { static inline const char* name = "player"; };
+/// Gives every ball back.
+caf::behavior player(stateful<player_state>* self) {
+  return {[=](caf::actor other) { self->send(other, caf::actor(self)); }, [](int x) { return x + 1; }};
+}
+/// Passes a number on until it is 0, and says so.
+caf::behavior relay(stateful<player_state>* self, caf::actor end) {
+  return {[=](caf::actor next, int left) {
+    if (left > 0) self->send(next, caf::actor(self), left - 1);
+    else self->send(end, left);
+  }};
+}
+
+TEST(scheduling, two_who_keep_waking_each_other_do_not_keep_the_only_worker) {
+  settings cfg(1);
+  caf::actor_system sys{cfg};
+  auto one = sys.spawn(player), other = sys.spawn(player), third = sys.spawn(player);
+  actors::notify(one, other);
+  caf::scoped_actor self{sys};
+  for (int i = 0; i < 100; ++i)
+    self->request(third, 10s, i).receive([&](int x) { EXPECT_EQ(x, i + 1); }, [](caf::error&) { FAIL(); });
+  for (auto& each : {one, other, third}) caf::anon_send_exit(each, caf::exit_reason::kill);
+}
+
+/// Wakes another, and gets more mail before its handler ends.
+caf::behavior waker(stateful<player_state>* self, std::shared_future<void> more, std::shared_future<void> other_ran) {
+  return {[=](caf::actor other, caf::actor end) {
+            self->send(other, end);
+            self->send(end, 1);
+            more.wait();
+          },
+          [=](caf::actor end) { self->send(end, other_ran.wait_for(10s) == std::future_status::ready ? 3 : 0); }};
+}
+
+TEST(scheduling, whom_an_actor_wakes_does_not_wait_for_its_later_mail) {
+  settings cfg(2);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor self{sys};
+  std::promise<void> more, ran;
+  auto other = sys.spawn([&](stateful<player_state>*) {
+    return caf::behavior{[&](caf::actor) { ran.set_value(); }};
+  });
+  auto busy = sys.spawn(waker, more.get_future().share(), ran.get_future().share());
+  actors::notify(busy, other, caf::actor(self));
+  self->receive([](int x) { EXPECT_EQ(x, 1); });
+  actors::notify(busy, caf::actor(self));
+  more.set_value();
+  self->receive([](int x) { EXPECT_EQ(x, 3) << "the other one had to wait"; });
+  for (auto& each : {busy, other}) caf::anon_send_exit(each, caf::exit_reason::kill);
+}
+
+TEST(scheduling, chains_on_several_workers_all_come_to_their_end) {
+  settings cfg(4);
+  caf::actor_system sys{cfg};
+  caf::scoped_actor self{sys};
+  constexpr int chains = 200;
+  std::vector<caf::actor> all;
+  for (int i = 0; i < chains; ++i) {
+    auto a = all.emplace_back(sys.spawn(relay, caf::actor(self)));
+    auto b = all.emplace_back(sys.spawn(relay, caf::actor(self)));
+    actors::notify(a, b, 50 + i);
+  }
+  int ended = 0;
+  self->receive_while([&] { return ended < chains; })([&](int) { ++ended; }, caf::after(10s) >> [&] {
+    ADD_FAILURE() << ended;
+    ended = chains;
+  });
+  for (auto& each : all) caf::anon_send_exit(each, caf::exit_reason::kill);
+}
+
+} // namespace
+} // namespace troupe::actors

@@ -1,0 +1,186 @@
+#include "policies/api/storage/driver_volume.hpp"
+#include "world.hpp"
+
+namespace troupe::actors::csi {
+namespace {
+
+using calls = std::vector<std::string>;
+
+struct drivers_test : csi_world {};
+
+TEST_F(drivers_test, a_driver_registers_and_leaves) {
+  EXPECT_EQ(driver->registered(), "yes");
+  auto& entry = cluster.objects.at("csinodes/n1")->body().at("spec").at("drivers").at(0);
+  EXPECT_EQ(api::json::serialize(entry),
+            R"({"name":"test.csi","nodeID":"node-1","topologyKeys":["zone.test"],"allocatable":{"count":7}})");
+  auto node = cluster.objects.at("nodes/n1");
+  EXPECT_EQ(api::string_at(node->labels(), {"zone.test"}), "one");
+  EXPECT_EQ(api::string_at(node->annotations(), {"csi.volume.kubernetes.io/nodeid"}), R"({"test.csi":"node-1"})");
+  cluster.remove("csinodes", {"", "n1"});
+  advance(61);
+  EXPECT_TRUE(cluster.objects.contains("csinodes/n1")) << "somebody deleted the node, and its kubelet made it anew";
+  driver.reset();
+  advance(2);
+  EXPECT_TRUE(cluster.objects.at("csinodes/n1")->body().at("spec").at("drivers").as_array().empty());
+  EXPECT_EQ(prepare(use("p")), "error: driver name test.csi not found in the list of registered CSI drivers");
+  begin_driver();
+  advance(2);
+  EXPECT_EQ(driver->registered(), "yes");
+}
+
+TEST_F(drivers_test, a_volume_leaves_the_node_with_its_last_pod) {
+  describe_driver(R"({"attachRequired":false})");
+  for (std::string pod : {"p1", "p2"}) {
+    ASSERT_EQ(prepare(use(pod)), "");
+    EXPECT_EQ(publish(use(pod)), home + "/pods/" + pod + "/volumes/kubernetes.io~csi/v/mount");
+  }
+  EXPECT_EQ(release("p1"), "");
+  EXPECT_EQ(release("p1"), "") << "once more";
+  end(); // Another process knows what is left to do.
+  begin();
+  EXPECT_EQ(release("p2"), "");
+  EXPECT_EQ(driver->calls(), (calls{"stage vol-1 fs= mode=1", "publish vol-1", "stage vol-1 fs= mode=1",
+                                    "publish vol-1", "unpublish vol-1", "unpublish vol-1", "unstage vol-1"}));
+  EXPECT_TRUE(std::filesystem::is_empty(home + "/plugins/kubernetes.io/csi/test.csi"));
+}
+
+TEST_F(drivers_test, a_raw_volume_is_published_as_a_file) {
+  describe_driver(R"({"attachRequired":false,"fsGroupPolicy":"File"})");
+  auto wanted = use_of(home, "p", R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},"volumeMode":"Block"})");
+  ASSERT_EQ(prepare(wanted), "");
+  auto path = publish(wanted);
+  EXPECT_TRUE(std::filesystem::is_regular_file(path)) << path;
+  EXPECT_EQ(release("p"), "");
+  EXPECT_FALSE(std::filesystem::exists(path));
+  EXPECT_EQ(driver->calls(), (calls{"stage vol-1 block mode=1", "publish vol-1", "unpublish vol-1", "unstage vol-1"}));
+}
+
+TEST_F(drivers_test, a_step_that_failed_is_repeated) {
+  describe_driver(R"({"attachRequired":false})");
+  driver->fail("stage", "no disk");
+  EXPECT_EQ(prepare(use("p")), "error: rpc error: code = Internal desc = no disk");
+  EXPECT_EQ(prepare(use("p")), "");
+  publish(use("p"));
+  driver->fail("unstage", "busy");
+  EXPECT_EQ(release("p"),
+            "error: UnmountVolume.TearDown failed for volume \"v\" : rpc error: code = Internal desc = busy");
+  EXPECT_EQ(release("p"), "");
+  EXPECT_EQ(driver->calls().back(), "unstage vol-1");
+}
+
+TEST_F(drivers_test, a_volume_is_attached_first) {
+  auto name = policies::volumes::attachment_name("vol-1", "test.csi", "n1");
+  EXPECT_EQ(name.size(), 68U);
+  EXPECT_EQ(prepare(use("p"), 100),
+            "error: timed out waiting for external-attacher of test.csi CSI driver to attach volume vol-1");
+  EXPECT_EQ(in_use(), R"(["kubernetes.io/csi/test.csi^vol-1"])") << "nobody may detach what may be mounted";
+  EXPECT_TRUE(driver->calls().empty());
+  cluster.put("volumeattachments", {{"metadata", {{"name", name}}},
+                                    {"status", {{"attached", false}, {"attachError", {{"message", "no slot"}}}}}});
+  EXPECT_EQ(prepare(use("p")), "error: failed to attach the volume: no slot");
+  cluster.put("volumeattachments", {{"metadata", {{"name", name}}},
+                                    {"status", {{"attached", true}, {"attachmentMetadata", {{"device", "/dev/x"}}}}}});
+  caf::scoped_actor self{sys};
+  auto answer = self->request(plugin, std::chrono::minutes(1), kubelet::prepare_atom::value, use("p"));
+  advance(2);
+  EXPECT_TRUE(driver->calls().empty()) << "its node does not list it: somebody may be about to detach it";
+  api::json::object listed{{"name", "kubernetes.io/csi/test.csi^vol-1"}, {"devicePath", ""}};
+  cluster.put("nodes", {{"metadata", {{"name", "n1"}, {"uid", "u1"}}},
+                        {"status", {{"volumesAttached", api::json::array{std::move(listed)}}}}});
+  advance(2);
+  answer.receive([] {}, [](caf::error&) { ADD_FAILURE(); });
+  publish(use("p"));
+  EXPECT_EQ(driver->calls(),
+            (calls{"stage vol-1 fs= mode=1 attached.device=/dev/x", "publish vol-1 attached.device=/dev/x"}));
+  EXPECT_EQ(release("p"), "");
+  EXPECT_EQ(in_use(), "none");
+}
+
+TEST_F(drivers_test, a_pod_that_ends_waits_for_no_attachment) {
+  caf::scoped_actor self{sys};
+  auto answer = self->request(plugin, std::chrono::minutes(5), kubelet::prepare_atom::value, use("p"));
+  advance(2);
+  EXPECT_NE(in_use(), "none");
+  EXPECT_EQ(release("p"), "");
+  answer.receive([] { ADD_FAILURE(); }, [](caf::error&) {});
+  EXPECT_EQ(in_use(), "none") << "it may be detached where it was on its way";
+}
+
+TEST_F(drivers_test, a_driver_gets_its_secrets) {
+  describe_driver(R"({"attachRequired":false})");
+  auto wanted = use_of(home, "p", R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1","fsType":"ext4",
+    "volumeAttributes":{"a":"b"},"nodeStageSecretRef":{"namespace":"default","name":"s"}},
+    "accessModes":["ReadWriteMany"]})");
+  EXPECT_EQ(prepare(wanted).substr(0, 53), "error: fetching nodeStageSecretRef default/s failed: ");
+  cluster.put("secrets", {{"metadata", {{"name", "s"}, {"namespace", "default"}}}, {"data", {{"key", "dmFsdWU="}}}});
+  EXPECT_EQ(prepare(wanted), "");
+  EXPECT_EQ(driver->calls(), (calls{"stage vol-1 fs=ext4 mode=5 secret.key=value about.a=b"}));
+}
+
+TEST_F(drivers_test, a_volume_of_one_pod_needs_a_driver_that_makes_such) {
+  auto spec = R"({"csi":{"driver":"test.csi","volumeHandle":"csi-1"}})";
+  auto wanted = use_of(home, "p", spec, false);
+  EXPECT_EQ(prepare(wanted), "error: volume mode \"Ephemeral\" not supported by driver test.csi (no CSIDriver object)");
+  describe_driver(R"({"attachRequired":true,"podInfoOnMount":true,"volumeLifecycleModes":["Ephemeral"]})");
+  EXPECT_EQ(prepare(wanted), "");
+  publish(wanted);
+  EXPECT_EQ(driver->calls(),
+            (calls{"publish csi-1 about.csi.storage.k8s.io/ephemeral=true about.csi.storage.k8s.io/pod.name=web "
+                   "about.csi.storage.k8s.io/pod.namespace=default about.csi.storage.k8s.io/pod.uid=p "
+                   "about.csi.storage.k8s.io/serviceAccount.name=default"}));
+  EXPECT_EQ(release("p"), "");
+  EXPECT_EQ(driver->calls().back(), "unpublish csi-1");
+}
+
+TEST_F(drivers_test, a_driver_gets_tokens_of_the_pod) {
+  describe_driver(R"({"attachRequired":false,"tokenRequests":[{"audience":"vault","expirationSeconds":3600},
+    {"audience":""}]})");
+  ASSERT_EQ(prepare(use("p")), "");
+  publish(use("p"));
+  auto both = R"({"vault":{"token":"token-1","expirationTimestamp":"2026-11-22T17:00:00Z"},)"
+              R"("":{"token":"token-2","expirationTimestamp":"2026-11-22T18:00:00Z"}})";
+  EXPECT_EQ(driver->calls().back(),
+            "publish vol-1 about.csi.storage.k8s.io/serviceAccount.tokens=" + std::string(both));
+  describe_driver(R"({"attachRequired":false,"serviceAccountTokenInSecrets":true,
+    "tokenRequests":[{"audience":"vault","expirationSeconds":3600}]})");
+  ASSERT_EQ(prepare(use("p")), "");
+  publish(use("p"));
+  EXPECT_EQ(driver->calls().back().substr(0, 75),
+            R"(publish vol-1 secret.csi.storage.k8s.io/serviceAccount.tokens={"vault":{"to)")
+      << "where drivers do not log them";
+  EXPECT_EQ(cluster.count(apiserver::verb::create, "serviceaccounts", "token"), 2) << "a token is used until it is old";
+}
+
+TEST_F(drivers_test, a_volume_is_renewed_while_its_pod_runs) {
+  describe_driver(R"({"attachRequired":false,"requiresRepublish":true})");
+  prepare(use("p"));
+  publish(use("p"));
+  auto published = [&] { return std::ranges::count(driver->calls(), "publish vol-1"); };
+  advance(130);
+  EXPECT_EQ(published(), 3);
+  driver->fail("publish", "sealed");
+  advance(60);
+  EXPECT_EQ(events, (calls{"FailedMount: MountVolume.SetUp failed for volume \"v\" : rpc error: code = Internal desc = "
+                           "sealed"}));
+  EXPECT_EQ(release("p"), "");
+  auto before = published();
+  advance(130);
+  EXPECT_EQ(published(), before);
+}
+
+TEST_F(drivers_test, a_file_system_follows_its_volume) {
+  describe_driver(R"({"attachRequired":false})");
+  cluster.put("persistentvolumeclaims", {{"metadata", {{"name", "c"}, {"namespace", "default"}}},
+                                         {"status", {{"capacity", {{"storage", "1Gi"}}}}}});
+  auto wanted = use_of(home, "p", R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},
+    "capacity":{"storage":"2Gi"}})");
+  prepare(wanted);
+  publish(wanted);
+  EXPECT_EQ(ask(1, kubelet::grow_atom::value, wanted), "");
+  EXPECT_EQ(driver->calls().back(), "expand vol-1 2147483648");
+  auto claim = cluster.objects.at("persistentvolumeclaims/default/c");
+  EXPECT_EQ(api::string_at(claim->status(), {"capacity", "storage"}), "2Gi");
+}
+
+} // namespace
+} // namespace troupe::actors::csi

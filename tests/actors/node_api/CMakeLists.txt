@@ -1,1 +1,0 @@
-troupe_test(NAME actors_node_api_test PCH actor SOURCES excerpts_test.cpp proxies_test.cpp filtered_cache_test.cpp LINKS actors_node_api actors_informer actors_types actors_watch_cache tests_support LABELS actor)

@@ -1,0 +1,1 @@
+troupe_test(actors_etcd_test ACTORS LINKS actors LABELS actor)

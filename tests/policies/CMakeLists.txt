@@ -1,0 +1,1 @@
+troupe_test(policies_test LINKS policies)

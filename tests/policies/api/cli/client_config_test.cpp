@@ -1,0 +1,36 @@
+#include "policies/api/cli/client_config.hpp"
+#include "policies/api/cli/failure.hpp"
+#include "policies/api/cli/manifests.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::kubectl {
+namespace {
+
+json::value two_configs() {
+  return merge_configs(
+      {{"/a/config", read_document("{users: [{name: u, user: {client-key: key, exec: {command: sh}}}]}")},
+       {"/none", nullptr},
+       {"/b/config", read_document("{current-context: c, users: [{name: u, user: {token: t}}], clusters: [{name: k, "
+                                   "cluster: {server: s, certificate-authority-data: eA==}}], contexts: [{name: c, "
+                                   "context: {cluster: k, user: u, namespace: shop}}]}")}},
+      true);
+}
+
+TEST(KubectlClientConfig, TheFirstEntryCountsWholly) {
+  const auto chosen = choose_context(two_configs(), {});
+  EXPECT_EQ(go_json(chosen.user), R"({"client-key":"/a/key","exec":{"command":"sh"}})");
+  EXPECT_EQ(chosen.ns, "shop");
+}
+
+TEST(KubectlClientConfig, FlagsGoFirst) {
+  arguments flags;
+  flags.set("insecure-skip-tls-verify", "true");
+  flags.set("server", "other");
+  EXPECT_EQ(go_json(choose_context(two_configs(), flags).cluster),
+            R"({"insecure-skip-tls-verify":true,"server":"other"})");
+  flags.set("user", "none");
+  EXPECT_THROW(std::ignore = choose_context(two_configs(), flags), failure);
+}
+
+} // namespace
+} // namespace troupe::policies::kubectl

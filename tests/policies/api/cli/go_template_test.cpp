@@ -1,0 +1,32 @@
+#include "policies/api/cli/failure.hpp"
+#include "policies/api/cli/go_template.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::kubectl {
+namespace {
+
+std::string by_template(std::string_view source) {
+  return render_go_template(parse_json(R"({"list":[1,2,3],"map":{"b":"eA==","a.b":"y"},"empty":[]})"), source);
+}
+
+TEST(KubectlGoTemplate, Actions) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"{{.map}} {{.none.deeper}}", "map[a.b:y b:eA==] <no value>"},
+      {"{{range $i, $n := .list}}{{if eq $i 0}}a{{else if gt $n 2}}c{{else}}b{{end}}{{end}}", "abc"},
+      {"{{range .empty}}x{{else}}none{{end}}", "none"},
+      {"a {{- /* x */ -}} \n b{{\"\\n\"}}", "ab\n"},
+      {"{{with .map}}{{.b | base64decode}}{{index . \"a.b\"}}{{len $.list}}{{end}}", "xy3"},
+      {"{{$x := (index .list 1)}}{{printf \"%03d|%-3s|%q\" $x `a` .map.b}}", "002|a  |\"eA==\""},
+      {"{{(or .none .map).b}} {{not (and 1 0)}} {{exists . \"map\" \"c\"}}", "eA== true false"}};
+  for (const auto& [source, wanted] : cases)
+    EXPECT_EQ(by_template(source), wanted) << source;
+}
+
+TEST(KubectlGoTemplate, Refusals) {
+  for (const auto* wrong : {"{{.a", "{{if .list}}", "{{end}}", "{{nothing 1}}", "{{$y}}", "{{(.list}}", "{{eq 1}}",
+                            "{{.a |}}", "{{index .list 3}}"})
+    EXPECT_THROW(by_template(wrong), failure) << wrong;
+}
+
+} // namespace
+} // namespace troupe::policies::kubectl

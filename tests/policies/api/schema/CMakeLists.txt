@@ -1,0 +1,1 @@
+troupe_test(policies_schema_test DATA LINKS policies)

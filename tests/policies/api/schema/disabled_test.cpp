@@ -1,0 +1,42 @@
+#include "policies/api/schema/disabled.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::schema {
+namespace {
+
+namespace json = api::json;
+
+const api::group_version_kind pod{"", "v1", "Pod"}, deployment{"apps", "v1", "Deployment"};
+
+json::object document(std::string_view text) { return json::parse(text).get_object(); }
+
+std::string dropped(const api::group_version_kind& kind, std::string_view text, std::string_view old = {}) {
+  auto body = document(text);
+  auto before = old.empty() ? json::object{} : document(old);
+  drop_disabled(kind, body, old.empty() ? nullptr : &before);
+  return json::serialize(body);
+}
+
+TEST(disabled, drops_fields_at_any_depth) {
+  EXPECT_EQ(dropped(pod, R"({"spec":{"schedulingGroup":{"podGroupName":"a"},"hostname":"h"}})"),
+            R"({"spec":{"hostname":"h"}})");
+  constexpr std::string_view template_of =
+      R"({"spec":{"template":{"spec":{"containers":[{"name":"c","lifecycle":{"stopSignal":"SIGUSR1","preStop":{}}}]}}}})";
+  EXPECT_EQ(dropped(deployment, template_of),
+            R"({"spec":{"template":{"spec":{"containers":[{"name":"c","lifecycle":{"preStop":{}}}]}}}})");
+}
+
+TEST(disabled, keeps_what_the_stored_object_uses) {
+  constexpr std::string_view with = R"({"spec":{"volumes":[{"projected":{"sources":[{"clusterTrustBundle":{}}]}}]}})";
+  EXPECT_EQ(dropped(pod, with, with), with);
+  EXPECT_EQ(dropped(pod, with, R"({"spec":{}})"), R"({"spec":{"volumes":[{"projected":{"sources":[{}]}}]}})");
+}
+
+TEST(disabled, leaves_other_kinds_and_odd_values_alone) {
+  EXPECT_EQ(dropped({"", "v1", "ConfigMap"}, R"({"data":{"stopSignal":"x"}})"), R"({"data":{"stopSignal":"x"}})");
+  EXPECT_EQ(dropped({"example.com", "v1", "Other"}, R"({"spec":{}})"), R"({"spec":{}})");
+  EXPECT_EQ(dropped(pod, R"({"spec":null,"status":[]})"), R"({"spec":null,"status":[]})");
+}
+
+} // namespace
+} // namespace troupe::policies::schema

@@ -1,0 +1,39 @@
+#include "policies/api/services/reserved_addresses.hpp"
+#include "tests/policies/proxy/services/objects.hpp"
+
+namespace troupe::policies::services {
+namespace {
+
+TEST(reserved_addresses_test, no_service_captures_them) {
+  reserved_addresses reserved{.ranges = {*parse_span("10.96.0.0/16"), *parse_span("10.244.0.0/16")},
+                              .cluster_ips = {*parse_ipv4("10.200.0.1")},
+                              .tcp_ports = {6440}};
+  reserved.add_node(*object_of(R"({"metadata": {"annotations": {"troupe.dev/ingress-ports": "80,443"}}, "status": {
+    "addresses": [{"address": "192.0.2.2"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}})"));
+  struct destination {
+    std::string address;
+    int port;
+    std::string proto;
+    bool as_external_ip, as_balancer;
+  };
+  const destination all[] = {{"192.0.2.2", 6440, "TCP", false, false},  {"192.0.2.2", 6440, "UDP", true, true},
+                             {"192.0.2.2", 10250, "TCP", false, false}, {"192.0.2.2", 22, "TCP", false, false},
+                             {"192.0.2.2", 8472, "UDP", false, false},  {"192.0.2.2", 30080, "TCP", false, false},
+                             {"192.0.2.2", 443, "TCP", false, true},    {"192.0.2.2", 81, "TCP", true, true},
+                             {"192.0.2.8", 6440, "TCP", true, true},    {"10.96.0.1", 443, "TCP", false, false},
+                             {"10.200.0.1", 80, "TCP", false, false},   {"10.244.1.5", 80, "TCP", false, false}};
+  for (auto& [address, port, proto, as_external_ip, as_balancer] : all) {
+    const auto spec = R"({"type":"LoadBalancer","clusterIP":"10.96.0.9","ports":[{"protocol":")" + proto +
+                      R"(","port":)" + std::to_string(port) + "}]";
+    const routes_view view{"n1", 0, *parse_ipv4("192.0.2.1"), &reserved};
+    auto external = routes_of(*service_of(spec + R"(,"externalIPs":[")" + address + "\"]}"), {}, view);
+    auto balanced =
+        routes_of(*service_of(spec + "}", R"({"loadBalancer":{"ingress":[{"ip":")" + address + "\"}]}}"), {}, view);
+    EXPECT_EQ(external.routes.size(), as_external_ip ? 2u : 1u) << address << ':' << port;
+    EXPECT_EQ(external.problems.contains("AddressReserved"), !as_external_ip) << address << ':' << port;
+    EXPECT_EQ(balanced.routes.size(), as_balancer ? 2u : 1u) << address << ':' << port;
+  }
+}
+
+} // namespace
+} // namespace troupe::policies::services

@@ -1,0 +1,28 @@
+#include "policies/apiserver/admission/optional_plugins.hpp"
+#include "tests/policies/apiserver/admission/world.hpp"
+
+namespace troupe::policies::admission {
+
+TEST(optional_plugins, deny_service_external_ips_denies_only_new_addresses) {
+  const std::vector<std::string> enabled{"DenyServiceExternalIPs"};
+  world w;
+  w.about("", "services", "Service");
+  w.set(R"({"metadata":{"name":"s"},"spec":{}})");
+  EXPECT_TRUE(check_optional(enabled, w.req));
+  w.set(R"({"metadata":{"name":"s"},"spec":{"externalIPs":["192.0.2.1"]}})");
+  EXPECT_TRUE(check_optional({}, w.req));
+  EXPECT_FALSE(check_optional(enabled, w.req));
+  w.set_old(R"({"spec":{"externalIPs":["192.0.2.2","192.0.2.1"]}})");
+  EXPECT_TRUE(check_optional(enabled, w.req));
+  w.set_old(R"({"spec":{"externalIPs":["192.0.2.2"]}})");
+  EXPECT_FALSE(check_optional(enabled, w.req));
+}
+
+TEST(optional_plugins, only_implemented_plugins_can_be_enabled) {
+  for (auto* name : {"DenyServiceExternalIPs", "NodeRestriction", "CertificateApproval", "ResourceQuota"})
+    EXPECT_EQ(plugin_name_error(name), "") << name;
+  for (auto* name : {"AlwaysPullImages", "Node", "and"})
+    EXPECT_NE(plugin_name_error(name), "") << name;
+}
+
+} // namespace troupe::policies::admission

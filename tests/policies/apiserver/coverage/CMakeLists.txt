@@ -1,0 +1,1 @@
+troupe_test(policies_coverage_test DATA LINKS policies)

@@ -1,0 +1,1 @@
+troupe_test(policies_validation_test LINKS policies)

@@ -1,0 +1,47 @@
+#include "tests/policies/apiserver/validation/rule_table.hpp"
+
+namespace troupe::policies::validation {
+
+TEST(job_status, outcomes_are_consistent) {
+  constexpr std::string_view running =
+      R"({"metadata":{"name":"j","namespace":"n"},"spec":{},"status":{"active":1,"failed":2,
+"startTime":"2026-01-01T00:00:00Z"}})";
+  auto conditions = [](std::string_view list) { return change{"status.conditions", list}; };
+  run_update_rules(
+      "batch/v1", "Job", running,
+      {{"one more failure", {{"status.failed", "3"}}, {}},
+       {"one fewer", {{"status.failed", "1"}}, {"status.failed: Invalid value: 1: cannot decrease the failed counter"}},
+       {"more ready than active",
+        {{"status.ready", "2"}},
+        {"status.ready: Invalid value: 2: cannot set more ready pods than active"}},
+       {"complete",
+        {{"status.active", "0"},
+         {"status.completionTime", R"("2026-01-01T00:01:00Z")"},
+         conditions(R"([{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}])")},
+        {}},
+       {"complete with pods",
+        {{"status.completionTime", R"("2026-01-01T00:01:00Z")"},
+         conditions(R"([{"type":"SuccessCriteriaMet","status":"True"},{"type":"Complete","status":"True"}])")},
+        {"status.active: Invalid value: 1: active>0 is invalid for finished job"}},
+       {"failed out of nothing",
+        {{"status.active", "0"}, conditions(R"([{"type":"Failed","status":"True"}])")},
+        {"status.conditions: Invalid value: cannot set Failed=True condition without the FailureTarget=true "
+         "condition"}}},
+      write::status);
+}
+
+TEST(job_status, only_a_job_that_goes_on_after_a_rest_starts_anew) {
+  constexpr std::string_view job =
+      R"({{"metadata":{{"name":"j","namespace":"n"}},"spec":{{"suspend":false}},"status":{{"startTime":"2026-01-01T00:00:00Z",
+"conditions":[{{"type":"Suspended","status":"{}"}}]}}}})";
+  const change later{"status.startTime", R"("2026-01-01T00:09:00Z")"};
+  run_update_rules("batch/v1", "Job", fmt::format(job, "False"),
+                   {{"running",
+                     {later},
+                     {R"(status.startTime: Invalid value: "2026-01-01T00:09:00Z": field is immutable for unsuspended )"
+                      "job once set"}}},
+                   write::status);
+  run_update_rules("batch/v1", "Job", fmt::format(job, "True"), {{"rested", {later}, {}}}, write::status);
+}
+
+} // namespace troupe::policies::validation

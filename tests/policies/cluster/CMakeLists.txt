@@ -1,1 +1,0 @@
-troupe_test(NAME policies_cluster_test SOURCES api_servers_test.cpp autopilot_test.cpp awaited_test.cpp component_status_test.cpp identity_test.cpp node_record_test.cpp quorum_test.cpp reach_test.cpp shard_map_json_test.cpp shard_map_test.cpp visitor_test.cpp volatile_group_test.cpp LINKS policies_cluster)

@@ -1,0 +1,232 @@
+#include "policies/controller_manager/common/controller_revisions.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
+#include "policies/framework/controller/condition.hpp"
+#include "tests/policies/controller_manager/world.hpp"
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+const api::group_resource all_nodes{"", "nodes"}, all_pods{"", "pods"};
+const api::object_key log{"n", "log"};
+
+struct daemon_set : testing::Test {
+  world w;
+  daemon_backoff backoff;
+
+  void SetUp() override {
+    w.put(daemon_sets_type,
+          document("{'apiVersion':'apps/v1','kind':'DaemonSet','metadata':{'name':'log','namespace':'n'},'spec':{"
+                   "'selector':{'matchLabels':{'a':'b'}},'updateStrategy':{'type':'RollingUpdate','rollingUpdate':"
+                   "{'maxUnavailable':1,'maxSurge':0}},'revisionHistoryLimit':10,'template':{'metadata':{'labels':"
+                   "{'a':'b'}},'spec':{'containers':[{'name':'c','image':'1'}]}}}}"));
+    for (int i = 1; i <= 3; ++i)
+      add_node(i);
+  }
+  void add_node(int number, std::string_view taint = "") {
+    w.put(all_nodes, document(fmt::format("{{'metadata':{{'name':'n{}'}},'spec':{{'taints':[{}]}}}}", number, taint)));
+  }
+  plan next() {
+    return plan_daemon_set({w.table(daemon_sets_type), w.table(all_pods), w.table(all_nodes), w.table(revisions_type)},
+                           log, backoff, w.now);
+  }
+  /// Until nothing is to be done; no pod changes by itself.
+  void settle() {
+    for (int i = 0; i < 50; ++i) {
+      auto p = next();
+      if (p.batches.empty()) return;
+      w.run(p);
+    }
+    FAIL() << "there is no end";
+  }
+  /// What scheduler and kubelet do: pods start where they are pinned to.
+  void start(std::string_view phase = "Running") {
+    for (auto& key : w.keys(all_pods)) {
+      auto pod = w.table(all_pods).find(key);
+      if (!api::string_at(pod->status(), {"phase"}).empty()) continue;
+      w.edit(all_pods, key, [&](json::object& body) {
+        body["spec"].as_object()["nodeName"] = target_node_of(*pod);
+        body["status"] = json::object{{"phase", phase}};
+        if (phase == "Running") set_condition(body["status"].as_object(), {"Ready", "True", "", ""}, w.now);
+      });
+    }
+  }
+  /// The same until all is as it shall be. Gives the most pods that were missing or not ready on the way.
+  int run_all() {
+    int worst = 0;
+    for (int i = 0; i < 100; ++i) {
+      auto p = next();
+      if (p.batches.empty()) return worst;
+      w.run(p);
+      std::set<std::string_view> up;
+      for (auto& pod : w.table(all_pods))
+        if (api::string_at(pod->status(), {"phase"}) == "Running") up.insert(target_node_of(*pod));
+      worst = std::max(worst, static_cast<int>(w.table(all_nodes).size() - up.size()));
+      start();
+    }
+    ADD_FAILURE() << "there is no end";
+    return worst;
+  }
+  void set_spec(const std::function<void(json::object&)>& how) {
+    w.edit(daemon_sets_type, log, [&](json::object& body) { how(body["spec"].as_object()); });
+  }
+  void set_image(std::string_view image) {
+    set_spec(
+        [&](json::object& spec) { spec["template"].at("spec").at("containers").at(0).as_object()["image"] = image; });
+  }
+  /// "n1=1 n2=1": nodes and images.
+  std::string pods() {
+    std::multiset<std::string> all;
+    for (auto& pod : w.table(all_pods))
+      all.insert(
+          fmt::format("{}={}", target_node_of(*pod), api::string_at(pod->spec().at("containers").at(0), {"image"})));
+    std::string out;
+    for (auto& each : all)
+      out += (out.empty() ? "" : " ") + each;
+    return out;
+  }
+  std::int64_t count(std::string_view field) {
+    return api::int_at(w.table(daemon_sets_type).find(log)->status(), {field});
+  }
+  std::size_t told(std::string_view event) {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(w.events, [&](auto& e) { return e.find(event) != std::string::npos; }));
+  }
+};
+
+TEST_F(daemon_set, each_node_gets_one_pod) {
+  settle();
+  EXPECT_EQ(pods(), "n1=1 n2=1 n3=1");
+  EXPECT_EQ(told("Normal SuccessfulCreate Created pod: log-"), 3u);
+  EXPECT_EQ(count("desiredNumberScheduled"), 3);
+  EXPECT_EQ(count("currentNumberScheduled"), 3);
+  EXPECT_EQ(count("numberUnavailable"), 3);
+  start();
+  settle();
+  for (auto* field : {"numberReady", "numberAvailable", "updatedNumberScheduled"})
+    EXPECT_EQ(count(field), 3) << field;
+  add_node(4);
+  settle();
+  EXPECT_EQ(pods(), "n1=1 n2=1 n3=1 n4=1");
+  w.remove(all_nodes, {"", "n4"});
+  settle();
+  EXPECT_EQ(pods(), "n1=1 n2=1 n3=1") << "nobody else takes a pod away that waits for a node that is gone";
+}
+
+TEST_F(daemon_set, taints_keep_new_pods_away_or_drive_all_out) {
+  run_all();
+  add_node(1, "{'key':'k','effect':'NoSchedule'}");
+  add_node(2, "{'key':'k','effect':'NoExecute'}");
+  run_all();
+  EXPECT_EQ(pods(), "n1=1 n3=1");
+  EXPECT_EQ(count("desiredNumberScheduled"), 1);
+  EXPECT_EQ(count("numberMisscheduled"), 1);
+  add_node(2);
+  run_all();
+  EXPECT_EQ(pods(), "n1=1 n2=1 n3=1");
+}
+
+TEST_F(daemon_set, an_update_replaces_pod_by_pod) {
+  run_all();
+  set_image("2");
+  EXPECT_EQ(run_all(), 1) << "one node at a time is without";
+  EXPECT_EQ(pods(), "n1=2 n2=2 n3=2");
+  EXPECT_EQ(count("observedGeneration"), 2);
+  set_spec([](json::object& spec) {
+    spec["updateStrategy"] = document("{'type':'RollingUpdate','rollingUpdate':{'maxUnavailable':0,'maxSurge':2}}");
+  });
+  set_image("3");
+  EXPECT_EQ(run_all(), 0) << "no node is without";
+  EXPECT_EQ(pods(), "n1=3 n2=3 n3=3");
+  set_spec([](json::object& spec) { spec["updateStrategy"] = document("{'type':'OnDelete'}"); });
+  set_image("1");
+  run_all();
+  EXPECT_EQ(pods(), "n1=3 n2=3 n3=3");
+  EXPECT_EQ(count("updatedNumberScheduled"), 0);
+  w.remove(all_pods, w.keys(all_pods).front());
+  run_all();
+  EXPECT_EQ(count("updatedNumberScheduled"), 1);
+  EXPECT_EQ(w.table(revisions_type).size(), 3u);
+}
+
+TEST_F(daemon_set, pods_that_fail_are_replaced_ever_more_slowly) {
+  w.remove(all_nodes, {"", "n2"});
+  w.remove(all_nodes, {"", "n3"});
+  settle();
+  std::vector<std::int64_t> pauses;
+  for (int i = 0; i < 4; ++i) {
+    start("Failed");
+    auto begin = w.now;
+    for (auto p = next(); told("Warning FailedDaemonPod") == static_cast<std::size_t>(i); p = next()) {
+      w.run(p);
+      if (p.requeue_after) w.now += *p.requeue_after;
+    }
+    pauses.push_back(std::chrono::duration_cast<std::chrono::seconds>(w.now - begin).count());
+    settle();
+  }
+  EXPECT_EQ(pauses, (std::vector<std::int64_t>{0, 1, 2, 4}));
+  EXPECT_EQ(pods(), "n1=1");
+}
+
+TEST_F(daemon_set, of_several_pods_on_a_node_the_oldest_stays) {
+  run_all();
+  auto first = w.keys(all_pods).front();
+  w.now += 1min;
+  auto copy = editable(*w.table(all_pods).find(first));
+  for (auto* member : {"uid", "creationTimestamp", "ownerReferences"})
+    copy["metadata"].as_object().erase(member);
+  copy["metadata"].as_object()["name"] = "another";
+  w.put(all_pods, std::move(copy));
+  run_all();
+  EXPECT_EQ(w.table(all_pods).size(), 3u);
+  EXPECT_TRUE(w.table(all_pods).find(first));
+}
+
+TEST_F(daemon_set, what_it_selects_is_its_own) {
+  run_all();
+  auto before = w.keys(all_pods);
+  auto abandon = [&](const api::group_resource& type) {
+    for (auto& key : w.keys(type))
+      w.edit(type, key, [](json::object& body) { body["metadata"].as_object().erase("ownerReferences"); });
+  };
+  abandon(all_pods);
+  abandon(revisions_type);
+  run_all();
+  EXPECT_EQ(w.keys(all_pods), before) << "orphans are adopted";
+  EXPECT_EQ(w.table(revisions_type).size(), 1u);
+  w.edit(all_pods, before.front(), [](json::object& body) { body["metadata"].at("labels").as_object()["a"] = "c"; });
+  run_all();
+  EXPECT_EQ(w.table(all_pods).size(), 4u);
+  EXPECT_FALSE(w.table(all_pods).find(before.front())->controller_owner());
+}
+
+TEST_F(daemon_set, a_pod_counts_as_available_after_a_while) {
+  set_spec([](json::object& spec) { spec["minReadySeconds"] = 10; });
+  settle();
+  start();
+  settle();
+  EXPECT_EQ(count("numberReady"), 3);
+  EXPECT_EQ(count("numberAvailable"), 0);
+  auto p = next();
+  ASSERT_TRUE(p.requeue_after);
+  w.now += *p.requeue_after;
+  settle();
+  EXPECT_EQ(count("numberAvailable"), 3);
+}
+
+TEST_F(daemon_set, a_failure_is_told_and_the_status_is_written_all_the_same) {
+  w.failures[all_pods] = "no";
+  w.run(next());
+  w.run(next());
+  EXPECT_EQ(w.events, (std::vector<std::string>{"Warning FailedCreate Error creating: no"}));
+  EXPECT_EQ(count("desiredNumberScheduled"), 3);
+}
+
+} // namespace
+
+} // namespace troupe::policies::controllers

@@ -1,1 +1,0 @@
-troupe_test(NAME policies_devices_test SOURCES ledger_test.cpp LINKS policies_devices LABELS unit)

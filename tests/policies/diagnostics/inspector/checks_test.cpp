@@ -1,0 +1,31 @@
+#include "policies/diagnostics/inspector/checks.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::inspection {
+namespace {
+
+std::string text_without_reasons(std::string_view object) {
+  return no_reasons_text(api::json::parse(object).as_object());
+}
+
+TEST(checks, a_kind_without_rules_is_reported_as_not_checked) {
+  EXPECT_EQ(text_without_reasons(R"({"kind":"Ingress","metadata":{"name":"web"}})"),
+            "ingress/web: not checked.\nChecked: pending deletion, unsupported fields.\n"
+            "Not checked: everything else; there are no rules for the kind Ingress.\n");
+  EXPECT_TRUE(text_without_reasons(R"({"kind":"Service","metadata":{"name":"s"},"spec":{"type":"ExternalName"}})")
+                  .starts_with("service/s: not checked.\n"));
+}
+
+TEST(checks, a_healthy_object_lists_what_was_checked) {
+  EXPECT_EQ(text_without_reasons(R"({"kind":"Pod","metadata":{"name":"p"},"status":{"phase":"Succeeded"}})"),
+            "pod/p: no problem found.\nChecked: scheduling, readiness, pending deletion, unsupported fields.\n"
+            "Not checked: whether the application works and is reachable.\n");
+}
+
+TEST(checks, an_unexplained_state_is_not_reported_as_healthy) {
+  EXPECT_TRUE(text_without_reasons(R"({"kind":"PersistentVolume","metadata":{"name":"v"},"status":{"phase":"Failed"}})")
+                  .starts_with("persistentvolume/v: not in its desired state, and no cause found.\n"));
+}
+
+} // namespace
+} // namespace troupe::policies::inspection

@@ -1,1 +1,0 @@
-troupe_test(NAME policies_election_test SOURCES elector_test.cpp lease_test.cpp LINKS policies_election)

@@ -1,1 +1,0 @@
-troupe_test(NAME policies_encryption_test SOURCES encryption_test.cpp LINKS policies_cluster)

@@ -1,5 +1,0 @@
-troupe_test(NAME policies_gateway_test SOURCES entrance_test.cpp listeners_test.cpp reconciliation_test.cpp
-  resolver_test.cpp resources_test.cpp route_rule_test.cpp served_gateway_test.cpp LINKS policies_gateway LABELS unit)
-add_library(tests_gateway_world INTERFACE)
-_troupe_include_root(tests_gateway_world INTERFACE)
-target_link_libraries(tests_gateway_world INTERFACE policies_gateway)

@@ -1,1 +1,0 @@
-troupe_test(NAME policies_http_routes_test SOURCES routing_table_test.cpp LINKS policies_http_routes LABELS unit)

@@ -1,0 +1,27 @@
+#include "policies/kubelet/volumes/disk_format.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::volumes {
+namespace {
+
+TEST(disk_format, only_a_disk_with_nothing_on_it_is_empty) {
+  EXPECT_EQ(format_in(""), "");
+  EXPECT_EQ(format_in("DEVNAME=/dev/sdb\nTYPE=xfs\n"), "xfs");
+  EXPECT_EQ(format_in("DEVNAME=/dev/sdb\nPTTYPE=gpt\n"), "unknown data, probably partitions");
+  EXPECT_EQ(format_in("PTTYPE=dos\nTYPE=vfat"), "vfat");
+}
+
+TEST(disk_format, formats_without_questions) {
+  EXPECT_EQ(format_command("ext4", "/dev/sdb"), (command_line{"mkfs.ext4", "-F", "-m0", "/dev/sdb"}));
+  EXPECT_EQ(format_command("xfs", "/dev/sdb"), (command_line{"mkfs.xfs", "-f", "/dev/sdb"}));
+}
+
+TEST(disk_format, a_check_may_have_mended_something) {
+  for (int fine : {0, 1, 2, 3, 8, -1, 137})
+    EXPECT_FALSE(is_broken(fine)) << fine;
+  EXPECT_TRUE(is_broken(4));
+  EXPECT_TRUE(is_broken(5));
+}
+
+} // namespace
+} // namespace troupe::policies::volumes

@@ -1,1 +1,0 @@
-troupe_test(NAME policies_routing_test SOURCES destination_test.cpp negotiation_test.cpp proxy_links_test.cpp proxy_target_test.cpp request_path_test.cpp watch_frame_test.cpp LINKS policies_routing)

@@ -1,0 +1,44 @@
+#include "policies/runtime/cdi.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::oci {
+namespace {
+
+namespace json = api::json;
+
+tl::expected<device_node, std::string> find(const device& d) {
+  if (d.host_path == "/dev/none") return tl::unexpected(std::string("no such device"));
+  return device_node{.path = d.container_path, .major = 1, .minor = 3, .permissions = d.permissions};
+}
+
+const std::vector<json::value> descriptions{
+    json::parse(R"({"cdiVersion":"0.6.0","kind":"example.com/gpu","containerEdits":{"env":["ALL=1"]},"devices":[
+      {"name":"0","containerEdits":{"env":["GPU=0"],"deviceNodes":[{"path":"/dev/gpu0","hostPath":"/dev/null"}],
+        "mounts":[{"hostPath":"/lib/gpu","containerPath":"/gpu"}],"additionalGids":[44],
+        "hooks":[{"hookName":"createContainer","path":"/bin/h","args":["h","x"]}]}},
+      {"name":"1","containerEdits":{"env":["GPU1=1"]}},
+      {"name":"bad","containerEdits":{"deviceNodes":[{"path":"/dev/none"}]}}]})")};
+
+TEST(cdi, descriptions_are_added_to_the_configuration) {
+  json::object spec{{"process", {{"env", json::array{"A=1"}}}}};
+  ASSERT_TRUE(add_cdi(spec, {"example.com/gpu=0", "example.com/gpu=1"}, descriptions, find));
+  EXPECT_EQ(json::serialize(spec["process"].at("env")), R"(["A=1","ALL=1","GPU=0","GPU1=1"])");
+  EXPECT_EQ(json::serialize(spec["process"].at("user")), R"({"additionalGids":[44]})");
+  auto& linux_part = spec["linux"].as_object();
+  EXPECT_EQ(api::string_at(linux_part["devices"].at(0), {"path"}), "/dev/gpu0");
+  EXPECT_EQ(json::serialize(linux_part["resources"].at("devices")),
+            R"([{"allow":true,"type":"c","major":1,"minor":3,"access":"rwm"}])");
+  EXPECT_EQ(json::serialize(spec["mounts"]),
+            R"([{"destination":"/gpu","type":"bind","source":"/lib/gpu","options":["rbind","rprivate","ro"]}])");
+  EXPECT_EQ(json::serialize(spec["hooks"]), R"({"createContainer":[{"path":"/bin/h","args":["h","x"]}]})");
+}
+
+TEST(cdi, devices_that_are_not_there_are_named) {
+  json::object spec;
+  EXPECT_EQ(add_cdi(spec, {"example.com/gpu=0", "example.com/gpu=7", "odd"}, descriptions, find).error(),
+            "CDI device injection failed: unresolvable CDI devices example.com/gpu=7, odd");
+  EXPECT_EQ(add_cdi(spec, {"example.com/gpu=bad"}, descriptions, find).error(), "no such device");
+}
+
+} // namespace
+} // namespace troupe::policies::oci

@@ -1,1 +1,0 @@
-troupe_test(NAME policies_supervision_test SOURCES restart_test.cpp LINKS policies_supervision)

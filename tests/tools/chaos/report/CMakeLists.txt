@@ -1,0 +1,1 @@
+troupe_test(tools_chaos_report_test LINKS plain_tools)

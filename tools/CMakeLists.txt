@@ -1,5 +1,0 @@
-foreach(dir options image bench store chaos inspect kubectl import backup dashboard troupe package)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
-    add_subdirectory(${dir})
-  endif()
-endforeach()

@@ -1,0 +1,100 @@
+#include "tools/chaos/report/report.hpp"
+#include <fmt/format.h>
+
+namespace troupe::tools::chaos {
+
+namespace {
+
+/// What the verdict does not speak of.
+std::string left_open(const report& r) {
+  std::string out;
+  for (auto& line : r.unproven) out += "  inconclusive: " + line + "\n";
+  for (auto& line : r.skipped) out += "  skipped: " + line + "\n";
+  return out;
+}
+
+std::string text_of_live(const report& r, const std::string& scenario) {
+  auto out = fmt::format("{} seed {}: {}, {:.1f} s with real processes\n  {} writes acknowledged, {} refused, {} "
+                         "unknown, {} reads, {} rollouts, {} watch events, {} pods bound, {} faults, {} revisions\n",
+                         scenario, r.seed, verdict_of(r), r.real_seconds, r.acknowledged,
+                         r.refused, r.unknown, r.reads, r.rollouts, r.watched, r.pods_bound, r.timeline.size(),
+                         r.revisions);
+  for (auto& line : r.timeline)
+    out += "  " + line + "\n";
+  out += left_open(r);
+  if (!r.waited.empty())
+    out +=
+        fmt::format("  converged after {:.1f} s; last pending: {}\n", static_cast<double>(r.rest_ms) / 1'000, r.waited);
+  return r.violation.empty() ? out : out + "  " + r.violation + "\n";
+}
+
+} // namespace
+
+std::string_view verdict_of(const report& r) noexcept {
+  if (!r.violation.empty()) return "VIOLATED";
+  return r.unproven.empty() ? "passed" : "NOT PROVEN";
+}
+
+std::string text_of(const report& r, const std::string& scenario) {
+  if (r.live) return text_of_live(r, scenario);
+  auto out = fmt::format(
+      "{} seed {}: {}, {:.1f} s of virtual time in {:.1f} s, trace {:016x}\n  {} writes acknowledged, {} refused, {} "
+      "unknown, {} reads, {} rollouts, {} watch events, {} pods bound, {} faults, {} terms, {} revisions, {} "
+      "connections, {} messages\n",
+      scenario, r.seed, verdict_of(r), static_cast<double>(r.virtual_ms) / 1'000,
+      r.real_seconds, r.trace, r.acknowledged, r.refused, r.unknown, r.reads, r.rollouts, r.watched, r.pods_bound,
+      r.timeline.size(), r.terms, r.revisions, r.connections, r.messages);
+  out += left_open(r);
+  if (r.violation.empty()) return out;
+  for (auto& line : r.timeline) out += "  " + line + "\n";
+  return out + "  " + r.violation + "\n";
+}
+
+api::json::object document_of(const report& r) {
+  api::json::array timeline, skipped, unproven;
+  for (auto& line : r.unproven) unproven.emplace_back(line);
+  for (auto& line : r.timeline) timeline.emplace_back(line);
+  for (auto& line : r.skipped) skipped.emplace_back(line);
+  api::json::array seconds, leaders, gaps;
+  for (std::size_t at = r.begin_ms / 1'000; at < r.seconds.size(); ++at) {
+    auto& s = r.seconds[at];
+    auto done = s.reads + s.writes;
+    seconds.push_back({{"second", at},
+                       {"reads", s.reads},
+                       {"writes", s.writes},
+                       {"failed", s.failed},
+                       {"slowestMilliseconds", s.slowest_ms},
+                       {"meanMilliseconds", done ? s.sum_ms / done : 0}});
+  }
+  for (auto& [at, who] : r.leaders) leaders.push_back({{"atMilliseconds", at}, {"node", who}});
+  for (auto& g : r.gaps) gaps.push_back({{"fromMilliseconds", g.from_ms}, {"toMilliseconds", g.to_ms}});
+  return {{"seed", r.seed},
+          {"held", verdict_of(r) == "passed"},
+          {"violation", r.violation},
+          {"check", r.check},
+          {"unproven", std::move(unproven)},
+          {"trace", fmt::format("{:016x}", r.trace)},
+          {"virtualMilliseconds", r.virtual_ms},
+          {"realSeconds", r.real_seconds},
+          {"timeline", std::move(timeline)},
+          {"skipped", std::move(skipped)},
+          {"restMilliseconds", r.rest_ms},
+          {"waitedFor", r.waited},
+          {"seconds", std::move(seconds)},
+          {"leaders", std::move(leaders)},
+          {"unavailable", std::move(gaps)},
+          {"counts",
+           {{"acknowledged", r.acknowledged},
+            {"refused", r.refused},
+            {"unknown", r.unknown},
+            {"reads", r.reads},
+            {"rollouts", r.rollouts},
+            {"watched", r.watched},
+            {"podsBound", r.pods_bound},
+            {"terms", r.terms},
+            {"revisions", r.revisions},
+            {"connections", r.connections},
+            {"messages", r.messages}}}};
+}
+
+} // namespace troupe::tools::chaos

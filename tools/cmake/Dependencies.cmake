@@ -1,0 +1,50 @@
+# The libraries and programs that the build needs. tools/packages installs them.
+include_guard()
+include(Archives)
+
+find_package(Boost 1.81 REQUIRED COMPONENTS json system)
+find_package(fmt REQUIRED)
+find_package(LibArchive REQUIRED)
+find_package(OpenSSL REQUIRED)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(spdlog REQUIRED)
+find_package(Threads REQUIRED)
+find_package(ZLIB REQUIRED)
+if(TROUPE_TESTS)
+  find_package(GTest REQUIRED)
+endif()
+
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
+pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
+# RE2's flags select an older C++ standard.
+set_target_properties(PkgConfig::RE2 PROPERTIES INTERFACE_COMPILE_OPTIONS "")
+
+# Debian has no usable CMake configuration for CAF or RocksDB.
+find_path(CAF_INCLUDE caf/actor_system.hpp REQUIRED)
+add_library(troupe_caf INTERFACE)
+target_include_directories(troupe_caf SYSTEM INTERFACE ${CAF_INCLUDE})
+target_link_libraries(troupe_caf INTERFACE caf_core caf_io Threads::Threads)
+add_library(troupe_rocksdb INTERFACE)
+troupe_link_archives(troupe_rocksdb ARCHIVES rocksdb NEEDING snappy lz4 zstd bz2 z)
+
+# pkg-config takes most of a minute to resolve gRPC's dependencies, so they are listed here.
+find_program(PROTOC protoc REQUIRED)
+find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
+file(GLOB abseil /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libabsl_*.a)
+list(TRANSFORM abseil REPLACE ".*/lib(.*)\\.a" "\\1")
+add_library(troupe_grpc INTERFACE)
+troupe_link_archives(troupe_grpc ARCHIVES grpc++ grpc gpr absl_synchronization
+                     MORE_ARCHIVES upb address_sorting ${abseil} NEEDING cares re2 ssl crypto z)
+add_library(troupe_protobuf INTERFACE)
+troupe_link_archives(troupe_protobuf ARCHIVES protobuf-lite)
+
+# Only the troupe binary uses jemalloc (docs/internals/decisions/0010-jemalloc.md). Sanitizers have their own allocator.
+find_library(JEMALLOC_LIBRARY jemalloc REQUIRED)
+add_library(troupe_allocator INTERFACE)
+if(NOT TROUPE_SANITIZE)
+  target_link_libraries(troupe_allocator INTERFACE ${JEMALLOC_LIBRARY})
+endif()

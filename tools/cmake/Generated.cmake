@@ -1,0 +1,85 @@
+# Code that the build generates, and files that it embeds in the binary.
+include_guard()
+set(generated ${CMAKE_BINARY_DIR}/generated)
+
+# The schema tables and the default roles. The assembler embeds them, which ccache does not see, so their checksum is
+# part of the compiler's command.
+function(_troupe_embed source definition)
+  set(sums "")
+  foreach(file IN LISTS ARGN)
+    file(SHA256 ${file} sum)
+    string(APPEND sums ${sum})
+  endforeach()
+  string(SHA256 sums "${sums}")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
+  set_source_files_properties(${source} PROPERTIES
+    COMPILE_DEFINITIONS "${definition};TROUPE_EMBEDDED_SUM=\"${sums}\"" OBJECT_DEPENDS "${ARGN}" SKIP_PRECOMPILE_HEADERS ON)
+  set(embedding_sources ${embedding_sources} ${source} PARENT_SCOPE)
+endfunction()
+set(tables ${CMAKE_SOURCE_DIR}/policies/api/schema/tables)
+file(GLOB table_files CONFIGURE_DEPENDS ${tables}/*.json)
+_troupe_embed(policies/api/schema/embedded_tables.cpp "TROUPE_SCHEMA_TABLES=\"${tables}\"" ${table_files})
+set(roles ${CMAKE_SOURCE_DIR}/policies/apiserver/authorization/default_objects.json)
+_troupe_embed(policies/apiserver/authorization/default_roles.cpp "TROUPE_DEFAULT_OBJECTS=\"${roles}\"" ${roles})
+
+# Typed views of API objects. They are generated at configure time, so that editors and linters find them.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/tables/views.py tools/cmake/units.py)
+execute_process(COMMAND ${Python3_EXECUTABLE} tools/tables/views.py ${generated}
+                WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMAND_ERROR_IS_FATAL ANY)
+
+# gRPC messages and stubs. Only etcd's messages are on a hot path.
+set(messages "")
+set(stubs "")
+foreach(proto net/cri/runtime net/csi/csi net/csi/registration net/devices/dra net/devices/plugin net/etcd/rpc)
+  set(output ${generated}/${proto})
+  add_custom_command(OUTPUT ${output}.pb.cc ${output}.pb.h ${output}.grpc.pb.cc ${output}.grpc.pb.h
+    COMMAND ${PROTOC} -I ${CMAKE_SOURCE_DIR} --cpp_out=${generated} --grpc_out=${generated}
+            --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN} ${proto}.proto
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} DEPENDS ${proto}.proto)
+  list(APPEND messages ${output}.pb.cc)
+  list(APPEND stubs ${output}.grpc.pb.cc)
+  if(NOT proto MATCHES "etcd")
+    set_source_files_properties(${output}.pb.cc PROPERTIES COMPILE_OPTIONS -O0)
+  endif()
+endforeach()
+add_library(grpc_messages STATIC ${messages})
+target_link_libraries(grpc_messages PUBLIC troupe_protobuf PRIVATE troupe_flags)
+target_compile_options(grpc_messages PRIVATE -w)
+add_library(grpc_stubs STATIC ${stubs})
+target_link_libraries(grpc_stubs PUBLIC grpc_messages troupe_grpc PRIVATE troupe_flags)
+target_compile_options(grpc_stubs PRIVATE -w -O0)
+
+# The first process of every pod.
+set(pause ${generated}/pause_program.inc)
+add_custom_command(OUTPUT ${pause}
+  COMMAND ${CMAKE_C_COMPILER} -Os -nostdlib -static -ffreestanding -fno-pie -no-pie -fno-stack-protector
+          -fno-asynchronous-unwind-tables -fuse-ld=bfd -Wl,--build-id=none -s -o pause.bin
+          ${CMAKE_SOURCE_DIR}/actors/runtime/embedded/pause.c
+  COMMAND ${CMAKE_COMMAND} -DFROM=pause.bin -DTO=${pause} -P ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake
+  DEPENDS actors/runtime/embedded/pause.c ${CMAKE_CURRENT_LIST_DIR}/Bytes.cmake VERBATIM)
+set_source_files_properties(actors/runtime/embedded/pause.cpp PROPERTIES
+  COMPILE_DEFINITIONS "TROUPE_PAUSE_PROGRAM=\"${pause}\"" OBJECT_DEPENDS ${pause} SKIP_PRECOMPILE_HEADERS ON)
+
+# The dashboard's pages.
+find_program(NPM_PROGRAM npm)
+if(NOT NPM_PROGRAM)
+  message(STATUS "npm was not found, so the binary will have no dashboard")
+  set(NPM_PROGRAM "")
+endif()
+set(dashboard ${CMAKE_SOURCE_DIR}/tools/dashboard)
+file(GLOB_RECURSE pages CONFIGURE_DEPENDS ${dashboard}/src/* ${dashboard}/public/*)
+set(dashboard_files ${CMAKE_BINARY_DIR}/tools/dashboard/files.cpp)
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/tools/dashboard)
+add_custom_command(OUTPUT ${dashboard_files}
+  COMMAND Python3::Interpreter ${dashboard}/embed.py "${NPM_PROGRAM}" ${dashboard_files}
+  DEPENDS ${dashboard}/embed.py ${dashboard}/index.html ${dashboard}/package.json ${dashboard}/package-lock.json
+          ${dashboard}/vite.config.ts ${pages}
+  COMMENT "Building the dashboard's pages" VERBATIM)
+
+# The version.
+set(build_type ${CMAKE_BUILD_TYPE})
+if(TROUPE_SANITIZE)
+  set(build_type "${TROUPE_SANITIZE} sanitized")
+endif()
+set_source_files_properties(tools/bench/machine.cpp tools/troupe/version.cpp PROPERTIES
+  COMPILE_DEFINITIONS "TROUPE_VERSION=\"${PROJECT_VERSION}\";TROUPE_BUILD_TYPE=\"${build_type}\"")

@@ -1,0 +1,83 @@
+"""Checks the includes of every source file against the rules for layers and components. Every build runs this.
+
+python3 tools/cmake/boundaries.py [ROOT]
+
+docs/internals/architecture.md explains the rules.
+"""
+
+import graphlib
+import pathlib
+import re
+import sys
+from collections import defaultdict
+from collections.abc import Iterator
+
+# The layers that each layer may include, besides itself.
+LAYERS = {
+    "policies": (),
+    "storage": ("policies",),
+    "net": ("policies",),
+    "actors": ("policies", "storage", "net"),
+    "tools": ("policies", "storage", "net", "actors"),
+}
+LAYERS_WITH_COMPONENTS = ("policies", "actors")
+# Everything in these components is public.
+SHARED = ("text", "api", "framework")
+# This code assembles processes from components, so it may include their implementations.
+ASSEMBLY = ("actors/cluster/assembly/", "actors/diagnostics/simulation/", "tools/")
+
+
+def component_of(path: str) -> str | None:
+    layer, name, *_ = path.split("/")
+    return name if layer in LAYERS_WITH_COMPONENTS else None
+
+
+def is_public(path: str) -> bool:
+    return component_of(path) in (None, *SHARED) or path.split("/")[2] == "interface"
+
+
+def violation(file: str, header: str) -> str | None:
+    """Returns the reason why `file` must not include `header`, if there is one."""
+    layer, target = file.split("/")[0], header.split("/")[0]
+    if target != layer and target not in LAYERS[layer]:
+        return f"{layer}/ must not depend on {target}/"
+    if is_public(header) or file.startswith(ASSEMBLY):
+        return None
+    if component_of(file) != component_of(header):
+        return f"only the interface/ directory of {component_of(header)} is public"
+    if component_of(file) not in SHARED and is_public(file) and file.endswith(".hpp"):
+        return "an interface header must not expose its component's implementation"
+    return None
+
+
+def problems(includes: dict[str, list[str]]) -> Iterator[str]:
+    """`includes` maps each file to the project headers that it includes."""
+    uses: dict[str, set[str]] = defaultdict(set)
+    for file, headers in includes.items():
+        for header in headers:
+            if reason := violation(file, header):
+                yield f"{file} includes {header}: {reason}"
+            user, used = ("/".join(path.split("/")[:2]) for path in (file, header))
+            if component_of(file) and component_of(header) and user != used:
+                uses[user].add(used)
+    try:
+        graphlib.TopologicalSorter(uses).prepare()
+    except graphlib.CycleError as error:
+        yield "components include each other: " + " -> ".join(reversed(error.args[1]))
+
+
+def main() -> int:
+    root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".")
+    includes = {
+        str(path.relative_to(root)): re.findall(r'^#include "([^"]+/[^"]+)"', path.read_text("utf-8"), re.M)
+        for layer in LAYERS
+        for path in sorted((root / layer).rglob("*.[ch]pp"))
+    }
+    found = list(problems(includes))
+    for problem in found:
+        print(problem)
+    return 1 if found else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
