@@ -21,20 +21,22 @@ include(Generated)
 # A library contains every .cpp file below its SOURCES, so a new file needs no change here. Every build runs
 # tools/cmake/boundaries.py, which checks what each layer and component includes.
 
+troupe_library(text SOURCES policies/text LINKS troupe_abseil)
+
 set(cold_policies
   policies/api/cli policies/cloud_controller policies/cluster policies/diagnostics policies/runtime
   policies/apiserver/audit policies/apiserver/authentication policies/apiserver/coverage)
-troupe_library(policies SOURCES policies EXCEPT ${cold_policies} SEPARATE ${embedding_sources}
-  LINKS cold_policies Boost::json OpenSSL::Crypto PkgConfig::RE2 PkgConfig::YAML)
+troupe_library(policies SOURCES policies EXCEPT policies/text ${cold_policies} SEPARATE ${embedding_sources}
+  LINKS cold_policies text Boost::json OpenSSL::Crypto PkgConfig::RE2 PkgConfig::YAML)
 troupe_library(cold_policies COLD SOURCES ${cold_policies} LINKS policies)
 
-troupe_library(storage SOURCES storage LINKS troupe_rocksdb OpenSSL::Crypto)
+troupe_library(storage SOURCES storage LINKS text troupe_rocksdb OpenSSL::Crypto)
 
 set(grpc_clients net/cri net/csi net/devices net/etcd)
 set(net_adapters net/cni net/haproxy net/policy_table net/registry)
 troupe_library(net SOURCES net EXCEPT ${grpc_clients} ${net_adapters}
   SEPARATE net/asio/asio.cpp net/netlink/namespace.cpp net/nftables/conntrack.cpp
-  LINKS Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
+  LINKS text Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
         netfilter_conntrack)
 # These use policies, which the thread sanitizer's tests then need not build.
 troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
@@ -60,7 +62,7 @@ troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troup
 add_executable(troupe tools/troupe/main.cpp)
 troupe_compile_as(troupe actor_cold)
 # The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
-target_link_libraries(troupe PRIVATE hot_actors policies storage net tools troupe_allocator)
+target_link_libraries(troupe PRIVATE hot_actors policies storage net text tools troupe_allocator)
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
 
 add_subdirectory(tools/package)

@@ -1,7 +1,7 @@
 #include "policies/text/address_span.hpp"
-#include "policies/text/formats.hpp"
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <arpa/inet.h>
 
 namespace troupe::policies::services {
 
@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t mapped_at = 12;
 constexpr any_ip mapped_prefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
-any_ip widened(const validation::ip_address& address) {
+any_ip widened(const text::ip_address& address) {
   if (address.v6) return address.bytes;
   auto out = mapped_prefix;
   std::copy_n(address.bytes.begin(), 4, out.begin() + mapped_at);
@@ -19,18 +19,12 @@ any_ip widened(const validation::ip_address& address) {
 
 bool same_family(const any_ip& a, const any_ip& b) { return as_ipv4(a).has_value() == as_ipv4(b).has_value(); }
 
-std::string_view without_blanks(std::string_view text) {
-  while (text.starts_with(' '))
-    text.remove_prefix(1);
-  while (text.ends_with(' '))
-    text.remove_suffix(1);
-  return text;
-}
+std::string_view without_blanks(std::string_view input) { return text::trim(input, " "); }
 
 } // namespace
 
 std::optional<any_ip> parse_any_ip(std::string_view text) {
-  auto address = validation::parse_ip(text);
+  auto address = text::parse_ip(text);
   return address ? std::optional(widened(*address)) : std::nullopt;
 }
 
@@ -41,8 +35,7 @@ std::optional<ipv4> as_ipv4(const any_ip& a) noexcept {
 
 std::string to_text(const any_ip& address) {
   if (auto narrow = as_ipv4(address)) return to_text(*narrow);
-  std::array<char, INET6_ADDRSTRLEN> buffer{};
-  return inet_ntop(AF_INET6, address.data(), buffer.data(), buffer.size());
+  return text::ip_address{address, true}.to_string();
 }
 
 any_ip next_address(any_ip address) noexcept {
@@ -53,7 +46,7 @@ any_ip next_address(any_ip address) noexcept {
 
 std::optional<address_span> parse_span(std::string_view text) {
   address_span out;
-  if (auto range = validation::parse_cidr(text)) {
+  if (auto range = text::parse_cidr(text)) {
     out.first = out.last = widened(range->base);
     for (auto bit = static_cast<std::size_t>(range->prefix) + (range->base.v6 ? 0 : mapped_at * 8); bit < 128; ++bit) {
       const auto mask = static_cast<std::uint8_t>(0x80 >> bit % 8);

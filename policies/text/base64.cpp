@@ -1,71 +1,100 @@
 #include "policies/text/base64.hpp"
+#include <absl/strings/escaping.h>
 #include <array>
 #include <cstdint>
 
-namespace troupe::policies::defaulting {
+// Abseil's decoders accept spaces, missing padding and '.' as padding, which Go rejects. Only its encoders are used.
+namespace troupe::text {
 
 namespace {
 
-constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+using digit_table = std::array<std::int8_t, 256>;
 
-constexpr auto digit_values = [] {
-  std::array<std::int8_t, 256> table{};
+constexpr digit_table digit_values(std::string_view alphabet) {
+  digit_table table{};
   table.fill(-1);
   for (std::size_t i = 0; i < alphabet.size(); ++i)
     table[static_cast<unsigned char>(alphabet[i])] = static_cast<std::int8_t>(i);
   return table;
-}();
+}
+constexpr auto standard_digits = digit_values("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/");
+constexpr auto url_digits = digit_values("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_");
+
+struct decoded_prefix {
+  std::string bytes;
+  std::size_t digits = 0;
+  std::size_t end = 0; ///< The offset of the first character that is neither a digit nor a line break.
+};
+
+decoded_prefix decode_prefix(std::string_view input, const digit_table& values) {
+  std::string bytes(input.size() * 3 / 4, '\0');
+  char* out = bytes.data();
+  std::uint32_t bits = 0;
+  std::size_t digits = 0, at = 0;
+  for (; at < input.size(); ++at) {
+    const auto value = values[static_cast<unsigned char>(input[at])];
+    if (value < 0) {
+      if (input[at] == '\n' || input[at] == '\r') continue;
+      break;
+    }
+    bits = bits << 6 | static_cast<std::uint8_t>(value);
+    // Every digit except the first of a group completes a byte.
+    if (const auto place = digits++ % 4; place > 0) *out++ = static_cast<char>(bits >> (6 - 2 * place));
+  }
+  bytes.resize(digits * 3 / 4);
+  return {std::move(bytes), digits, at};
+}
+
+/// Checks the input from offset `at`, which follows a last group of `digits` digits. Returns the offset of an error.
+std::optional<std::size_t> padding_error(std::string_view input, std::size_t at, std::size_t digits) {
+  // Go reports the start of an incomplete group.
+  if (at == input.size()) return digits == 0 ? std::nullopt : std::optional(at - digits);
+  if (input[at] != '=' || digits < 2) return at;
+  for (; digits < 4; ++digits) {
+    if (at == input.size()) return at;
+    // If the second '=' is missing, Go reports the character before it.
+    if (input[at] != '=') return at - 1;
+    at = std::min(input.find_first_not_of("\r\n", at + 1), input.size());
+  }
+  return at == input.size() ? std::nullopt : std::optional(at);
+}
 
 } // namespace
 
-std::string encode_base64(std::string_view bytes) {
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    auto left = std::min<std::size_t>(3, bytes.size() - i);
-    std::uint32_t group = 0;
-    for (std::size_t k = 0; k < 3; ++k)
-      group = group << 8 | (k < left ? static_cast<unsigned char>(bytes[i + k]) : 0);
-    for (std::size_t k = 0; k < 4; ++k)
-      out += k <= left ? alphabet[group >> (18 - 6 * k) & 63] : '=';
-  }
-  return out;
+std::string encode_base64(std::string_view bytes) { return absl::Base64Escape({bytes.data(), bytes.size()}); }
+std::string encode_base64url(std::string_view bytes) { return absl::WebSafeBase64Escape({bytes.data(), bytes.size()}); }
+
+std::optional<std::string> decode_base64(std::string_view input, std::size_t* error_at) {
+  auto decoded = decode_prefix(input, standard_digits);
+  const auto error = padding_error(input, decoded.end, decoded.digits % 4);
+  if (!error) return std::move(decoded.bytes);
+  if (error_at) *error_at = *error;
+  return std::nullopt;
 }
 
-std::optional<std::string> decode_base64(std::string_view text) {
-  std::string out;
-  out.reserve(text.size() / 4 * 3);
-  std::uint32_t group = 0;
-  int digits = 0, padding = 0;
-  for (char c : text) {
-    if (c == '\n' || c == '\r') continue;
-    if (c == '=') {
-      if (digits + padding < 2 || digits + padding >= 4) return {};
-      ++padding;
-      continue;
-    }
-    auto value = digit_values[static_cast<unsigned char>(c)];
-    if (value < 0 || padding) return {};
-    group = group << 6 | static_cast<std::uint32_t>(value);
-    if (++digits < 4) continue;
-    for (int shift : {16, 8, 0})
-      out += static_cast<char>(group >> shift & 255);
-    group = 0;
-    digits = 0;
-  }
-  if (digits == 0) return padding == 0 ? std::optional(std::move(out)) : std::nullopt;
-  if (digits + padding != 4) return {};
-  group <<= 6 * padding;
-  out += static_cast<char>(group >> 16 & 255);
-  if (digits == 3) out += static_cast<char>(group >> 8 & 255);
-  return out;
+std::optional<std::string> decode_base64url(std::string_view input) {
+  auto decoded = decode_prefix(input, url_digits);
+  if (decoded.digits != input.size() || decoded.digits % 4 == 1) return std::nullopt;
+  return std::move(decoded.bytes);
 }
 
-std::size_t decoded_size(std::string_view text) noexcept {
+std::optional<std::string> decode_base64_strict(std::string_view input) {
+  auto bytes = decode_base64(input);
+  if (bytes && encode_base64(*bytes) != input) bytes.reset();
+  return bytes;
+}
+
+std::optional<std::string> decode_base64url_strict(std::string_view input) {
+  auto bytes = decode_base64url(input);
+  if (bytes && encode_base64url(*bytes) != input) bytes.reset();
+  return bytes;
+}
+
+std::size_t decoded_size(std::string_view input) noexcept {
   std::size_t digits = 0;
-  for (char c : text)
+  for (char c : input)
     digits += c != '=' && c != '\n' && c != '\r';
   return digits * 3 / 4;
 }
 
-} // namespace troupe::policies::defaulting
+} // namespace troupe::text

@@ -1,4 +1,5 @@
 #include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -10,11 +11,7 @@ constexpr std::string_view label_form = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 constexpr std::string_view subdomain_form = R"([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)";
 constexpr std::string_view qualified_form = "([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]";
 
-constexpr bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
-constexpr bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
-constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
-constexpr bool is_lower_alnum(char c) { return is_lower(c) || is_digit(c); }
-constexpr bool is_alnum(char c) { return is_lower_alnum(c) || is_upper(c); }
+using text::is_alnum, text::is_digit, text::is_lower, text::is_lower_alnum;
 
 template <class Accept> constexpr bool all_of(std::string_view text, Accept accept) {
   for (char c : text)
@@ -64,6 +61,12 @@ constexpr std::size_t subdomain_max = 253, label_max = 63;
 /// Keys and values of labels are counted in bytes, all other names in characters.
 std::string too_many_bytes_text(std::size_t bytes_max) {
   return fmt::format("must be no more than {} bytes", bytes_max);
+}
+
+bool has_leading_zeros(std::string_view text) {
+  // In IPv6 only an embedded IPv4 address counts in decimal.
+  auto tail = text.substr(text.find(':') == std::string_view::npos ? 0 : text.rfind(':') + 1);
+  return tail.find('.') != std::string_view::npos && text::without_leading_zeros(tail) != tail;
 }
 
 } // namespace
@@ -258,6 +261,30 @@ messages is_percent(std::string_view text) {
   if (good) return {};
   return {
       form_text("a valid percent string must be a numeric string followed by an ending '%'", "[0-9]+%", {"1%", "93%"})};
+}
+
+std::string canonical_ip(std::string_view text) {
+  const auto ip = parse_ip(text);
+  return ip ? ip->to_string() : "";
+}
+
+messages is_ip(std::string_view text) {
+  auto ip = parse_ip(text);
+  if (!ip) return {"must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"};
+  if (has_leading_zeros(text)) return {"must not have leading 0s"};
+  if (ip->maps_ipv4()) return {"must not be an IPv4-mapped IPv6 address"};
+  return {};
+}
+
+messages is_cidr(std::string_view text) {
+  auto range = parse_cidr(text);
+  if (!range) return {"must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"};
+  auto length = text.substr(text.find('/') + 1);
+  if (has_leading_zeros(text.substr(0, text.find('/'))) || text::without_leading_zeros(length) != length)
+    return {"must not have leading 0s in IP or prefix length"};
+  if (range->base.maps_ipv4()) return {"must not have an IPv4-mapped IPv6 address"};
+  if (range->network() != range->base) return {"must not have bits set beyond the prefix length"};
+  return {};
 }
 
 bool contains(std::span<const std::string_view> list, std::string_view text) {

@@ -1,5 +1,5 @@
 #pragma once
-#include <array>
+#include "policies/text/ip.hpp"
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -38,22 +38,7 @@ using messages = std::vector<std::string>;
 [[nodiscard]] messages is_percent(std::string_view text);
 
 // Addresses.
-struct ip_address {
-  std::array<std::uint8_t, 16> bytes; ///< IPv4 in the first four
-  bool v6 = false;
-  [[nodiscard]] bool unspecified() const noexcept;
-  [[nodiscard]] bool loopback() const noexcept;
-  [[nodiscard]] bool link_local() const noexcept;
-  [[nodiscard]] bool link_local_multicast() const noexcept;
-};
-struct ip_range {
-  ip_address base; ///< as written, host bits included
-  int prefix;
-  [[nodiscard]] bool contains(const ip_address& address) const noexcept;
-};
-/// Numbers with leading zeros are taken as decimal ones, which older objects may have.
-[[nodiscard]] std::optional<ip_address> parse_ip(std::string_view text);
-[[nodiscard]] std::optional<ip_range> parse_cidr(std::string_view text);
+using text::ip_address, text::ip_range, text::parse_cidr, text::parse_ip;
 /// The address as RFC 5952 and Go write it; empty if it is none.
 [[nodiscard]] std::string canonical_ip(std::string_view text);
 [[nodiscard]] messages is_ip(std::string_view text);

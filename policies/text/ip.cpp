@@ -1,10 +1,13 @@
-#include "policies/text/formats.hpp"
-#include <algorithm>
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <arpa/inet.h>
-#include <charconv>
-#include <string>
+#include <fmt/format.h>
 
-namespace troupe::policies::validation {
+namespace troupe::text {
+
+std::uint32_t ip_address::v4() const noexcept {
+  return std::uint32_t{bytes[0]} << 24 | std::uint32_t{bytes[1]} << 16 | std::uint32_t{bytes[2]} << 8 | bytes[3];
+}
 
 bool ip_address::unspecified() const noexcept {
   return std::all_of(bytes.begin(), bytes.begin() + (v6 ? 16 : 4), [](auto b) { return b == 0; });
@@ -23,95 +26,63 @@ bool ip_address::link_local_multicast() const noexcept {
   return v6 ? bytes[0] == 0xff && (bytes[1] & 0x0f) == 0x02 : bytes[0] == 224 && bytes[1] == 0 && bytes[2] == 0;
 }
 
+bool ip_address::maps_ipv4() const noexcept {
+  return v6 && bytes[10] == 0xff && bytes[11] == 0xff &&
+         std::all_of(bytes.begin(), bytes.begin() + 10, [](auto b) { return b == 0; });
+}
+
+std::string ip_address::to_string() const {
+  std::array<char, INET6_ADDRSTRLEN> buffer{};
+  return inet_ntop(v6 ? AF_INET6 : AF_INET, bytes.data(), buffer.data(), buffer.size());
+}
+
+ip_address ip_range::network() const noexcept {
+  auto out = base;
+  int bits = prefix;
+  for (auto& byte : out.bytes) {
+    byte &= static_cast<std::uint8_t>(0xff00 >> std::clamp(bits, 0, 8));
+    bits -= 8;
+  }
+  return out;
+}
+
 bool ip_range::contains(const ip_address& address) const noexcept {
-  if (address.v6 != base.v6) return false;
-  for (int bit = 0; bit < prefix; bit += 8) {
-    auto i = static_cast<std::size_t>(bit / 8);
-    auto mask = prefix - bit >= 8 ? 0xff : 0xff << (8 - (prefix - bit)) & 0xff;
-    if ((address.bytes[i] & mask) != (base.bytes[i] & mask)) return false;
-  }
-  return true;
+  return ip_range{address, prefix}.network() == network();
 }
 
-namespace {
+std::optional<ip_address> parse_strict_ip(std::string_view input) noexcept {
+  std::array<char, INET6_ADDRSTRLEN> terminated{};
+  if (input.size() >= terminated.size() || input.find('\0') != input.npos) return std::nullopt;
+  std::ranges::copy(input, terminated.begin());
+  ip_address out{.v6 = input.find(':') != input.npos};
+  if (inet_pton(out.v6 ? AF_INET6 : AF_INET, terminated.data(), out.bytes.data()) != 1) return std::nullopt;
+  return out;
+}
 
-/// An IPv4 address, or a prefix length, without the zeros in front of its numbers.
-std::string without_leading_zeros(std::string_view text) {
+std::optional<ip_address> parse_ip(std::string_view input) {
+  return input.find(':') == input.npos ? parse_strict_ip(without_leading_zeros(input)) : parse_strict_ip(input);
+}
+
+std::optional<ip_range> parse_cidr(std::string_view input) {
+  const auto slash = input.find('/');
+  if (slash == input.npos) return std::nullopt;
+  const auto base = parse_ip(input.substr(0, slash));
+  const auto prefix = parse_integer<std::uint8_t>(input.substr(slash + 1));
+  if (!base || !prefix || *prefix > 8 * base->size()) return std::nullopt;
+  return ip_range{*base, *prefix};
+}
+
+std::string without_leading_zeros(std::string_view input) {
   std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    bool first = i == 0 || text[i - 1] == '.' || text[i - 1] == ':';
-    while (first && text[i] == '0' && i + 1 < text.size() && text[i + 1] >= '0' && text[i + 1] <= '9')
-      ++i;
-    out += text[i];
+  for (std::size_t i = 0; i < input.size(); ++i) {
+    const bool starts_number = out.empty() || out.back() == '.' || out.back() == ':';
+    if (!starts_number || input[i] != '0' || i + 1 == input.size() || !is_hex(input[i + 1])) out += input[i];
   }
   return out;
 }
 
-bool has_leading_zeros(std::string_view text) {
-  // In IPv6 only an embedded IPv4 address counts in decimal.
-  auto tail = text.substr(text.find(':') == std::string_view::npos ? 0 : text.rfind(':') + 1);
-  return tail.find('.') != std::string_view::npos && without_leading_zeros(tail) != tail;
+std::string join_host_port(std::string_view host, std::int64_t port) {
+  return host.find(':') == host.npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
 }
 
-bool maps_ipv4(const ip_address& ip) {
-  return ip.v6 && ip.bytes[10] == 0xff && ip.bytes[11] == 0xff &&
-         std::all_of(ip.bytes.begin(), ip.bytes.begin() + 10, [](auto b) { return b == 0; });
-}
-
-bool has_host_bits(const ip_range& range) {
-  for (std::size_t bit = static_cast<std::size_t>(range.prefix); bit < (range.base.v6 ? 128u : 32u); ++bit)
-    if (range.base.bytes[bit / 8] & (0x80 >> bit % 8)) return true;
-  return false;
-}
-
-} // namespace
-
-std::optional<ip_address> parse_ip(std::string_view text) {
-  char buffer[INET6_ADDRSTRLEN + 1];
-  ip_address out{};
-  out.v6 = text.find(':') != std::string_view::npos;
-  auto plain = out.v6 ? std::string(text) : without_leading_zeros(text);
-  if (plain.empty() || plain.size() >= sizeof buffer || plain.find('\0') != std::string::npos) return {};
-  if (inet_pton(out.v6 ? AF_INET6 : AF_INET, plain.c_str(), out.bytes.data()) != 1) return {};
-  return out;
-}
-
-std::optional<ip_range> parse_cidr(std::string_view text) {
-  auto slash = text.find('/');
-  if (slash == std::string_view::npos) return {};
-  auto base = parse_ip(text.substr(0, slash));
-  auto digits = text.substr(slash + 1);
-  int prefix = 0;
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), prefix);
-  bool number = error == std::errc{} && end == digits.data() + digits.size() && digits.front() != '-';
-  if (!base || !number || prefix > (base->v6 ? 128 : 32)) return {};
-  return ip_range{*base, prefix};
-}
-
-std::string canonical_ip(std::string_view text) {
-  auto ip = parse_ip(text);
-  char buffer[INET6_ADDRSTRLEN];
-  if (!ip || !inet_ntop(ip->v6 ? AF_INET6 : AF_INET, ip->bytes.data(), buffer, sizeof buffer)) return {};
-  return buffer;
-}
-
-messages is_ip(std::string_view text) {
-  auto ip = parse_ip(text);
-  if (!ip) return {"must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"};
-  if (has_leading_zeros(text)) return {"must not have leading 0s"};
-  if (maps_ipv4(*ip)) return {"must not be an IPv4-mapped IPv6 address"};
-  return {};
-}
-
-messages is_cidr(std::string_view text) {
-  auto range = parse_cidr(text);
-  if (!range) return {"must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"};
-  auto length = text.substr(text.find('/') + 1);
-  if (has_leading_zeros(text.substr(0, text.find('/'))) || without_leading_zeros(length) != length)
-    return {"must not have leading 0s in IP or prefix length"};
-  if (maps_ipv4(range->base)) return {"must not have an IPv4-mapped IPv6 address"};
-  if (has_host_bits(*range)) return {"must not have bits set beyond the prefix length"};
-  return {};
-}
-
-} // namespace troupe::policies::validation
+} // namespace troupe::text

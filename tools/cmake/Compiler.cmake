@@ -26,7 +26,7 @@ target_include_directories(troupe_flags SYSTEM INTERFACE ${CMAKE_BINARY_DIR}/gen
 target_link_libraries(troupe_flags INTERFACE Boost::json Boost::system fmt::fmt spdlog::spdlog Threads::Threads)
 target_link_options(troupe_flags INTERFACE -Wl,--as-needed)
 target_compile_definitions(troupe_flags INTERFACE
-  BOOST_ALL_NO_LIB BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION
+  BOOST_ALL_NO_LIB BOOST_ASIO_SEPARATE_COMPILATION
   $<$<NOT:$<CONFIG:Release>>:TROUPE_MUTATIONS>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers -Werror)

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <vector>
 
-namespace troupe::policies::defaulting {
+namespace troupe::text {
 
 TEST(base64, encodes_and_decodes_the_vectors_of_the_rfc) {
   const std::vector<std::pair<std::string_view, std::string_view>> vectors{
@@ -32,4 +32,30 @@ TEST(base64, any_bytes_come_back_as_they_were) {
   }
 }
 
-} // namespace troupe::policies::defaulting
+TEST(base64, reports_the_offset_that_go_reports) {
+  const std::vector<std::pair<std::string_view, std::size_t>> cases{
+      {"!!!!", 0}, {"Zm9vZ", 4}, {"Z===", 1}, {"Zg=", 3}, {"Zg=A", 2}, {"Zg==Zg==", 4}};
+  for (const auto& [input, expected] : cases) {
+    std::size_t offset = 99;
+    EXPECT_FALSE(decode_base64(input, &offset)) << input;
+    EXPECT_EQ(offset, expected) << input;
+  }
+}
+
+TEST(base64, url_alphabet_has_no_padding) {
+  EXPECT_EQ(encode_base64url("\xfb\xff"), "-_8");
+  EXPECT_EQ(decode_base64url("-_8"), "\xfb\xff");
+  for (const auto* input : {"+/8", "-_8=", "Zm9v\n", "Z"})
+    EXPECT_FALSE(decode_base64url(input)) << input;
+}
+
+TEST(base64, strict_decoders_reject_unused_bits_and_line_breaks) {
+  EXPECT_EQ(decode_base64("Zh=="), "f");
+  EXPECT_EQ(decode_base64_strict("Zg=="), "f");
+  EXPECT_FALSE(decode_base64_strict("Zh=="));
+  EXPECT_FALSE(decode_base64_strict("Zg==\n"));
+  EXPECT_EQ(decode_base64url_strict("Zg"), "f");
+  EXPECT_FALSE(decode_base64url_strict("Zh"));
+}
+
+} // namespace troupe::text

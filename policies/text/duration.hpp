@@ -1,0 +1,14 @@
+#pragma once
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::text {
+
+/// Accepts the syntax of Go's time.ParseDuration, such as "-1h30m", "1.5s" or "0". The largest unit is the hour.
+[[nodiscard]] std::optional<std::chrono::nanoseconds> parse_duration(std::string_view input);
+/// Formats as Go's Duration.String does, for example "1h0m0s", "1.5ms" or "0s".
+[[nodiscard]] std::string format_duration(std::chrono::nanoseconds duration);
+
+} // namespace troupe::text
