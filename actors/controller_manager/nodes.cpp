@@ -128,7 +128,8 @@ struct node_controller {
       auto& state = told[name];
       if (std::exchange(state, zone.state) == zone.state) continue;
       spdlog::warn("controller: zone_state zone=\"{}\" state={} nodes={} unhealthy={} evictions_per_s={}", name,
-                   text(zone.state), zone.census.nodes, zone.census.unhealthy, watch.all_disrupted ? 0 : zone.rate);
+                   policies::controllers::text(zone.state), zone.census.nodes, zone.census.unhealthy,
+                   watch.all_disrupted ? 0 : zone.rate);
     }
     if (std::exchange(told_stop, watch.all_disrupted) != watch.all_disrupted)
       spdlog::warn("controller: evictions state={}", told_stop ? "stopped: no node is ready" : "resumed");

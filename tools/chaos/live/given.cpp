@@ -50,7 +50,7 @@ tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& n
 
 tl::expected<std::vector<node_order>, std::string> orders_of(const policies::chaos::fault& f,
                                                              const std::vector<place>& nodes) {
-  node_order one{.fault = std::string(text(f.what)), .by_ms = f.amount_ms, .actor = f.actor};
+  node_order one{.fault = std::string(policies::chaos::text(f.what)), .by_ms = f.amount_ms, .actor = f.actor};
   if (f.node > 0) one.node = nodes[f.node - 1].name;
   switch (f.what) {
     case fault_kind::crash:
@@ -71,7 +71,7 @@ tl::expected<std::vector<node_order>, std::string> orders_of(const policies::cha
       std::vector<node_order> out;
       for (std::uint64_t n = 1; n <= nodes.size(); ++n)
         if (!f.side.contains(n)) one.others += (one.others.empty() ? "" : ",") + nodes[n - 1].name;
-      one.fault = text(fault_kind::cut);
+      one.fault = policies::chaos::text(fault_kind::cut);
       for (auto n : f.side) {
         one.node = nodes[n - 1].name;
         if (!one.others.empty()) out.push_back(one);

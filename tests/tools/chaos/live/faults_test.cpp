@@ -78,7 +78,7 @@ TEST(live_faults, have_their_healing) {
     {.what = fault_kind::slow_actor, .ordered = true},
   };
   for (auto& c : cases) {
-    SCOPED_TRACE(text(c.what));
+    SCOPED_TRACE(policies::chaos::text(c.what));
     auto m = measures_of({.what = c.what, .node = 2, .other = 1, .amount_ms = 30}, "abc", 3,
                          {.netem = true, .containers = true});
     ASSERT_TRUE(m.has_value());
@@ -97,7 +97,7 @@ TEST(live_faults, power_goes_with_the_wire_before_the_process) {
 TEST(live_faults, say_why_they_are_not_possible) {
   for (auto what : {fault_kind::bit_rot, fault_kind::slow, fault_kind::container_kill}) {
     auto m = measures_of({.what = what, .node = 1}, "abc", 3, {});
-    ASSERT_FALSE(m.has_value()) << text(what);
+    ASSERT_FALSE(m.has_value()) << policies::chaos::text(what);
     EXPECT_FALSE(m.error().empty());
   }
 }

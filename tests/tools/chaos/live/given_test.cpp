@@ -53,7 +53,7 @@ TEST(live_given, nodes_do_to_themselves_what_they_can) {
     {{.what = fault_kind::split, .node = 1, .side = {1, 2, 3}}, {}},
   };
   for (auto& c : cases) {
-    SCOPED_TRACE(text(c.f.what));
+    SCOPED_TRACE(policies::chaos::text(c.f.what));
     auto orders = orders_of(c.f, three);
     ASSERT_TRUE(orders) << orders.error();
     std::vector<std::string> paths;
@@ -61,7 +61,8 @@ TEST(live_given, nodes_do_to_themselves_what_they_can) {
     EXPECT_EQ(paths, c.paths);
   }
   for (auto what : {fault_kind::power, fault_kind::bit_rot, fault_kind::full_disk, fault_kind::slow, fault_kind::reset})
-    EXPECT_THAT(orders_of({.what = what, .node = 1}, three).error(), HasSubstr("cannot")) << text(what);
+    EXPECT_THAT(orders_of({.what = what, .node = 1}, three).error(), HasSubstr("cannot"))
+        << policies::chaos::text(what);
 }
 
 } // namespace
