@@ -1,6 +1,6 @@
 #pragma once
-#include "../../actors/kubelet/fake_cluster.hpp"
-#include "../runtime/machine_fixture.hpp"
+#include "tests/actors/kubelet/fake_cluster.hpp"
+#include "tests/integration/runtime/machine_fixture.hpp"
 #include "actors/framework/directory/directory.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/machine.hpp"

@@ -1,4 +1,4 @@
-#include "../runtime/local_registry.hpp"
+#include "tests/integration/runtime/local_registry.hpp"
 #include "embedded_fixture.hpp"
 #include <openssl/evp.h>
 
