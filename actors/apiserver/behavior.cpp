@@ -123,8 +123,9 @@ worker_actor::behavior_type worker(worker_state::self_pointer self, context_ptr 
   s.providers = {s.context->providers,
                  {[&s](auto what, auto then) { s.call_out(std::move(what), std::move(then)); },
                   [&s] { return s.context->env->now(); }}};
-  s.follow_shards(shards::shard_map{});
   const dependencies needs(self, directory);
+  s.members.bind(needs, [&s](std::uint32_t) { s.store = s.members.find(0); });
+  s.members.follow(shards::shard_map{});
   needs.subscribe(shards::shards_role);
   needs.watch(extension_role, [self](const caf::strong_actor_ptr& provider) {
     // Connections stay in their process, so a registrar on another host cannot serve them.

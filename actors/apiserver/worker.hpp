@@ -74,7 +74,6 @@ struct worker_state {
   void after(caf::timespan delay, std::function<void()> then);
   void retry(std::uint64_t ticket);
   void follow_cache(const std::string& type);
-  void follow_shards(const shards::shard_map& layout);
 
   // read.cpp
   using on_object = std::function<void(object_handle)>;

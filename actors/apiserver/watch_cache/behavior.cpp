@@ -48,7 +48,8 @@ watch_cache_shell::behavior_type watch_cache(watch_cache_state::self_pointer sel
     caf::scheduled_actor::default_exit_handler(self, exit);
   });
   s.placed = !s.config.sharded;
-  s.follow_shards(shards::shard_map{});
+  s.members.bind(dependencies(self, directory), [&s](std::uint32_t shard) { s.member_changed(shard); });
+  s.members.follow(shards::shard_map{});
   if (s.config.sharded)
     dependencies(self, directory).subscribe(shards::shards_role, [&s](const caf::strong_actor_ptr& provider) {
       s.shards = caf::actor_cast<shards::shards_actor>(provider);

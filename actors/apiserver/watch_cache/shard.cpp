@@ -1,6 +1,5 @@
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/framework/base/error.hpp"
-#include "actors/framework/directory/dependencies.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -9,23 +8,16 @@
 /// changes begin: no watcher notices.
 namespace troupe::actors::watch_cache {
 
-void watch_cache_state::follow_shards(const shards::shard_map& layout) {
-  for (const auto& role : members.unknown_roles(layout))
-    dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& member) {
-      member_changed(role, member);
-    });
-}
-
-void watch_cache_state::member_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (!members.changed(role, player) || role != shards::store_role(here.shard) || !placed) return;
-  if (!player || store || !loaded) return store_changed();
+void watch_cache_state::member_changed(std::uint32_t shard) {
+  if (shard != here.shard || !placed) return;
+  if (!members.find(shard) || store || !loaded) return store_changed();
   store = members.find(here.shard); // It has gone over before the member was there.
   begin_watch();
   ask_waiting();
 }
 
 void watch_cache_state::map_changed(const shared<shards::shard_map>& map) {
-  follow_shards(*map);
+  members.follow(*map);
   auto where = policies::cluster::where_of(*map, config.type.text());
   if (std::exchange(placed, true) && where == wanted) return;
   wanted = where;

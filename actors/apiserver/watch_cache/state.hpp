@@ -52,8 +52,7 @@ struct watch_cache_state {
   void lose_store();
 
   // Where the type is (shard.cpp).
-  void follow_shards(const shards::shard_map& layout);
-  void member_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void member_changed(std::uint32_t shard);
   void map_changed(const shared<shards::shard_map>& map);
   void follow_type();
   void ask_waiting();

@@ -22,6 +22,20 @@ std::optional<std::uint32_t> shard_in(std::string_view role) {
 
 std::string store_role(std::uint32_t shard) { return std::string(prefix) + std::to_string(shard); }
 
+void stores::bind(const dependencies& needs, callback on_change) {
+  needs_.emplace(needs);
+  on_change_ = std::move(on_change);
+}
+
+void stores::follow(const shard_map& map) {
+  if (!needs_) return;
+  for (const auto& role : unknown_roles(map))
+    needs_->watch(role, [this, role](const caf::strong_actor_ptr& member) {
+      changed(role, member);
+      if (const auto shard = shard_in(role); shard && on_change_) on_change_(*shard);
+    });
+}
+
 std::vector<std::string> stores::unknown_roles(const shard_map& map) {
   std::vector<std::string> out;
   for (auto& s : map.shards)

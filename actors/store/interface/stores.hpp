@@ -1,14 +1,23 @@
 #pragma once
+#include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/interface/interface.hpp"
 #include "actors/store/interface/shards.hpp"
+#include <functional>
 #include <map>
+#include <optional>
 
 namespace troupe::actors::shards {
 
-/// The members of the shards in this process, as the directory tells of them. Whoever holds one sends the directory
-/// `(watch_atom, role, itself)` for each role of `unknown_roles`, and hands what it is told to `changed`.
+/// Handles to this process's member of each shard, kept current by the directory. Must be part of an actor's state.
 class stores {
 public:
+  using callback = std::function<void(std::uint32_t shard)>;
+
+  /// Call this once, before `follow`. `on_change` runs after a member has appeared, was replaced or was lost.
+  void bind(const dependencies& needs, callback on_change = {});
+  /// Starts to track the shards of `map` that are not tracked yet.
+  void follow(const shard_map& map);
+
   /// The roles of shards of the map that were not asked for before.
   [[nodiscard]] std::vector<std::string> unknown_roles(const shard_map& map);
   /// True if the role is that of a member.
@@ -17,6 +26,8 @@ public:
   [[nodiscard]] store::store_actor find(std::uint32_t shard) const;
 
 private:
+  std::optional<dependencies> needs_;
+  callback on_change_;
   std::map<std::uint32_t, store::store_actor> known_;
 };
 

@@ -27,7 +27,8 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
   s.directory = directory;
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down); });
   self->set_exit_handler([=](caf::exit_msg& m) { self->state.stop(std::move(m.reason)); });
-  s.follow_shards(shard_map{});
+  s.members.bind(dependencies(self, directory), [&s](std::uint32_t shard) { s.member_changed(shard); });
+  s.members.follow(shard_map{});
   dependencies(self, directory).subscribe("membership");
   self->send(directory, offer_atom::value, std::string(shards_role), caf::actor_cast<caf::strong_actor_ptr>(self));
   tell_state(self, [self] { return describe(self->state); });

@@ -1,6 +1,5 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/shards/shards.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
@@ -8,22 +7,15 @@
 // The map as shard 0 has it, and who wants to know.
 namespace troupe::actors::shards {
 
-void shards_state::follow_shards(const shard_map& layout) {
-  for (const auto& role : members.unknown_roles(layout))
-    dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& member) {
-      member_changed(role, member);
-    });
-}
-
-void shards_state::member_changed(const std::string& role, const caf::strong_actor_ptr& player) {
-  members.changed(role, player);
+void shards_state::member_changed(std::uint32_t shard) {
+  const bool present = static_cast<bool>(members.find(shard));
   // A member of a volatile shard that was made again does not know what was reserved since its life began.
-  if (map && player)
+  if (map && present)
     for (auto& s : map->shards)
-      if (s.in_memory && role == store_role(s.id)) mind_life(s.id);
-  if (role != store_role(0)) return;
+      if (s.in_memory && s.id == shard) mind_life(s.id);
+  if (shard != 0) return;
   ++watch;
-  if (player) load();
+  if (present) load();
 }
 
 void shards_state::load() {

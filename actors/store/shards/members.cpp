@@ -88,7 +88,7 @@ child_spec member(environment_ptr env, directory::directory_actor directory, std
 } // namespace
 
 void shards_state::map_changed() {
-  follow_shards(*map);
+  members.follow(*map);
   for (auto& s : map->shards)
     if (s.in_memory) mind_life(s.id);
     else if (s.id != 0 && running.try_emplace(s.id).second) open(s.id);

@@ -17,15 +17,8 @@ using kind = cluster::shard_step::kind;
 
 } // namespace
 
-void mover_state::follow_shards(const shard_map& layout) {
-  for (const auto& role : members.unknown_roles(layout))
-    dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& member) {
-      members.changed(role, member);
-    });
-}
-
 void mover_state::map_told(const shared<shard_map>& m) {
-  follow_shards(*m);
+  members.follow(*m);
   if (busy) {
     told = m;
     return;
@@ -80,7 +73,7 @@ void mover_state::gather() {
     if (--r->open == 0) decide(r->answering);
   };
   ++r->open;
-  follow_shards(*map);
+  members.follow(*map);
   for (auto& s : map->shards) {
     auto member = members.find(s.id);
     if (!member) continue;
@@ -191,7 +184,7 @@ api::json::object describe(const mover_state& s) {
 
 caf::behavior mover(mover_state::self_pointer self, directory::directory_actor directory, mover_config config) {
   self->state.config = config;
-  self->state.directory = directory;
+  self->state.members.bind(dependencies(self, directory));
   dependencies(self, directory).subscribe(shards_role);
   tell_state(self, [self] { return describe(self->state); });
   return {

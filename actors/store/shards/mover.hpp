@@ -32,7 +32,6 @@ struct mover_state {
   explicit mover_state(self_pointer s) : self(s) {}
 
   // mover.cpp
-  void follow_shards(const shard_map& layout);
   void map_told(const shared<shard_map>& m);
   void look();
   void gather();
@@ -63,7 +62,6 @@ struct mover_state {
   self_pointer self;
   mover_config config;
   stores members;
-  directory::directory_actor directory;
   shared<shard_map> map;  ///< as it was read last; what is told while a step is under way waits in `told`
   shared<shard_map> told;
   store::mvcc::revision map_revision = 0;

@@ -46,8 +46,7 @@ struct shards_state {
   explicit shards_state(self_pointer s) : self(s) {}
 
   // The map (map.cpp).
-  void follow_shards(const shard_map& layout);
-  void member_changed(const std::string& role, const caf::strong_actor_ptr& player);
+  void member_changed(std::uint32_t shard);
   void load();
   void follow(store::mvcc::revision after);
   void events(const store::event_batch& batch);
