@@ -1,8 +1,8 @@
 #include "policies/proxy/interface/routes.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
+#include "policies/api/services/rule_limits.hpp"
 #include "policies/api/services/served_ports.hpp"
-#include "policies/apiserver/validation/network_limits.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -93,10 +93,10 @@ public:
       : view_(view), out_(out), sticky_(affinity_seconds(service.spec())), local_(keeps_client_addresses(service)),
         external_(strings_to_addresses(api::array_at(service.spec(), {"externalIPs"}))),
         balancers_(balancer_addresses(service)), sources_(ipv4_sources(service)) {
-    if (ports * external_.size() > validation::network_product_max) {
+    if (ports * external_.size() > services::network_product_max) {
       out_.problems["TooManyExternalIPs"] =
           fmt::format("the external IPs are not served: {} ports times {} addresses exceeds the limit of {}", ports,
-                      external_.size(), validation::network_product_max);
+                      external_.size(), services::network_product_max);
       external_.clear();
     }
     if (auto entries = ports * balancers_.size() * (1 + (sources_ ? sources_->size() : 0));

@@ -1,5 +1,5 @@
 #include "policies/proxy/network_policy/policy.hpp"
-#include "policies/apiserver/validation/network_limits.hpp"
+#include "policies/api/services/rule_limits.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -101,7 +101,7 @@ policy read_policy(const api::object& object) {
   if (auto* document = api::object_at(object.spec(), {"podSelector"}))
     out.pods = api::label_selector::from_document(document).value_or(api::label_selector::nothing());
   auto* types = api::array_at(object.spec(), {"policyTypes"});
-  std::size_t budget = validation::network_product_max;
+  std::size_t budget = services::network_product_max;
   for (auto way : directions) {
     auto* entries = api::array_at(object.spec(), {way == inbound ? "ingress" : "egress"});
     const api::json::value type(way == inbound ? "Ingress" : "Egress");
@@ -112,7 +112,8 @@ policy read_policy(const api::object& object) {
     if (!entries) continue;
     for (auto& entry : *entries) {
       // Validation rejects such a policy, but an older one may be stored. Skipping a rule only allows less traffic.
-      const auto cost = validation::policy_rule_combinations(entry, way == inbound ? "from" : "to");
+      const auto cost = services::policy_rule_combinations(api::find(entry, {way == inbound ? "from" : "to"}),
+                                                           api::find(entry, {"ports"}));
       if (cost > budget) {
         ++out.skipped_rules;
         continue;

@@ -31,7 +31,7 @@ struct policy {
   api::label_selector pods;
   /// By direction; nothing where the policy does not isolate.
   std::array<std::optional<std::vector<policy_rule>>, 2> rules;
-  std::size_t skipped_rules = 0; ///< left out because they exceed `validation::network_product_max`
+  std::size_t skipped_rules = 0; ///< left out because they exceed `services::network_product_max`
 };
 
 /// A peer that cannot be understood allows nothing. So do blocks of IPv6 addresses, which no pod has.
