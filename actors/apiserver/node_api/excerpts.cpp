@@ -1,5 +1,4 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
-#include "actors/apiserver/node_api/gateway_copies.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -7,7 +6,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/dated.hpp"
-#include "policies/proxy/gateway/served_gateway.hpp"
+#include "actors/proxy/interface/gateways.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <algorithm>
@@ -80,7 +79,7 @@ struct excerpts_state {
   self_pointer self;
   directory::directory_actor directory;
   const recipe* how = nullptr;
-  std::optional<gateway_copies> gateways;                ///< among the served ingresses
+  std::optional<ingress::gateway_copies> gateways;       ///< among the served ingresses
   bool gateways_due = false;                             ///< a message to remake them is under way
   bool greeted = false;                                  ///< all sources have been seen, and subscribers told
   std::vector<informer::dated_informer_actor> informers; ///< of the sources
@@ -135,7 +134,7 @@ void excerpts_state::changed(const informer::update& u) {
   if (u.replace || wanted != was_wanted) {
     for (auto& table : {api::object_table(objects), wanted ? from[0] : api::object_table{}})
       for (auto& each : table)
-        if (!each->name().starts_with(policies::gateway::copy_prefix)) remake(each->key(), changes);
+        if (!ingress::gateway_copies::is_copy(*each)) remake(each->key(), changes);
   } else if (wanted) {
     for (auto& c : u.changes) {
       auto& any = c.after ? c.after : c.before;
@@ -158,7 +157,7 @@ void excerpts_state::remake_gateways() {
   if (gateways && gateways->stale() && gateways->synced()) {
     auto copies = gateways->make();
     for (auto& each : api::object_table(objects))
-      if (each->name().starts_with(policies::gateway::copy_prefix) && !copies.contains(each->key()))
+      if (ingress::gateway_copies::is_copy(*each) && !copies.contains(each->key()))
         keep(each->key(), std::nullopt, changes);
     for (auto& [key, body] : copies)
       keep(key, std::move(body), changes);

@@ -1,10 +1,14 @@
 #include "actors/proxy/interface/gateways.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "net/certificates/base64.hpp"
 #include "net/certificates/key_pair.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/gateway/reconciliation.hpp"
+#include "policies/proxy/gateway/served_gateway.hpp"
+#include <algorithm>
 
 namespace troupe::actors::ingress {
 
@@ -38,25 +42,72 @@ policies::controllers::plan plan_gateways(policies::gateway::resolver& resolver,
   return plan;
 }
 
-} // namespace
-
-policies::gateway::resolver gateway_resolver() {
-  return policies::gateway::resolver([](const api::object& secret) {
+/// Returns a resolver that validates Secrets as a TLS server would.
+std::shared_ptr<policies::gateway::resolver> make_resolver() {
+  return std::make_shared<policies::gateway::resolver>([](const api::object& secret) {
     auto part = [&](std::string_view name) {
-      return net::certificates::base64_decode(api::string_at(secret.body(), {"data", name})).value_or("");
+      return net::certificates::base64_decode(corev1::secret(secret).data()[name]).value_or("");
     };
     return net::certificates::pair_complaint(part("tls.crt"), part("tls.key"));
   });
 }
 
+/// Returns no types while the Gateway API is not installed.
 std::vector<api::group_resource> gateway_types(const policies::schema::registry& types) {
   return policies::gateway::followed_types([&](auto& type) { return types.find_stored(type) != nullptr; });
+}
+
+} // namespace
+
+gateway_copies::gateway_copies() : resolver_(make_resolver()) {}
+
+bool gateway_copies::is_copy(const api::object& served) noexcept {
+  return served.name().starts_with(policies::gateway::copy_prefix);
+}
+
+std::vector<api::group_resource> gateway_copies::types_changed(const policies::schema::registry& types) {
+  types_known_ = types.complete();
+  auto now = gateway_types(types), added = now;
+  std::erase_if(added, [&](auto& type) { return std::ranges::count(types_, type) > 0; });
+  stale_ = stale_ || now != types_;
+  types_ = std::move(now);
+  return added;
+}
+
+void gateway_copies::changed(const informer::update& u) {
+  if (std::ranges::count(types_, u.type) == 0) return;
+  informer::apply(tables_[u.type], u);
+  auto matters = [&](const informer::change& c) {
+    const bool same_spec = c.before && c.after && c.before->uid() == c.after->uid() &&
+                           u.type.group == policies::gateway::group && c.before->spec() == c.after->spec();
+    return !same_spec && resolver_->depends_on(u.type, *(c.after ? c.after : c.before));
+  };
+  stale_ = stale_ || u.replace || std::ranges::any_of(u.changes, matters);
+}
+
+bool gateway_copies::synced() const {
+  return types_known_ && std::ranges::all_of(types_, [&](auto& type) { return tables_.contains(type); });
+}
+
+std::map<api::object_key, api::json::object> gateway_copies::make() {
+  stale_ = false;
+  std::erase_if(tables_, [&](auto& each) { return std::ranges::count(types_, each.first) == 0; });
+  const api::object_table none;
+  auto resolved = resolver_->resolve([&](const api::group_resource& type) -> const api::object_table& {
+    auto found = tables_.find(type);
+    return found == tables_.end() ? none : found->second;
+  });
+  std::map<api::object_key, api::json::object> out;
+  for (auto& [key, gateway] : resolved.gateways)
+    if (auto copy = policies::gateway::served_copy(resolved, gateway))
+      out[{key.ns, std::string(policies::gateway::copy_prefix) + key.name}] = std::move(*copy);
+  return out;
 }
 
 /// There is one key, as nearly every object may concern every other; changes that come during a plan make one more.
 controller::binding gateway_controller() {
   using policies::controllers::definitions_type;
-  auto resolver = std::make_shared<policies::gateway::resolver>(gateway_resolver());
+  auto resolver = make_resolver();
   controller::binding out;
   out.name = "gateway";
   out.types = {definitions_type};

@@ -1,7 +1,7 @@
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/owner.hpp"
-#include "policies/scheduler/plugins/node_affinity.hpp"
+#include "policies/scheduler/interface/node_info.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {

@@ -1,6 +1,5 @@
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
-#include "policies/scheduler/plugins/node_affinity.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -82,4 +82,10 @@ bool node_info::offers_the_same(const node_info& o) const {
          allocatable_ == o.allocatable_ && (!object_ || object_->labels() == o.object_->labels());
 }
 
+bool node_affinity::matches(const pod_info& pod, std::string_view node_name, api::string_map node_labels) {
+  if (pod.node_selector && !pod.node_selector->matches(node_labels)) return false;
+  const auto matches_node = [&](const node_term& term) { return term.matches(node_name, node_labels.document()); };
+  return !pod.required || std::ranges::any_of(*pod.required, matches_node);
+}
+
 } // namespace troupe::policies::scheduling

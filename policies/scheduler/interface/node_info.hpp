@@ -45,6 +45,14 @@ private:
   std::map<std::string, std::int64_t, std::less<>> images_; ///< sizes in bytes
 };
 
+namespace node_affinity {
+/// Whether the node satisfies the pod's nodeSelector and required node affinity.
+[[nodiscard]] bool matches(const pod_info& pod, std::string_view node_name, api::string_map node_labels);
+[[nodiscard]] inline bool matches(const pod_info& pod, const node_info& node) {
+  return matches(pod, node.name(), node.object()->labels());
+}
+} // namespace node_affinity
+
 /// Calls `act(pod, by)` for the pods by which a node, when it is tried with others, differs from what it has: `by` is 1
 /// for one more and -1 for one less.
 template <class Act> void for_each_difference(const node_info& has, const node_info& tried, Act act) {

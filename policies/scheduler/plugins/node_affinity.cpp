@@ -37,17 +37,6 @@ status pre_filter(cycle& c) {
 
 } // namespace
 
-bool matches(const pod_info& pod, std::string_view node_name, const api::json::object& node_labels) {
-  if (pod.node_selector && !pod.node_selector->matches(node_labels)) return false;
-  if (!pod.required) return true;
-  return std::any_of(pod.required->begin(), pod.required->end(),
-                     [&](auto& term) { return term.matches(node_name, node_labels); });
-}
-
-bool matches(const pod_info& pod, const node_info& node) {
-  return matches(pod, node.name(), node.object()->labels());
-}
-
 plugin make() {
   plugin p;
   p.name = "NodeAffinity";

@@ -7,8 +7,4 @@ namespace troupe::policies::scheduling::node_affinity {
 /// terms that match.
 [[nodiscard]] plugin make();
 
-/// Whether the node satisfies the selector and the required affinity.
-[[nodiscard]] bool matches(const pod_info& pod, const node_info& node);
-[[nodiscard]] bool matches(const pod_info& pod, std::string_view node_name, const api::json::object& node_labels);
-
 } // namespace troupe::policies::scheduling::node_affinity

@@ -1,5 +1,4 @@
 #include "policies/scheduler/plugins/topology_spread.hpp"
-#include "policies/scheduler/plugins/node_affinity.hpp"
 #include <algorithm>
 #include <cmath>
 #include <limits>
