@@ -1,12 +1,16 @@
 """Linters, formatters and type checkers for files that are newer than these checks; older ones are left alone.
 
-  python3 tests/tidy/lint.py text       clang-format, ruff, mypy, eslint, prettier and tsc: nothing need be built
-  python3 tests/tidy/lint.py compiled   clang-tidy, with the flags of build/release
+  python3 tests/tidy/lint.py text                clang-format, ruff, mypy, eslint, prettier and tsc; needs no build
+  python3 tests/tidy/lint.py compiled [COMMIT]   clang-tidy on the files changed since COMMIT; needs build/release
+
+COMMIT defaults to where the branch left its upstream, or else to the parent of HEAD. With TROUPE_NIGHTLY=1, clang-tidy
+checks all files.
 
 Prints the number of checks that passed, or what they found.
 """
 
 import json
+import os
 import pathlib
 import shlex
 import shutil
@@ -88,7 +92,7 @@ def page_tools() -> pathlib.Path | None:
 def text_checks(files: list[str]) -> list[tuple[bool, str]]:
     cpp = [f for f in files if f.endswith((".cpp", ".hpp"))]
     python = [f for f in files if f.endswith(".py")]
-    results = [run("clang-format", "--dry-run", "--Werror", *cpp)] if cpp else []
+    results = [run("clang-format-19", "--dry-run", "--Werror", *cpp)] if cpp else []
     tools = python_tools() if python else None
     if tools:
         results.append(run(tools / "ruff", "check", "--quiet", *python))
@@ -104,28 +108,33 @@ def text_checks(files: list[str]) -> list[tuple[bool, str]]:
     return results
 
 
-def compiled_check(name: str, sources: list[str], flags: list[str], headers: str) -> tuple[bool, str]:
-    """All of a group at once: most of the time goes into the headers that they share."""
-    unit = build / "lint" / f"{name}.cpp"
-    unit.parent.mkdir(exist_ok=True)
-    unit.write_text("".join(f'#include "{root / s}"\n' for s in sources))
-    ok, out = run("clang-tidy", "--quiet", f"--header-filter={headers}", unit, "--", *flags, f"-I{root}", "-Wno-everything")
-    return ok, "" if ok else out
+def changed_files() -> set[str]:
+    if os.environ.get("TROUPE_NIGHTLY"):
+        return listed("ls-files")
+    forks = listed("merge-base", "HEAD", "@{upstream}") - listed("rev-parse", "HEAD")
+    return listed("diff", "--name-only", next(iter([*sys.argv[2:], *forks]), "HEAD~"))
 
 
 def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
+    """Checks many files as one unit, because most of the time goes into the headers that they share."""
+    changed = [f for f in sorted(changed_files().intersection(files)) if f.endswith((".cpp", ".hpp"))]
     commands = json.loads((build / "compile_commands.json").read_text())
-    defines = {f for c in commands for f in shlex.split(c["command"]) if f.startswith(("-D", "-std="))}
-    includes = {f for c in commands for f in shlex.split(c["command"]) if f.startswith("-I") and "/include/" not in f}
+    defines = {f.partition("=")[0]: f for c in commands for f in shlex.split(c["command"]) if f.startswith("-D")}
+    flags = ["-std=c++20", "-w", f"-I{root}", f"-isystem{build}/generated", *defines.values()]
+    headers = "--header-filter=(" + "|".join(f.replace(".", "[.]") for f in changed) + ")$"
+
     groups: dict[str, list[str]] = defaultdict(list)
-    for f in files:
-        if f.endswith(".cpp"):
-            parts = f.split("/")
-            groups["_".join(parts[: 2 if parts[0] == "tests" else 1])].append(f)
-    headers = "(" + "|".join(f.replace(".", "[.]") for f in files if f.endswith((".cpp", ".hpp"))) + ")$"
-    flags = sorted(defines) + sorted(includes)
-    with ThreadPoolExecutor(2) as pool:
-        return list(pool.map(lambda g: compiled_check(g[0], g[1], flags, headers), groups.items()))
+    for f in changed:
+        if f.endswith(".cpp") or f.removesuffix(".hpp") + ".cpp" not in changed:
+            has_main = "\nint main(" in (root / f).read_text()
+            groups[f if has_main else "/".join(f.split("/")[: 2 if f.startswith("tests/") else 1])].append(f)
+    units = []
+    for name, group in groups.items():
+        _, paths = run(sys.executable, "tools/cmake/units.py", build / "lint" / name, "100", *group)
+        units += paths.split(";")
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        tidy = ("clang-tidy-19", "--quiet", f"--config-file={root}/.clang-tidy", headers)
+        return list(pool.map(lambda unit: run(*tidy, unit, "--", *flags), units))
 
 
 def main() -> int:

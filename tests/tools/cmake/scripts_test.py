@@ -1,0 +1,78 @@
+"""Tests the scripts that the build runs. Prints the number of tests."""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "tools/cmake"
+
+
+class BuildScripts(unittest.TestCase):
+    def run_script(self, script, files, *arguments):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for path, text in files.items():
+            (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / path).write_text(text)
+        return subprocess.run([sys.executable, SCRIPTS / script, *arguments], cwd=self.root, capture_output=True, text=True)
+
+    def violations(self, includes):
+        result = self.run_script("boundaries.py", {file: f'#include "{header}"\n' for file, header in includes.items()})
+        self.assertEqual(result.returncode, int(bool(result.stdout)), result.stderr)
+        return result.stdout
+
+    def units(self, files):
+        sources = [path for path in files if path.endswith(".cpp")]
+        paths = self.run_script("units.py", files, "out", "10", *sources).stdout.split(";")
+        return sorted([pathlib.Path(name).stem for name in (self.root / path).read_text().split('"')[1::2]] for path in paths)
+
+    def test_interfaces_shared_code_and_a_components_own_files_are_visible(self):
+        allowed = {
+            "actors/kubelet/a.cpp": "actors/runtime/interface/client.hpp",
+            "actors/kubelet/b.cpp": "policies/kubelet/pod/plan.hpp",
+            "actors/kubelet/c.cpp": "actors/framework/base/spawn.hpp",
+            "actors/cluster/assembly/node.cpp": "actors/kubelet/kubelet.hpp",
+        }
+        self.assertEqual(self.violations(allowed), "")
+
+    def test_another_components_implementation_is_private(self):
+        for header in ("actors/runtime/pods.hpp", "policies/runtime/spec.hpp"):
+            self.assertIn("only the interface/ directory of runtime", self.violations({"actors/kubelet/a.cpp": header}))
+
+    def test_an_interface_header_cannot_expose_the_implementation(self):
+        self.assertIn("must not expose", self.violations({"actors/dns/interface/a.hpp": "actors/dns/server.hpp"}))
+        self.assertEqual(self.violations({"actors/dns/interface/a.cpp": "actors/dns/server.hpp"}), "")
+
+    def test_a_layer_cannot_include_one_above_it(self):
+        self.assertIn("policies/ must not depend on net/", self.violations({"policies/dns/a.cpp": "net/dns/wire.hpp"}))
+
+    def test_a_cycle_through_interfaces_is_rejected(self):
+        cycle = {"actors/dns/a.cpp": "actors/proxy/interface/a.hpp", "actors/proxy/a.cpp": "actors/dns/interface/a.hpp"}
+        self.assertIn("components include each other", self.violations(cycle))
+
+    def test_files_with_the_same_private_name_get_different_units(self):
+        def file(namespace, declaration):
+            return f"namespace {namespace} {{\nnamespace {{\n{declaration}\n}} // namespace\n}} // namespace {namespace}\n"
+
+        files = {
+            "net/x/a.cpp": file("x", "std::map<int, std::vector<int>> table(int n) {\n}"),
+            "net/x/b.cpp": file("x", "constexpr int rows = 1, table = 2;"),
+            "net/x/c.cpp": file("y", "struct table {\n};"),
+        }
+        self.assertEqual(self.units(files), [["a", "c"], ["b"]])
+
+    def test_a_private_name_must_not_meet_another_files_header(self):
+        files = {
+            "net/x/a.hpp": "int size();\n",
+            "net/x/a.cpp": '#include "net/x/a.hpp"\nint size() { return 1; }\n',
+            "net/x/b.cpp": '#include "net/x/a.hpp"\nint twice() { return 2 * size(); }\n',
+            "net/x/c.cpp": "static int size() { return 3; }\n",
+        }
+        self.assertEqual(self.units(files), [["a", "b"], ["c"]])
+
+
+if __name__ == "__main__":
+    result = unittest.main(exit=False, verbosity=0).result
+    print(result.testsRun)
+    sys.exit(0 if result.wasSuccessful() else 1)
