@@ -1,5 +1,5 @@
 #include "policies/apiserver/admission/amounts.hpp"
-#include "policies/apiserver/defaulting/pod_resources.hpp"
+#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 
 namespace troupe::policies::admission {
 

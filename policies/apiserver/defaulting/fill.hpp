@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/apiserver/validation/report.hpp"
 #include <string_view>
 
 /// The few ways in which a default looks at a member before it sets one.
@@ -8,11 +9,7 @@ namespace troupe::policies::defaulting {
 
 namespace json = api::json;
 
-/// Missing or null: what a Go nil pointer is.
-inline bool absent(const json::object& in, std::string_view name) noexcept {
-  auto* value = in.if_contains(name);
-  return !value || value->is_null();
-}
+using validation::absent;
 
 /// Absent or the empty string.
 inline bool blank(const json::object& in, std::string_view name) noexcept {

@@ -1,7 +1,7 @@
-#include "policies/apiserver/interface/resource_quota.hpp"
 #include "policies/apiserver/admission/amounts.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
-#include "policies/apiserver/strategy/qos.hpp"
+#include "policies/apiserver/interface/resource_quota.hpp"
+#include "policies/apiserver/registry/core/pod/qos.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>

@@ -1,18 +1,11 @@
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/api/schema/disabled.hpp"
-#include "policies/apiserver/strategy/kinds.hpp"
 #include <algorithm>
 #include <utility>
 
 namespace troupe::policies::strategy {
 
 namespace {
-
-bool same(const json::object& a, const json::object& b, std::string_view name) {
-  static const json::value nothing;
-  auto *x = a.if_contains(name), *y = b.if_contains(name);
-  return api::semantically_equal(x ? *x : nothing, y ? *y : nothing);
-}
 
 const json::object& metadata_of(const json::object& body) {
   static const json::object none;
@@ -31,6 +24,12 @@ void keep_system_fields(json::object& metadata, const json::object& old) {
 }
 
 } // namespace
+
+bool same(const json::object& a, const json::object& b, std::string_view name) {
+  static const json::value nothing;
+  auto *x = a.if_contains(name), *y = b.if_contains(name);
+  return api::semantically_equal(x ? *x : nothing, y ? *y : nothing);
+}
 
 void take(json::object& body, const json::object& from, std::string_view name) {
   if (auto* value = from.if_contains(name))

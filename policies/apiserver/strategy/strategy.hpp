@@ -7,12 +7,19 @@
 
 namespace troupe::policies::strategy {
 
+namespace json = api::json;
+
 /// What a kind adds to the common preparation. Null: nothing.
 struct hooks {
   void (*create)(api::json::object& body, const context& ctx) = nullptr;
   void (*update)(std::string_view subresource, api::json::object& body, const api::json::object& old,
                  const context& ctx) = nullptr;
 };
+
+/// Copies a field from `from`, or removes it if `from` does not have it.
+void take(json::object& body, const json::object& from, std::string_view name);
+/// Whether a field is semantically equal in both documents. A missing field equals null.
+[[nodiscard]] bool same(const json::object& a, const json::object& b, std::string_view name);
 
 /// What a new object must not carry: fails with 500 for a resourceVersion, in Kubernetes' words.
 [[nodiscard]] api::result<void> check_creatable(const api::json::object& body);

@@ -183,11 +183,6 @@ void report::too_many(const field_path& at, std::size_t actual, std::size_t coun
             fmt::format("must have at most {} items", count_max));
 }
 
-bool absent(const json::object& in, std::string_view name) noexcept {
-  auto* value = in.if_contains(name);
-  return !value || value->is_null();
-}
-
 void check_not_negative(report& out, const field_path& at, const json::object& in, std::string_view name) {
   if (auto number = api::int_at(in, {name}); number < 0) out.invalid(at / name, number, not_negative);
 }

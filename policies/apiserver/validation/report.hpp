@@ -93,7 +93,10 @@ void check_required(report& out, const field_path& at, const json::object& in, s
                     std::string_view detail = {});
 
 /// Missing or null.
-[[nodiscard]] bool absent(const json::object& in, std::string_view name) noexcept;
+[[nodiscard]] inline bool absent(const json::object& in, std::string_view name) noexcept {
+  auto* value = in.if_contains(name);
+  return !value || value->is_null();
+}
 /// The elements that are objects, with their index: `for_each(list, [&](std::size_t i, const json::object& element)
 /// {…})`.
 template <class Act> void for_each(const json::array* list, Act act) {

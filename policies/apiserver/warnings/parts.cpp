@@ -42,6 +42,10 @@ std::string_view label_advice(std::string_view key) noexcept {
   return {};
 }
 
+void about_ips(texts& out, const field_path& at, const json::array* ips) {
+  for_each_string(ips, [&](std::size_t i, std::string_view ip) { about_ip(out, at[i], ip); });
+}
+
 void about_bytes(texts& out, const field_path& at, const json::object* amounts, std::string_view name) {
   auto* value = amounts ? amounts->if_contains(name) : nullptr;
   if (!value || !value->is_string()) return;

@@ -7,7 +7,6 @@
 /// Parts of objects that several kinds have.
 namespace troupe::policies::warnings {
 
-namespace json = api::json;
 using validation::field_path, validation::for_each, validation::for_each_string;
 
 /// Where the members of an object begin.
@@ -31,16 +30,12 @@ enum class term_values { taken, checked };
 void about_node_term(texts& out, const field_path& at, const json::object& term, term_values values);
 /// Addresses that are valid but not written as they should be.
 void about_ip(texts& out, const field_path& at, std::string_view ip);
+void about_ips(texts& out, const field_path& at, const json::array* ips);
 void about_cidr(texts& out, const field_path& at, std::string_view cidr);
 /// Memory or disk space that is no whole number of bytes.
 void about_bytes(texts& out, const field_path& at, const json::object* amounts, std::string_view name);
 /// What to use in place of a label of nodes; empty if nothing is wrong with it.
 [[nodiscard]] std::string_view label_advice(std::string_view key) noexcept;
-/// Kinds with addresses.
-void about_service(texts& out, const json::object& body);
-void about_endpoints(texts& out, const json::object& body);
-void about_slice(texts& out, const json::object& body, bool creates);
-void about_network_policy(texts& out, const json::object& body);
 /// Names that pods inherit should be DNS labels.
 void about_name(texts& out, const json::object& body, std::string_view use);
 

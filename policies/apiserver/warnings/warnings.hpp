@@ -11,7 +11,29 @@ namespace troupe::policies::warnings {
 
 using texts = std::vector<std::string>;
 
-struct change;
+namespace json = api::json;
+
+/// An object that is written, and what was there before; null on create.
+struct change {
+  const json::object& body;
+  const json::object* old;
+
+  [[nodiscard]] bool creates() const { return !old; }
+  /// Warnings about a template are repeated only when something else than metadata or status has changed.
+  [[nodiscard]] bool respecified() const {
+    return !old || api::int_at(body, {"metadata", "generation"}) != api::int_at(*old, {"metadata", "generation"});
+  }
+  [[nodiscard]] const json::object& spec() const {
+    static const json::object empty;
+    auto* found = api::object_at(body, {"spec"});
+    return found ? *found : empty;
+  }
+  [[nodiscard]] bool annotated(std::string_view key) const {
+    auto* all = api::object_at(body, {"metadata", "annotations"});
+    return all && all->contains(key);
+  }
+};
+
 /// What is said of the objects of one kind; null: nothing.
 using rule = void (*)(texts& out, const change& c);
 

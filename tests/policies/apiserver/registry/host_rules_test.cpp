@@ -1,4 +1,4 @@
-#include "policies/apiserver/registry/host_rules.hpp"
+#include "policies/apiserver/registry/kind.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::kinds {
@@ -10,7 +10,7 @@ TEST(host_rules, a_schedule_needs_a_zone_that_the_host_knows) {
   host_questions host;
   auto complaints = [&](std::string_view body) {
     api::field_errors errors;
-    check_time_zone(host, parsed(body), errors);
+    of({"batch", "v1", "CronJob"}).ask_host(host, parsed(body), errors);
     return errors.size();
   };
   EXPECT_EQ(complaints(R"({"spec":{"timeZone":"Europe/Atlantis"}})"), 0U) << "nobody to ask";
@@ -25,6 +25,7 @@ TEST(host_rules, only_secrets_for_tls_are_tried) {
   host.pair_complaint = [](std::string_view certificate, std::string_view key) {
     return certificate == key ? std::string() : "no pair";
   };
+  const auto unusable_key_pair = of({"", "v1", "Secret"}).advice_of_host;
   EXPECT_EQ(unusable_key_pair(host, parsed(R"({"type":"kubernetes.io/tls","data":{"tls.crt":"a","tls.key":"b"}})")),
             "no pair");
   EXPECT_EQ(unusable_key_pair(host, parsed(R"({"type":"kubernetes.io/tls","data":{"tls.crt":"a","tls.key":"a"}})")),

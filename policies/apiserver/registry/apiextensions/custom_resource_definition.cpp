@@ -1,0 +1,55 @@
+#include "policies/api/list_index.hpp"
+#include "policies/apiserver/custom_resources/definition_rules.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include <algorithm>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_definition_defaults(json::object& body) {
+  auto& names = api::ensure_object(body, {"spec", "names"});
+  std::string name(api::string_at(names, {"kind"}));
+  if (!name.empty()) {
+    names.emplace("listKind", name + "List");
+    std::ranges::transform(name, name.begin(),
+                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    names.emplace("singular", name);
+  }
+  api::ensure_object(body, {"spec"}).emplace("conversion", json::object{{"strategy", "None"}});
+  if (api::object_at(body, {"spec", "conversion", "webhook", "clientConfig", "service"}))
+    api::ensure_object(body, {"spec", "conversion", "webhook", "clientConfig", "service"}).emplace("port", 443);
+}
+
+void note_storage_version(json::object& body) {
+  auto& listed = api::ensure_object(body, {"status"})["storedVersions"];
+  auto& stored = listed.is_array() ? listed.get_array() : listed.emplace_array();
+  auto known = api::semantic_set(&stored);
+  for_each(api::array_at(body, {"spec", "versions"}), [&](std::size_t, const json::object& version) {
+    const json::value name(api::string_at(version, {"name"}));
+    if (api::bool_at(version, {"storage"}) && known.insert(api::semantic_key(name)).second) stored.push_back(name);
+  });
+}
+
+void create_definition(json::object& body, const context&) {
+  body["status"] = json::object{{"conditions", nullptr}, {"acceptedNames", json::object{{"plural", ""}, {"kind", ""}}}};
+  note_storage_version(body);
+}
+
+void update_definition(std::string_view subresource, json::object& body, const json::object&, const context&) {
+  if (subresource.empty()) note_storage_version(body);
+}
+
+} // namespace
+
+/// Adds a type to the API.
+kind custom_resource_definition_kind() {
+  return {.defaults = set_definition_defaults,
+          .valid = {.always = custom_resources::check_definition,
+                    .update = custom_resources::check_definition_update,
+                    .status = custom_resources::check_definition_status,
+                    .finalizers = finalizer_rule::any_name},
+          .prepare = {.create = create_definition, .update = update_definition}};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,53 @@
+#include "policies/apiserver/registry/apps/replica_set.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/replica_rules.hpp"
+#include "policies/apiserver/registry/common/workload.hpp"
+#include "policies/apiserver/registry/core/pod/template.hpp"
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_replica_set(json::object& body) {
+  auto* spec = object_in(body, "spec");
+  if (!spec) return;
+  fill_absent(*spec, "replicas", 1);
+  set_template(*spec);
+}
+
+void check_replica_set(report& out, const json::object& body) {
+  auto& spec = spec_of(body);
+  for (auto name : {"replicas", "minReadySeconds"})
+    check_not_negative(out, spec_at, spec, name);
+  // Kubernetes calls it a deployment here too.
+  check_controller_selector(out, spec, "deployment");
+  check_controlled_template(out, spec_at, spec);
+}
+
+void check_replica_set_update(report& out, const json::object& body, const json::object& old) {
+  check_selector_update(out, body, old);
+}
+
+constexpr column replica_set_columns[] = {
+    name_column, desired_column,    current_column, ready_column,
+    age_column,  containers_column, images_column,  selector_column,
+};
+
+} // namespace
+
+void check_replica_set_status(report& out, const json::object& body, const json::object&) {
+  check_replica_counts(out, body,
+                       {"replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas", "terminatingReplicas",
+                        "observedGeneration"},
+                       {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}, "readyReplicas");
+}
+
+kind replica_set_kind() {
+  return {
+      .defaults = set_replica_set,
+      .valid = {.always = check_replica_set, .update = check_replica_set_update, .status = check_replica_set_status},
+      .warn = warn_replicated,
+      .columns = table_columns<replica_set_columns>};
+}
+
+} // namespace troupe::policies::kinds

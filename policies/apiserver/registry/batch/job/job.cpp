@@ -1,0 +1,139 @@
+#include "policies/apiserver/registry/batch/job/job.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/workload.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_job_spec(json::object& spec) {
+  if (absent(spec, "completions") && absent(spec, "parallelism")) spec["completions"] = 1;
+  fill_absent(spec, "parallelism", 1);
+  constexpr int unlimited = 2147483647;
+  fill_absent(spec, "backoffLimit", absent(spec, "backoffLimitPerIndex") ? 6 : unlimited);
+  fill_absent(spec, "completionMode", "NonIndexed");
+  fill_absent(spec, "suspend", false);
+  fill_absent(spec, "manualSelector", false);
+  set_failure_conditions(spec);
+  fill_absent(spec, "podReplacementPolicy", absent(spec, "podFailurePolicy") ? "TerminatingOrFailed" : "Failed");
+  set_template(spec);
+}
+
+void set_job(json::object& body) {
+  auto* spec = object_in(body, "spec");
+  if (!spec) return;
+  set_job_spec(*spec);
+  auto* labels = api::object_at(body, {"spec", "template", "metadata", "labels"});
+  auto* own = api::object_at(body, {"metadata", "labels"});
+  if (labels && (!own || own->empty())) {
+    auto copy = *labels;
+    api::set_at(body, {"metadata", "labels"}, std::move(copy));
+  }
+}
+
+void create_job(json::object& body, const context&) {
+  auto* spec = body.if_contains("spec");
+  if (!spec || !spec->is_object() || api::bool_at(*spec, {"manualSelector"})) return;
+  auto uid = std::string(api::string_at(body, {"metadata", "uid"})),
+       name = std::string(api::string_at(body, {"metadata", "name"}));
+  auto& members = spec->get_object();
+  auto& labels = api::ensure_object(members, {"template", "metadata", "labels"});
+  for (auto& [key, value] : {std::pair<std::string_view, const std::string&>{"job-name", name},
+                             {"batch.kubernetes.io/job-name", name},
+                             {"controller-uid", uid},
+                             {"batch.kubernetes.io/controller-uid", uid}})
+    if (!labels.contains(key)) labels[key] = value;
+  auto& selected = api::ensure_object(members, {"selector", "matchLabels"});
+  constexpr std::string_view owner = "batch.kubernetes.io/controller-uid";
+  if (!selected.contains(owner)) selected[owner] = uid;
+  // A job without labels has those of its pods.
+  if (auto* own = api::object_at(body, {"metadata", "labels"}); !own || own->empty()) {
+    auto copy = *api::object_at(body, {"spec", "template", "metadata", "labels"});
+    api::set_at(body, {"metadata", "labels"}, std::move(copy));
+  }
+}
+
+void warn_job(texts& out, const change& c) {
+  if (c.creates()) about_name(out, c.body, pod_names);
+  if (c.respecified()) warn_job_spec(out, spec_at, c.spec());
+}
+
+json::value job_status(const row& r) {
+  auto holds = [&](std::string_view type) {
+    auto* c = condition(r.body, type);
+    return c && string_at(*c, {"status"}) == "True";
+  };
+  if (holds("Complete")) return "Complete";
+  if (holds("Failed")) return "Failed";
+  if (find(r.body, {"metadata", "deletionTimestamp"})) return "Terminating";
+  if (holds("Suspended")) return "Suspended";
+  for (auto type : {"FailureTarget", "SuccessCriteriaMet"})
+    if (holds(type)) return type;
+  return "Running";
+}
+
+json::value job_completions(const row& r) {
+  auto succeeded = int_at(r.body, {"status", "succeeded"});
+  if (auto* wanted = find(r.body, {"spec", "completions"}); wanted && wanted->is_number())
+    return json::value(fmt::format("{}/{}", succeeded, scalar_text(wanted, "0")));
+  auto parallelism = int_at(r.body, {"spec", "parallelism"});
+  return json::value(parallelism > 1 ? fmt::format("{}/1 of {}", succeeded, parallelism)
+                                     : fmt::format("{}/1", succeeded));
+}
+
+json::value job_duration(const row& r) {
+  auto start = api::parse_time(string_at(r.body, {"status", "startTime"}));
+  if (!start) return "";
+  auto end = api::parse_time(string_at(r.body, {"status", "completionTime"}));
+  return json::value(api::human_duration(end.value_or(r.now) - *start));
+}
+
+constexpr column job_columns[] = {
+    name_column,
+    {"Status", "string", "", 0, "Status of the Job.", job_status},
+    {"Completions", "string", "", 0, "Succeeded pods out of desired completions.", job_completions},
+    {"Duration", "string", "", 0, "How long the Job ran or has been running.", job_duration},
+    age_column,
+    {"Containers", "string", "", 1, "Names of the containers in the template.",
+     [](const row& r) {
+       return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "name"));
+     }},
+    {"Images", "string", "", 1, "Images of the containers in the template.",
+     [](const row& r) {
+       return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "image"));
+     }},
+    {"Selector", "string", "", 1, "Label selector for the object's pods.",
+     [](const row& r) {
+       return json::value(selector_text(object_at(r.body, {"spec", "selector"})));
+     }},
+};
+
+} // namespace
+
+void set_failure_conditions(json::object& job_spec) {
+  if (auto* policy = object_in(job_spec, "podFailurePolicy"))
+    each(*policy, "rules", [](json::object& rule) {
+      each(rule, "onPodConditions", [](json::object& pattern) { fill_blank(pattern, "status", "True"); });
+    });
+}
+
+void warn_job_spec(texts& out, const field_path& at, const json::object& spec) {
+  constexpr std::int64_t completions_max = 100'000, parallelism_max = 10'000;
+  if (api::string_at(spec, {"completionMode"}) == "Indexed" && api::int_at(spec, {"completions"}) > completions_max &&
+      api::int_at(spec, {"parallelism"}) > parallelism_max)
+    say(out, at,
+        "In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes "
+        "might not be able to track completedIndexes when a big number of indexes fail");
+  if (auto* pod = api::object_at(spec, {"template"})) about_pod(out, at / "template", *pod);
+}
+
+kind job_kind() {
+  return {.defaults = set_job,
+          .valid = {.always = check_job, .update = check_job_update, .status = check_job_status},
+          .prepare = {.create = create_job},
+          .warn = warn_job,
+          .columns = table_columns<job_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,182 @@
+#include "policies/apiserver/admission/requester.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/replica_rules.hpp"
+#include "policies/text/base64.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void update_signing_request(std::string_view, json::object& body, const json::object& old, const context&) {
+  take(body, old, "spec");
+}
+
+constexpr std::string_view usages[] = {"any",
+                                       "cert sign",
+                                       "client auth",
+                                       "code signing",
+                                       "content commitment",
+                                       "crl sign",
+                                       "data encipherment",
+                                       "decipher only",
+                                       "digital signature",
+                                       "email protection",
+                                       "encipher only",
+                                       "ipsec end system",
+                                       "ipsec tunnel",
+                                       "ipsec user",
+                                       "key agreement",
+                                       "key encipherment",
+                                       "microsoft sgc",
+                                       "netscape sgc",
+                                       "ocsp signing",
+                                       "s/mime",
+                                       "server auth",
+                                       "signing",
+                                       "timestamping"};
+
+/// Whether there is a request in PEM; what it asks for is the signer's concern.
+bool holds_request(std::string_view pem) {
+  constexpr std::string_view begin = "-----BEGIN CERTIFICATE REQUEST-----", end = "-----END CERTIFICATE REQUEST-----";
+  auto first = pem.find("-----BEGIN ");
+  return first != pem.npos && pem.substr(first).starts_with(begin) && pem.find(end, first) != pem.npos;
+}
+
+/// The labels between dots; the first wrong one counts.
+void check_labels_of(report& out, const field_path& at, std::string_view part, messages (*rule)(std::string_view)) {
+  for (std::size_t from = 0, to = 0; to != part.npos; from = to + 1) {
+    to = part.find('.', from);
+    auto label = part.substr(from, to - from);
+    auto wrong = rule(label);
+    for (auto& why : wrong)
+      out.invalid(at, part, std::string_view(fmt::format("validating label {}: {}", shown(label), why)));
+    if (!wrong.empty()) return;
+  }
+}
+
+void check_signer(report& out, const field_path& at, std::string_view name) {
+  constexpr std::size_t domain_bytes_max = 253, path_bytes_max = 253 + 63 + 1;
+  if (name.empty()) return out.required(at);
+  if (std::count(name.begin(), name.end(), '/') != 1)
+    return out.invalid(at, name, "must be a fully qualified domain and path of the form 'example.com/signer-name'");
+  auto slash = name.find('/');
+  auto domain = name.substr(0, slash);
+  if (domain.size() > domain_bytes_max) out.too_long(at, domain_bytes_max);
+  check_labels_of(out, at, domain, is_dns_label);
+  if (domain.find('.') == domain.npos)
+    out.invalid(at, domain, "should be a domain with at least two segments separated by dots");
+  check_labels_of(out, at, name.substr(slash + 1), is_dns_subdomain);
+  constexpr std::size_t bytes_max = domain_bytes_max + path_bytes_max + 1;
+  if (name.size() > bytes_max) out.too_long(at, bytes_max);
+}
+
+bool has_condition(const json::object& body, std::string_view type) {
+  auto* list = api::array_at(body, {"status", "conditions"});
+  return list && std::any_of(list->begin(), list->end(),
+                             [&](auto& condition) { return api::string_at(condition, {"type"}) == type; });
+}
+
+void check_signing_request(report& out, const json::object& body) {
+  // What a request asks for never changes; one that is there already stays.
+  if (out.updates()) return;
+  constexpr std::int64_t seconds_min = 600;
+  auto& spec = spec_of(body);
+  auto pem = defaulting::decode_base64(api::string_at(spec, {"request"}));
+  if (!pem || !holds_request(*pem))
+    out.invalid(spec_at / "request", spec.if_contains("request"), "PEM block type must be CERTIFICATE REQUEST");
+  auto list = spec_at / "usages";
+  auto* wanted = api::array_at(spec, {"usages"});
+  if (!wanted || wanted->empty()) out.required(list);
+  for_each_string(wanted, [&](std::size_t i, std::string_view usage) {
+    if (!contains(usages, usage)) out.not_supported(list[i], usage, usages);
+  });
+  std::set<std::string_view> seen;
+  for_each_string(wanted, [&](std::size_t i, std::string_view usage) {
+    if (!seen.insert(usage).second) out.duplicate(list[i], usage);
+  });
+  auto signer = api::string_at(spec, {"signerName"});
+  if (signer == "kubernetes.io/legacy-unknown")
+    out.invalid(spec_at / "signerName", signer, "the legacy signerName is not allowed via this API version");
+  else
+    check_signer(out, spec_at / "signerName", signer);
+  if (auto seconds = api::int_at(spec, {"expirationSeconds"}, seconds_min); seconds < seconds_min)
+    out.invalid(spec_at / "expirationSeconds", seconds,
+                "may not specify a duration less than 600 seconds (10 minutes)");
+}
+
+void check_signing_conditions(report& out, const json::object& body, const json::object& old) {
+  auto list = status_at / "conditions";
+  std::set<std::string_view> seen;
+  const bool was_both = has_condition(old, "Approved") && has_condition(old, "Denied");
+  for_each(api::array_at(body, {"status", "conditions"}), [&](std::size_t i, const json::object& condition) {
+    auto at = list[i];
+    auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
+    check_required(out, at, condition, "type");
+    if (type == "Approved" || type == "Denied" || type == "Failed")
+      check_one_of(out, at / "status", status, {"True"});
+    else
+      check_one_of(out, at / "status", status, {"False", "True", "Unknown"});
+    auto other = type == "Approved" ? "Denied" : type == "Denied" ? "Approved" : "";
+    if (!was_both && *other != '\0' && seen.contains(other))
+      out.invalid(list, type, "Approved and Denied conditions are mutually exclusive");
+    if (!seen.insert(type).second) out.duplicate(at / "type", type);
+  });
+  auto issued = api::string_at(body, {"status", "certificate"});
+  if (issued.empty() || issued == api::string_at(old, {"status", "certificate"})) return;
+  auto pem = defaulting::decode_base64(issued);
+  if (!pem || pem->find("-----BEGIN CERTIFICATE-----") == std::string::npos)
+    out.invalid(status_at / "certificate", "<certificate data>", "must contain at least one CERTIFICATE PEM block");
+}
+
+json::value request_condition(const row& r) {
+  bool approved = false, denied = false, failed = false;
+  if (auto* conditions = array_at(r.body, {"status", "conditions"}))
+    for (auto& c : *conditions) {
+      auto type = string_at(c, {"type"});
+      approved |= type == "Approved";
+      denied |= type == "Denied";
+      failed |= type == "Failed";
+    }
+  std::string out = denied ? "Denied" : approved ? "Approved" : "Pending";
+  if (failed) out += ",Failed";
+  if (!string_at(r.body, {"status", "certificate"}).empty()) out += ",Issued";
+  return json::value(out);
+}
+
+json::value requested_duration(const row& r) {
+  auto* seconds = find(r.body, {"spec", "expirationSeconds"});
+  if (!seconds || !seconds->is_number()) return "<none>";
+  return json::value(api::human_duration(std::chrono::seconds(int_at(r.body, {"spec", "expirationSeconds"}))));
+}
+
+constexpr column request_columns[] = {
+    name_column,
+    age_column,
+    {"SignerName", "string", "", 0, "Name of the requested signer.",
+     [](const row& r) {
+       return text_or(r.body, {"spec", "signerName"}, "<none>");
+     }},
+    {"Requestor", "string", "", 0, "User who created the request.",
+     [](const row& r) {
+       return json::value(string_at(r.body, {"spec", "username"}));
+     }},
+    {"RequestedDuration", "string", "", 0, "Requested validity of the certificate.", requested_duration},
+    {"Condition", "string", "", 0, "Approval state, and whether a certificate was issued.", request_condition},
+};
+
+} // namespace
+
+kind certificate_signing_request_kind() {
+  return {.valid = {.always = check_signing_request,
+                    .update = check_signing_conditions,
+                    .status = check_signing_conditions,
+                    .name = is_path_segment},
+          .prepare = {.update = update_signing_request},
+          .sent_by = admission::note_requester,
+          .columns = table_columns<request_columns>};
+}
+
+} // namespace troupe::policies::kinds

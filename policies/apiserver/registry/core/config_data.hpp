@@ -1,0 +1,27 @@
+#pragma once
+#include "policies/apiserver/registry/common/prelude.hpp"
+
+// Shared by ConfigMap and Secret.
+namespace troupe::policies::kinds {
+
+inline constexpr std::size_t bytes_max = 1024 * 1024;
+
+inline constexpr field_path data_at("data"), binary_at("binaryData");
+
+inline constexpr std::string_view frozen = "field is immutable when `immutable` is set";
+
+inline void check_frozen(report& out, const json::object& body, const json::object& old,
+                         std::initializer_list<std::string_view> members) {
+  if (!api::bool_at(old, {"immutable"})) return;
+  if (!api::bool_at(body, {"immutable"})) out.forbidden(field_path("immutable"), frozen);
+  static const json::value nothing;
+  for (auto name : members) {
+    auto *now = body.if_contains(name), *before = old.if_contains(name);
+    if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing))
+      out.forbidden(field_path(name), frozen);
+  }
+}
+
+inline bool has(const json::object* data, std::string_view key) { return data && data->contains(key); }
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,43 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/core/config_data.hpp"
+#include "policies/text/base64.hpp"
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void check_config_map(report& out, const json::object& body) {
+  auto *data = api::object_at(body, {"data"}), *binary = api::object_at(body, {"binaryData"});
+  std::size_t bytes = 0;
+  for_each_member(data, [&](std::string_view key, std::string_view value) {
+    out.invalid(data_at.key(key), key, is_config_key(key));
+    if (has(binary, key)) out.invalid(data_at.key(key), key, "duplicate of key present in binaryData");
+    bytes += value.size();
+  });
+  for_each_member(binary, [&](std::string_view key, std::string_view value) {
+    out.invalid(binary_at.key(key), key, is_config_key(key));
+    bytes += defaulting::decoded_size(value);
+  });
+  // The whole object is meant, so the path is empty.
+  if (bytes > bytes_max) out.too_long(field_path(), bytes_max);
+}
+
+void check_config_map_update(report& out, const json::object& body, const json::object& old) {
+  check_frozen(out, body, old, {"data", "binaryData"});
+}
+
+constexpr column config_map_columns[] = {
+    name_column,
+    {"Data", "string", "", 0, "Number of entries.",
+     [](const row& r) -> json::value { return count_at(r.body, {"data"}) + count_at(r.body, {"binaryData"}); }},
+    age_column,
+};
+
+} // namespace
+
+kind config_map_kind() {
+  return {.valid = {.always = check_config_map, .update = check_config_map_update},
+          .columns = table_columns<config_map_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,176 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+/// The two groups spell the members of an event differently; complaints use the older names but for one.
+struct spelling {
+  std::string_view about, message, controller;
+};
+
+constexpr spelling core{"involvedObject", "message", "reportingComponent"},
+    newer{"regarding", "note", "reportingController"};
+
+void check_bounded(report& out, const json::object& body, std::string_view name, std::string_view field,
+                   std::size_t characters_max, bool required) {
+  auto value = api::string_at(body, {name});
+  if (required && value.empty()) out.required(field_path(field));
+  if (value.size() > characters_max)
+    out.invalid(field_path(field), std::string_view(),
+                std::string_view(fmt::format("can have at most {} characters", characters_max)));
+}
+
+void check_common(report& out, const json::object& body, const spelling& names) {
+  constexpr field_path space("involvedObject.namespace");
+  auto about = api::string_at(body, {names.about, "namespace"}), ns = api::string_at(body, {"metadata", "namespace"});
+  constexpr std::string_view why = "does not match event.namespace";
+  if (absent(body, "eventTime")) {
+    if (about.empty() ? ns != "default" && !ns.empty() : ns != about) out.invalid(space, about, why);
+  } else {
+    if (about.empty() && ns != "default" && ns != "kube-system") out.invalid(space, about, why);
+    auto controller = api::string_at(body, {names.controller});
+    if (controller.empty()) out.required(field_path(names.controller));
+    out.invalid(field_path(names.controller), controller, is_qualified_name(controller));
+    constexpr std::size_t short_max = 128, note_max = 1024;
+    check_bounded(out, body, "reportingInstance", "reportingInstance", short_max, true);
+    check_bounded(out, body, "action", "action", short_max, true);
+    check_bounded(out, body, "reason", "reason", short_max, true);
+    check_bounded(out, body, names.message, "message", note_max, false);
+  }
+  out.invalid(field_path("namespace"), ns, is_dns_subdomain(ns));
+}
+
+void check_series(report& out, const json::object& body) {
+  auto* series = api::object_at(body, {"series"});
+  if (!series) return;
+  if (api::int_at(*series, {"count"}) < 2)
+    out.invalid(field_path("series.count"), std::string_view(), "should be at least 2");
+  if (absent(*series, "lastObservedTime")) out.required(field_path("series.lastObservedTime"));
+}
+
+void check_event(report& out, const json::object& body) { check_common(out, body, core); }
+
+void check_new_event(report& out, const json::object& body) { check_common(out, body, newer); }
+
+void check_new_event_create(report& out, const json::object& body) {
+  constexpr std::string_view nothing;
+  check_series(out, body);
+  if (absent(body, "eventTime")) out.required(field_path("eventTime"));
+  auto type = api::string_at(body, {"type"});
+  if (type != "Normal" && type != "Warning")
+    out.invalid(field_path("type"), nothing, std::string_view(fmt::format("has invalid value: {}", type)));
+  for (auto [name, field] :
+       {std::pair{"deprecatedFirstTimestamp", "firstTimestamp"}, {"deprecatedLastTimestamp", "lastTimestamp"}})
+    if (!absent(body, name)) out.invalid(field_path(field), nothing, "needs to be unset");
+  if (api::int_at(body, {"deprecatedCount"}) != 0) out.invalid(field_path("count"), nothing, "needs to be unset");
+  if (!api::string_at(body, {"deprecatedSource", "component"}).empty() ||
+      !api::string_at(body, {"deprecatedSource", "host"}).empty())
+    out.invalid(field_path("source"), nothing, "needs to be unset");
+}
+
+void check_new_event_update(report& out, const json::object& body, const json::object& old) {
+  static const json::value nothing;
+  auto *now = body.if_contains("series"), *before = old.if_contains("series");
+  if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing)) check_series(out, body);
+  for (auto [name, field] : {std::pair{"regarding", "involvedObject"},
+                             {"reason", "reason"},
+                             {"note", "message"},
+                             {"deprecatedSource", "source"},
+                             {"deprecatedFirstTimestamp", "firstTimestamp"},
+                             {"deprecatedLastTimestamp", "lastTimestamp"},
+                             {"deprecatedCount", "count"},
+                             {"type", "type"},
+                             {"eventTime", "eventTime"},
+                             {"action", "action"},
+                             {"related", "related"},
+                             {"reportingController", "reportingController"},
+                             {"reportingInstance", "reportingInstance"}})
+    check_immutable(out, field_path(field), body.if_contains(name), old.if_contains(name));
+}
+
+/// Core events and events.k8s.io name the same things differently; the first one that is there counts.
+std::string_view either(const json::object& body, api::path core, api::path other) {
+  auto text = string_at(body, core);
+  return text.empty() ? string_at(body, other) : text;
+}
+
+std::string first_seen(const row& r) {
+  auto first = either(r.body, {"firstTimestamp"}, {"deprecatedFirstTimestamp"});
+  return age(first.empty() ? string_at(r.body, {"eventTime"}) : first, r.now);
+}
+
+json::value last_seen(const row& r) {
+  if (object_at(r.body, {"series"})) return json::value(age(string_at(r.body, {"series", "lastObservedTime"}), r.now));
+  auto last = either(r.body, {"lastTimestamp"}, {"deprecatedLastTimestamp"});
+  return json::value(last.empty() ? first_seen(r) : age(last, r.now));
+}
+
+json::value event_object(const row& r) {
+  std::string kind(either(r.body, {"involvedObject", "kind"}, {"regarding", "kind"}));
+  std::ranges::transform(kind, kind.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
+  auto name = either(r.body, {"involvedObject", "name"}, {"regarding", "name"});
+  return json::value(name.empty() ? kind : fmt::format("{}/{}", kind, name));
+}
+
+json::value event_source(const row& r) {
+  std::string out(either(r.body, {"source", "component"}, {"deprecatedSource", "component"}));
+  if (out.empty()) out = either(r.body, {"reportingComponent"}, {"reportingController"});
+  auto host = either(r.body, {"source", "host"}, {"deprecatedSource", "host"});
+  if (host.empty()) host = string_at(r.body, {"reportingInstance"});
+  if (!host.empty()) out += fmt::format(", {}", host);
+  return json::value(out);
+}
+
+json::value event_message(const row& r) {
+  auto text = either(r.body, {"message"}, {"note"});
+  constexpr std::string_view blank = " \t\r\n";
+  auto first = text.find_first_not_of(blank);
+  if (first == text.npos) return "";
+  return json::value(text.substr(first, text.find_last_not_of(blank) - first + 1));
+}
+
+json::value event_count(const row& r) {
+  if (object_at(r.body, {"series"})) return int_at(r.body, {"series", "count"});
+  auto count = int_at(r.body, {"count"}, int_at(r.body, {"deprecatedCount"}));
+  return count == 0 ? 1 : count;
+}
+
+constexpr column event_columns[] = {
+    {"Last Seen", "string", "", 0, "Time since the last occurrence.", last_seen},
+    {"Type", "string", "", 0, "Normal or Warning.",
+     [](const row& r) { return json::value(string_at(r.body, {"type"})); }},
+    {"Reason", "string", "", 0, "Machine-readable reason.",
+     [](const row& r) { return json::value(string_at(r.body, {"reason"})); }},
+    {"Object", "string", "", 0, "Object that the event is about.", event_object},
+    {"Subobject", "string", "", 1, "Part of the object.",
+     [](const row& r) {
+       return json::value(either(r.body, {"involvedObject", "fieldPath"}, {"regarding", "fieldPath"}));
+     }},
+    {"Source", "string", "", 1, "Component and host that reported the event.", event_source},
+    {"Message", "string", "", 0, "Human-readable message.", event_message},
+    {"First Seen", "string", "", 1, "Time since the first occurrence.",
+     [](const row& r) { return json::value(first_seen(r)); }},
+    {"Count", "string", "", 1, "Number of occurrences.", event_count},
+    {"Name", "string", "name", 1, "Name of the event.", name_cell},
+};
+
+} // namespace
+
+kind event_kind() {
+  return {.valid = {.always = check_event,
+                    .name = is_path_segment,
+                    .finalizers = finalizer_rule::any_name,
+                    .metadata_last = true},
+          .columns = table_columns<event_columns>};
+}
+
+kind events_v1_event_kind() {
+  return {.valid = {.always = check_new_event, .update = check_new_event_update, .create = check_new_event_create},
+          .valid_as_served = true,
+          .columns = table_columns<event_columns>};
+}
+
+} // namespace troupe::policies::kinds

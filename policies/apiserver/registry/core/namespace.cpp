@@ -1,0 +1,70 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include <algorithm>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_namespace(json::object& body) {
+  auto name = std::string(api::string_at(body, {"metadata", "name"}));
+  if (!name.empty()) api::set_at(body, {"metadata", "labels", "kubernetes.io/metadata.name"}, json::value(name));
+  fill_blank(api::ensure_object(body, {"status"}), "phase", "Active");
+}
+
+void label_with_name(json::object& body) {
+  auto name = std::string(api::string_at(body, {"metadata", "name"}));
+  api::set_at(body, {"metadata", "labels", "kubernetes.io/metadata.name"}, json::value(name));
+}
+
+void create_namespace(json::object& body, const context&) {
+  body["status"] = json::object{{"phase", "Active"}};
+  auto& spec = api::ensure_object(body, {"spec"});
+  if (!spec.contains("finalizers") || !spec["finalizers"].is_array()) spec["finalizers"].emplace_array();
+  auto& finalizers = spec["finalizers"].get_array();
+  bool there = std::any_of(finalizers.begin(), finalizers.end(),
+                           [](const json::value& v) { return v.is_string() && v.get_string() == "kubernetes"; });
+  if (!there) finalizers.emplace_back("kubernetes");
+  label_with_name(body);
+}
+
+void update_namespace(std::string_view subresource, json::object& body, const json::object& old, const context&) {
+  // Its finalizers change through the finalize subresource only.
+  if (subresource.empty()) take(body, old, "spec");
+  label_with_name(body);
+}
+
+void check_namespace(report& out, const json::object& body) {
+  constexpr field_path at("spec.finalizers");
+  for_each_string(api::array_at(body, {"spec", "finalizers"}),
+                  [&](std::size_t, std::string_view name) { check_finalizer_name(out, at, name); });
+}
+
+void check_namespace_status(report& out, const json::object& body, const json::object&) {
+  constexpr field_path at("status.Phase");
+  auto phase = api::string_at(body, {"status", "phase"});
+  if (!api::find(body, {"metadata", "deletionTimestamp"})) {
+    if (phase != "Active") out.invalid(at, phase, "may only be 'Active' if `deletionTimestamp` is empty");
+  } else if (phase != "Terminating") {
+    out.invalid(at, phase, "may only be 'Terminating' if `deletionTimestamp` is not empty");
+  }
+}
+
+constexpr column namespace_columns[] = {
+    name_column,
+    {"Status", "string", "", 0, "Whether the namespace is Active or Terminating.",
+     [](const row& r) {
+       return json::value(string_at(r.body, {"status", "phase"}));
+     }},
+    age_column,
+};
+
+} // namespace
+
+kind namespace_kind() {
+  return {.defaults = set_namespace,
+          .valid = {.always = check_namespace, .status = check_namespace_status, .name = is_dns_label},
+          .prepare = {.create = create_namespace, .update = update_namespace},
+          .columns = table_columns<namespace_columns>};
+}
+
+} // namespace troupe::policies::kinds

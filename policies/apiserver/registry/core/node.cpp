@@ -1,0 +1,208 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/resources.hpp"
+#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_node(json::object& body) {
+  if (auto* spec = object_in(body, "spec")) {
+    auto single = std::string(api::string_at(*spec, {"podCIDR"}));
+    auto* list = array_in(*spec, "podCIDRs");
+    auto first = list && !list->empty() && (*list)[0].is_string() ? std::string((*list)[0].get_string()) : "";
+    if (single.empty() && !first.empty())
+      (*spec)["podCIDR"] = first;
+    else if (!single.empty() && single != first)
+      (*spec)["podCIDRs"] = json::array{single};
+  }
+  if (auto* status = object_in(body, "status")) {
+    normalize_quantities(*status, "capacity");
+    normalize_quantities(*status, "allocatable");
+    if (absent(*status, "allocatable") && !absent(*status, "capacity"))
+      (*status)["allocatable"] = json::value((*status)["capacity"]);
+  }
+}
+
+/// Where Kubernetes reports taints, although they are in the spec.
+constexpr field_path taints_at("metadata.taints");
+
+void check_taints(report& out, const json::array* taints) {
+  std::set<std::pair<std::string_view, std::string_view>> seen;
+  for_each(taints, [&](std::size_t i, const json::object& taint) {
+    auto at = taints_at[i];
+    auto key = api::string_at(taint, {"key"}), value = api::string_at(taint, {"value"}),
+         effect = api::string_at(taint, {"effect"});
+    out.invalid(at / "key", key, is_qualified_name(key));
+    if (auto wrong = is_label_value(value); !wrong.empty())
+      out.invalid(at / "value", value, std::string_view(fmt::format("{}", fmt::join(wrong, ";"))));
+    check_taint_effect(out, at / "effect", effect);
+    if (!seen.emplace(key, effect).second)
+      out.duplicate_shown(at, json::serialize(taint) + ": taints must be unique by key and effect pair");
+  });
+}
+
+void check_amounts(report& out, const json::object& body) {
+  for (auto list : {"capacity", "allocatable"}) {
+    auto at = status_at / list;
+    if (auto* given = api::object_at(body, {"status", list}))
+      for (auto& amount : *given) {
+        check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
+      }
+  }
+}
+
+void check_ranges(report& out, const json::object& body) {
+  auto at = spec_at / "podCIDRs";
+  auto* ranges = api::array_at(body, {"spec", "podCIDRs"});
+  std::size_t v4 = 0, v6 = 0;
+  for_each_string(ranges, [&](std::size_t i, std::string_view text) {
+    out.invalid_if_new(at[i], text, is_cidr(text));
+    if (auto range = parse_cidr(text)) ++(range->base.v6 ? v6 : v4);
+  });
+  if (v4 > 1 || v6 > 1)
+    out.invalid_shown(at, shown(api::find(body, {"spec", "podCIDRs"})),
+                      "may specify no more than one CIDR for each IP family");
+}
+
+/// Words in upper camel case, then any, parted by slashes.
+bool is_feature_name(std::string_view name) {
+  auto upper = [](char c) { return c >= 'A' && c <= 'Z'; };
+  auto letter = [&](char c) { return upper(c) || (c >= 'a' && c <= 'z'); };
+  if (name.empty() || !upper(name.front())) return false;
+  for (std::size_t i = 1; i < name.size(); ++i) {
+    bool good = letter(name[i]) || (name[i - 1] != '/' && ((name[i] >= '0' && name[i] <= '9') || name[i] == '/'));
+    if (!good) return false;
+  }
+  return name.back() != '/';
+}
+
+void check_features(report& out, const json::object& body) {
+  constexpr std::size_t bytes_max = 253;
+  auto at = status_at / "declaredFeatures";
+  std::string_view last;
+  for_each_string(api::array_at(body, {"status", "declaredFeatures"}), [&](std::size_t i, std::string_view name) {
+    if (name.size() > bytes_max)
+      out.invalid(at[i], name,
+                  std::string_view(fmt::format("invalid feature name {}: must be no more than {} characters",
+                                               shown(name), bytes_max)));
+    else if (!is_feature_name(name))
+      out.invalid(at[i], name,
+                  std::string_view(fmt::format(
+                      "invalid feature name {}: must start with an UpperCamelCase segment, with subsequent segments "
+                      "separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and contain only alphanumeric "
+                      "characters and slashes",
+                      shown(name))));
+    if (i > 0 && name == last) out.duplicate(at[i], name);
+    if (i > 0 && name < last) out.invalid(at[i], name, "list must be sorted alphabetically");
+    last = name;
+  });
+}
+
+void check_node(report& out, const json::object& body) {
+  check_features(out, body);
+  check_amounts(out, body);
+  check_taints(out, api::array_at(body, {"spec", "taints"}));
+  check_ranges(out, body);
+}
+
+void check_node_update(report& out, const json::object& body, const json::object& old) {
+  auto addresses = status_at / "addresses";
+  std::set<std::pair<std::string_view, std::string_view>> seen;
+  for_each(api::array_at(body, {"status", "addresses"}), [&](std::size_t i, const json::object& address) {
+    if (!seen.emplace(api::string_at(address, {"type"}), api::string_at(address, {"address"})).second)
+      out.duplicate_shown(addresses[i], json::serialize(address));
+  });
+  static const json::value nothing;
+  auto *now = api::find(body, {"spec", "podCIDRs"}), *before = api::find(old, {"spec", "podCIDRs"});
+  if (before && before->is_array() && !before->get_array().empty() &&
+      !api::semantically_equal(now ? *now : nothing, *before))
+    out.forbidden(spec_at / "podCIDRs", "node updates may not change podCIDR except from \"\" to valid");
+  auto provider = api::string_at(old, {"spec", "providerID"});
+  if (!provider.empty() && provider != api::string_at(body, {"spec", "providerID"}))
+    out.forbidden(spec_at / "providerID", "node updates may not change providerID except from \"\" to valid");
+  if (api::string_at(body, {"spec", "externalID"}) != api::string_at(old, {"spec", "externalID"}))
+    out.forbidden(spec_at / "externalID", "may not be updated");
+}
+
+void warn_node(texts& out, const change& c) {
+  if (!absent(c.spec(), "configSource")) out.emplace_back("spec.configSource: the feature is removed");
+  if (!api::string_at(c.spec(), {"externalID"}).empty())
+    out.emplace_back("spec.externalID: this field is deprecated, and is unused by Kubernetes");
+  constexpr field_path ranges("spec.podCIDRs");
+  for_each_string(api::array_at(c.spec(), {"podCIDRs"}),
+                  [&](std::size_t i, std::string_view cidr) { about_cidr(out, ranges[i], cidr); });
+}
+
+json::value node_status(const row& r) {
+  auto* ready = condition(r.body, "Ready");
+  std::string out = !ready ? "Unknown" : string_at(*ready, {"status"}) == "True" ? "Ready" : "NotReady";
+  if (api::bool_at(r.body, {"spec", "unschedulable"})) out += ",SchedulingDisabled";
+  return json::value(out);
+}
+
+json::value node_roles(const row& r) {
+  constexpr std::string_view prefix = "node-role.kubernetes.io/";
+  std::set<std::string> roles;
+  if (auto* labels = object_at(r.body, {"metadata", "labels"}))
+    for (auto& member : *labels) {
+      std::string_view key = member.key();
+      if (key.starts_with(prefix) && key.size() > prefix.size())
+        roles.emplace(key.substr(prefix.size()));
+      else if (key == "kubernetes.io/role")
+        roles.insert(scalar_text(&member.value(), ""));
+    }
+  roles.erase("");
+  return json::value(roles.empty() ? "<none>" : fmt::format("{}", fmt::join(roles, ",")));
+}
+
+json::value node_address(const row& r, std::string_view type) {
+  if (auto* addresses = array_at(r.body, {"status", "addresses"}))
+    for (auto& a : *addresses)
+      if (string_at(a, {"type"}) == type) return json::value(string_at(a, {"address"}));
+  return "<none>";
+}
+
+json::value kernel_version(const row& r) {
+  auto version = string_at(r.body, {"status", "nodeInfo", "kernelVersion"});
+  if (version.empty()) version = "<unknown>";
+  auto machine = string_at(r.body, {"status", "nodeInfo", "architecture"});
+  return json::value(machine.empty() ? std::string(version) : fmt::format("{} ({})", version, machine));
+}
+
+constexpr column node_columns[] = {
+    name_column,
+    {"Status", "string", "", 0, "Whether the node is ready and schedulable.", node_status},
+    {"Roles", "string", "", 0, "Roles of the node.", node_roles},
+    age_column,
+    {"Version", "string", "", 0, "Version of the kubelet.",
+     [](const row& r) {
+       return json::value(string_at(r.body, {"status", "nodeInfo", "kubeletVersion"}));
+     }},
+    {"Internal-IP", "string", "", 1, "Address inside the cluster.",
+     [](const row& r) { return node_address(r, "InternalIP"); }},
+    {"External-IP", "string", "", 1, "Address for clients outside the cluster.",
+     [](const row& r) { return node_address(r, "ExternalIP"); }},
+    {"OS-Image", "string", "", 1, "Operating system.",
+     [](const row& r) {
+       return text_or(r.body, {"status", "nodeInfo", "osImage"}, "<unknown>");
+     }},
+    {"Kernel-Version", "string", "", 1, "Kernel version and architecture.", kernel_version},
+    {"Container-Runtime", "string", "", 1, "Name and version of the container runtime.",
+     [](const row& r) {
+       return text_or(r.body, {"status", "nodeInfo", "containerRuntimeVersion"}, "<unknown>");
+     }},
+};
+
+} // namespace
+
+kind node_kind() {
+  return {.defaults = set_node,
+          .valid = {.always = check_node, .update = check_node_update, .status = check_node_update},
+          .warn = warn_node,
+          .columns = table_columns<node_columns>};
+}
+
+} // namespace troupe::policies::kinds

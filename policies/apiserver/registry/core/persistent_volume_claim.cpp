@@ -1,0 +1,161 @@
+#include "policies/apiserver/registry/core/persistent_volume_claim.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/resources.hpp"
+#include "policies/apiserver/registry/core/pod/pod.hpp"
+#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/apiserver/registry/core/volume_columns.hpp"
+#include <algorithm>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+/// dataSource and dataSourceRef say the same, and only known kinds may be in the older one.
+void align_data_sources(json::object& body) {
+  auto* spec = body.if_contains("spec");
+  if (!spec || !spec->is_object()) return;
+  auto& members = spec->get_object();
+  auto *source = members.if_contains("dataSource"), *reference = members.if_contains("dataSourceRef");
+  bool has_source = source && source->is_object(), has_reference = reference && reference->is_object();
+  if (has_source && !has_reference) {
+    auto group = api::string_at(*source, {"apiGroup"}), kind = api::string_at(*source, {"kind"});
+    bool known = (group.empty() && kind == "PersistentVolumeClaim") ||
+                 (group == "snapshot.storage.k8s.io" && kind == "VolumeSnapshot");
+    if (!known) return static_cast<void>(members.erase("dataSource"));
+    auto copy = *source;
+    members["dataSourceRef"] = std::move(copy);
+  } else if (has_reference && !has_source && api::string_at(*reference, {"namespace"}).empty()) {
+    auto copy = *reference;
+    members["dataSource"] = std::move(copy);
+  }
+}
+
+void create_claim(json::object& body, const context&) { align_data_sources(body); }
+
+void update_claim(std::string_view subresource, json::object& body, const json::object&, const context&) {
+  if (subresource.empty()) align_data_sources(body);
+}
+
+void check_persistent_volume_claim(report& out, const json::object& body) {
+  static const json::object empty;
+  auto* spec = api::object_at(body, {"spec"});
+  check_claim_spec(out, spec_at, spec ? *spec : empty);
+}
+
+void check_persistent_volume_claim_update(report& out, const json::object& body, const json::object& previous) {
+  auto *spec = api::object_at(body, {"spec"}), *old = api::object_at(previous, {"spec"});
+  if (!spec || !old) return;
+  auto rest = *spec, was = *old;
+  auto take = [](json::object& to, const json::object& from, std::string_view name) {
+    if (auto* value = from.if_contains(name))
+      to[name] = *value;
+    else
+      to.erase(name);
+  };
+  // A volume and, where it was not said, a class may be given once.
+  if (api::string_at(*old, {"volumeName"}).empty()) take(was, *spec, "volumeName");
+  if (absent(*old, "storageClassName") && !absent(*spec, "storageClassName")) take(rest, *old, "storageClassName");
+  auto *now = api::find(*spec, {"resources", "requests", "storage"}),
+       *before = api::find(*old, {"resources", "requests", "storage"});
+  if (api::string_at(previous, {"status", "phase"}) == "Bound") {
+    if (before) api::set_at(rest, {"resources", "requests", "storage"}, *before);
+    take(rest, *old, "volumeAttributesClassName");
+  }
+  if (!api::semantically_equal(rest, was))
+    out.forbidden(
+        spec_at,
+        "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n" +
+            difference_of("core.v1.PersistentVolumeClaimSpec", json::value(was), json::value(rest)));
+  auto amount = [](const json::value* v) {
+    return api::quantity::parse(v && v->is_string() ? std::string_view(v->get_string()) : "0")
+        .value_or(api::quantity());
+  };
+  // A claim may shrink again while it is being grown, but never to what it already has.
+  if (amount(now) < amount(before) && amount(now) <= amount(api::find(previous, {"status", "capacity", "storage"})))
+    out.forbidden(spec_at / "resources.requests.storage", "field can not be less than status.capacity");
+  check_immutable(out, field_path("volumeMode"), spec->if_contains("volumeMode"), old->if_contains("volumeMode"));
+  if (api::string_at(previous, {"status", "currentVolumeAttributesClassName"}).empty()) return;
+  constexpr std::string_view why = "is forbidden when status.currentVolumeAttributesClassName is not nil";
+  if (absent(*spec, "volumeAttributesClassName"))
+    out.forbidden(spec_at / "volumeAttributesClassName", "update to nil " + std::string(why));
+  else if (api::string_at(*spec, {"volumeAttributesClassName"}).empty())
+    out.forbidden(spec_at / "volumeAttributesClassName", "update to empty string " + std::string(why));
+}
+
+void check_persistent_volume_claim_status(report& out, const json::object& body, const json::object&) {
+  constexpr field_path at("status.capacity");
+  if (auto* amounts = api::object_at(body, {"status", "capacity"}))
+    for (auto& amount : *amounts)
+      check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
+  // Only the storage of a claim is ever resized.
+  auto check_name = [&](const field_path& of, std::string_view name) {
+    const auto complaints = is_qualified_name(name);
+    out.invalid(of, name, complaints);
+    const bool foreign = complaints.empty() && is_native_resource(name) && name != "storage";
+    if (foreign) out.not_supported(of, name, {"storage"});
+    return complaints.empty() && !foreign;
+  };
+  constexpr field_path states_at("status.allocatedResourceStatuses"), allocated_at("status.allocatedResources");
+  constexpr std::string_view states[] = {"ControllerResizeInProgress", "ControllerResizeInfeasible",
+                                         "NodeResizeInProgress", "NodeResizeInfeasible", "NodeResizePending"};
+  if (auto* resizes = api::object_at(body, {"status", "allocatedResourceStatuses"}))
+    for (auto& resize : *resizes) {
+      check_name(states_at, resize.key());
+      auto* state = resize.value().if_string();
+      if (!state || std::ranges::find(states, std::string_view(*state)) == std::end(states))
+        out.not_supported(states_at, resize.key(), states);
+    }
+  if (auto* amounts = api::object_at(body, {"status", "allocatedResources"}))
+    for (auto& amount : *amounts)
+      if (check_name(allocated_at, amount.key()))
+        check_resource_amount(out, allocated_at.key(amount.key()), "storage", amount.value());
+}
+
+void warn_persistent_volume_claim(texts& out, const change& c) {
+  constexpr std::string_view old_class = "volume.beta.kubernetes.io/storage-class";
+  if (c.annotated(old_class))
+    say(out, annotations_at.key(old_class), R"(deprecated since v1.8; use "storageClassName" attribute instead)");
+  about_claim(out, spec_at, c.spec());
+}
+
+bool bound(const row& r) { return !string_at(r.body, {"spec", "volumeName"}).empty(); }
+
+constexpr column claim_columns[] = {
+    name_column,
+    {"Status", "string", "", 0, "Phase of the claim.", volume_phase},
+    {"Volume", "string", "", 0, "Volume that the claim is bound to.",
+     [](const row& r) {
+       return json::value(string_at(r.body, {"spec", "volumeName"}));
+     }},
+    {"Capacity", "string", "", 0, "Size of the volume.",
+     [](const row& r) {
+       return json::value(bound(r) ? scalar_text(find(r.body, {"status", "capacity", "storage"}), "0") : std::string());
+     }},
+    {"Access Modes", "string", "", 0, "Access modes of the bound volume.",
+     [](const row& r) {
+       return json::value(bound(r) ? access_modes(array_at(r.body, {"status", "accessModes"})) : std::string());
+     }},
+    class_column,
+    attributes_column,
+    age_column,
+    mode_column,
+};
+
+} // namespace
+
+void set_persistent_volume_claim(json::object& body) {
+  fill_blank(api::ensure_object(body, {"status"}), "phase", "Pending");
+  if (auto* spec = object_in(body, "spec")) set_claim_spec(*spec);
+}
+
+kind persistent_volume_claim_kind() {
+  return {.defaults = set_persistent_volume_claim,
+          .valid = {.always = check_persistent_volume_claim,
+                    .update = check_persistent_volume_claim_update,
+                    .status = check_persistent_volume_claim_status},
+          .prepare = {.create = create_claim, .update = update_claim},
+          .warn = warn_persistent_volume_claim,
+          .columns = table_columns<claim_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,73 @@
+#include "policies/apiserver/registry/core/pod/pod.hpp"
+#include "policies/api/list_index.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void warn_pod(texts& out, const change& c) {
+  if (!c.creates()) return;
+  about_name(out, c.body, "the Pod's hostname");
+  about_pod(out, top, c.body);
+}
+
+const pod_status& pod(const row& r) {
+  if (!r.pod) r.pod = summarize_pod(r.body, r.now);
+  return *r.pod;
+}
+
+json::value readiness_gates(const row& r) {
+  auto* gates = array_at(r.body, {"spec", "readinessGates"});
+  if (!gates || gates->empty()) return "<none>";
+  const api::list_index conditions(array_at(r.body, {"status", "conditions"}), {"type"});
+  auto met = std::ranges::count_if(*gates, [&](auto& gate) {
+    auto* c = conditions.find(string_at(gate, {"conditionType"}));
+    return c && string_at(*c, {"status"}) == "True";
+  });
+  return json::value(fmt::format("{}/{}", met, gates->size()));
+}
+
+json::value pod_ip(const row& r) {
+  auto* ips = array_at(r.body, {"status", "podIPs"});
+  if (ips && !ips->empty()) return text_or(*r.body.at("status").if_object(), {"podIP"}, "<none>");
+  return text_or(r.body, {"status", "podIP"}, "<none>");
+}
+
+constexpr column pod_columns[] = {
+    name_column,
+    {"Ready", "string", "", 0, "Ready containers out of all containers.",
+     [](const row& r) { return json::value(fmt::format("{}/{}", pod(r).ready, pod(r).total)); }},
+    {"Status", "string", "", 0, "Status of the pod, summarized from its containers.",
+     [](const row& r) { return json::value(pod(r).word); }},
+    {"Restarts", "string", "", 0, "Number of container restarts, and the time since the last one.",
+     [](const row& r) { return json::value(pod(r).restarts); }},
+    age_column,
+    {"IP", "string", "", 1, "IP address of the pod.", pod_ip},
+    {"Node", "string", "", 1, "Node on which the pod runs.",
+     [](const row& r) {
+       return text_or(r.body, {"spec", "nodeName"}, "<none>");
+     }},
+    {"Nominated Node", "string", "", 1, "Node on which pods are preempted for this pod.",
+     [](const row& r) {
+       return text_or(r.body, {"status", "nominatedNodeName"}, "<none>");
+     }},
+    {"Readiness Gates", "string", "", 1, "Readiness gates that pass, out of all gates.", readiness_gates},
+};
+
+} // namespace
+
+kind pod_kind() {
+  return {.defaults = set_pod,
+          .valid = {.always = check_pod,
+                    .update = check_pod_update,
+                    .status = check_pod_status,
+                    .create = check_pod_create},
+          .prepare = {.create = create_pod, .update = update_pod},
+          .warn = warn_pod,
+          .columns = table_columns<pod_columns>};
+}
+
+} // namespace troupe::policies::kinds

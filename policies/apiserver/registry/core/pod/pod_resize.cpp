@@ -1,0 +1,145 @@
+#include "policies/apiserver/registry/core/pod/pod.hpp"
+#include "policies/apiserver/registry/core/pod/qos.hpp"
+#include "policies/apiserver/validation/metadata.hpp"
+#include "policies/apiserver/validation/validate.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::policies::validation {
+
+namespace {
+
+const json::array& list_of(const json::object& spec, std::string_view name) {
+  static const json::array none;
+  auto* list = api::array_at(spec, {name});
+  return list ? *list : none;
+}
+
+/// Containers stay as many and in their order. False if the rest cannot be compared.
+bool check_order(report& out, const json::object& spec, const json::object& old, std::string_view name) {
+  auto at = spec_at / name;
+  auto &now = list_of(spec, name), &before = list_of(old, name);
+  if (now.size() != before.size()) {
+    out.forbidden(at, fmt::format("{} may not be added or removed on resize", name));
+    return false;
+  }
+  bool same = true;
+  for (std::size_t i = 0; i < now.size(); ++i)
+    if (api::string_at(now[i], {"name"}) != api::string_at(before[i], {"name"})) {
+      auto entry = at[i];
+      out.forbidden(entry / "name", fmt::format("{} may not be renamed or reordered on resize", name));
+      same = false;
+    }
+  return same;
+}
+
+bool removed(const json::object& resources, const json::object& old, std::string_view list) {
+  auto *now = api::object_at(resources, {list}), *before = api::object_at(old, {list});
+  return before && std::any_of(before->begin(), before->end(),
+                               [&](auto& member) { return !now || !now->contains(member.key()); });
+}
+
+const json::object& resources_of(const json::value& owner) {
+  static const json::object none;
+  auto* found = api::object_at(owner, {"resources"});
+  return found ? *found : none;
+}
+
+/// The owner with the old amounts of what may change, to compare the rest with.
+json::value with_old_amounts(json::value owner, const json::value& old) {
+  auto* object = owner.if_object();
+  if (!object) return owner;
+  for (auto list : {"limits", "requests"})
+    for (auto resource : {"cpu", "memory"})
+      if (auto* before = api::find(old, {"resources", list, resource}))
+        api::set_at(*object, {"resources", list, resource}, *before);
+      else
+        api::erase_at(*object, {"resources", list, resource});
+  return owner;
+}
+
+void check_container(report& out, const field_path& at, const json::value& container, const json::value& old,
+                     bool ends) {
+  auto resources_at = at / "resources";
+  for (auto list : {"requests", "limits"})
+    if (removed(resources_of(container), resources_of(old), list))
+      out.forbidden(resources_at / list, fmt::format("resource {} cannot be removed", list));
+  bool changed = !api::semantically_equal(container, old);
+  if (changed && !api::semantically_equal(with_old_amounts(container, old), old))
+    out.forbidden(ends ? at : spec_at, ends ? "only cpu and memory resources for init or sidecar containers are mutable"
+                                            : "only cpu and memory resources are mutable");
+}
+
+/// An init container that is not restarted cannot take new amounts by a restart.
+void check_no_restart(report& out, const field_path& at, const json::value& container, const json::value& old) {
+  if (api::string_at(container, {"restartPolicy"}) == "Always" || api::semantically_equal(container, old)) return;
+  for_each(api::array_at(container, {"resizePolicy"}), [&](std::size_t, const json::object& policy) {
+    if (api::string_at(policy, {"restartPolicy"}) == "RestartContainer")
+      out.forbidden(at, "non-sidecar init containers with a resize policy of RestartContainer cannot be resized");
+  });
+}
+
+void check_whole_pod(report& out, const json::object& spec, const json::object& old) {
+  auto at = spec_at / "resources";
+  if (!absent(old, "resources") && absent(spec, "resources"))
+    return out.forbidden(at, "pod-level resources cannot be removed");
+  json::value now(spec), before(old);
+  for (auto list : {"requests", "limits"})
+    if (removed(resources_of(now), resources_of(before), list))
+      out.forbidden(at / list, fmt::format("pod-level resource {} cannot be removed", list));
+  if (!api::semantically_equal(resources_of(with_old_amounts(now, before)), resources_of(before)))
+    out.forbidden(spec_at, "only cpu and memory resources are mutable at pod-level");
+}
+
+/// Nodes that can resize say what the containers have.
+bool node_resizes(const json::object& pod) {
+  auto* statuses = api::array_at(pod, {"status", "containerStatuses"});
+  if (!statuses) return true;
+  for (auto& status : *statuses)
+    if (api::object_at(status, {"state", "running"})) return api::object_at(status, {"resources"});
+  return true;
+}
+
+} // namespace
+
+api::field_errors validate_resize(const json::object& pod, const json::object& old) {
+  api::field_errors errors;
+  report out(errors, &old);
+  static const json::object empty;
+  auto part = [](const json::object& of, std::string_view name) -> const json::object& {
+    auto* found = api::object_at(of, {name});
+    return found ? *found : empty;
+  };
+  check_metadata_update(out, part(pod, "metadata"), part(old, "metadata"));
+  check_pod(out, pod);
+  auto &spec = part(pod, "spec"), &before = part(old, "spec");
+  auto only = [&](std::string_view why) {
+    errors.clear();
+    out.forbidden(field_path(), why);
+    return errors;
+  };
+  if (api::find(old, {"metadata", "annotations", "kubernetes.io/config.mirror"}))
+    return only("static pods cannot be resized");
+  if (api::string_at(before, {"os", "name"}) == "windows") return only("windows pods cannot be resized");
+  if (auto now = strategy::qos_class(spec);
+      now != api::string_at(old, {"status", "qosClass"}, strategy::qos_class(before)))
+    out.invalid(spec_at, api::string_at(pod, {"status", "qosClass"}),
+                "Pod QOS Class may not change as a result of resizing");
+  if (!node_resizes(old)) out.forbidden(spec_at, "Pod running on node without support for resize");
+  if (!absent(spec, "resources") || !absent(before, "resources")) check_whole_pod(out, spec, before);
+  bool comparable = check_order(out, spec, before, "containers");
+  comparable &= check_order(out, spec, before, "initContainers");
+  if (!comparable) return errors;
+  for (auto list : {"initContainers", "containers"}) {
+    auto at = spec_at / list;
+    auto &now = list_of(spec, list), &was = list_of(before, list);
+    bool init = list == std::string_view("initContainers");
+    for (std::size_t i = 0; i < now.size(); ++i) {
+      check_container(out, at[i], now[i], was[i], init);
+      if (init) check_no_restart(out, at[i], now[i], was[i]);
+    }
+  }
+  return errors;
+}
+
+} // namespace troupe::policies::validation

@@ -1,0 +1,86 @@
+#include "policies/apiserver/registry/common/resources.hpp"
+#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
+#include <fmt/format.h>
+
+namespace troupe::policies::validation {
+
+namespace {
+
+void check_pod_amounts(report& out, const field_path& at, const json::object& resources) {
+  for (auto list : {"limits", "requests"}) {
+    auto list_at = at / list;
+    auto* given = api::object_at(resources, {list});
+    if (!given) continue;
+    for (auto& member : *given) {
+      auto entry = list_at.key(member.key());
+      auto before = out.size();
+      check_resource_name(out, entry, member.key());
+      if (out.size() == before && !defaulting::fits_pod_level(member.key()))
+        out.not_supported(entry, member.key(), {"cpu", "hugepages-", "memory"});
+      check_resource_amount(out, entry, member.key(), member.value());
+    }
+  }
+}
+
+/// What the containers take together must fit.
+void check_container_sum(report& out, const field_path& at, const json::object& spec, std::string_view list) {
+  auto pod = defaulting::read_amounts(api::object_at(spec, {"resources", list}));
+  auto list_at = at / list;
+  for (auto& [name, amount] : defaulting::container_amounts(spec, list)) {
+    auto whole = pod.find(name);
+    if (whole == pod.end() || !(whole->second < amount) || (list == "limits" && !is_hugepages(name))) continue;
+    out.invalid(list_at.key(name), whole->second.text(),
+                std::string_view(
+                    fmt::format("must be greater than or equal to aggregate container {} of {}", list, amount.text())));
+  }
+}
+
+void check_single_limits(report& out, const field_path& resources_at, const json::object& spec) {
+  auto pod = defaulting::read_amounts(api::object_at(spec, {"resources", "limits"}));
+  auto list = resources_at / "containers";
+  auto complain = [&](const field_path& at, const api::quantity& amount, const api::quantity& whole) {
+    out.invalid(at / "limits", amount.text(),
+                std::string_view(fmt::format("must be less than or equal to pod limits of {}", whole.text())));
+  };
+  for_each(api::array_at(spec, {"containers"}), [&](std::size_t i, const json::object& container) {
+    auto at = list[i];
+    for (auto& [name, amount] : defaulting::read_amounts(api::object_at(container, {"resources", "limits"})))
+      if (auto whole = pod.find(name); whole != pod.end() && whole->second < amount)
+        complain(at.key(name), amount, whole->second);
+  });
+}
+
+void check_pod_requests(report& out, const field_path& at, const json::object& resources) {
+  auto limits = defaulting::read_amounts(api::object_at(resources, {"limits"}));
+  for (auto& [name, amount] : defaulting::read_amounts(api::object_at(resources, {"requests"}))) {
+    auto limit = limits.find(name);
+    if (limit == limits.end()) {
+      if (!allows_overcommit(name)) out.required(at / "limits", "Limit must be set for non overcommitable resources");
+    } else if (amount != limit->second && !allows_overcommit(name)) {
+      out.invalid(at / "requests", amount.text(),
+                  std::string_view(fmt::format("must be equal to {} limit of {}", name, limit->second.text())));
+    } else if (limit->second < amount) {
+      out.invalid(
+          at / "requests", amount.text(),
+          std::string_view(fmt::format("must be less than or equal to {} limit of {}", name, limit->second.text())));
+    }
+  }
+}
+
+} // namespace
+
+void check_pod_resources(report& out, const field_path& pod_at, const json::object& spec) {
+  auto* resources = api::object_at(spec, {"resources"});
+  if (!resources) return;
+  auto at = pod_at / "resources";
+  if (api::string_at(spec, {"os", "name"}) == "windows") return out.forbidden(at, "may not be set for a windows pod");
+  if (!absent(*resources, "claims")) out.forbidden(at / "claims", "claims may not be set for Resources at pod-level");
+  check_pod_amounts(out, at, *resources);
+  check_pod_requests(out, at, *resources);
+  check_container_sum(out, at, spec, "requests");
+  check_container_sum(out, at, spec, "limits");
+  check_single_limits(out, at, spec);
+}
+
+} // namespace troupe::policies::validation

@@ -1,0 +1,85 @@
+#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
+
+namespace troupe::policies::defaulting {
+
+namespace json = api::json;
+
+namespace {
+
+constexpr std::string_view huge_pages = "hugepages-";
+
+void add(amounts& sum, const amounts& more) {
+  for (auto& [name, amount] : more)
+    sum[name] += amount;
+}
+
+void raise(amounts& sum, const amounts& least) {
+  for (auto& [name, amount] : least)
+    if (auto& have = sum[name]; have < amount) have = amount;
+}
+
+/// Huge pages cannot be overcommitted: what the containers may use is the limit of the pod.
+void limit_huge_pages(json::object& resources, const json::object& spec) {
+  for (auto& [name, amount] : container_amounts(spec, "limits")) {
+    if (!name.starts_with(huge_pages) || api::find(resources, {"requests", name})) continue;
+    auto& limits = api::ensure_object(resources, {"limits"});
+    if (!limits.contains(name)) limits[name] = amount.text();
+  }
+}
+
+} // namespace
+
+amounts read_amounts(const json::object* list) {
+  amounts out;
+  if (!list) return out;
+  for (auto& member : *list)
+    if (auto* text = member.value().if_string())
+      if (auto amount = api::quantity::parse(*text)) out[std::string(member.key())] = *amount;
+  return out;
+}
+
+amounts container_amounts(const json::object& spec, std::string_view list) {
+  amounts sum, sidecars, peak;
+  if (auto* containers = api::array_at(spec, {"containers"}))
+    for (auto& container : *containers)
+      add(sum, read_amounts(api::object_at(container, {"resources", list})));
+  if (auto* containers = api::array_at(spec, {"initContainers"}))
+    for (auto& container : *containers) {
+      auto own = read_amounts(api::object_at(container, {"resources", list}));
+      if (api::string_at(container, {"restartPolicy"}) == "Always") {
+        add(sum, own);
+        add(sidecars, own);
+        raise(peak, sidecars);
+      } else {
+        add(own, sidecars);
+        raise(peak, own);
+      }
+    }
+  raise(sum, peak);
+  return sum;
+}
+
+bool fits_pod_level(std::string_view resource) noexcept {
+  return resource == "cpu" || resource == "memory" || resource.starts_with(huge_pages);
+}
+
+void set_pod_resources(json::object& spec) {
+  auto* value = spec.if_contains("resources");
+  auto* resources = value ? value->if_object() : nullptr;
+  if (!resources) return;
+  auto filled = [&](std::string_view list) {
+    auto* found = api::object_at(*resources, {list});
+    return found && !found->empty();
+  };
+  if (!filled("limits") && !filled("requests")) return;
+  limit_huge_pages(*resources, spec);
+  if (!filled("limits")) return;
+  auto& requests = api::ensure_object(*resources, {"requests"});
+  for (auto& [name, amount] : container_amounts(spec, "requests"))
+    if (fits_pod_level(name) && !name.starts_with(huge_pages) && !requests.contains(name))
+      requests[name] = amount.text();
+  for (auto& limit : *api::object_at(*resources, {"limits"}))
+    if (fits_pod_level(limit.key()) && !requests.contains(limit.key())) requests[limit.key()] = limit.value();
+}
+
+} // namespace troupe::policies::defaulting

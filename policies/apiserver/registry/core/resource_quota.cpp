@@ -1,0 +1,178 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/resources.hpp"
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_resource_quota(json::object& body) {
+  if (auto* spec = object_in(body, "spec")) normalize_quantities(*spec, "hard");
+  if (auto* status = object_in(body, "status")) {
+    normalize_quantities(*status, "hard");
+    normalize_quantities(*status, "used");
+  }
+}
+
+constexpr std::array<std::string_view, 7> scopes{"Terminating",          "NotTerminating", "BestEffort",
+                                                 "NotBestEffort",        "PriorityClass",  "CrossNamespacePodAffinity",
+                                                 "VolumeAttributesClass"};
+
+bool known(std::string_view scope) {
+  for (auto one : scopes)
+    if (one == scope) return true;
+  return false;
+}
+
+/// Whether a quota with this scope may limit the resource.
+bool scope_applies(std::string_view scope, std::string_view resource) {
+  if (scope == "VolumeAttributesClass") return resource == "persistentvolumeclaims" || resource == "requests.storage";
+  if (scope == "BestEffort") return resource == "pods";
+  for (auto one : {"pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"})
+    if (resource == one) return true;
+  return resource == "requests.ephemeral-storage" || resource == "limits.ephemeral-storage" ||
+         resource.starts_with("requests.hugepages-");
+}
+
+bool conflicting(const std::set<std::string_view>& chosen) {
+  return (chosen.contains("BestEffort") && chosen.contains("NotBestEffort")) ||
+         (chosen.contains("Terminating") && chosen.contains("NotTerminating"));
+}
+
+void check_scopes(report& out, const json::object& spec) {
+  auto* list = api::array_at(spec, {"scopes"});
+  if (!list || list->empty()) return;
+  auto at = spec_at / "scopes";
+  auto text = shown(spec.if_contains("scopes"));
+  std::set<std::string_view> chosen;
+  for_each_string(list, [&](std::size_t, std::string_view scope) {
+    if (!known(scope)) out.invalid_shown(at, text, "unsupported scope");
+    if (auto* hard = api::object_at(spec, {"hard"}))
+      for (auto& amount : *hard)
+        if (is_standard_quota_resource(amount.key()) && !scope_applies(scope, amount.key()))
+          out.invalid_shown(at, text, "unsupported scope applied to resource");
+    chosen.insert(scope);
+  });
+  if (conflicting(chosen)) out.invalid_shown(at, text, "conflicting scopes");
+}
+
+void check_selector(report& out, const json::object& spec) {
+  constexpr field_path at("spec.scopeSelector.matchExpressions");
+  std::set<std::string_view> chosen;
+  for_each(api::array_at(spec, {"scopeSelector", "matchExpressions"}), [&](std::size_t,
+                                                                           const json::object& requirement) {
+    auto scope = api::string_at(requirement, {"scopeName"}), operation = api::string_at(requirement, {"operator"});
+    auto* values = api::array_at(requirement, {"values"});
+    bool has_values = values && !values->empty();
+    if (!known(scope)) out.invalid(at / "scopeName", scope, "unsupported scope");
+    if (scope != "PriorityClass" && scope != "VolumeAttributesClass" && known(scope) && operation != "Exists")
+      out.invalid(at / "operator", operation,
+                  "must be 'Exist' when scope is any of ResourceQuotaScopeTerminating, "
+                  "ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or "
+                  "ResourceQuotaScopeCrossNamespacePodAffinity");
+    if (operation == "In" || operation == "NotIn") {
+      if (!has_values)
+        out.required(at / "values", "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector");
+    } else if (operation == "Exists" || operation == "DoesNotExist") {
+      if (has_values)
+        out.invalid_shown(at / "values", shown(requirement.if_contains("values")),
+                          "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector");
+    } else {
+      out.invalid(at / "operator", operation, "not a valid selector operator");
+    }
+    chosen.insert(scope);
+  });
+  if (conflicting(chosen)) out.invalid_shown(at, shown(spec.if_contains("scopes")), "conflicting scopes");
+}
+
+void check_amounts(report& out, const field_path& at, const json::object* amounts) {
+  if (!amounts) return;
+  for (auto& amount : *amounts) {
+    auto name = std::string_view(amount.key());
+    auto before = out.size();
+    out.invalid(at.key(name), name, is_qualified_name(name));
+    if (name.find('/') == std::string_view::npos) {
+      if (before == out.size() && !is_standard_resource(name))
+        out.invalid(at.key(name), name, "must be a standard resource type or fully qualified");
+      if (!is_standard_quota_resource(name)) out.invalid(at.key(name), name, "must be a standard resource for quota");
+    }
+    check_resource_amount(out, at.key(name), name, amount.value());
+  }
+}
+
+void check_resource_quota(report& out, const json::object& body) {
+  auto* spec = api::object_at(body, {"spec"});
+  if (!spec) return;
+  check_amounts(out, spec_at / "hard", api::object_at(*spec, {"hard"}));
+  check_scopes(out, *spec);
+  check_selector(out, *spec);
+}
+
+void check_resource_quota_update(report& out, const json::object& body, const json::object& old) {
+  auto set_of = [](const json::object& quota) {
+    std::set<std::string_view> names;
+    for_each_string(api::array_at(quota, {"spec", "scopes"}),
+                    [&](std::size_t, std::string_view scope) { names.insert(scope); });
+    return names;
+  };
+  if (set_of(body) != set_of(old))
+    out.invalid_shown(spec_at / "scopes", shown(api::find(body, {"spec", "scopes"})), immutable);
+}
+
+void check_resource_quota_status(report& out, const json::object& body, const json::object&) {
+  constexpr field_path hard("status.hard"), used("status.used");
+  check_amounts(out, hard, api::object_at(body, {"status", "hard"}));
+  check_amounts(out, used, api::object_at(body, {"status", "used"}));
+}
+
+void warn_resource_quota(texts& out, const change& c) {
+  auto* hard = c.creates() ? api::object_at(c.spec(), {"hard"}) : nullptr;
+  if (!hard) return;
+  for (std::string_view name : {"cpu", "memory", "storage", "ephemeral-storage"}) {
+    auto requests = fmt::format("requests.{}", name), limits = fmt::format("limits.{}", name);
+    if (!hard->contains(requests) && (name == "cpu" || name == "memory")) requests = name;
+    auto request = api::quantity::parse(api::string_at(*hard, {requests})),
+         limit = api::quantity::parse(api::string_at(*hard, {limits}));
+    if (request && limit && *request > *limit)
+      out.push_back(fmt::format("ResourceQuota {} ({}) should be less than {} ({})", requests, request->text(), limits,
+                                limit->text()));
+  }
+}
+
+std::string usage(const json::object& body, bool limits) {
+  std::vector<std::string> out;
+  if (auto* hard = object_at(body, {"status", "hard"}))
+    for (auto& member : *hard) {
+      std::string_view resource = member.key();
+      if (resource.starts_with("limits.") != limits) continue;
+      auto used = scalar_text(find(body, {"status", "used", resource}), "0");
+      out.push_back(fmt::format("{}: {}/{}", resource, used, scalar_text(&member.value(), "0")));
+    }
+  std::ranges::sort(out);
+  return fmt::format("{}", fmt::join(out, ", "));
+}
+
+constexpr column quota_columns[] = {
+    name_column,
+    {"Request", "string", "", 0, "Usage and quota of resource requests.",
+     [](const row& r) { return json::value(usage(r.body, false)); }},
+    {"Limit", "string", "", 0, "Usage and quota of resource limits.",
+     [](const row& r) { return json::value(usage(r.body, true)); }},
+    age_column,
+};
+
+} // namespace
+
+kind resource_quota_kind() {
+  return {.defaults = set_resource_quota,
+          .valid = {.always = check_resource_quota,
+                    .update = check_resource_quota_update,
+                    .status = check_resource_quota_status},
+          .warn = warn_resource_quota,
+          .columns = table_columns<quota_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,150 @@
+#include "policies/apiserver/registry/core/service/service.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_service_port(json::object& port) {
+  fill_blank(port, "protocol", "TCP");
+  if ((zero(port, "targetPort") || blank(port, "targetPort")) && !absent(port, "port"))
+    port["targetPort"] = json::value(port["port"]);
+}
+
+void set_affinity(json::object& spec) {
+  fill_blank(spec, "sessionAffinity", "None");
+  bool none = api::string_at(spec, {"sessionAffinity"}) == "None";
+  bool by_client = api::string_at(spec, {"sessionAffinity"}) == "ClientIP";
+  if (none) spec.erase("sessionAffinityConfig");
+  if (!by_client || api::find(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"})) return;
+  constexpr int three_hours = 10800;
+  api::set_at(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"}, three_hours);
+}
+
+void set_service(json::object& body) {
+  auto* spec = object_in(body, "spec");
+  if (!spec) return;
+  set_affinity(*spec);
+  fill_blank(*spec, "type", "ClusterIP");
+  each(*spec, "ports", set_service_port);
+  auto type = api::string_at(*spec, {"type"});
+  bool balanced = type == "LoadBalancer", on_nodes = type == "NodePort", clustered = type == "ClusterIP";
+  auto* external = api::array_at(*spec, {"externalIPs"});
+  if (balanced || on_nodes || (clustered && external && !external->empty()))
+    fill_blank(*spec, "externalTrafficPolicy", "Cluster");
+  if (balanced || on_nodes || clustered) fill_absent(*spec, "internalTrafficPolicy", "Cluster");
+  if (balanced) fill_absent(*spec, "allocateLoadBalancerNodePorts", true);
+  if (!balanced) return;
+  if (auto* status = object_in(body, "status"))
+    if (auto* balancer = object_in(*status, "loadBalancer"))
+      each(*balancer, "ingress", [](json::object& ingress) {
+        if (!blank(ingress, "ip")) fill_absent(ingress, "ipMode", "VIP");
+      });
+}
+
+constexpr std::string_view hints = "service.kubernetes.io/topology-aware-hints",
+                           topology = "service.kubernetes.io/topology-mode";
+
+void warn_service(texts& out, const change& c) {
+  if (auto* annotations = api::object_at(c.body, {"metadata", "annotations"});
+      annotations && annotations->contains(hints))
+    out.push_back(fmt::format("annotation {} is deprecated, please use {} instead", hints, topology));
+  auto* spec = api::object_at(c.body, {"spec"});
+  if (!spec) return;
+  constexpr field_path addresses("spec.clusterIPs"), outside("spec.externalIPs"), balancer("spec.loadBalancerIP"),
+      sources("spec.loadBalancerSourceRanges");
+  auto type = api::string_at(*spec, {"type"}), ip = api::string_at(*spec, {"clusterIP"}),
+       balancer_ip = api::string_at(*spec, {"loadBalancerIP"});
+  auto* external = api::array_at(*spec, {"externalIPs"});
+  bool has_external = external && !external->empty(), headless = type == "ClusterIP" && ip == "None",
+       elsewhere = type == "ExternalName";
+  if (!ip.empty() && ip != "None") about_ips(out, addresses, api::array_at(*spec, {"clusterIPs"}));
+  if (headless) {
+    if (!balancer_ip.empty()) out.emplace_back("spec.loadBalancerIP is ignored for headless services");
+    if (has_external) out.emplace_back("spec.externalIPs is ignored for headless services");
+    if (api::string_at(*spec, {"sessionAffinity"}, "None") != "None")
+      out.emplace_back("spec.SessionAffinity is ignored for headless services");
+  }
+  about_ips(out, outside, external);
+  if (has_external && !headless && !elsewhere)
+    out.emplace_back("spec.externalIPs is deprecated and may no longer be implemented in some clusters");
+  about_ip(out, balancer, balancer_ip);
+  for_each_string(api::array_at(*spec, {"loadBalancerSourceRanges"}),
+                  [&](std::size_t i, std::string_view cidr) { about_cidr(out, sources[i], cidr); });
+  if (elsewhere && has_external) out.emplace_back(R"(spec.externalIPs is ignored when spec.type is "ExternalName")");
+  if (!elsewhere && !api::string_at(*spec, {"externalName"}).empty())
+    out.emplace_back(R"(spec.externalName is ignored when spec.type is not "ExternalName")");
+}
+
+json::value external_ips(const row& r) {
+  std::vector<std::string> addresses;
+  auto type = string_at(r.body, {"spec", "type"});
+  if (type == "ExternalName") return json::value(string_at(r.body, {"spec", "externalName"}));
+  if (type == "LoadBalancer") {
+    std::set<std::string> ingress;
+    if (auto* list = array_at(r.body, {"status", "loadBalancer", "ingress"}))
+      for (auto& i : *list) {
+        auto ip = string_at(i, {"ip"});
+        ingress.emplace(ip.empty() ? string_at(i, {"hostname"}) : ip);
+      }
+    ingress.erase("");
+    addresses.assign(ingress.begin(), ingress.end());
+  } else if (type != "ClusterIP" && type != "NodePort") {
+    return "<unknown>";
+  }
+  if (auto* list = array_at(r.body, {"spec", "externalIPs"}))
+    for (auto& ip : *list)
+      addresses.push_back(scalar_text(&ip, ""));
+  if (addresses.empty()) return type == "LoadBalancer" ? "<pending>" : "<none>";
+  return json::value(fmt::format("{}", fmt::join(addresses, ",")));
+}
+
+json::value cluster_ip(const row& r) {
+  auto* ips = array_at(r.body, {"spec", "clusterIPs"});
+  if (ips && !ips->empty()) return json::value(scalar_text(&ips->front(), "<none>"));
+  return text_or(r.body, {"spec", "clusterIP"}, "<none>");
+}
+
+json::value service_ports(const row& r) {
+  std::vector<std::string> out;
+  if (auto* ports = array_at(r.body, {"spec", "ports"}))
+    for (auto& p : *ports) {
+      auto number = int_at(p, {"port"}), node = int_at(p, {"nodePort"});
+      auto protocol = string_at(p, {"protocol"}, "TCP");
+      out.push_back(node > 0 ? fmt::format("{}:{}/{}", number, node, protocol)
+                             : fmt::format("{}/{}", number, protocol));
+    }
+  return json::value(out.empty() ? "<none>" : fmt::format("{}", fmt::join(out, ",")));
+}
+
+constexpr column service_columns[] = {
+    name_column,
+    {"Type", "string", "", 0, "Type of the Service.",
+     [](const row& r) {
+       return json::value(string_at(r.body, {"spec", "type"}));
+     }},
+    {"Cluster-IP", "string", "", 0, "Virtual IP address inside the cluster.", cluster_ip},
+    {"External-IP", "string", "", 0, "Addresses for clients outside the cluster.", external_ips},
+    {"Port(s)", "string", "", 0, "Ports, node ports and protocols.", service_ports},
+    age_column,
+    {"Selector", "string", "", 1, "Label selector for the Service's pods.",
+     [](const row& r) {
+       return json::value(label_pairs(object_at(r.body, {"spec", "selector"})));
+     }},
+};
+
+} // namespace
+
+kind service_kind() {
+  return {.defaults = set_service,
+          .valid = {.always = check_service,
+                    .update = check_service_update,
+                    .status = check_service_status,
+                    .name = is_dns_label},
+          .warn = warn_service,
+          .columns = table_columns<service_columns>};
+}
+
+} // namespace troupe::policies::kinds

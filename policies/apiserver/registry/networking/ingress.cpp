@@ -1,0 +1,182 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/networking/object_reference.hpp"
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+constexpr std::string_view nothing;
+
+void check_service_backend(report& out, const field_path& at, const json::object& service) {
+  auto service_at = at / "service";
+  auto port_at = service_at / "port";
+  auto name = api::string_at(service, {"name"}), port = api::string_at(service, {"port", "name"});
+  auto number = api::int_at(service, {"port", "number"});
+  if (name.empty())
+    out.required(service_at / "name");
+  else
+    out.invalid(service_at / "name", name, is_dns_label(name));
+  if (!port.empty() && number != 0)
+    out.invalid(at, nothing, "cannot set both port name & port number");
+  else if (!port.empty())
+    out.invalid(port_at / "name", port, is_port_name(port));
+  else if (number != 0) {
+    for (auto& message : is_port_number(number))
+      out.invalid(port_at / "number", number, message);
+  } else {
+    out.required(at, "port name or number is required");
+  }
+}
+
+void check_backend(report& out, const field_path& at, const json::object& backend) {
+  auto *service = api::object_at(backend, {"service"}), *resource = api::object_at(backend, {"resource"});
+  if (service && resource)
+    out.invalid(at, nothing, "cannot set both resource and service backends");
+  else if (resource)
+    check_reference(out, at / "resource", *resource);
+  else if (service)
+    check_service_backend(out, at, *service);
+  else
+    out.invalid(at, nothing, "resource or service backend is required");
+}
+
+void check_path(report& out, const field_path& at, const json::object& path) {
+  auto type = api::string_at(path, {"pathType"}), text = api::string_at(path, {"path"});
+  if (absent(path, "pathType")) return out.required(at / "pathType", "pathType must be specified");
+  if (type == "Exact" || type == "Prefix") {
+    if (!text.starts_with('/')) out.invalid(at / "path", text, "must be an absolute path");
+    if (!text.empty()) {
+      for (std::string_view part : {"//", "/./", "/../", "%2f", "%2F"})
+        if (text.find(part) != std::string_view::npos)
+          out.invalid(at / "path", text, std::string_view(fmt::format("must not contain '{}'", part)));
+      for (std::string_view end : {"/..", "/."})
+        if (text.ends_with(end))
+          out.invalid(at / "path", text, std::string_view(fmt::format("cannot end with '{}'", end)));
+    }
+  } else if (type == "ImplementationSpecific") {
+    if (!text.empty() && !text.starts_with('/')) out.invalid(at / "path", text, "must be an absolute path");
+  } else {
+    out.not_supported(at / "pathType", type, {"Exact", "ImplementationSpecific", "Prefix"});
+  }
+  static const json::object empty;
+  auto* backend = api::object_at(path, {"backend"});
+  check_backend(out, at / "backend", backend ? *backend : empty);
+}
+
+messages host_messages(std::string_view host) {
+  return host.find('*') != std::string_view::npos ? is_wildcard_subdomain(host) : is_dns_subdomain(host);
+}
+
+void check_rules(report& out, const json::object& spec) {
+  auto list = spec_at / "rules";
+  for_each(api::array_at(spec, {"rules"}), [&](std::size_t i, const json::object& rule) {
+    auto at = list[i];
+    auto host = api::string_at(rule, {"host"});
+    if (!host.empty()) {
+      if (parse_ip(host)) out.invalid(at / "host", host, "must be a DNS name, not an IP address");
+      out.invalid(at / "host", host, host_messages(host));
+    }
+    auto* http = api::object_at(rule, {"http"});
+    if (!http) return;
+    auto paths_at = at / "http.paths";
+    auto* paths = api::array_at(*http, {"paths"});
+    if (!paths || paths->empty()) return out.required(paths_at);
+    for_each(paths, [&](std::size_t k, const json::object& path) { check_path(out, paths_at[k], path); });
+  });
+}
+
+void check_ingress(report& out, const json::object& body) {
+  static const json::object empty;
+  auto* found = api::object_at(body, {"spec"});
+  auto& spec = found ? *found : empty;
+  auto* rules = api::array_at(spec, {"rules"});
+  auto* backend = api::object_at(spec, {"defaultBackend"});
+  if ((!rules || rules->empty()) && !backend)
+    out.invalid(spec_at, spec.if_contains("rules"), "either `defaultBackend` or `rules` must be specified");
+  if (backend) check_backend(out, spec_at / "defaultBackend", *backend);
+  check_rules(out, spec);
+  auto list = spec_at / "tls";
+  for_each(api::array_at(spec, {"tls"}), [&](std::size_t i, const json::object& entry) {
+    auto at = list[i];
+    auto hosts = at / "hosts";
+    for_each_string(api::array_at(entry, {"hosts"}),
+                    [&](std::size_t k, std::string_view host) { out.invalid(hosts[k], host, host_messages(host)); });
+    if (auto secret = api::string_at(entry, {"secretName"}); !secret.empty())
+      out.invalid(at / "secretName", secret, is_dns_subdomain(secret));
+  });
+  if (auto name = api::string_at(spec, {"ingressClassName"}); !absent(spec, "ingressClassName"))
+    out.invalid(spec_at / "ingressClassName", name, is_dns_subdomain(name));
+}
+
+void check_ingress_create(report& out, const json::object& body) {
+  constexpr std::string_view key = "kubernetes.io/ingress.class";
+  constexpr field_path annotations("metadata.annotations");
+  auto* name = api::find(body, {"spec", "ingressClassName"});
+  auto* older = api::find(body, {"metadata", "annotations", key});
+  if (name && older && *name != *older)
+    out.invalid(annotations.key(key), older, "must match `ingressClassName` when both are specified");
+}
+
+void check_ingress_status(report& out, const json::object& body, const json::object&) {
+  constexpr field_path list("status.loadBalancer.ingress");
+  for_each(api::array_at(body, {"status", "loadBalancer", "ingress"}), [&](std::size_t i, const json::object& entry) {
+    auto at = list[i];
+    auto ip = api::string_at(entry, {"ip"}), host = api::string_at(entry, {"hostname"});
+    if (!ip.empty()) out.invalid_if_new(at / "ip", ip, is_ip(ip));
+    if (host.empty()) return;
+    out.invalid(at / "hostname", host, is_dns_subdomain(host));
+    if (parse_ip(host)) out.invalid(at / "hostname", host, "must be a DNS name, not an IP address");
+  });
+}
+
+void warn_ingress(texts& out, const change& c) {
+  constexpr std::string_view key = "kubernetes.io/ingress.class";
+  if (c.creates() && c.annotated(key) && absent(c.spec(), "ingressClassName"))
+    out.push_back(fmt::format("annotation \"{}\" is deprecated, please use 'spec.ingressClassName' instead", key));
+}
+
+json::value ingress_hosts(const row& r) {
+  std::vector<std::string> hosts;
+  if (auto* rules = array_at(r.body, {"spec", "rules"}))
+    for (auto& rule : *rules)
+      if (auto host = string_at(rule, {"host"}); !host.empty()) hosts.emplace_back(host);
+  return json::value(hosts.empty() ? "*" : clipped(hosts, 3, ","));
+}
+
+json::value ingress_addresses(const row& r) {
+  std::set<std::string> out;
+  if (auto* list = array_at(r.body, {"status", "loadBalancer", "ingress"}))
+    for (auto& i : *list) {
+      auto ip = string_at(i, {"ip"});
+      out.emplace(ip.empty() ? string_at(i, {"hostname"}) : ip);
+    }
+  out.erase("");
+  return json::value(fmt::format("{}", fmt::join(out, ",")));
+}
+
+constexpr column ingress_columns[] = {
+    name_column,
+    {"Class", "string", "", 0, "IngressClass, which selects the controller.",
+     [](const row& r) {
+       return text_or(r.body, {"spec", "ingressClassName"}, "<none>");
+     }},
+    {"Hosts", "string", "", 0, "Hostnames that the rules match.", ingress_hosts},
+    {"Address", "string", "", 0, "Addresses for clients.", ingress_addresses},
+    {"Ports", "string", "", 0, "Ports for clients.",
+     [](const row& r) -> json::value {
+       return count_at(r.body, {"spec", "tls"}) > 0 ? "80, 443" : "80";
+     }},
+    age_column,
+};
+
+} // namespace
+
+kind ingress_kind() {
+  return {.valid = {.always = check_ingress, .status = check_ingress_status, .create = check_ingress_create},
+          .warn = warn_ingress,
+          .columns = table_columns<ingress_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,110 @@
+#include "policies/apiserver/registry/resource/device.hpp"
+#include <algorithm>
+#include <set>
+
+namespace troupe::policies::validation {
+
+namespace {
+
+constexpr std::size_t driver_characters_max = 63, pool_characters_max = 253, identifier_characters_max = 32,
+                      data_bytes_max = 10 * 1024, binding_conditions_max = 4;
+
+char lowered(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
+
+void check_identifier(report& out, const field_path& at, std::string_view name) {
+  if (name.size() > identifier_characters_max) out.too_long(at, identifier_characters_max);
+  auto letter = [](char c) { return c == '_' || (lowered(c) >= 'a' && lowered(c) <= 'z'); };
+  bool good = !name.empty() && letter(name.front()) &&
+              std::all_of(name.begin(), name.end(), [&](char c) { return letter(c) || (c >= '0' && c <= '9'); });
+  if (!good)
+    out.invalid(at, name,
+                "a valid C identifier must start with alphabetic character or '_', followed by a string of "
+                "alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for "
+                "validation is '[A-Za-z_][A-Za-z0-9_]*')");
+}
+
+} // namespace
+
+void check_device_label(report& out, const field_path& at, std::string_view name) {
+  if (name.empty())
+    out.required(at);
+  else
+    out.invalid(at, name, is_dns_label(name));
+}
+
+void check_driver_name(report& out, const field_path& at, std::string_view name) {
+  if (name.empty()) return out.required(at);
+  if (name.size() > driver_characters_max) out.too_long(at, driver_characters_max);
+  std::string caseless(name);
+  std::transform(caseless.begin(), caseless.end(), caseless.begin(), lowered);
+  out.invalid(at, name, is_dns_subdomain(caseless));
+}
+
+void check_pool_name(report& out, const field_path& at, std::string_view name) {
+  if (name.empty()) return out.required(at);
+  if (name.size() > pool_characters_max) out.too_long(at, pool_characters_max);
+  for (std::size_t begin = 0; begin <= name.size();) {
+    auto end = std::min(name.find('/', begin), name.size());
+    auto part = name.substr(begin, end - begin);
+    out.invalid(at, part, is_dns_subdomain(part));
+    begin = end + 1;
+  }
+}
+
+void check_attribute_name(report& out, const field_path& at, std::string_view name) {
+  auto slash = name.find('/');
+  if (slash == name.npos) return check_identifier(out, at, name);
+  if (slash == 0)
+    out.invalid(at, "", "the domain must not be empty");
+  else
+    check_driver_name(out, at, name.substr(0, slash));
+  if (slash + 1 == name.size())
+    out.invalid(at, "", "the name must not be empty");
+  else
+    check_identifier(out, at, name.substr(slash + 1));
+}
+
+void check_binding_conditions(report& out, const field_path& at, const json::object& device) {
+  constexpr std::string_view names[] = {"bindingConditions", "bindingFailureConditions"};
+  std::set<std::string_view> seen[2];
+  for (std::size_t which = 0; which < 2; ++which) {
+    auto* list = api::array_at(device, {names[which]});
+    auto where = at / names[which];
+    if (!fits(out, where, list, binding_conditions_max)) continue;
+    for_each_string(list, [&](std::size_t i, std::string_view condition) {
+      out.invalid(where[i], condition, is_qualified_name(condition));
+      if (!seen[which].insert(condition).second) out.duplicate(where[i], condition);
+      if (which == 1 && seen[0].contains(condition))
+        out.invalid(where[i], condition, "bindingFailureConditions must not overlap with bindingConditions");
+    });
+  }
+  for (std::size_t which = 0; which < 2; ++which)
+    if (seen[which].empty() && !seen[1 - which].empty())
+      out.invalid(at / names[which], device.if_contains(names[which]),
+                  std::string(names[which]) + " are required to use " + std::string(names[1 - which]));
+}
+
+void check_driver_data(report& out, const field_path& at, const json::value* data) {
+  if (!data || data->is_null())
+    out.required(at);
+  else if (!data->is_object())
+    out.invalid(at, "<value omitted>", "must be a valid JSON object");
+  else if (!out.updates() && json::serialize(*data).size() > data_bytes_max)
+    out.too_long(at, data_bytes_max);
+}
+
+bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max) {
+  if (!list || list->size() <= count_max) return true;
+  out.too_many(at, list->size(), count_max);
+  return false;
+}
+
+void check_distinct(report& out, const field_path& at, const json::array* list, std::string_view name) {
+  std::set<std::string_view> seen;
+  for_each(list, [&](std::size_t i, const json::object& entry) {
+    auto own = api::string_at(entry, {name});
+    if (!seen.insert(own).second) out.duplicate(at[i], own);
+  });
+}
+
+} // namespace troupe::policies::validation

@@ -1,0 +1,88 @@
+#include "policies/apiserver/registry/resource/resource_claim/resource_claim.hpp"
+#include "policies/api/list_at.hpp"
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+/// One device is enough for who does not say how many.
+void set_wanted_devices(json::object& request) {
+  fill_blank(request, "allocationMode", "ExactCount");
+  if (api::string_at(request, {"allocationMode"}) == "ExactCount") fill_zero(request, "count", 1);
+  each(request, "tolerations", [](json::object& toleration) { fill_blank(toleration, "operator", "Equal"); });
+}
+
+void set_resource_claim(json::object& body) {
+  auto* spec = object_in(body, "spec");
+  auto* devices = spec ? object_in(*spec, "devices") : nullptr;
+  if (!devices) return;
+  each(*devices, "requests", [](json::object& request) {
+    if (auto* exactly = object_in(request, "exactly")) set_wanted_devices(*exactly);
+    each(request, "firstAvailable", set_wanted_devices);
+  });
+}
+
+void set_resource_claim_template(json::object& body) {
+  if (auto* spec = object_in(body, "spec")) set_resource_claim(*spec);
+}
+
+auto device_identity(const json::value& device) {
+  return std::tuple(api::string_at(device, {"driver"}), api::string_at(device, {"pool"}),
+                    api::string_at(device, {"device"}), api::string_at(device, {"shareID"}));
+}
+
+void update_resource_claim(std::string_view subresource, json::object& body, const json::object&, const context&) {
+  if (subresource != "status") return;
+  auto* status = api::object_at(body, {"status"});
+  auto* devices = status ? api::array_at(*status, {"devices"}) : nullptr;
+  if (!devices) return;
+  // What a driver said of a device means nothing once the device is given back.
+  std::set<decltype(device_identity({}))> allocated;
+  for (auto& result : api::list_at(*status, {"allocation", "devices", "results"}))
+    allocated.insert(device_identity(result));
+  json::array kept;
+  for (auto& device : *devices)
+    if (allocated.contains(device_identity(device))) kept.push_back(device);
+  if (kept.size() == devices->size()) return;
+  auto& own = body["status"].get_object();
+  if (kept.empty())
+    own.erase("devices");
+  else
+    own["devices"] = std::move(kept);
+}
+
+json::value claim_state(const row& r) {
+  bool deleted = find(r.body, {"metadata", "deletionTimestamp"});
+  std::string out = deleted ? "deleted" : "";
+  if (!api::object_at(r.body, {"status", "allocation"})) return json::value(deleted ? out : "pending");
+  out += deleted ? ",allocated" : "allocated";
+  if (auto* users = array_at(r.body, {"status", "reservedFor"}); users && !users->empty()) out += ",reserved";
+  return json::value(out);
+}
+
+constexpr column device_claim_columns[] = {
+    name_column,
+    {"State", "string", "", 0, "Allocation state of the claim.", claim_state},
+    age_column,
+};
+
+} // namespace
+
+kind resource_claim_kind() {
+  return {.defaults = set_resource_claim,
+          .valid = {.always = check_resource_claim,
+                    .update = check_resource_claim_update,
+                    .status = check_resource_claim_status},
+          .prepare = {.update = update_resource_claim},
+          .columns = table_columns<device_claim_columns>};
+}
+
+kind resource_claim_template_kind() {
+  return {.defaults = set_resource_claim_template,
+          .valid = {.always = check_resource_claim_template, .update = check_resource_claim_update},
+          .columns = table_columns<name_and_age>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,29 @@
+#pragma once
+#include "policies/apiserver/registry/common/prelude.hpp"
+
+// Shared by StorageClass and VolumeAttributesClass.
+namespace troupe::policies::kinds {
+
+/// A driver or a provisioner: a qualified name in any case.
+inline void check_driver(report& out, const field_path& at, std::string_view name) {
+  if (name.empty()) return out.required(at);
+  std::string lower(name);
+  for (char& c : lower)
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  out.invalid(at, lower, is_qualified_name(lower));
+}
+
+inline void check_parameters(report& out, const json::object* parameters) {
+  constexpr std::size_t count_max = 512, bytes_max = 256 * 1024;
+  constexpr field_path at("parameters");
+  if (!parameters) return;
+  if (parameters->size() > count_max) out.too_long(at, count_max);
+  std::size_t bytes = 0;
+  for_each_member(parameters, [&](std::string_view key, std::string_view value) {
+    if (key.empty()) out.invalid(at, key, "field can not be empty.");
+    bytes += key.size() + value.size();
+  });
+  if (bytes > bytes_max) out.too_long(at, bytes_max);
+}
+
+} // namespace troupe::policies::kinds

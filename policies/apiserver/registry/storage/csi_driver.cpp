@@ -1,0 +1,113 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/common/replica_rules.hpp"
+#include <fmt/format.h>
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_csi_driver(json::object& body) {
+  auto* spec = object_in(body, "spec");
+  if (!spec) return;
+  fill_absent(*spec, "attachRequired", true);
+  for (auto name : {"podInfoOnMount", "storageCapacity", "requiresRepublish", "seLinuxMount"})
+    fill_absent(*spec, name, false);
+  fill_absent(*spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
+  auto* modes = api::array_at(*spec, {"volumeLifecycleModes"});
+  if (!modes || modes->empty()) (*spec)["volumeLifecycleModes"] = json::array{"Persistent"};
+}
+
+void check_token_requests(report& out, const json::object& spec) {
+  auto list = spec_at / "tokenRequests";
+  std::set<std::string_view> audiences;
+  for_each(api::array_at(spec, {"tokenRequests"}), [&](std::size_t i, const json::object& request) {
+    auto at = list[i];
+    auto audience = api::string_at(request, {"audience"});
+    if (!audiences.insert(audience).second) return out.duplicate(at / "audience", audience);
+    if (absent(request, "expirationSeconds")) return;
+    auto seconds = api::int_at(request, {"expirationSeconds"});
+    if (seconds < 600)
+      out.invalid(at / "expirationSeconds", seconds, "may not specify a duration less than 10 minutes");
+    if (seconds > std::int64_t{1} << 32)
+      out.invalid(at / "expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
+  });
+}
+
+void check_csi_driver(report& out, const json::object& body) {
+  auto& spec = spec_of(body);
+  if (absent(spec, "attachRequired")) out.required(spec_at / "attachedRequired");
+  for (auto name : {"podInfoOnMount", "storageCapacity"})
+    if (absent(spec, name)) out.required(spec_at / name);
+  check_optional_one_of(out, spec_at, spec, "fsGroupPolicy", {"File", "None", "ReadWriteOnceWithFSType"});
+  check_token_requests(out, spec);
+  for_each_string(api::array_at(spec, {"volumeLifecycleModes"}), [&](std::size_t, std::string_view mode) {
+    if (mode != "Persistent" && mode != "Ephemeral")
+      out.not_supported(spec_at / "volumeLifecycleModes", mode, {"Persistent", "Ephemeral"});
+  });
+  if (absent(spec, "seLinuxMount")) out.required(spec_at / "seLinuxMount");
+  if (auto period = api::int_at(spec, {"nodeAllocatableUpdatePeriodSeconds"}, 10); period < 10)
+    out.invalid(spec_at / "nodeAllocatableUpdatePeriodSeconds", period, "must be greater than or equal to 10 seconds");
+  auto* requests = api::array_at(spec, {"tokenRequests"});
+  if (!absent(spec, "serviceAccountTokenInSecrets") && (!requests || requests->empty()))
+    out.invalid(spec_at / "serviceAccountTokenInSecrets", spec.if_contains("serviceAccountTokenInSecrets"),
+                "serviceAccountTokenInSecrets is set but no tokenRequests are specified");
+}
+
+void check_csi_driver_update(report& out, const json::object& body, const json::object& old) {
+  auto &spec = spec_of(body), &before = spec_of(old);
+  check_immutable(out, spec_at / "attachedRequired", spec.if_contains("attachRequired"),
+                  before.if_contains("attachRequired"));
+  check_immutable(out, spec_at / "volumeLifecycleModes", spec.if_contains("volumeLifecycleModes"),
+                  before.if_contains("volumeLifecycleModes"));
+}
+
+json::value audiences(const row& r) {
+  auto* requests = array_at(r.body, {"spec", "tokenRequests"});
+  if (!requests) return "<unset>";
+  std::vector<std::string_view> out;
+  for (auto& request : *requests)
+    out.push_back(string_at(request, {"audience"}));
+  return json::value(fmt::format("{}", fmt::join(out, ",")));
+}
+
+json::value lifecycle_modes(const row& r) {
+  std::vector<std::string> out;
+  if (auto* modes = array_at(r.body, {"spec", "volumeLifecycleModes"}))
+    for (auto& mode : *modes)
+      out.push_back(scalar_text(&mode, ""));
+  return json::value(out.empty() ? "<none>" : fmt::format("{}", fmt::join(out, ",")));
+}
+
+constexpr column driver_columns[] = {
+    name_column,
+    {"AttachRequired", "boolean", "", 0, "Whether volumes are attached to a node first.",
+     [](const row& r) {
+       return json::value(bool_at(r.body, {"spec", "attachRequired"}, true));
+     }},
+    {"PodInfoOnMount", "boolean", "", 0, "Whether the driver receives pod information on mount.",
+     [](const row& r) {
+       return json::value(bool_at(r.body, {"spec", "podInfoOnMount"}));
+     }},
+    {"StorageCapacity", "boolean", "", 0, "Whether the scheduler considers the driver's capacity.",
+     [](const row& r) {
+       return json::value(bool_at(r.body, {"spec", "storageCapacity"}));
+     }},
+    {"TokenRequests", "string", "", 0, "Audiences of the tokens that the driver gets.", audiences},
+    {"RequiresRepublish", "boolean", "", 0, "Whether volumes are republished periodically.",
+     [](const row& r) {
+       return json::value(bool_at(r.body, {"spec", "requiresRepublish"}));
+     }},
+    {"Modes", "string", "", 0, "Volume lifecycle modes that the driver supports.", lifecycle_modes},
+    age_column,
+};
+
+} // namespace
+
+kind csi_driver_kind() {
+  return {.defaults = set_csi_driver,
+          .valid = {.always = check_csi_driver, .update = check_csi_driver_update},
+          .columns = table_columns<driver_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,86 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/storage/class_parameters.hpp"
+#include <set>
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void set_storage_class(json::object& body) {
+  fill_absent(body, "reclaimPolicy", "Delete");
+  fill_absent(body, "volumeBindingMode", "Immediate");
+}
+
+void check_storage_class(report& out, const json::object& body) {
+  constexpr field_path root;
+  check_driver(out, field_path("provisioner"), api::string_at(body, {"provisioner"}));
+  check_parameters(out, api::object_at(body, {"parameters"}));
+  check_optional_one_of(out, root, body, "reclaimPolicy", {"Delete", "Retain"});
+  check_one_of(out, field_path("volumeBindingMode"), api::string_at(body, {"volumeBindingMode"}),
+               {"Immediate", "WaitForFirstConsumer"});
+  constexpr field_path list("allowedTopologies");
+  for_each(api::array_at(body, {"allowedTopologies"}), [&](std::size_t i, const json::object& term) {
+    auto at = list[i];
+    auto expressions = at / "matchLabelExpressions";
+    for_each(api::array_at(term, {"matchLabelExpressions"}), [&](std::size_t k, const json::object& expression) {
+      auto entry = expressions[k];
+      auto values_at = entry / "values";
+      auto key = api::string_at(expression, {"key"});
+      auto* values = api::array_at(expression, {"values"});
+      if (!values || values->empty()) out.required(values_at);
+      std::set<std::string_view> seen;
+      for_each_string(values, [&](std::size_t v, std::string_view value) {
+        if (!seen.insert(value).second) out.duplicate(values_at[v], value);
+      });
+      out.invalid(entry / "key", key, is_qualified_name(key));
+    });
+  });
+}
+
+void check_storage_class_update(report& out, const json::object& body, const json::object& old) {
+  for (std::string_view name : {"parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"})
+    check_immutable(out, field_path(name), body.if_contains(name), old.if_contains(name));
+}
+
+void warn_storage_class(texts& out, const change& c) {
+  constexpr field_path all("allowedTopologies");
+  for_each(api::array_at(c.body, {"allowedTopologies"}), [&](std::size_t i, const json::object& term) {
+    auto one = all[i];
+    auto expressions = one / "matchLabelExpressions";
+    for_each(api::array_at(term, {"matchLabelExpressions"}), [&](std::size_t k, const json::object& e) {
+      auto at = expressions[k];
+      if (auto advice = label_advice(api::string_at(e, {"key"})); !advice.empty()) say(out, at / "key", advice);
+    });
+  });
+}
+
+json::value class_name(const row& r) {
+  std::string out(string_at(r.body, {"metadata", "name"}));
+  for (auto key : {"storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"})
+    if (string_at(r.body, {"metadata", "annotations", key}) == "true") return json::value(out + " (default)");
+  return json::value(out);
+}
+
+constexpr column storage_class_columns[] = {
+    {"Name", "string", "name", 0, "Name of the object.", class_name},
+    {"Provisioner", "string", "", 0, "Provisioner that creates the volumes.",
+     [](const row& r) { return json::value(string_at(r.body, {"provisioner"})); }},
+    {"ReclaimPolicy", "string", "", 0, "Reclaim policy of new volumes.",
+     [](const row& r) { return text_or(r.body, {"reclaimPolicy"}, "Delete"); }},
+    {"VolumeBindingMode", "string", "", 0, "When claims are provisioned and bound.",
+     [](const row& r) { return text_or(r.body, {"volumeBindingMode"}, "Immediate"); }},
+    {"AllowVolumeExpansion", "string", "", 0, "Whether volumes can be expanded.",
+     [](const row& r) { return json::value(bool_at(r.body, {"allowVolumeExpansion"})); }},
+    age_column,
+};
+
+} // namespace
+
+kind storage_class_kind() {
+  return {.defaults = set_storage_class,
+          .valid = {.always = check_storage_class, .update = check_storage_class_update},
+          .warn = warn_storage_class,
+          .columns = table_columns<storage_class_columns>};
+}
+
+} // namespace troupe::policies::kinds

@@ -1,0 +1,35 @@
+#include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/storage/class_parameters.hpp"
+
+namespace troupe::policies::kinds {
+
+namespace {
+
+void check_volume_attributes_class(report& out, const json::object& body) {
+  auto* parameters = api::object_at(body, {"parameters"});
+  check_driver(out, field_path("driverName"), api::string_at(body, {"driverName"}));
+  if (!parameters || parameters->empty())
+    out.required(field_path("parameters"), "must contain at least one key/value pair");
+  check_parameters(out, parameters);
+}
+
+void check_volume_attributes_class_update(report& out, const json::object& body, const json::object& old) {
+  for (std::string_view name : {"driverName", "parameters"})
+    if (!same(body, old, name)) out.forbidden(field_path(name), "updates to " + std::string(name) + " are forbidden.");
+}
+
+constexpr column attributes_class_columns[] = {
+    name_column,
+    {"DriverName", "string", "", 0, "Driver that the attributes apply to.",
+     [](const row& r) { return json::value(string_at(r.body, {"driverName"})); }},
+    age_column,
+};
+
+} // namespace
+
+kind volume_attributes_class_kind() {
+  return {.valid = {.always = check_volume_attributes_class, .update = check_volume_attributes_class_update},
+          .columns = table_columns<attributes_class_columns>};
+}
+
+} // namespace troupe::policies::kinds

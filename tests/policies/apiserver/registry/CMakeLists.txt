@@ -1,0 +1,1 @@
+troupe_test(policies_registry_test LINKS policies)

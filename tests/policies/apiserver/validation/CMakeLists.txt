@@ -1,1 +1,0 @@
-troupe_test(policies_validation_test LINKS policies)
