@@ -1,6 +1,6 @@
 #include "actors/controller_manager/bindings.hpp"
-#include "policies/apiserver/admission_policy/policy.hpp"
 #include "policies/apiserver/interface/default_flows.hpp"
+#include "policies/apiserver/interface/type_check.hpp"
 #include "policies/controller_manager/api_config/flow_configuration.hpp"
 #include "policies/controller_manager/api_config/policy_status.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/cluster/backup/backup.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "net/http/target.hpp"
-#include "policies/apiserver/pipeline/query_options.hpp"
+#include "policies/apiserver/interface/query.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

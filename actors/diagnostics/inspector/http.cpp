@@ -1,7 +1,7 @@
 #include "actors/apiserver/interface/render.hpp"
 #include "actors/diagnostics/inspector/asked.hpp"
 #include "actors/framework/base/error.hpp"
-#include "policies/apiserver/pipeline/query_options.hpp"
+#include "policies/apiserver/interface/query.hpp"
 #include <charconv>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

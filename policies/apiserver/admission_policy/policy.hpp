@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/apiserver/interface/type_check.hpp"
 #include "policies/apiserver/webhooks/match_conditions.hpp"
 #include "policies/apiserver/webhooks/request_match.hpp"
 #include <memory>
@@ -9,11 +10,6 @@ namespace troupe::policies::admission_policy {
 
 namespace json = api::json;
 using webhooks::expression;
-
-inline constexpr const char* group = "admissionregistration.k8s.io";
-inline const api::group_resource validating_type{group, "validatingadmissionpolicies"},
-    validating_bindings_type{group, "validatingadmissionpolicybindings"},
-    mutating_type{group, "mutatingadmissionpolicies"}, mutating_bindings_type{group, "mutatingadmissionpolicybindings"};
 
 /// Whether objects of the type are policies or their bindings.
 [[nodiscard]] bool is_own_type(const api::group_resource& type) noexcept;

@@ -1,4 +1,5 @@
 #include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/apiserver/strategy/service_allocator.hpp"
 
 namespace troupe::policies::strategy {
 

@@ -3,14 +3,13 @@
 #include "policies/api/schema/descriptor.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/status.hpp"
+#include "policies/apiserver/interface/query.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
 
 namespace troupe::policies::pipeline {
-
-using query_map = std::map<std::string, std::string>;
 
 /// What a `resourceVersion` of a read asks for: -1 for none (as new as anything acknowledged), 0 for "any", else the
 /// revision that the answer must at least show. 400 for a text that is no number.

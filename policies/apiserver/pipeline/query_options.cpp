@@ -1,6 +1,5 @@
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/validation/options.hpp"
-#include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
 #include <optional>
@@ -42,14 +41,6 @@ std::optional<bool> optional_flag(const query_map& query, const std::string& nam
 bool is_apply(std::string_view content_type) { return content_type.starts_with("application/apply-patch+"); }
 
 } // namespace
-
-bool flag(const query_map& query, const std::string& name) {
-  auto* text = find(query, name);
-  if (!text || *text == "0") return false;
-  constexpr std::string_view no = "false";
-  auto lower = [](char a, char b) { return (a | 0x20) == b; };
-  return !(text->size() == no.size() && std::equal(text->begin(), text->end(), no.begin(), lower));
-}
 
 api::result<void> check_list_query(const query_map& query, bool watch) {
   for (auto name : {"limit", "timeoutSeconds"})

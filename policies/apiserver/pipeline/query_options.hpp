@@ -6,9 +6,6 @@
 
 namespace troupe::policies::pipeline {
 
-/// A boolean option as Kubernetes reads it: missing, "false" in any case and "0" mean no, all else means yes.
-[[nodiscard]] bool flag(const query_map& query, const std::string& name);
-
 /// Options of list and watch: 400 for numbers that are none, 422 for combinations that are not allowed.
 [[nodiscard]] api::result<void> check_list_query(const query_map& query, bool watch);
 

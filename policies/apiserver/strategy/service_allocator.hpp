@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/api/object.hpp"
 #include "policies/api/status.hpp"
 #include "policies/apiserver/strategy/context.hpp"
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::policies::strategy {
 
@@ -49,5 +50,16 @@ using address_rules = std::function<api::field_errors(const api::json::object& s
 [[nodiscard]] api::result<void> allocate_service(api::json::object& body, const api::json::object* old,
                                                  const service_allocations& held, const service_network& network,
                                                  const random_source& random, const address_rules& rules = {});
+
+/// Keeps the address of an IPAddress from services, unless it is of one.
+void hold_address(service_allocations& held, const api::object& address);
+[[nodiscard]] bool is_held(const service_allocations& held, std::string_view address);
+
+/// As `allocate_service`, from the first of these ServiceCIDRs that is ready and has the wanted address or a free one.
+/// Nothing, and `body` as it was, if there is none.
+[[nodiscard]] std::optional<api::result<void>>
+allocate_in_ranges(api::json::object& body, const api::json::object* old, const service_allocations& held,
+                   service_network network, const std::vector<api::object_ptr>& ranges, const random_source& random,
+                   const address_rules& rules = {});
 
 } // namespace troupe::policies::strategy

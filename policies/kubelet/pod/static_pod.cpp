@@ -1,7 +1,8 @@
-#include "policies/kubelet/pod/static_pod.hpp"
 #include "policies/api/pod_references.hpp"
 #include "policies/api/schema/decode.hpp"
-#include "policies/apiserver/registry/kind.hpp"
+#include "policies/api/schema/registry.hpp"
+#include "policies/apiserver/interface/pod_rules.hpp"
+#include "policies/kubelet/pod/static_pod.hpp"
 #include <algorithm>
 #include <cctype>
 #include <fmt/format.h>
@@ -106,12 +107,11 @@ tl::expected<api::object_ptr, std::string> read(const json::value& document, std
   annotations[source_annotation] = "file";
   annotations[hash_annotation] = metadata.at("uid");
   annotations.erase(mirror_annotation);
-  auto& rules = kinds::of(pod_kind);
-  if (rules.defaults) rules.defaults(body);
+  kinds::set_pod_defaults(body);
   auto& spec = member(body, "spec");
   spec["nodeName"] = node;
   tolerate_everything(spec);
-  if (auto wrong = validation::validate_create(rules.valid, validation::scope::namespaced, body); !wrong.empty())
+  if (auto wrong = kinds::validate_new_pod(body); !wrong.empty())
     return tl::unexpected("invalid pod: " + text_of(wrong));
   body["status"] = json::object{{"phase", "Pending"}};
   return api::object::make(std::move(body), 1);

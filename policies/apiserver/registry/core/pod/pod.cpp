@@ -1,6 +1,7 @@
-#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/api/list_index.hpp"
+#include "policies/apiserver/interface/pod_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -68,6 +69,12 @@ kind pod_kind() {
           .prepare = {.create = create_pod, .update = update_pod},
           .warn = warn_pod,
           .columns = table_columns<pod_columns>};
+}
+
+void set_pod_defaults(json::object& pod) { set_pod(pod); }
+
+api::field_errors validate_new_pod(const json::object& pod) {
+  return validate_create(pod_kind().valid, scope::namespaced, pod);
 }
 
 } // namespace troupe::policies::kinds
