@@ -1,6 +1,6 @@
+#include "policies/apiserver/interface/type_check.hpp"
 #include "policies/api/schema/custom_schema.hpp"
 #include "policies/apiserver/admission_policy/policy.hpp"
-#include "policies/apiserver/interface/type_check.hpp"
 #include "policies/apiserver/validation/report.hpp"
 #include <algorithm>
 #include <fmt/format.h>

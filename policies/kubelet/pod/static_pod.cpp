@@ -1,8 +1,8 @@
+#include "policies/kubelet/pod/static_pod.hpp"
 #include "policies/api/pod_references.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/interface/pod_rules.hpp"
-#include "policies/kubelet/pod/static_pod.hpp"
 #include <algorithm>
 #include <cctype>
 #include <fmt/format.h>

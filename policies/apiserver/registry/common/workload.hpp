@@ -37,14 +37,12 @@ inline json::value pod_selector(const row& r) {
   return json::value(selector_text(object_at(r.body, {"spec", "selector"})));
 }
 
-constexpr column containers_column{
-    "Containers", "string", "", 1, "Names of the containers in the template.", template_containers};
+constexpr column containers_column{"Containers",       "string", "", 1, "Names of the containers in the template.",
+                                   template_containers};
 
-constexpr column images_column{"Images",       "string", "", 1, "Images of the containers in the template.",
-                                      template_images};
+constexpr column images_column{"Images", "string", "", 1, "Images of the containers in the template.", template_images};
 
-constexpr column selector_column{"Selector",  "string", "", 1, "Label selector for the object's pods.",
-                                        pod_selector};
+constexpr column selector_column{"Selector", "string", "", 1, "Label selector for the object's pods.", pod_selector};
 
 inline json::value ready_of_wanted(const row& r) {
   return json::value(
@@ -61,9 +59,8 @@ constexpr column current_column{
       return int_at(r.body, {"status", "replicas"});
     }};
 
-constexpr column ready_column{
-    "Ready", "integer", "", 0, "Number of ready replicas.", [](const row& r) -> json::value {
-      return int_at(r.body, {"status", "readyReplicas"});
-    }};
+constexpr column ready_column{"Ready", "integer", "", 0, "Number of ready replicas.", [](const row& r) -> json::value {
+                                return int_at(r.body, {"status", "readyReplicas"});
+                              }};
 
 } // namespace troupe::policies::kinds

@@ -17,7 +17,7 @@ void set_limit(json::object& limit) {
     auto* source = object_in(limit, from);
     if (!source || source->empty()) return;
     // A copy, because making the target member may move the source.
-    auto limit_amounts = *source;
+    auto amounts = *source;
     auto* target = need_object(limit, to);
     if (!target) return;
     for (auto& amount : amounts)

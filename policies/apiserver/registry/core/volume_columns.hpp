@@ -21,9 +21,8 @@ constexpr column attributes_column{
       return text_or(r.body, {"spec", "volumeAttributesClassName"}, "<unset>");
     }};
 
-constexpr column mode_column{
-    "VolumeMode", "string", "", 1, "File system or raw block device.", [](const row& r) {
-      return text_or(r.body, {"spec", "volumeMode"}, "<unset>");
-    }};
+constexpr column mode_column{"VolumeMode", "string", "", 1, "File system or raw block device.", [](const row& r) {
+                               return text_or(r.body, {"spec", "volumeMode"}, "<unset>");
+                             }};
 
 } // namespace troupe::policies::kinds

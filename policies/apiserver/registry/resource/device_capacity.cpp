@@ -1,6 +1,6 @@
+#include "policies/apiserver/registry/resource/device_capacity.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
-#include "policies/apiserver/registry/resource/device_capacity.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::validation {

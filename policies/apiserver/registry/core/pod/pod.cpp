@@ -1,7 +1,7 @@
+#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/api/list_index.hpp"
 #include "policies/apiserver/interface/pod_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
-#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/core/pod/volume_source.hpp"
+#include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,8 +1,8 @@
+#include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 #include "policies/api/devices/selector.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
-#include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 #include "policies/apiserver/registry/resource/resource_claim/resource_claim.hpp"
 
 /// Classes of devices, and what claims ask for.

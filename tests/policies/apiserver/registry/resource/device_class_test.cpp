@@ -11,7 +11,8 @@ TEST(device_claim, classes_and_templates) {
               {{"spec.extendedResourceName", R"("cpu")"}},
               {"spec.extendedResourceName: Invalid value: \"cpu\": must be a valid extended resource name"}}});
   run_rules(
-      "resource.k8s.io/v1", "ResourceClaimTemplate", R"({"metadata":{"name":"t","namespace":"n"},"spec":{"spec":{"devices":{
+      "resource.k8s.io/v1", "ResourceClaimTemplate",
+      R"({"metadata":{"name":"t","namespace":"n"},"spec":{"spec":{"devices":{
 "requests":[{"name":"a","exactly":{"deviceClassName":"b","allocationMode":"All"}}]}}}})",
       {{"a good one", {}, {}},
        {"a count of all",
