@@ -5,6 +5,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/kubelet/pod/pod.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
@@ -133,10 +134,8 @@ std::optional<policies::node::refusal> kubelet_state::misplaced(const object_han
 
 pod_list kubelet_state::active() const {
   pod_list out;
-  for (auto& [uid, e] : pods) {
-    auto phase = api::string_at(e.pod->status(), {"phase"});
-    if (!e.gone && phase != "Succeeded" && phase != "Failed") out.push_back(e.pod);
-  }
+  for (auto& [uid, e] : pods)
+    if (!e.gone && !api::is_terminal(*e.pod)) out.push_back(e.pod);
   return out;
 }
 
@@ -172,8 +171,7 @@ void kubelet_state::spawn_pod(const std::string& uid, const object_handle& objec
       if (std::any_of(sandboxes.begin(), sandboxes.end(), [&](auto& s) { return s.id == c.sandbox; }))
         runs.push_back(c);
   }
-  auto phase = api::string_at(object->status(), {"phase"});
-  if ((phase == "Succeeded" || phase == "Failed") && sandboxes.empty() && !object->deleting()) return;
+  if (api::is_terminal(*object) && sandboxes.empty() && !object->deleting()) return;
   auto misfit = sandboxes.empty() ? misplaced(object) : std::nullopt;
   auto actor = self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), object, std::move(sandboxes),
                                            std::move(runs), std::move(misfit));

@@ -2,6 +2,8 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/kubelet/kubelet.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -130,15 +132,14 @@ void kubelet_state::look_at_node() {
 
 /// Of what was reported, what others have put in its place.
 void kubelet_state::see(const api::json::object& status) {
-  auto* theirs = api::array_at(status, {"conditions"});
-  auto* ours = reported.if_contains("conditions");
-  if (!theirs || !ours || !ours->is_array()) return;
-  for (auto& mine : ours->get_array())
-    for (auto& other : *theirs) {
-      if (!mine.is_object() || !other.is_object()) continue;
-      auto field = [](const api::json::value& c, const char* what) { return api::string_at(c.get_object(), {what}); };
-      if (field(mine, "type") == field(other, "type") && field(mine, "status") != field(other, "status")) mine = other;
-    }
+  api::json::array conditions = corev1::node_status(reported).conditions().document();
+  if (conditions.empty()) return;
+  for (auto& entry : conditions) {
+    const corev1::node_condition ours(entry);
+    const auto theirs = api::find_condition(corev1::node_status(status).conditions(), ours.type());
+    if (theirs && theirs.status() != ours.status()) entry = theirs.document();
+  }
+  corev1::node_status_editor(reported).set_conditions(conditions);
 }
 
 void kubelet_state::judge_node() {

@@ -48,7 +48,7 @@ std::string own_page(const kubelet_state& s) {
   out.add({{"container_state", "running"}}, static_cast<double>(s.logs.size()));
   out.family("kubelet_running_pods", "gauge", "[ALPHA] Number of pods that have a running pod sandbox");
   auto running = std::ranges::count_if(
-      s.pods, [](auto& each) { return api::string_at(each.second.pod->status(), {"phase"}) == "Running"; });
+      s.pods, [](auto& each) { return corev1::pod(*each.second.pod).status().phase() == "Running"; });
   out.add({}, static_cast<double>(running));
   out.family("kubelet_desired_pods", "gauge",
              "[ALPHA] The number of pods the kubelet is being instructed to run. static is true if the pod is not from "

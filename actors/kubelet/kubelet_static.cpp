@@ -96,12 +96,12 @@ std::optional<apiserver::reply> kubelet_state::answer_static(const apiserver::ca
   auto entry = pods.find(std::string(found->second.running->uid()));
   boost::system::error_code ec;
   auto body = c.object ? api::json::value(c.object->body()) : api::json::parse(c.body, ec);
-  auto uid = api::string_at(body, {"metadata", "uid"});
-  if (uid.empty()) uid = api::string_at(body, {"preconditions", "uid"});
+  auto uid = corev1::pod(body).uid();
+  if (uid.empty()) uid = metav1::delete_options(body).preconditions().uid().value_or("");
   if (entry == pods.end() || uid != entry->first) return std::nullopt;
   apiserver::reply out;
-  if (auto* status = api::object_at(body, {"status"}))
-    entry->second.pod = static_pods::with_status(*entry->second.pod, *status);
+  if (const auto status = corev1::pod(body).status())
+    entry->second.pod = static_pods::with_status(*entry->second.pod, status.document());
   out.object = entry->second.pod;
   tell_mirror(api::object_key(found->first));
   return out;

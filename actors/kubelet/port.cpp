@@ -3,6 +3,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "policies/api/views/authentication_v1.hpp"
+#include "policies/api/views/authorization_v1.hpp"
 #include "policies/apiserver/interface/kubelet_request.hpp"
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
@@ -26,14 +28,6 @@ std::string_view token_of(const net::http::request& r) {
   constexpr std::string_view scheme = "Bearer ";
   auto header = r.fields.find("authorization");
   return header.starts_with(scheme) ? header.substr(scheme.size()) : std::string_view();
-}
-
-std::vector<std::string> texts(const api::json::array* from) {
-  std::vector<std::string> out;
-  if (from)
-    for (auto& each : *from)
-      if (each.is_string()) out.emplace_back(each.get_string());
-  return out;
 }
 
 } // namespace
@@ -94,9 +88,11 @@ void port_state::identify(const exchange_ptr& x, on_caller then) {
   call(std::move(review), "authentication.k8s.io", "tokenreviews", [=, this](const api::json::object* status) {
     if (!status) return then(nullptr); // Nobody can say: not remembered.
     verdict v;
-    v.good = api::bool_at(*status, {"authenticated"});
-    v.who = {std::string(api::string_at(*status, {"user", "username"})),
-             std::string(api::string_at(*status, {"user", "uid"})), texts(api::array_at(*status, {"user", "groups"}))};
+    const authenticationv1::token_review_status result(status);
+    const auto user = result.user();
+    v.good = result.authenticated();
+    v.who = {std::string(user.username()), std::string(user.uid()),
+             std::vector<std::string>(user.groups().begin(), user.groups().end())};
     remember(key, v);
     then(v.good ? &v.who : nullptr);
   });
@@ -126,7 +122,7 @@ void port_state::authorize(const caller& who, const std::string& verb, std::vect
   call(std::move(review), "authorization.k8s.io", "subjectaccessreviews", [=, this](const api::json::object* status) {
     if (!status) return then(false);
     verdict v;
-    v.good = api::bool_at(*status, {"allowed"});
+    v.good = authorizationv1::subject_access_review_status(status).allowed();
     remember(key, v);
     next(v.good);
   });

@@ -3,6 +3,7 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <set>
 
 namespace troupe::actors::kubelet {
@@ -22,7 +23,7 @@ shared<found_objects> sources_state::find(const wanted_objects& wanted) const {
   pick(secrets, wanted.secrets, out.secrets);
   pick(claims, wanted.claims, out.claims);
   for (auto& [name, claim] : out.claims) {
-    std::string volume(api::string_at(claim->spec(), {"volumeName"}));
+    std::string volume(corev1::persistent_volume_claim(*claim).spec().volume_name());
     if (auto object = tables[volumes].find({"", volume})) out.volumes.emplace(volume, object);
   }
   for (auto& s : tables[services].in_namespace(wanted.ns)) out.services.emplace_back(s);
@@ -53,8 +54,8 @@ void sources_state::changed(const informer::update& u) {
     auto& list_of = watchers[k == volumes ? claims : k];
     auto watched_key = [&](const api::object& object) -> api::object_key {
       if (k != volumes) return object.key();
-      return {std::string(api::string_at(object.spec(), {"claimRef", "namespace"})),
-              std::string(api::string_at(object.spec(), {"claimRef", "name"}))};
+      const auto claim = corev1::persistent_volume(object).spec().claim_ref();
+      return {std::string(claim.ns()), std::string(claim.name())};
     };
     std::set<caf::actor> told;
     auto tell = [&](auto& list) {

@@ -1,6 +1,7 @@
 #include "actors/metrics/collector.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/node/kubelet.hpp"
+#include "policies/api/view.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 
@@ -21,8 +22,8 @@ std::shared_ptr<const node_figures> parse(const std::string& text) {
     for (auto& each : *pods) {
       auto* pod = each.if_object();
       if (!pod) continue;
-      std::string key(api::string_at(*pod, {"metadata", "namespace"}));
-      key.append("/").append(api::string_at(*pod, {"metadata", "name"}));
+      const api::object_view metrics(pod);
+      auto key = std::string(metrics.ns()).append("/").append(metrics.name());
       out->pods.emplace(std::move(key), *pod);
     }
   return out;

@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::events {
@@ -10,10 +11,7 @@ namespace troupe::actors::events {
 namespace {
 const apiserver::resource_path events_path{"", "v1", "events"};
 
-api::object_key key_of(const api::json::object& event) {
-  return {std::string(api::string_at(event, {"metadata", "namespace"})),
-          std::string(api::string_at(event, {"metadata", "name"}))};
-}
+api::object_key key_of(const api::json::object& event) { return corev1::event(event).key(); }
 } // namespace
 
 void recorder_state::record_audit(const report& r) {
@@ -86,8 +84,7 @@ void recorder_state::finished(pending& p, const apiserver::reply& reply) {
     failed(p);
   } else if (p.audit && reply.code != 409) { // One that is there was written by a try whose answer got lost.
     ++dropped;
-    spdlog::error("events: audit_refused code={} message=\"{}\"", reply.code,
-                  api::string_at(p.write.event, {"message"}));
+    spdlog::error("events: audit_refused code={} message=\"{}\"", reply.code, corev1::event(p.write.event).message());
   } // Anything else would fail again: a namespace that is being deleted, an object that is not valid.
 }
 

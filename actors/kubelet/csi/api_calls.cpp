@@ -1,6 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/csi/drivers.hpp"
-#include "policies/kubelet/pod/environment.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::csi {
@@ -34,12 +34,7 @@ void drivers_state::read_secrets(const api::object& volume, std::string_view ref
       apiserver::get(who(), {"", "v1", "secrets"}, {ns, secret}),
       [=](const apiserver::reply& reply) {
         if (!reply.ok()) return fail(std::string(reply.message()));
-        text_map out;
-        if (auto* data = api::object_at(reply.object->body(), {"data"}))
-          for (auto& [key, value] : *data)
-            if (value.is_string())
-              out.emplace(key, policies::node::from_base64(value.get_string()).value_or(std::string()));
-        done(std::move(out));
+        done(policies::node::secret_data(*reply.object));
       },
       fail);
 }

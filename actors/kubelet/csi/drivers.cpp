@@ -4,6 +4,7 @@
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -121,13 +122,12 @@ void drivers_state::look_at_attachment(const job_ptr& j) {
       apiserver::get(who(), attachments_path, {"", volumes::attachment_name(handle, driver_name, config.node)}),
       [this, j, fail, later](const apiserver::reply& reply) {
         if (!reply.ok() || reply.object->deleting()) return later();
-        auto& status = reply.object->status();
-        if (auto why = api::string_at(status, {"attachError", "message"}); !why.empty())
+        const storagev1::volume_attachment_status status(reply.object->status());
+        if (auto why = status.attach_error().message(); !why.empty())
           return fail(fmt::format("failed to attach the volume: {}", why));
-        if (!api::bool_at(status, {"attached"})) return later();
-        if (auto* told = api::object_at(status, {"attachmentMetadata"}))
-          for (auto& [key, value] : *told)
-            if (value.is_string()) j->order.attached.emplace(key, value.get_string());
+        if (!status.attached()) return later();
+        for (auto [key, value] : status.attachment_metadata())
+          j->order.attached.emplace(key, value);
         if (j->attached == api::time_point{}) j->attached = env->now();
         look_at_node(j, later);
       },

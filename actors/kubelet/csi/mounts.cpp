@@ -2,6 +2,7 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -47,8 +48,7 @@ template <class Map> void fill(Map& to, const text_map& from) { to.insert(from.b
 using access = v1::VolumeCapability::AccessMode;
 
 access::Mode mode_of(const api::object& volume, bool counts_writers) {
-  auto* modes = api::array_at(volume.spec(), {"accessModes"});
-  auto first = modes && !modes->empty() ? modes->front() : api::json::value("ReadWriteOnce");
+  const auto first = corev1::persistent_volume(volume).spec().access_modes()[0];
   if (first == "ReadWriteMany") return access::MULTI_NODE_MULTI_WRITER;
   if (first == "ReadOnlyMany") return access::MULTI_NODE_READER_ONLY;
   if (!counts_writers) return access::SINGLE_NODE_WRITER;
@@ -65,18 +65,16 @@ void describe(v1::VolumeCapability& to, const mount_order& o) {
     return;
   }
   auto& mount = *to.mutable_mount();
-  mount.set_fs_type(std::string(api::string_at(volume.spec(), {"csi", "fsType"})));
-  if (auto* options = api::array_at(volume.spec(), {"mountOptions"}))
-    for (auto& each : *options)
-      if (each.is_string()) mount.add_mount_flags(std::string(each.get_string()));
+  mount.set_fs_type(std::string(corev1::persistent_volume(volume).spec().csi().fs_type()));
+  for (auto each : corev1::persistent_volume(volume).spec().mount_options())
+    mount.add_mount_flags(std::string(each));
   if (group_by_driver(o)) mount.set_volume_mount_group(std::to_string(o.use->group));
 }
 
 text_map attributes_of(const api::object& volume) {
   text_map out;
-  if (auto* all = api::object_at(volume.spec(), {"csi", "volumeAttributes"}))
-    for (auto& [key, value] : *all)
-      if (value.is_string()) out.emplace(key, value.get_string());
+  for (auto [key, value] : corev1::persistent_volume(volume).spec().csi().volume_attributes())
+    out.emplace(key, value);
   return out;
 }
 
@@ -86,8 +84,7 @@ text_map pod_attributes(const mount_order& o) {
   return {{"csi.storage.k8s.io/pod.name", std::string(pod.name())},
           {"csi.storage.k8s.io/pod.namespace", std::string(pod.ns())},
           {"csi.storage.k8s.io/pod.uid", std::string(pod.uid())},
-          {"csi.storage.k8s.io/serviceAccount.name",
-           std::string(api::string_at(pod.spec(), {"serviceAccountName"}, "default"))},
+          {"csi.storage.k8s.io/serviceAccount.name", policies::node::service_account_of(pod)},
           {"csi.storage.k8s.io/ephemeral", o.use->what.claim ? "false" : "true"}};
 }
 

@@ -1,4 +1,5 @@
 #include "actors/kubelet/csi/drivers.hpp"
+#include "policies/api/views/authentication_v1.hpp"
 #include <fmt/format.h>
 
 /// Tokens of a pod's service account for the driver of its volume, as its CSIDriver wants them.
@@ -21,16 +22,16 @@ void drivers_state::fetch_tokens(const shared<kubelet::volume_use>& use, const p
       continue;
     }
     auto refuse = [failed](const std::string& why) { failed(fmt::format("failed to fetch token: {}", why)); };
-    std::string account(api::string_at(pod.spec(), {"serviceAccountName"}, "default"));
+    const auto account = policies::node::service_account_of(pod);
     ask(
         apiserver::create_subresource(who(), {"", "v1", "serviceaccounts"}, {std::string(pod.ns()), account}, "token",
                                       policies::node::token_request(pod, key.second)),
         [=, this](const apiserver::reply& reply) {
           if (!reply.ok()) return refuse(std::string(reply.message()));
-          auto& status = reply.object->status();
-          auto until = api::string_at(status, {"expirationTimestamp"});
-          auto expires = api::parse_time(until).value_or(now + std::chrono::seconds(key.second.expiration_seconds));
-          tokens[key] = {{{"token", api::string_at(status, {"token"})}, {"expirationTimestamp", until}},
+          const authenticationv1::token_request_status status(reply.object->status());
+          const auto expires =
+              status.expiration_timestamp().value_or(now + std::chrono::seconds(key.second.expiration_seconds));
+          tokens[key] = {{{"token", status.token()}, {"expirationTimestamp", api::format_time(expires)}},
                          policies::node::token_refresh_time(now, expires)};
           fetch_tokens(use, rules, done, failed); // The next one.
         },

@@ -166,14 +166,14 @@ void claims_state::prepare_claim(const held_claim& wanted, const done_function& 
 }
 
 shared<kubelet::device_grant> claims_state::grant(const api::object& pod, const std::string& container) const {
-  auto* spec = policies::node::container_named(pod, container).spec;
+  const auto spec = policies::node::container_named(pod, container).spec;
   std::set<std::string> names;
   for (auto& entry : policies::dra::claims_of(pod.body())) {
     auto found = std::ranges::find_if(held, [&](auto& each) {
       return each.second.name == entry.claim && each.second.pods.contains(std::string(pod.uid()));
     });
     if (found == held.end() || !found->second.prepared) return {};
-    if (spec) names.merge(policies::dra::cdi_devices_of(*spec, entry.name, found->second));
+    if (spec) names.merge(policies::dra::cdi_devices_of(spec.document(), entry.name, found->second));
   }
   kubelet::device_grant out;
   out.cdi_devices.assign(names.begin(), names.end());

@@ -191,11 +191,10 @@ caf::result<void> manager_state::allocate(const api::object& pod, const std::vec
   for (auto& c : node::containers_of(pod)) { // Init containers come first.
     if (c.kind == node::container_kind::init) who.init.emplace_back(c.name());
     who.container = c.name();
-    auto* limits = api::object_at(*c.spec, {"resources", "limits"});
-    if (!limits || c.kind == node::container_kind::ephemeral) continue;
-    for (auto& each : *limits) {
-      std::string resource(each.key());
-      auto count = node::resource_of(*c.spec, "limits", resource).value();
+    if (c.kind == node::container_kind::ephemeral) continue;
+    for (auto [name, limit] : c.spec.resources().limits()) {
+      const std::string resource(name);
+      const auto count = limit.value();
       if (done && ledger.knows(resource)) done = allocate_one(who, resource, static_cast<std::size_t>(count));
     }
   }

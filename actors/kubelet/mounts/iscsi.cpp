@@ -4,6 +4,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/kubelet/pod/environment.hpp"
+#include "policies/kubelet/volumes/volume.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
@@ -76,9 +77,8 @@ void mounter_state::log_in(const job_ptr& j) {
 }
 
 void mounter_state::read_secret(const job_ptr& j, std::function<void(volumes::secret_words)> done) {
-  auto& spec = j->use->what.volume->spec();
-  std::string secret(api::string_at(spec, {"iscsi", "secretRef", "name"})),
-      ns(api::string_at(spec, {"iscsi", "secretRef", "namespace"}, j->use->pod->ns()));
+  const auto reference = corev1::persistent_volume(*j->use->what.volume).spec().iscsi().secret_ref();
+  const std::string secret(reference.name()), ns(reference.ns().empty() ? j->use->pod->ns() : reference.ns());
   if (secret.empty()) return done({});
   auto refuse = [=, this](std::string_view why) {
     fail(j, fmt::format("couldn't get secret {}/{} err: {}", ns, secret, why));
@@ -89,12 +89,7 @@ void mounter_state::read_secret(const job_ptr& j, std::function<void(volumes::se
       .then(
           [=](const shared<apiserver::reply>& reply) {
             if (!reply->ok()) return refuse(reply->message());
-            volumes::secret_words words;
-            if (auto* data = api::object_at(reply->object->body(), {"data"}))
-              for (auto& [key, value] : *data)
-                if (value.is_string())
-                  words.emplace(key, policies::node::from_base64(value.get_string()).value_or(std::string()));
-            done(std::move(words));
+            done(policies::node::secret_data(*reply->object));
           },
           [=](caf::error& e) { refuse(text_of(e)); });
 }

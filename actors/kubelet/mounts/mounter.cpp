@@ -65,9 +65,8 @@ void mounter_state::woken() {
     });
     if (found != portals.end()) {
       auto device = config.disks + "/" + volumes::device_name(each.disk, *found);
-      auto& volume = *each.who->use->what.volume;
-      mount_disk(each.who, device, std::string(api::string_at(volume.spec(), {"iscsi", "fsType"})),
-                 api::bool_at(volume.spec(), {"iscsi", "readOnly"}));
+      const auto iscsi = corev1::persistent_volume(*each.who->use->what.volume).spec().iscsi();
+      mount_disk(each.who, device, std::string(iscsi.fs_type()), iscsi.read_only());
     } else if (now >= each.until) {
       fail(each.who, fmt::format("failed to get any path for iscsi disk, last err seen:\n{}", each.who->last_error));
     } else {
@@ -93,7 +92,7 @@ caf::result<std::string> mounter_state::publish(const shared<kubelet::volume_use
   auto made = j; // One that fails at once is forgotten at once.
   if (volumes::is_remote(volume))
     mount_share(made);
-  else if (api::find(volume.spec(), {"iscsi"}))
+  else if (corev1::persistent_volume(volume).spec().iscsi())
     log_in(made);
   else
     look_at_path(made);
@@ -117,13 +116,15 @@ void mounter_state::mount_share(const job_ptr& j) {
 
 /// A `local` volume is a directory, or a disk whose file system has to be mounted.
 void mounter_state::look_at_path(const job_ptr& j) {
-  std::string path(api::string_at(j->use->what.volume->spec(), {"local", "path"}));
+  std::string path(corev1::persistent_volume(*j->use->what.volume).spec().local().path());
   pool->submit(path, [=, this] {
     return [=, this]() -> std::function<void()> {
       std::error_code ignored;
       if (fs::is_block_file(path, ignored))
         return [=, this] {
-          mount_disk(j, path, std::string(api::string_at(j->use->what.volume->spec(), {"local", "fsType"})), false);
+          mount_disk(j, path,
+                     std::string(corev1::persistent_volume(*j->use->what.volume).spec().local().fs_type().value_or("")),
+                     false);
         };
       try {
         kubelet::use_directory(path, *j->use);

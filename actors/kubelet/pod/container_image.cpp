@@ -147,9 +147,9 @@ private:
 
 task<runtime::image_info> ensure_images(pod_state& owner, std::string container, shared<found_objects> sources) {
   std::optional<runtime::image_info> first;
-  const auto* spec = node::container_named(*owner.pod, container).spec;
+  const auto spec = node::container_named(*owner.pod, container).spec;
   if (!spec) co_return runtime::image_info();
-  const auto images = node::images_of(*owner.pod, *spec);
+  const auto images = node::images_of(*owner.pod, spec);
   for (const auto& wanted : images) {
     image_request request(owner, container, wanted);
     auto image = co_await request.run(sources);

@@ -4,7 +4,6 @@
 #include "actors/kubelet/pod/pod_devices.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
-#include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -96,7 +95,7 @@ private:
   /// The container stays busy until the pod knows the state of this run.
   task<> start(const runtime::container_id& id) {
     remove_oldest_run();
-    record().hooked = api::find(spec(), {"lifecycle", "postStart"}) != nullptr;
+    record().hooked = static_cast<bool>(spec().lifecycle().post_start());
     try {
       co_await owner_.cri().start_container(id);
     } catch (const request_error& error) {
@@ -145,7 +144,7 @@ private:
     inputs_.memory = node::memory_of(config_.facts);
     inputs_.seccomp_dir = config_.seccomp_dir;
     if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *owner_.pod, name_, attempt_);
-    if (const auto name = api::string_at(spec(), {"targetContainerName"}); !name.empty())
+    if (const auto name = corev1::ephemeral_container(spec().document()).target_container_name(); !name.empty())
       if (const auto& target = owner_.record.of(name); target.running()) inputs_.target = target.current->id;
   }
 
@@ -154,7 +153,7 @@ private:
     auto pod = owner_.pod.pointer();
     if (!owner_.record.resize_reason.empty()) pod = node::with_given_resources(owner_.pod, &owner_.record);
     const auto container = node::container_named(*pod, name_);
-    if (container.spec) record().resources = node::resources_of(*container.spec);
+    if (container.spec) record().resources = container.spec.resources().document();
     return checked(node::container_config_of(*pod, container, std::move(inputs_)));
   }
 
@@ -176,10 +175,10 @@ private:
 
   [[nodiscard]] node::container_record& record() const { return owner_.record_of(name_); }
 
-  [[nodiscard]] const api::json::object& spec() const {
-    const auto* found = node::container_named(*owner_.pod, name_).spec;
+  [[nodiscard]] corev1::container spec() const {
+    const auto found = node::container_named(*owner_.pod, name_).spec;
     if (!found) throw container_failure(config_error, "the pod has no such container");
-    return *found;
+    return found;
   }
 
   [[nodiscard]] container_failure failed(const char* reason, const std::string& message) const {

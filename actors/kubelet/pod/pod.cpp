@@ -104,17 +104,17 @@ void pod_state::begin(const std::vector<runtime::sandbox_status>& sandboxes,
   }
   // A container that runs keeps what its probes had found out, so that a restart of the kubelet is not seen outside.
   std::set<std::string> known;
-  for (std::string_view list : {"initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses"})
-    if (auto* all = api::array_at(pod->status(), {list}))
-      for (auto& s : *all) {
-        auto found = record.containers.find(api::string_at(s, {"name"}));
-        if (found == record.containers.end() || !found->second.running()) continue;
-        if (api::string_at(s, {"containerID"}) != record.runtime + "://" + found->second.current->id) continue;
-        if (!api::find(s, {"state", "running"})) continue;
-        found->second.started = api::bool_at(s, {"started"});
-        found->second.ready = api::bool_at(s, {"ready"});
-        known.insert(found->first);
-      }
+  const auto status = view().status();
+  for (auto list :
+       {status.init_container_statuses(), status.container_statuses(), status.ephemeral_container_statuses()})
+    for (auto each : list) {
+      auto found = record.containers.find(each.name());
+      if (found == record.containers.end() || !found->second.running() || !each.state().running()) continue;
+      if (each.container_id() != record.runtime + "://" + found->second.current->id) continue;
+      found->second.started = each.started().value_or(false);
+      found->second.ready = each.ready();
+      known.insert(found->first);
+    }
   // Of one that started while nobody looked the hook does not run again.
   for (auto& [container, r] : record.containers)
     if (r.running()) known.contains(container) ? begin_probes(container) : count_as_started(container);
@@ -214,7 +214,7 @@ caf::result<caf::actor> pod_state::open(const shared<streams::request>& request,
     if (!record.sandbox_ready)
       return make_error(errc::invalid_argument,
                         fmt::format("unable to forward port because pod is not running. Current status={}",
-                                    api::string_at(pod->status(), {"phase"}, "Pending")));
+                                    view().status().phase().empty() ? "Pending" : view().status().phase()));
   } else {
     auto chosen = node::choose_container(*pod, request->container);
     if (!chosen) return refuse(chosen.error());

@@ -53,6 +53,7 @@ struct pod_state {
   [[nodiscard]] api::time_point steady_now() const;
   [[nodiscard]] policies::node::container_record& record_of(const std::string& container);
   [[nodiscard]] policies::node::pod_facts facts() const { return {record.ips, record.host_ips, &ctx->allocatable}; }
+  [[nodiscard]] corev1::pod view() const { return *pod; }
   [[nodiscard]] std::string directory() const;
   [[nodiscard]] runtime::client cri() const { return {self->core(), ctx->config.runtime, ctx->config.runtime_timeout}; }
   [[nodiscard]] apiserver::user node_user() const;

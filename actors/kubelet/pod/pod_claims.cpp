@@ -17,10 +17,9 @@ constexpr std::chrono::seconds plugin_backoff{10};
 }
 
 bool pod_claims::all_published() const {
-  const auto* volumes = api::array_at(owner_.pod->spec(), {"volumes"});
-  if (!volumes || !owner_.ctx->config.directories) return true;
-  return std::ranges::all_of(*volumes, [&](const auto& volume) {
-    return !node::needs_plugin(*owner_.pod, volume) || published_.contains(api::string_at(volume, {"name"}));
+  if (!owner_.ctx->config.directories) return true;
+  return std::ranges::all_of(owner_.view().spec().volumes(), [&](corev1::volume volume) {
+    return !node::needs_plugin(*owner_.pod, volume) || published_.contains(volume.name());
   });
 }
 
@@ -72,7 +71,7 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
     throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
-  const std::string claim(api::string_at(volume.spec(), {"claimRef", "name"}));
+  const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
   if (!block && !remote) owner_.ctx->claims->put(std::string(owner_.pod->uid()), {use->what.name, claim, path});
 }
 

@@ -9,15 +9,13 @@ namespace node = policies::node;
 
 namespace {
 
-bool wants_devices(const api::json::object& container) {
-  const auto* limits = api::object_at(container, {"resources", "limits"});
-  return limits && std::ranges::any_of(*limits, [](const auto& each) {
-           return std::string_view(each.key()).find('/') != std::string_view::npos;
-         });
+bool wants_devices(corev1::container container) {
+  return std::ranges::any_of(container.resources().limits(),
+                             [](auto limit) { return limit.first.find('/') != std::string_view::npos; });
 }
 
 bool wants_devices(const api::object& pod) {
-  return std::ranges::any_of(node::containers_of(pod), [](const auto& each) { return wants_devices(*each.spec); });
+  return std::ranges::any_of(node::containers_of(pod), [](const auto& each) { return wants_devices(each.spec); });
 }
 
 } // namespace
@@ -38,9 +36,9 @@ task<> allocate_devices(pod_state& owner) {
 task<device_grant> devices_of(pod_state& owner, std::string container) {
   const auto& config = owner.ctx->config;
   const auto timeout = config.runtime_timeout;
-  const auto* spec = node::container_named(*owner.pod, container).spec;
-  const bool from_plugins = config.devices && spec && wants_devices(*spec);
-  const bool from_claims = config.resource_claims && spec && api::array_at(*spec, {"resources", "claims"});
+  const auto spec = node::container_named(*owner.pod, container).spec;
+  const bool from_plugins = config.devices && wants_devices(spec);
+  const bool from_claims = config.resource_claims && !spec.resources().claims().empty();
   device_grant all;
   if (from_plugins) {
     const std::string uid(owner.pod->uid());

@@ -66,7 +66,7 @@ void pod_state::admit() {
 
 /// `activeDeadlineSeconds`: the pod fails for good when its time is over.
 void pod_state::look_at_deadline() {
-  auto seconds = api::int_at(pod->spec(), {"activeDeadlineSeconds"});
+  auto seconds = view().spec().active_deadline_seconds().value_or(0);
   if (seconds <= 0 || !record.reason.empty() || node::is_finished(*pod, record)) return;
   auto end = record.start_time + std::chrono::seconds(seconds);
   if (now() < end) return wake_at(end);

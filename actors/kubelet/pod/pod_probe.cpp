@@ -20,7 +20,7 @@ void pod_state::begin_probes(const std::string& container) {
   // Until the startup probe has succeeded the others wait.
   auto kinds = r.started ? std::vector{probe_kind::readiness, probe_kind::liveness} : std::vector{probe_kind::startup};
   for (auto kind : kinds) {
-    auto probe = node::probe_of(*spec.spec, kind);
+    auto probe = node::probe_of(spec.spec, kind);
     if (!probe || find_probe(r.current->id, kind)) continue;
     probes.push_back({container, r.current->id, kind, std::move(*probe), {}, {}});
     arm_probe(probes.back());
@@ -79,7 +79,7 @@ void pod_state::probed(const std::string& run_id, probe_kind kind, bool success,
     std::erase_if(probes, [&](auto& p) { return p.run_id == run_id && p.kind == kind; });
     auto spec = node::container_named(*pod, container);
     r.started = true;
-    r.ready = !spec.spec || !spec.spec->contains("readinessProbe");
+    r.ready = !spec.spec.readiness_probe();
     begin_probes(container);
     return sync();
   }

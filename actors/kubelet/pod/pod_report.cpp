@@ -1,6 +1,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/kubelet/pod/pod.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include <algorithm>
 
@@ -24,23 +25,15 @@ api::json::object difference(const api::json::object& before, const api::json::o
   return out;
 }
 
-bool says_ready(const api::json::object& status) {
-  auto* all = api::array_at(status, {"conditions"});
-  return all && std::any_of(all->begin(), all->end(), [](auto& c) {
-           return api::string_at(c, {"type"}) == "Ready" && api::string_at(c, {"status"}) == "True";
-         });
-}
+bool says_ready(corev1::pod_status status) { return api::is_condition_true(status.conditions(), "Ready"); }
 
 /// When the last container ended that is only waiting for its run with another image; the epoch if there is none.
-api::time_point last_swap(const api::object& pod, const node::pod_record& record) {
+api::time_point last_swap(corev1::pod pod, const node::pod_record& record) {
   api::time_point out{};
-  auto* all = api::array_at(pod.spec(), {"containers"});
-  if (!all) return out;
-  for (auto& c : *all) {
-    auto& r = record.of(api::string_at(c, {"name"}));
+  for (auto c : pod.spec().containers()) {
+    auto& r = record.of(c.name());
     auto& last = r.exited() ? r.current : r.previous;
-    if (!r.running() && last && last->replaced && last->image != api::string_at(c, {"image"}))
-      out = std::max(out, last->finished);
+    if (!r.running() && last && last->replaced && last->image != c.image()) out = std::max(out, last->finished);
   }
   return out;
 }
@@ -54,10 +47,10 @@ void pod_state::report() {
   auto status = node::pod_status(*pod, record, now());
   auto patch = difference(pod->status(), status);
   if (patch.empty()) return;
-  auto phase = api::string_at(status, {"phase"});
+  auto phase = corev1::pod_status(status).phase();
   if ((phase == "Succeeded" || phase == "Failed") && !returned_resource_claims(*this)) return;
   // A pod that just began is expected to run in a moment: one write then says it all.
-  bool first = !pod->status().contains("containerStatuses") && api::string_at(status, {"phase"}) == "Pending";
+  bool first = !pod->status().contains("containerStatuses") && corev1::pod_status(status).phase() == "Pending";
   bool trouble = std::any_of(record.containers.begin(), record.containers.end(),
                              [](auto& c) { return !c.second.waiting_reason.empty(); });
   auto settled = begun + std::chrono::duration_cast<api::duration>(ctx->config.settle);
@@ -67,7 +60,7 @@ void pod_state::report() {
   if (!trouble && !record.ending && now() < swapped) return wake_at(swapped);
   if (says_ready(status) && !says_ready(pod->status()))
     ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::ready, "kubelet");
-  if (api::string_at(status, {"phase"}) == "Running" && api::string_at(pod->status(), {"phase"}) == "Pending")
+  if (corev1::pod_status(status).phase() == "Running" && view().status().phase() == "Pending")
     ctx->pod_starts->observe(std::chrono::duration<double>(now() - begun).count());
   write_status(std::move(patch));
 }
@@ -76,8 +69,7 @@ void pod_state::write_status(api::json::object patch) {
   writing = true;
   // Conditions of others are in the same list: a write must not undo theirs.
   api::json::object metadata{{"uid", pod->uid()}};
-  auto* own = api::array_at(patch, {"conditions"});
-  if (own && own->size() > 5) metadata["resourceVersion"] = std::to_string(pod->revision());
+  if (corev1::pod_status(patch).conditions().size() > 5) metadata["resourceVersion"] = std::to_string(pod->revision());
   api::json::object document{{"metadata", std::move(metadata)}, {"status", std::move(patch)}};
   auto call = apiserver::merge_patch(apiserver::node(ctx->config.facts.name), {"", "v1", "pods"}, pod->key(), document,
                                      "status");

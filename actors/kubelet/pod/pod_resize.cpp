@@ -56,10 +56,10 @@ void pod_state::give_resources() {
   runtime::pod_limits wanted{record.sandbox_id, node::pod_limits(*pod), {}};
   std::map<std::string, std::pair<std::string, api::json::object>> given; // Run and resources by name.
   for (auto& each : plan.adapt) {
-    auto& spec = *node::container_named(*pod, each).spec;
+    const auto spec = node::container_named(*pod, each).spec;
     auto id = record.of(each).current->id;
     wanted.containers[id] = node::container_limits(*pod, spec, node::memory_of(ctx->config.facts));
-    given[each] = {id, node::resources_of(spec)};
+    given[each] = {id, spec.resources().document()};
   }
   self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, runtime::resize_atom::value,
                 share(std::move(wanted)))

@@ -12,8 +12,7 @@ constexpr api::duration resource_claims_grace = std::chrono::seconds(1),
                         resource_claims_pause_max = std::chrono::seconds(30);
 
 bool has_resource_claims(const pod_state& p) {
-  auto* claims = api::array_at(p.pod->spec(), {"resourceClaims"});
-  return p.ctx->config.resource_claims && claims && !claims->empty();
+  return p.ctx->config.resource_claims && !p.view().spec().resource_claims().empty();
 }
 
 } // namespace

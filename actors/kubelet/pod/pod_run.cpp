@@ -35,8 +35,8 @@ void pod_state::running(const std::string& container, node::container_run run) {
 void pod_state::count_as_started(const std::string& container) {
   auto& r = record_of(container);
   auto spec = node::container_named(*pod, container);
-  r.started = !spec.spec || !spec.spec->contains("startupProbe");
-  r.ready = r.started && (!spec.spec || !spec.spec->contains("readinessProbe"));
+  r.started = !spec.spec.startup_probe();
+  r.ready = r.started && !spec.spec.readiness_probe();
   begin_probes(container);
 }
 
@@ -44,14 +44,14 @@ void pod_state::run_hook(const std::string& container) {
   auto& r = record_of(container);
   r.started = r.ready = false;
   auto spec = node::container_named(*pod, container);
-  auto* hook = spec.spec ? api::object_at(*spec.spec, {"lifecycle", "postStart"}) : nullptr;
+  const auto hook = spec.spec.lifecycle().post_start();
   runtime::container_id id{r.current->id};
   if (!hook) return hook_ended(container, id, true);
-  if (auto* sleep = api::object_at(*hook, {"sleep"})) {
-    self->delayed_send(self, std::chrono::seconds(api::int_at(*sleep, {"seconds"})), start_atom::value, container, id);
+  if (const auto sleep = hook.sleep()) {
+    self->delayed_send(self, std::chrono::seconds(sleep.seconds()), start_atom::value, container, id);
     return;
   }
-  auto what = node::check_of(*hook, *spec.spec);
+  auto what = node::check_of(hook.document(), spec.spec);
   auto limit = std::holds_alternative<node::exec_check>(what) ? hook_command_limit : hook_request_limit;
   run_check(what, *r.current, limit,
             [this, container, id](bool success, bool, const std::string&) { hook_ended(container, id, success); });

@@ -1,6 +1,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/kubelet/pod/pod.hpp"
 #include "actors/kubelet/pod/pod_devices.hpp"
+#include "policies/api/views/node_v1.hpp"
 #include "policies/kubelet/pod/sandbox_config.hpp"
 #include <fmt/format.h>
 
@@ -55,12 +56,12 @@ task<std::string> pod_state::prepare_sandbox() {
 
 /// The RuntimeClass is read for each sandbox, because its handler may change.
 task<std::string> pod_state::runtime_handler() {
-  const std::string class_name(api::string_at(pod->spec(), {"runtimeClassName"}));
+  const std::string class_name(view().spec().runtime_class_name().value_or(""));
   if (class_name.empty()) co_return std::string();
   const auto call = apiserver::get(node_user(), {"node.k8s.io", "v1", "runtimeclasses"}, {{}, class_name});
   const auto reply = co_await call_api(call);
   if (!reply->ok()) throw creation_failed(reply->message());
-  co_return std::string(api::string_at(reply->object->body(), {"handler"}));
+  co_return std::string(nodev1::runtime_class(*reply->object).handler());
 }
 
 task<> pod_state::run_sandbox(std::string handler) {
@@ -68,7 +69,7 @@ task<> pod_state::run_sandbox(std::string handler) {
   if (ctx->config.host_dns) dns.host = ctx->config.host_dns();
   auto config = node::sandbox_config_of(*pod, record.sandbox_attempts, dns, ctx->config.logs_dir);
   config.handler = std::move(handler);
-  if (!api::bool_at(pod->spec(), {"hostUsers"}, true)) config.first_user = ctx->users->take(std::string(pod->uid()));
+  if (!view().spec().host_users().value_or(true)) config.first_user = ctx->users->take(std::string(pod->uid()));
   const bool host_network = config.host_network;
   ++record.sandbox_attempts;
   const auto sandbox = co_await cri().run_sandbox(std::move(config));

@@ -46,7 +46,7 @@ void pod_state::stop_container(const std::string& container, std::int64_t grace,
   auto run = *r.current;
   runtime::container_id id{run.id};
   auto spec = node::container_named(*pod, container);
-  auto* hook = spec.spec ? api::object_at(*spec.spec, {"lifecycle", "preStop"}) : nullptr;
+  const auto hook = spec.spec.lifecycle().pre_stop();
   if (!hook || grace <= 0)
     return kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
   auto begin = now();
@@ -55,12 +55,12 @@ void pod_state::stop_container(const std::string& container, std::int64_t grace,
     if (!success) event(true, "FailedPreStopHook", "PreStopHook failed", container);
     kill_container(container, id, node::stop_grace(grace, now() - begin));
   };
-  if (auto* sleep = api::object_at(*hook, {"sleep"})) {
-    auto pause = std::min<std::int64_t>(grace, api::int_at(*sleep, {"seconds"}));
+  if (const auto sleep = hook.sleep()) {
+    auto pause = std::min<std::int64_t>(grace, sleep.seconds());
     self->delayed_send(self, std::chrono::seconds(pause), stop_atom::value, container, id, grace - pause);
     return;
   }
-  run_check(node::check_of(*hook, *spec.spec), run, limit, then_kill);
+  run_check(node::check_of(hook.document(), spec.spec), run, limit, then_kill);
 }
 
 void pod_state::kill_container(const std::string& container, const runtime::container_id& id, std::uint32_t grace) {

@@ -1,11 +1,12 @@
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/kubelet/pod/pod.hpp"
-#include "policies/api/list_index.hpp"
+#include "policies/api/views/authentication_v1.hpp"
 #include "policies/kubelet/pod/references.hpp"
 #include "policies/kubelet/volumes/memory_volume.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <unordered_map>
 
 namespace troupe::actors::kubelet {
 
@@ -22,11 +23,9 @@ volume_error set_up_failed(std::string_view volume, std::string_view reason) {
   return volume_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", volume, reason));
 }
 
-volume_error token_failed(const api::object& pod, std::string_view reason) {
-  std::string_view name;
-  if (const auto* volumes = api::array_at(pod.spec(), {"volumes"}))
-    for (const auto& volume : *volumes)
-      if (name.empty() && api::find(volume, {"projected"})) name = api::string_at(volume, {"name"});
+volume_error token_failed(corev1::pod pod, std::string_view reason) {
+  const auto name =
+      pod.spec().volumes().find_if([](auto volume) { return static_cast<bool>(volume.projected()); }).name();
   return set_up_failed(name, fmt::format("failed to fetch token: {}", reason));
 }
 
@@ -65,7 +64,7 @@ task<> pod_volumes::run_refresh() {
 
 task<> pod_volumes::update() {
   const auto& config = owner_.ctx->config;
-  if (const auto* all = api::array_at(owner_.pod->spec(), {"volumes"}); !config.disk || !all || all->empty()) co_return;
+  if (!config.disk || owner_.view().spec().volumes().empty()) co_return;
   try {
     const auto found = co_await owner_.sources.read();
     co_await publish_claims(found);
@@ -101,7 +100,7 @@ task<> pod_volumes::fetch_token(node::token_need need) {
   const auto requested = owner_.now();
   if (const auto have = tokens_.find(need); have != tokens_.end() && have->second.refresh_at > requested) co_return;
   const auto& pod = owner_.pod;
-  const std::string account(api::string_at(pod->spec(), {"serviceAccountName"}, "default"));
+  const auto account = node::service_account_of(*pod);
   const auto call =
       apiserver::create_subresource(owner_.node_user(), {"", "v1", "serviceaccounts"},
                                     {std::string(pod->ns()), account}, "token", node::token_request(*pod, need));
@@ -112,11 +111,11 @@ task<> pod_volumes::fetch_token(node::token_need need) {
     throw token_failed(*pod, user_text(error.cause()));
   }
   if (!reply->ok()) throw token_failed(*pod, reply->message());
-  const auto& body = reply->object->body();
-  const auto expires = api::parse_time(api::string_at(body, {"status", "expirationTimestamp"}))
-                           .value_or(requested + std::chrono::seconds(need.expiration_seconds));
+  const authenticationv1::token_request_status status(reply->object->status());
+  const auto expires =
+      status.expiration_timestamp().value_or(requested + std::chrono::seconds(need.expiration_seconds));
   auto& fresh = tokens_[need];
-  fresh.value = api::string_at(body, {"status", "token"});
+  fresh.value = status.token();
   fresh.refresh_at = node::token_refresh_time(requested, expires);
 }
 
@@ -128,7 +127,9 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const 
   for (const auto& [need, each] : tokens_)
     tokens.emplace(need, each.value);
   const auto source = source_of(found ? found : share(found_objects()));
-  const api::list_index volumes(api::array_at(pod.spec(), {"volumes"}), {"name"});
+  std::unordered_map<std::string_view, corev1::volume> volumes;
+  for (auto volume : owner_.view().spec().volumes())
+    volumes.emplace(volume.name(), volume);
   pod_order order{owner_.directory(), {}, node::volume_group(pod).value_or(-1), owner_.now()};
   auto bytes_left = node::volume_content_max;
   for (const auto& place : *places) {
@@ -136,7 +137,7 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const 
     if (place.kind == node::volume_kind::memory && place.page_size.empty())
       volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, owner_.ctx->allocatable);
     if (place.kind == node::volume_kind::content) {
-      auto content = node::volume_content(pod, *volumes.find(place.name), source, owner_.facts(), tokens, bytes_left);
+      auto content = node::volume_content(pod, volumes[place.name], source, owner_.facts(), tokens, bytes_left);
       if (!content) throw set_up_failed(place.name, content.error());
       volume.files = std::move(*content);
       for (const auto& [path, file] : volume.files)

@@ -43,7 +43,7 @@ void sync_directory(const std::string& path) {
 
 /// A volume that is a device: a `local` one whose path leads to it.
 std::string publish_device(const api::object& volume) {
-  std::string path(api::string_at(volume.spec(), {"local", "path"}));
+  std::string path(corev1::persistent_volume(volume).spec().local().path());
   if (path.empty()) throw std::runtime_error("no block volume plugin matched");
   std::error_code ignored;
   if (!fs::exists(path, ignored)) throw std::runtime_error(fmt::format("path \"{}\" does not exist", path));
@@ -56,18 +56,18 @@ std::string publish(const std::string& home, const volume_use& use) {
   auto& volume = *use.what.volume;
   if (volumes::is_block(volume)) return publish_device(volume);
   std::string path;
-  if (auto* host = api::object_at(volume.spec(), {"hostPath"})) {
+  if (const auto host = corev1::persistent_volume(volume).spec().host_path()) {
     volume_order order;
     order.place.kind = policies::node::volume_kind::host_path;
-    order.place.path = path = api::string_at(*host, {"path"});
-    order.place.host_path_type = api::string_at(*host, {"type"});
+    order.place.path = path = host.path();
+    order.place.host_path_type = host.type().value_or("");
     make_volume(order, -1, {});
     return path;
   }
   if (volumes::is_local(volume))
     path = place_of(home, volumes::handle_of(volume));
   else
-    path = api::string_at(volume.spec(), {"local", "path"});
+    path = corev1::persistent_volume(volume).spec().local().path();
   if (path.empty()) throw std::runtime_error("no volume plugin matched");
   use_directory(path, use);
   return path;

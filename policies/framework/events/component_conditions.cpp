@@ -1,32 +1,25 @@
 #include "policies/framework/events/component_conditions.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 
 namespace troupe::policies::node {
 
 std::optional<api::json::object> component_conditions_patch(const api::object& node, const component_failures& failures,
                                                             api::time_point now) {
-  api::json::array changed;
+  api::json::object patch;
   for (auto& [type, failure] : failures) {
-    const api::json::value* present = nullptr;
-    if (auto* all = api::array_at(node.status(), {"conditions"}))
-      for (auto& each : *all)
-        if (api::string_at(each, {"type"}) == type) present = &each;
+    const auto present = api::find_condition(corev1::node(node).status().conditions(), type);
     const bool failed = !failure.reason.empty();
     if (!present && !failed) continue;
-    api::json::object next{{"type", type},
-                           {"status", failed ? "True" : "False"},
-                           {"reason", failed ? failure.reason : "Recovered"},
-                           {"message", failed ? failure.message : "the component has recovered"}};
-    auto same = [&](std::string_view field) {
-      return present && api::string_at(*present, {field}) == api::string_at(next, {field});
-    };
-    if (same("status") && same("reason") && same("message")) continue;
-    next["lastHeartbeatTime"] = api::format_time(now);
-    if (!same("status")) next["lastTransitionTime"] = api::format_time(now);
-    changed.push_back(std::move(next));
+    const std::string_view status = failed ? "True" : "False";
+    const auto reason = failed ? failure.reason : "Recovered";
+    const auto message = failed ? failure.message : "the component has recovered";
+    if (present.status() == status && present.reason() == reason && present.message() == message) continue;
+    const auto next = corev1::node_editor(patch).status().add_to_conditions();
+    next.set_type(type).set_status(status).set_reason(reason).set_message(message).set_last_heartbeat_time(now);
+    if (present.status() != status) next.set_last_transition_time(now);
   }
-  if (changed.empty()) return std::nullopt;
-  api::json::object patch;
-  api::ensure_object(patch, {"status"})["conditions"] = std::move(changed);
+  if (patch.empty()) return std::nullopt;
   return patch;
 }
 

@@ -1,4 +1,5 @@
 #include "policies/framework/events/event_correlator.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -19,16 +20,14 @@ std::string object_key_of(const event& e) {
 
 api::json::object reference_document(const object_reference& o) {
   api::json::object out;
-  auto put = [&](const char* name, const std::string& value) {
-    if (!value.empty()) out[name] = value;
-  };
-  put("kind", o.kind);
-  put("namespace", o.ns);
-  put("name", o.name);
-  put("uid", o.uid);
-  put("apiVersion", o.api_version);
-  put("resourceVersion", o.resource_version);
-  put("fieldPath", o.field_path);
+  const corev1::object_reference_editor reference(out);
+  if (!o.kind.empty()) reference.set_kind(o.kind);
+  if (!o.ns.empty()) reference.set_namespace(o.ns);
+  if (!o.name.empty()) reference.set_name(o.name);
+  if (!o.uid.empty()) reference.set_uid(o.uid);
+  if (!o.api_version.empty()) reference.set_api_version(o.api_version);
+  if (!o.resource_version.empty()) reference.set_resource_version(o.resource_version);
+  if (!o.field_path.empty()) reference.set_field_path(o.field_path);
   return out;
 }
 
@@ -42,7 +41,7 @@ std::string name_of(const event& e, api::time_point now, std::uint64_t number) {
 api::json::object event_document(const event& e, const std::string& name, const std::string& message,
                                  api::time_point first, api::time_point last, std::int64_t count) {
   api::json::object source{{"component", e.component}};
-  if (!e.host.empty()) source["host"] = e.host;
+  if (!e.host.empty()) corev1::event_source_editor(source).set_host(e.host);
   return {
     {"apiVersion", "v1"},
     {"kind", "Event"},
@@ -64,9 +63,12 @@ api::json::object event_document(const event& e, const std::string& name, const 
 } // namespace
 
 object_reference reference_to(const api::object& object, std::string_view field_path) {
-  return {std::string(object.api_version()), std::string(object.kind()),
-          std::string(object.ns()),          std::string(object.name()),
-          std::string(object.uid()),         std::string(api::string_at(object.metadata(), {"resourceVersion"})),
+  return {std::string(object.api_version()),
+          std::string(object.kind()),
+          std::string(object.ns()),
+          std::string(object.name()),
+          std::string(object.uid()),
+          std::string(metav1::object_meta(object.metadata()).resource_version()),
           std::string(field_path)};
 }
 

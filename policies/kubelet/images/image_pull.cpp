@@ -97,21 +97,16 @@ reference parse(std::string_view image) {
 
 } // namespace
 
-std::vector<wanted_image> images_of(const api::object& pod, const api::json::object& container) {
+std::vector<wanted_image> images_of(corev1::pod pod, corev1::container container) {
   std::vector<wanted_image> out;
   auto add = [&](std::string_view name, std::string_view policy) {
     out.push_back({std::string(name), std::string(policy)});
   };
-  add(api::string_at(container, {"image"}), api::string_at(container, {"imagePullPolicy"}));
-  auto* mounts = api::array_at(container, {"volumeMounts"});
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  if (!mounts || !volumes) return out;
-  for (auto& v : *volumes) {
-    auto* image = api::object_at(v, {"image"});
-    auto name = api::string_at(v, {"name"});
-    auto mounted = [&](auto& m) { return api::string_at(m, {"name"}) == name; };
-    if (image && std::any_of(mounts->begin(), mounts->end(), mounted))
-      add(api::string_at(*image, {"reference"}), api::string_at(*image, {"pullPolicy"}));
+  add(container.image(), container.image_pull_policy());
+  for (auto volume : pod.spec().volumes()) {
+    const auto mounts_it = [&](corev1::volume_mount mount) { return mount.name() == volume.name(); };
+    if (const auto image = volume.image(); image && container.volume_mounts().find_if(mounts_it))
+      add(image.reference(), image.pull_policy());
   }
   return out;
 }

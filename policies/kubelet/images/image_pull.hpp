@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -21,7 +21,7 @@ struct wanted_image {
   std::string name, policy;
 };
 /// Its own, and those of the `image` volumes that it mounts.
-[[nodiscard]] std::vector<wanted_image> images_of(const api::object& pod, const api::json::object& container);
+[[nodiscard]] std::vector<wanted_image> images_of(corev1::pod pod, corev1::container container);
 
 enum class image_step : std::uint8_t { use, pull, never };
 /// By imagePullPolicy (empty counts as IfNotPresent, or Always for a name with the tag latest or none).

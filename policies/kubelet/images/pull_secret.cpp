@@ -4,11 +4,10 @@
 
 namespace troupe::policies::node {
 
-std::vector<std::string> pull_secret_names(const api::object& pod) {
+std::vector<std::string> pull_secret_names(corev1::pod pod) {
   std::vector<std::string> out;
-  if (auto* named = api::array_at(pod.spec(), {"imagePullSecrets"}))
-    for (auto& s : *named)
-      if (auto name = api::string_at(s, {"name"}); !name.empty()) out.emplace_back(name);
+  for (auto s : pod.spec().image_pull_secrets())
+    if (auto name = s.name(); !name.empty()) out.emplace_back(name);
   return out;
 }
 
@@ -17,7 +16,7 @@ std::vector<pull_login> pull_logins(const std::vector<const api::object*>& secre
   for (std::size_t i = 0; i < secrets.size(); ++i)
     for (auto [member, form] : {std::pair{".dockerconfigjson", oci::login_file::config_json},
                                 std::pair{".dockercfg", oci::login_file::dockercfg}}) {
-      auto bytes = from_base64(api::string_at(secrets[i]->body(), {"data", member}));
+      auto bytes = from_base64(corev1::secret(*secrets[i]).data()[member]);
       if (!bytes) continue;
       for (auto& login : oci::parse_logins(*bytes, form)) {
         login.source = i;

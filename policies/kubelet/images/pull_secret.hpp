@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,7 +14,7 @@ struct pull_login {
 };
 
 /// Names in the pod's imagePullSecrets, to which admission has added those of its service account.
-[[nodiscard]] std::vector<std::string> pull_secret_names(const api::object& pod);
+[[nodiscard]] std::vector<std::string> pull_secret_names(corev1::pod pod);
 
 /// Users that Secrets of the types kubernetes.io/dockerconfigjson and dockercfg have for the registry of an image, the
 /// most exact ones first.

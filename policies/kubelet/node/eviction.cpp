@@ -13,21 +13,19 @@ namespace {
 constexpr std::string_view storage = "ephemeral-storage";
 
 /// Of a volume on disk with a limit that the kernel does not enforce; zero for others.
-api::quantity volume_limit(const api::json::value& volume) {
-  if (!api::string_at(volume, {"emptyDir", "medium"}).empty()) return {}; // Memory or huge pages.
-  return api::quantity::parse(api::string_at(volume, {"emptyDir", "sizeLimit"})).value_or(api::quantity{});
+api::quantity volume_limit(corev1::volume volume) {
+  if (!volume.empty_dir().medium().empty()) return {}; // Memory or huge pages.
+  return volume.empty_dir().size_limit().value_or(api::quantity{});
 }
 
 bool is_long_lived(const container_ref& c) {
   return c.kind == container_kind::app || c.kind == container_kind::sidecar;
 }
 
-void add_volumes(const api::object& pod, const std::vector<volume_place>& places, std::vector<disk_limit>& out) {
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  if (!volumes) return;
-  for (auto& v : *volumes) {
+void add_volumes(corev1::pod pod, const std::vector<volume_place>& places, std::vector<disk_limit>& out) {
+  for (auto v : pod.spec().volumes()) {
     auto limit = volume_limit(v);
-    auto name = api::string_at(v, {"name"});
+    auto name = v.name();
     auto place = std::ranges::find(places, name, &volume_place::name);
     if (limit.value() <= 0 || place == places.end()) continue;
     out.push_back({fmt::format("Usage of EmptyDir volume \"{}\" exceeds the limit \"{}\". ", name, limit.text()),
@@ -37,16 +35,14 @@ void add_volumes(const api::object& pod, const std::vector<volume_place>& places
 
 } // namespace
 
-bool has_disk_limits(const api::object& pod) {
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  if (volumes && std::ranges::any_of(*volumes, [](auto& v) { return volume_limit(v).value() > 0; })) return true;
-  return std::ranges::any_of(containers_of(pod), [](auto& c) {
-    return is_long_lived(c) && !resource_of(*c.spec, "limits", storage).zero();
-  });
+bool has_disk_limits(corev1::pod pod) {
+  if (pod.spec().volumes().find_if([](auto volume) { return volume_limit(volume).value() > 0; })) return true;
+  return std::ranges::any_of(containers_of(pod),
+                             [](auto& c) { return is_long_lived(c) && !c.spec.resources().limits()[storage].zero(); });
 }
 
-std::vector<disk_limit> disk_limits(const api::object& pod, const pod_record& record,
-                                    const std::vector<volume_place>& places, const std::string& log_directory) {
+std::vector<disk_limit> disk_limits(corev1::pod pod, const pod_record& record, const std::vector<volume_place>& places,
+                                    const std::string& log_directory) {
   std::vector<disk_limit> out, single;
   add_volumes(pod, places, out);
   disk_limit whole;
@@ -61,7 +57,7 @@ std::vector<disk_limit> disk_limits(const api::object& pod, const pod_record& re
     std::vector<std::uint32_t> processes;
     if (r.running() && r.current->pid != 0) processes.push_back(r.current->pid);
     whole.processes.insert(whole.processes.end(), processes.begin(), processes.end());
-    auto limit = resource_of(*c.spec, "limits", storage);
+    auto limit = c.spec.resources().limits()[storage];
     if (limit.zero()) continue;
     // The sum takes the notation of its first part.
     sum.zero() ? void(sum = limit) : void(sum += limit);
@@ -78,7 +74,7 @@ std::vector<disk_limit> disk_limits(const api::object& pod, const pod_record& re
   return out;
 }
 
-std::int64_t last_grace_seconds(const api::object& pod, std::string_view reason) {
+std::int64_t last_grace_seconds(corev1::pod pod, std::string_view reason) {
   return reason == evicted_reason ? eviction_grace_seconds : grace_seconds(pod);
 }
 

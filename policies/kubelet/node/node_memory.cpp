@@ -23,9 +23,9 @@ std::string scaled(std::int64_t bytes, std::string_view suffix) {
 
 std::string page_size_text(std::int64_t bytes) { return scaled(bytes, "i"); }
 
-std::int64_t swap_limit(const api::object& pod, const api::json::object& container, const node_memory& node) {
+std::int64_t swap_limit(corev1::pod pod, corev1::container container, const node_memory& node) {
   if (node.swap_bytes <= 0) return -1;
-  auto request = resource_of(container, "requests", "memory"), limit = resource_of(container, "limits", "memory");
+  auto request = container.resources().requests()["memory"], limit = container.resources().limits()["memory"];
   if (!node.limited_swap || node.bytes <= 0 || qos_of(pod) != qos_class::burstable || is_critical(pod) ||
       request.zero() || request == limit)
     return 0;
@@ -33,23 +33,20 @@ std::int64_t swap_limit(const api::object& pod, const api::json::object& contain
                                    static_cast<double>(node.swap_bytes));
 }
 
-std::map<std::string, std::int64_t> huge_page_limits(const api::json::object& container, const node_memory& node) {
+std::map<std::string, std::int64_t> huge_page_limits(corev1::container container, const node_memory& node) {
   std::map<std::string, std::int64_t> out;
   for (auto size : node.page_sizes)
-    out[scaled(size, "B")] =
-        resource_of(container, "limits", std::string(page_resource) + page_size_text(size)).value();
+    out[scaled(size, "B")] = container.resources().limits()[std::string(page_resource) + page_size_text(size)].value();
   return out;
 }
 
-tl::expected<std::string, std::string> page_size_of_medium(const api::object& pod, std::string_view medium) {
+tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium) {
   if (!medium.starts_with(page_medium)) return std::string();
   if (medium.size() > page_medium.size() + 1) return std::string(medium.substr(page_medium.size() + 1));
   std::set<std::string> sizes;
   for (auto& c : containers_of(pod))
-    if (auto* limits = api::object_at(*c.spec, {"resources", "limits"}))
-      for (auto& each : *limits)
-        if (std::string_view name = each.key(); name.starts_with(page_resource))
-          sizes.emplace(name.substr(page_resource.size()));
+    for (auto [name, limit] : c.spec.resources().limits())
+      if (name.starts_with(page_resource)) sizes.emplace(name.substr(page_resource.size()));
   if (sizes.empty())
     return tl::unexpected(std::string("hugePages storage requested, but there is no resource request for huge pages"));
   if (sizes.size() > 1)

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <map>
 #include <string>
@@ -23,16 +23,14 @@ struct node_memory {
 /// Bytes of swap that a container may use; -1: nothing is said of it, as the node has none. Kubernetes gives some to
 /// pods of the class Burstable that are not critical, by their share of the node's memory, and only where the request
 /// is not the limit.
-[[nodiscard]] std::int64_t swap_limit(const api::object& pod, const api::json::object& container,
-                                      const node_memory& node);
+[[nodiscard]] std::int64_t swap_limit(corev1::pod pod, corev1::container container, const node_memory& node);
 
 /// By the size as control groups name it ("2MB"): what a container asks for, and none of the other sizes.
-[[nodiscard]] std::map<std::string, std::int64_t> huge_page_limits(const api::json::object& container,
+[[nodiscard]] std::map<std::string, std::int64_t> huge_page_limits(corev1::container container,
                                                                    const node_memory& node);
 
 /// The size of the pages of a volume with that medium: "2Mi" of HugePages-2Mi; of HugePages the one size that
 /// containers of the pod ask for. Fails with a text for the user. Empty for another medium.
-[[nodiscard]] tl::expected<std::string, std::string> page_size_of_medium(const api::object& pod,
-                                                                         std::string_view medium);
+[[nodiscard]] tl::expected<std::string, std::string> page_size_of_medium(corev1::pod pod, std::string_view medium);
 
 } // namespace troupe::policies::node

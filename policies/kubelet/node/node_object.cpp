@@ -1,4 +1,6 @@
 #include "policies/kubelet/node/node_object.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
 #include <algorithm>
@@ -35,15 +37,7 @@ std::map<std::string, std::string> all_labels(const node_facts& f) {
   return out;
 }
 
-const api::json::object* condition_of(const api::json::object& status, std::string_view type) {
-  auto* all = api::array_at(status, {"conditions"});
-  if (!all) return nullptr;
-  for (auto& c : *all)
-    if (api::string_at(c, {"type"}) == type) return c.if_object();
-  return nullptr;
-}
-
-api::json::array conditions(const node_health& h, const api::json::object& present, api::time_point now) {
+api::json::array conditions(const node_health& h, corev1::node_status present, api::time_point now) {
   struct row {
     const char* type;
     bool truth;
@@ -64,18 +58,17 @@ api::json::array conditions(const node_health& h, const api::json::object& prese
   constexpr const char* network = "PodNetworkDegraded";
   if (!h.network_reason.empty())
     rows.push_back({network, true, h.network_reason, h.network_message});
-  else if (condition_of(present, network))
+  else if (api::find_condition(present.conditions(), network))
     rows.push_back({network, false, "PodNetworkWorks", "pods can reach Services, DNS and the API server"});
   api::json::array out;
   for (auto& r : rows) {
     std::string_view status = r.truth ? "True" : "False";
-    auto* before = condition_of(present, r.type);
-    bool same = before && api::string_at(*before, {"status"}) == status;
-    auto since = same ? std::string(api::string_at(*before, {"lastTransitionTime"})) : api::format_time(now);
+    const auto before = api::find_condition(present.conditions(), r.type);
+    const auto since = before.status() == status ? before.last_transition_time().value_or(now) : now;
     out.push_back(api::json::object{{"type", r.type},
                                     {"status", status},
                                     {"lastHeartbeatTime", api::format_time(now)},
-                                    {"lastTransitionTime", since},
+                                    {"lastTransitionTime", api::format_time(since)},
                                     {"reason", r.reason},
                                     {"message", r.message}});
   }
@@ -96,9 +89,10 @@ api::json::array image_list(std::vector<node_image> images) {
 
 api::json::object without_heartbeats(const api::json::object& status) {
   auto out = status;
-  if (auto* all = out.if_contains("conditions"); all && all->is_array())
-    for (auto& c : all->get_array())
-      if (auto* o = c.if_object()) o->erase("lastHeartbeatTime");
+  api::json::array conditions = corev1::node_status(status).conditions().document();
+  for (auto& condition : conditions)
+    if (condition.is_object()) corev1::node_condition_editor(condition.get_object()).clear_last_heartbeat_time();
+  corev1::node_status_editor(out).set_conditions(conditions);
   return out;
 }
 
@@ -129,7 +123,7 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
                          {"kubeProxyVersion", ""},
                          {"operatingSystem", "linux"},
                          {"architecture", f.arch}};
-  if (f.swap_bytes > 0) info["swap"] = api::json::object{{"capacity", f.swap_bytes}};
+  if (f.swap_bytes > 0) corev1::node_system_info_editor(info).swap().set_capacity(f.swap_bytes);
   auto capacity = amounts(f, f.milli_cpu, f.memory_bytes, f.storage_bytes);
   auto allocatable = amounts(f, std::max<std::int64_t>(0, f.milli_cpu - f.reserved_milli_cpu),
                              std::max<std::int64_t>(0, f.memory_bytes - f.reserved_memory_bytes - in_pages),
@@ -147,35 +141,29 @@ api::json::object node_status(const node_facts& f, const node_health& health, st
           {"nodeInfo", std::move(info)},
           {"images", image_list(std::move(images))}};
   if (f.handlers.empty()) return out;
-  api::json::array handlers;
-  for (auto& h : f.handlers)
-    handlers.push_back(api::json::object{{"name", h.name},
-                                         {"features",
-                                          {{"recursiveReadOnlyMounts", h.recursive_read_only},
-                                           {"userNamespaces", h.user_namespaces}}}});
-  out["runtimeHandlers"] = std::move(handlers);
-  out["features"] = api::json::object{{"supplementalGroupsPolicy", f.groups_policy}};
+  const corev1::node_status_editor status(out);
+  for (auto& h : f.handlers) {
+    const auto features = status.add_to_runtime_handlers().set_name(h.name).features();
+    features.set_recursive_read_only_mounts(h.recursive_read_only).set_user_namespaces(h.user_namespaces);
+  }
+  status.features().set_supplemental_groups_policy(f.groups_policy);
   return out;
 }
 
 api::json::object node_object(const node_facts& f, const node_health& health, api::time_point now) {
   api::json::object labels, spec;
   for (auto& [key, value] : all_labels(f)) labels[key] = value;
-  if (!f.pod_cidr.empty()) {
-    spec["podCIDR"] = f.pod_cidr;
-    spec["podCIDRs"] = api::json::array{api::json::value(f.pod_cidr)};
-  }
-  api::json::array taints;
+  const corev1::node_spec_editor edit(spec);
+  if (!f.pod_cidr.empty()) edit.set_pod_cidr(f.pod_cidr).add_to_pod_cidrs(f.pod_cidr);
   for (auto& t : f.taints) {
     auto colon = t.rfind(':');
     auto equals = t.find('=');
     auto key_end = std::min(colon, equals);
-    api::json::object taint{{"key", t.substr(0, key_end)}};
-    if (equals < colon) taint["value"] = t.substr(equals + 1, colon - equals - 1);
-    taint["effect"] = colon == std::string::npos ? "NoSchedule" : t.substr(colon + 1);
-    taints.push_back(std::move(taint));
+    const auto taint = edit.add_to_taints();
+    taint.set_key(t.substr(0, key_end));
+    if (equals < colon) taint.set_value(t.substr(equals + 1, colon - equals - 1));
+    taint.set_effect(colon == std::string::npos ? "NoSchedule" : t.substr(colon + 1));
   }
-  if (!taints.empty()) spec["taints"] = std::move(taints);
   return {{"apiVersion", "v1"},
           {"kind", "Node"},
           {"metadata", {{"name", f.name}, {"labels", std::move(labels)}}},
@@ -192,15 +180,16 @@ bool node_status_due(const api::json::object& before, const api::json::object& a
 api::json::object node_label_changes(const node_facts& facts, const api::object& node) {
   api::json::object out;
   for (auto& [key, value] : all_labels(facts))
-    if (api::string_at(node.labels(), {key}) != value || !node.labels().contains(key)) out[key] = value;
+    if (corev1::node(node).labels().find(key) != value) out[key] = value;
   return out;
 }
 
 api::json::object lease_object(std::string_view node, std::string_view uid, std::int64_t seconds, api::time_point now) {
   api::json::object metadata{{"name", node}, {"namespace", "kube-node-lease"}};
-  if (!uid.empty())
-    metadata["ownerReferences"] =
-      api::json::array{api::json::object{{"apiVersion", "v1"}, {"kind", "Node"}, {"name", node}, {"uid", uid}}};
+  if (!uid.empty()) {
+    const auto owner = metav1::object_meta_editor(metadata).add_to_owner_references();
+    owner.set_api_version("v1").set_kind("Node").set_name(node).set_uid(uid);
+  }
   return {{"apiVersion", "coordination.k8s.io/v1"},
           {"kind", "Lease"},
           {"metadata", std::move(metadata)},

@@ -56,7 +56,7 @@ std::string amount_text(signal s, std::int64_t amount) {
 }
 
 std::int64_t requested(const container_ref& c, signal s) {
-  if (s == signal::memory || s == signal::disk) return resource_of(*c.spec, "requests", row_of(s).resource).value();
+  if (s == signal::memory || s == signal::disk) return c.spec.resources().requests()[row_of(s).resource].value();
   return 0;
 }
 
@@ -130,17 +130,16 @@ std::vector<shortage> node_pressure::begun_since(const node_pressure& before) co
   return out;
 }
 
-std::optional<refusal> node_pressure::refuse(const api::object& pod) const {
+std::optional<refusal> node_pressure::refuse(corev1::pod pod) const {
   if (seen_.empty() || is_critical(pod)) return std::nullopt;
   if (memory() && seen_.size() == 1) {
     if (qos_of(pod) != qos_class::best_effort) return std::nullopt;
-    if (auto* all = api::array_at(pod.spec(), {"tolerations"}))
-      for (auto& t : *all) {
-        auto key = api::string_at(t, {"key"}), effect = api::string_at(t, {"effect"});
-        bool any = key.empty() && api::string_at(t, {"operator"}) == "Exists";
-        if ((any || key == "node.kubernetes.io/memory-pressure") && (effect.empty() || effect == "NoSchedule"))
-          return std::nullopt;
-      }
+    for (auto t : pod.spec().tolerations()) {
+      auto key = t.key(), effect = t.effect();
+      bool any = key.empty() && t.operator_() == "Exists";
+      if ((any || key == "node.kubernetes.io/memory-pressure") && (effect.empty() || effect == "NoSchedule"))
+        return std::nullopt;
+    }
   }
   std::string names;
   for (auto& [condition, since] : seen_)
@@ -148,9 +147,9 @@ std::optional<refusal> node_pressure::refuse(const api::object& pod) const {
   return refusal{"Evicted", fmt::format("The node had condition: [{}]. ", names)};
 }
 
-bool is_critical(const api::object& pod) {
+bool is_critical(corev1::pod pod) {
   return is_static(pod) || pod.annotations().contains("kubernetes.io/config.mirror") ||
-         api::int_at(pod.spec(), {"priority"}) >= system_critical;
+         pod.spec().priority().value_or(0) >= system_critical;
 }
 
 std::optional<victim> choose_victim(const shortage& s, std::vector<pod_use> pods) {
@@ -161,7 +160,7 @@ std::optional<victim> choose_victim(const shortage& s, std::vector<pod_use> pods
       used += bytes;
     for (auto& c : containers_of(*p.pod))
       if (c.kind == container_kind::app || c.kind == container_kind::sidecar) wanted += requested(c, s.what);
-    return rank{used <= wanted, api::int_at(p.pod->spec(), {"priority"}), wanted - used};
+    return rank{used <= wanted, corev1::pod(*p.pod).spec().priority().value_or(0), wanted - used};
   };
   std::erase_if(pods, [](auto& p) { return is_critical(*p.pod); });
   auto found = std::min_element(pods.begin(), pods.end(), [&](auto& a, auto& b) { return rank_of(a) < rank_of(b); });

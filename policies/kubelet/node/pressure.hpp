@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/stats/node_stats.hpp"
 #include <map>
@@ -48,7 +49,7 @@ public:
   /// What has caused the conditions that were not there before.
   [[nodiscard]] std::vector<shortage> begun_since(const node_pressure& before) const;
   /// Why the node takes no such pod now.
-  [[nodiscard]] std::optional<refusal> refuse(const api::object& pod) const;
+  [[nodiscard]] std::optional<refusal> refuse(corev1::pod pod) const;
   friend bool operator==(const node_pressure& a, const node_pressure& b) {
     return a.memory() == b.memory() && a.disk() == b.disk() && a.processes() == b.processes();
   }
@@ -62,7 +63,7 @@ private:
 };
 
 /// Static pods and those of the highest priorities: they are neither evicted nor refused.
-[[nodiscard]] bool is_critical(const api::object& pod);
+[[nodiscard]] bool is_critical(corev1::pod pod);
 
 /// What a pod uses of that which is short.
 struct pod_use {

@@ -1,4 +1,5 @@
 #include "policies/kubelet/node/shutdown.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::node {
@@ -22,8 +23,8 @@ std::vector<shutdown_group> shutdown_groups(const std::vector<shutdown_grace>& g
     out.push_back({g.seconds, {}});
   if (out.empty()) return out;
   for (auto& pod : pods) {
-    auto above =
-        std::ranges::upper_bound(graces, api::int_at(pod->spec(), {"priority"}), {}, &shutdown_grace::priority);
+    const auto priority = corev1::pod(*pod).spec().priority().value_or(0);
+    auto above = std::ranges::upper_bound(graces, priority, {}, &shutdown_grace::priority);
     // Who ranks below all of them ends with the lowest.
     auto at = std::max<std::ptrdiff_t>(0, above - graces.begin() - 1);
     out[static_cast<std::size_t>(at)].pods.push_back(pod);

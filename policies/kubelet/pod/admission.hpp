@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,13 +23,13 @@ struct refusal {
 
 /// Whether the node can give a pod that it has not run yet what the pod's security settings ask for. What is refused
 /// here never starts; what differs from container to container is found when they are made.
-[[nodiscard]] std::optional<refusal> refuse(const api::object& pod, const node_abilities& node);
+[[nodiscard]] std::optional<refusal> refuse(corev1::pod pod, const node_abilities& node);
 
 /// Why the node can make no sandbox for the pod; empty if it can. Tried again, as Kubernetes does.
-[[nodiscard]] std::string sandbox_complaint(const api::object& pod, const node_abilities& node);
+[[nodiscard]] std::string sandbox_complaint(corev1::pod pod, const node_abilities& node);
 
 /// The AppArmor profile of a container: "" for none asked for, "unconfined", "runtime/default" or "localhost/" and a
 /// name. The container's field goes first, then its annotation, then the pod's field.
-[[nodiscard]] std::string app_armor_profile(const api::object& pod, const api::json::object& container);
+[[nodiscard]] std::string app_armor_profile(corev1::pod pod, corev1::container container);
 
 } // namespace troupe::policies::node

@@ -10,72 +10,54 @@ namespace troupe::policies::node {
 
 namespace {
 
-/// The member of the container's security context, or else of the pod's.
-const api::json::value* setting(const api::object& pod, const api::json::object& container, std::string_view name) {
-  auto* own = api::find(container, {"securityContext", name});
-  return own ? own : api::find(pod.spec(), {"securityContext", name});
+/// Returns the field of the container's security context, or else that of the pod's.
+template <class T> T first_set(T of_container, T of_pod) { return of_container ? of_container : of_pod; }
+
+std::int64_t run_as_user(corev1::pod pod, corev1::container container) {
+  return first_set(container.security_context().run_as_user(), pod.spec().security_context().run_as_user())
+      .value_or(-1);
 }
 
-std::int64_t number(const api::json::value* value) {
-  if (!value) return -1;
-  if (auto* n = value->if_int64()) return *n;
-  if (auto* n = value->if_uint64()) return static_cast<std::int64_t>(*n);
-  return -1;
-}
-
-std::vector<std::string> strings(const api::json::array* list) {
-  std::vector<std::string> out;
-  if (list)
-    for (auto& value : *list)
-      if (auto* text = value.if_string()) out.emplace_back(*text);
-  return out;
-}
-
-std::vector<std::int64_t> groups_of(const api::object& pod) {
-  std::vector<std::int64_t> out;
-  if (auto* list = api::array_at(pod.spec(), {"securityContext", "supplementalGroups"}))
-    for (auto& value : *list)
-      if (auto g = number(&value); g >= 0) out.push_back(g);
-  if (auto group = volume_group(pod)) out.push_back(*group);
-  return out;
-}
-
-oci::security security_of(const api::object& pod, const api::json::object& container) {
+oci::security security_of(corev1::pod pod, corev1::container container) {
+  const auto own = container.security_context();
+  const auto of_pod = pod.spec().security_context();
   oci::security s;
-  s.run_as_user = number(setting(pod, container, "runAsUser"));
-  s.run_as_group = number(setting(pod, container, "runAsGroup"));
-  s.supplemental_groups = groups_of(pod);
-  s.only_these_groups = api::string_at(pod.spec(), {"securityContext", "supplementalGroupsPolicy"}) == "Strict";
+  s.run_as_user = run_as_user(pod, container);
+  s.run_as_group = first_set(own.run_as_group(), of_pod.run_as_group()).value_or(-1);
+  for (auto group : of_pod.supplemental_groups())
+    if (group >= 0) s.supplemental_groups.push_back(group);
+  if (auto group = volume_group(pod)) s.supplemental_groups.push_back(*group);
+  s.only_these_groups = of_pod.supplemental_groups_policy() == "Strict";
   s.app_armor = app_armor_profile(pod, container);
-  s.se_linux = setting(pod, container, "seLinuxOptions") != nullptr;
-  s.add_capabilities = strings(api::array_at(container, {"securityContext", "capabilities", "add"}));
-  s.drop_capabilities = strings(api::array_at(container, {"securityContext", "capabilities", "drop"}));
-  s.privileged = api::bool_at(container, {"securityContext", "privileged"});
-  s.read_only_root = api::bool_at(container, {"securityContext", "readOnlyRootFilesystem"});
-  s.allow_privilege_escalation = api::bool_at(container, {"securityContext", "allowPrivilegeEscalation"}, true);
-  s.unmasked_proc = api::string_at(container, {"securityContext", "procMount"}) == "Unmasked";
+  s.se_linux = own.se_linux_options() || of_pod.se_linux_options();
+  const auto added = own.capabilities().add(), dropped = own.capabilities().drop();
+  s.add_capabilities = std::vector<std::string>(added.begin(), added.end());
+  s.drop_capabilities = std::vector<std::string>(dropped.begin(), dropped.end());
+  s.privileged = own.privileged().value_or(false);
+  s.read_only_root = own.read_only_root_filesystem().value_or(false);
+  s.allow_privilege_escalation = own.allow_privilege_escalation().value_or(true);
+  s.unmasked_proc = own.proc_mount() == "Unmasked";
   return s;
 }
 
 /// Kubernetes' fieldSeccompProfile.
-or_text<std::string> seccomp_of(const api::object& pod, const api::json::object& container,
-                                const std::string& directory) {
-  auto* profile = setting(pod, container, "seccompProfile");
-  auto type = profile ? api::string_at(*profile, {"type"}) : std::string_view{};
+or_text<std::string> seccomp_of(corev1::pod pod, corev1::container container, const std::string& directory) {
+  const auto profile =
+      first_set(container.security_context().seccomp_profile(), pod.spec().security_context().seccomp_profile());
+  const auto type = profile.type();
   if (type == "RuntimeDefault") return std::string(type);
   if (type != "Localhost") return std::string("Unconfined");
-  auto file = api::string_at(*profile, {"localhostProfile"});
+  auto file = profile.localhost_profile().value_or("");
   if (file.empty())
     return tl::unexpected(std::string("localhostProfile must be set if seccompProfile type is Localhost."));
   return fmt::format("{}{}/{}", oci::seccomp_file_prefix, directory, file);
 }
 
-or_text<void> expand_command_line(const api::object& pod, const api::json::object& container,
-                                  oci::container_config& config) {
+or_text<void> expand_command_line(corev1::pod pod, corev1::container container, oci::container_config& config) {
   const auto lookup = lookup_in(config.env);
   auto bytes_left = expansion_limit(pod);
-  for (auto [member, words] : {std::pair{"command", &config.command}, {"args", &config.args}})
-    for (auto& word : strings(api::array_at(container, {member}))) {
+  for (auto [written, words] : {std::pair{container.command(), &config.command}, {container.args(), &config.args}})
+    for (auto word : written) {
       auto expanded = expand(word, lookup, bytes_left);
       if (!expanded)
         return tl::unexpected(
@@ -87,11 +69,12 @@ or_text<void> expand_command_line(const api::object& pod, const api::json::objec
 }
 
 /// Kubernetes' VerifyRunAsNonRoot.
-std::string root_complaint(const api::object& pod, const container_ref& c, const container_inputs& in) {
-  auto* rule = setting(pod, *c.spec, "runAsNonRoot");
-  if (!rule || !rule->is_bool() || !rule->get_bool()) return {};
+std::string root_complaint(corev1::pod pod, const container_ref& c, const container_inputs& in) {
+  const auto rule =
+      first_set(c.spec.security_context().run_as_non_root(), pod.spec().security_context().run_as_non_root());
+  if (!rule.value_or(false)) return {};
   auto where = fmt::format("(pod: \"{}\", container: {})", pod_text(pod), c.name());
-  auto user = number(setting(pod, *c.spec, "runAsUser"));
+  auto user = run_as_user(pod, c.spec);
   if (user == 0) return fmt::format("container's runAsUser breaks non-root policy {}", where);
   if (user > 0) return {};
   if (!in.image_user_name.empty())
@@ -104,38 +87,37 @@ std::string root_complaint(const api::object& pod, const container_ref& c, const
 
 } // namespace
 
-std::optional<std::int64_t> volume_group(const api::object& pod) {
-  auto group = number(api::find(pod.spec(), {"securityContext", "fsGroup"}));
+std::optional<std::int64_t> volume_group(corev1::pod pod) {
+  auto group = pod.spec().security_context().fs_group().value_or(-1);
   return group < 0 ? std::nullopt : std::optional(group);
 }
 
-std::string termination_message_path(const api::json::object& container) {
-  auto path = api::string_at(container, {"terminationMessagePath"});
+std::string termination_message_path(corev1::container container) {
+  auto path = container.termination_message_path();
   return std::string(path.empty() ? "/dev/termination-log" : path);
 }
 
-oci::resources container_limits(const api::object& pod, const api::json::object& container,
-                                const node_memory& node) {
+oci::resources container_limits(corev1::pod pod, corev1::container container, const node_memory& node) {
   oci::resources r;
-  auto request = resource_of(container, "requests", "cpu"), limit = resource_of(container, "limits", "cpu");
+  auto request = container.resources().requests()["cpu"], limit = container.resources().limits()["cpu"];
   r.cpu_shares = cpu_shares(request.zero() ? limit.milli() : request.milli());
   r.cpu_period_us = 100'000;
   r.cpu_quota_us = cpu_quota_us(limit.milli(), r.cpu_period_us);
-  r.memory_limit_bytes = resource_of(container, "limits", "memory").value();
+  r.memory_limit_bytes = container.resources().limits()["memory"].value();
   r.oom_score_adj = oom_score_adj(pod, container, node.bytes);
   r.swap_limit_bytes = swap_limit(pod, container, node);
   r.huge_pages = huge_page_limits(container, node);
   return r;
 }
 
-oci::resources pod_limits(const api::object& pod) {
+oci::resources pod_limits(corev1::pod pod) {
   std::int64_t request = 0, limit = 0, memory = 0;
   bool all_cpu = true, all_memory = true;
   for (auto& c : containers_of(pod)) {
     // A regular init container is gone before the others run: the pod needs the larger of the two.
     if (c.kind == container_kind::ephemeral) continue;
-    auto l = resource_of(*c.spec, "limits", "cpu").milli(), m = resource_of(*c.spec, "limits", "memory").value();
-    auto q = resource_of(*c.spec, "requests", "cpu").milli();
+    auto l = c.spec.resources().limits()["cpu"].milli(), m = c.spec.resources().limits()["memory"].value();
+    auto q = c.spec.resources().requests()["cpu"].milli();
     all_cpu = all_cpu && l > 0;
     all_memory = all_memory && m > 0;
     if (c.kind == container_kind::init) continue;
@@ -145,17 +127,15 @@ oci::resources pod_limits(const api::object& pod) {
   }
   for (auto& c : containers_of(pod)) {
     if (c.kind != container_kind::init) continue;
-    request = std::max(request, resource_of(*c.spec, "requests", "cpu").milli());
-    limit = std::max(limit, resource_of(*c.spec, "limits", "cpu").milli());
-    memory = std::max(memory, resource_of(*c.spec, "limits", "memory").value());
+    request = std::max(request, c.spec.resources().requests()["cpu"].milli());
+    limit = std::max(limit, c.spec.resources().limits()["cpu"].milli());
+    memory = std::max(memory, c.spec.resources().limits()["memory"].value());
   }
   // What the pod has as a whole goes before the sums.
-  auto whole = [&](std::string_view list, std::string_view resource) {
-    return resource_of(pod.spec(), list, resource);
-  };
-  if (auto q = whole("requests", "cpu").milli(); q > 0) request = q;
-  if (auto l = whole("limits", "cpu").milli(); l > 0) limit = l, all_cpu = true;
-  if (auto m = whole("limits", "memory").value(); m > 0) memory = m, all_memory = true;
+  const auto whole = pod.spec().resources();
+  if (auto q = whole.requests()["cpu"].milli(); q > 0) request = q;
+  if (auto l = whole.limits()["cpu"].milli(); l > 0) limit = l, all_cpu = true;
+  if (auto m = whole.limits()["memory"].value(); m > 0) memory = m, all_memory = true;
   oci::resources r;
   r.cpu_shares = cpu_shares(request);
   r.cpu_period_us = 100'000;
@@ -164,18 +144,18 @@ oci::resources pod_limits(const api::object& pod) {
   return r;
 }
 
-or_text<oci::container_config> container_config_of(const api::object& pod, const container_ref& container,
+or_text<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
                                                    container_inputs in) {
   if (auto complaint = root_complaint(pod, container, in); !complaint.empty()) return tl::unexpected(complaint);
-  auto& spec = *container.spec;
+  const auto spec = container.spec;
   oci::container_config c;
   c.name = container.name();
   c.attempt = in.attempt;
-  c.image = api::string_at(spec, {"image"});
+  c.image = spec.image();
   c.image_ref = std::move(in.image_ref);
   c.env = std::move(in.env);
   if (auto done = expand_command_line(pod, spec, c); !done) return tl::unexpected(done.error());
-  c.working_dir = api::string_at(spec, {"workingDir"});
+  c.working_dir = spec.working_dir();
   c.mounts = std::move(in.mounts);
   c.devices = std::move(in.devices);
   c.cdi_devices = std::move(in.cdi_devices);
@@ -185,20 +165,20 @@ or_text<oci::container_config> container_config_of(const api::object& pod, const
               {"io.kubernetes.pod.namespace", std::string(pod.ns())},
               {"io.kubernetes.pod.uid", std::string(pod.uid())}};
   c.annotations.emplace(oci::grace_annotation,
-                        std::to_string(api::int_at(pod.spec(), {"terminationGracePeriodSeconds"}, 30)));
-  if (auto exit = pod.annotations().if_contains("troupe.dev/hollow-exit"); exit && exit->is_string())
-    c.annotations.emplace("troupe.dev/hollow-exit", std::string(exit->get_string()));
+                        std::to_string(pod.spec().termination_grace_period_seconds().value_or(30)));
+  if (const auto exit = pod.annotations().find("troupe.dev/hollow-exit"))
+    c.annotations.emplace("troupe.dev/hollow-exit", *exit);
   c.log_path = std::move(in.log_path);
-  c.tty = api::bool_at(spec, {"tty"});
-  c.in = api::bool_at(spec, {"stdin"});
-  c.in_once = api::bool_at(spec, {"stdinOnce"});
+  c.tty = spec.tty();
+  c.in = spec.stdin_();
+  c.in_once = spec.stdin_once();
   c.secure = security_of(pod, spec);
   auto seccomp = seccomp_of(pod, spec, in.seccomp_dir);
   if (!seccomp) return tl::unexpected(seccomp.error());
   c.secure.seccomp = std::move(*seccomp);
   c.limits = container_limits(pod, spec, in.memory);
   c.termination_message = std::move(in.termination_message);
-  c.fallback_to_logs = api::string_at(spec, {"terminationMessagePolicy"}) == "FallbackToLogsOnError";
+  c.fallback_to_logs = spec.termination_message_policy() == "FallbackToLogsOnError";
   c.target = std::move(in.target);
   return c;
 }

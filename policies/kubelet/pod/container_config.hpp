@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/node/node_memory.hpp"
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
@@ -30,19 +31,18 @@ struct container_inputs {
 
 /// The runtime's configuration of a container: command and arguments expanded, security contexts of pod and container
 /// merged, resources as kernel numbers. The error is the message of CreateContainerConfigError.
-[[nodiscard]] or_text<oci::container_config> container_config_of(const api::object& pod, const container_ref& container,
+[[nodiscard]] or_text<oci::container_config> container_config_of(corev1::pod pod, const container_ref& container,
                                                                  container_inputs inputs);
 
 /// Resources of one container as kernel numbers.
-[[nodiscard]] oci::resources container_limits(const api::object& pod, const api::json::object& container,
-                                              const node_memory& node);
+[[nodiscard]] oci::resources container_limits(corev1::pod pod, corev1::container container, const node_memory& node);
 /// Of the whole pod: limits only where every container has one.
-[[nodiscard]] oci::resources pod_limits(const api::object& pod);
+[[nodiscard]] oci::resources pod_limits(corev1::pod pod);
 
 /// The path in the container at which its termination message lies.
-[[nodiscard]] std::string termination_message_path(const api::json::object& container);
+[[nodiscard]] std::string termination_message_path(corev1::container container);
 
 /// Group that owns the pod's volumes (securityContext.fsGroup); empty if none.
-[[nodiscard]] std::optional<std::int64_t> volume_group(const api::object& pod);
+[[nodiscard]] std::optional<std::int64_t> volume_group(corev1::pod pod);
 
 } // namespace troupe::policies::node

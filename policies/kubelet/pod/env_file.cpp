@@ -55,15 +55,13 @@ or_text<std::string> quoted(line_reader& lines, std::string_view rest) {
 
 } // namespace
 
-std::vector<env_file> env_files_of(const api::json::object& container) {
+std::vector<env_file> env_files_of(corev1::container container) {
   std::vector<env_file> out;
   std::set<env_file> seen;
-  auto* env = api::array_at(container, {"env"});
-  if (!env) return out;
-  for (auto& entry : *env) {
-    auto* from = api::find(entry, {"valueFrom", "fileKeyRef"});
+  for (auto variable : container.env()) {
+    const auto from = variable.value_from().file_key_ref();
     if (!from) continue;
-    env_file file{std::string(api::string_at(*from, {"volumeName"})), std::string(api::string_at(*from, {"path"}))};
+    env_file file{std::string(from.volume_name()), std::string(from.path())};
     if (seen.insert(file).second) out.push_back(std::move(file));
   }
   return out;
@@ -93,11 +91,11 @@ or_text<std::optional<std::string>> value_in_env_file(std::string_view text, std
   return std::optional<std::string>{};
 }
 
-or_text<std::optional<std::string>> value_of_file_key(const api::json::object& reference, const env_file_texts& files) {
-  env_file file{std::string(api::string_at(reference, {"volumeName"})),
-                std::string(api::string_at(reference, {"path"}))};
-  auto key = api::string_at(reference, {"key"});
-  const bool optional = api::bool_at(reference, {"optional"});
+or_text<std::optional<std::string>> value_of_file_key(corev1::file_key_selector reference,
+                                                      const env_file_texts& files) {
+  env_file file{std::string(reference.volume_name()), std::string(reference.path())};
+  auto key = reference.key();
+  const bool optional = reference.optional().value_or(false);
   auto found = files.find(file);
   std::optional<std::string> value;
   if (found != files.end() && found->second) {

@@ -20,24 +20,24 @@ bool is_variable_name(std::string_view name) {
          std::all_of(name.begin(), name.end(), [](char c) { return c >= ' ' && c <= '~' && c != '='; });
 }
 
+api::string_map data_of(const api::object& from, bool secret) {
+  return secret ? corev1::secret(from).data() : corev1::config_map(from).data();
+}
+
 /// All pairs of a ConfigMap or Secret in order of their keys.
 std::map<std::string, std::string> pairs_of(const api::object& from, bool secret) {
   std::map<std::string, std::string> out;
-  if (auto* data = api::object_at(from.body(), {"data"}))
-    for (auto& m : *data) {
-      auto* text = m.value().if_string();
-      if (!text) continue;
-      if (!secret)
-        out.emplace(m.key(), *text);
-      else if (auto bytes = from_base64(*text))
-        out.emplace(m.key(), std::move(*bytes));
-    }
+  for (auto [key, text] : data_of(from, secret))
+    if (!secret)
+      out.emplace(key, text);
+    else if (auto bytes = from_base64(text))
+      out.emplace(key, std::move(*bytes));
   return out;
 }
 
 struct builder {
-  const api::object& pod;
-  const api::json::object& container;
+  corev1::pod pod;
+  corev1::container container;
   const object_source& source;
   const pod_facts& facts;
   container_environment out;
@@ -70,73 +70,60 @@ struct builder {
     return found;
   }
 
-  or_text<void> add_all(const api::json::object& entry) {
-    for (bool secret : {false, true}) {
-      auto* ref = api::object_at(entry, {secret ? "secretRef" : "configMapRef"});
-      if (!ref) continue;
-      auto name = api::string_at(*ref, {"name"});
-      auto object = find(secret, name, api::bool_at(*ref, {"optional"}));
-      if (!object) return tl::unexpected(object.error());
-      if (!*object) return {};
-      std::vector<std::string> skipped;
-      for (auto& [key, value] : pairs_of(**object, secret)) {
-        auto variable = std::string(api::string_at(entry, {"prefix"})) + key;
-        if (!is_variable_name(variable))
-          skipped.push_back(key);
-        else if (auto done = set(variable, value); !done)
-          return done;
-      }
-      if (!skipped.empty())
-        out.complaints.push_back(
-            fmt::format("Keys [{}] from the EnvFrom {} {}/{} were skipped since they are considered "
-                        "invalid environment variable names.",
-                        fmt::join(skipped, ", "), secret ? "secret" : "configMap", pod.ns(), name));
+  template <class Source> or_text<void> add_all(Source ref, std::string_view prefix, bool secret) {
+    if (!ref) return {};
+    auto object = find(secret, ref.name(), ref.optional().value_or(false));
+    if (!object) return tl::unexpected(object.error());
+    if (!*object) return {};
+    std::vector<std::string> skipped;
+    for (auto& [key, value] : pairs_of(**object, secret)) {
+      auto variable = std::string(prefix) + key;
+      if (!is_variable_name(variable))
+        skipped.push_back(key);
+      else if (auto done = set(variable, value); !done)
+        return done;
     }
+    if (!skipped.empty())
+      out.complaints.push_back(fmt::format("Keys [{}] from the EnvFrom {} {}/{} were skipped since they are considered "
+                                           "invalid environment variable names.",
+                                           fmt::join(skipped, ", "), secret ? "secret" : "configMap", pod.ns(),
+                                           ref.name()));
     return {};
   }
 
+  template <class Selector> or_text<std::optional<std::string>> value_of_key(Selector ref, bool secret) const {
+    const bool optional = ref.optional().value_or(false);
+    auto object = find(secret, ref.name(), optional);
+    if (!object) return tl::unexpected(object.error());
+    std::optional<std::string> bytes;
+    if (!*object) return bytes;
+    // A variable cannot contain a NUL byte.
+    if (const auto text = data_of(**object, secret).find(ref.key()))
+      bytes = secret ? from_base64(*text) : std::string(text->substr(0, text->find('\0')));
+    if (bytes || optional) return bytes;
+    return tl::unexpected(fmt::format("couldn't find key {} in {} {}/{}", ref.key(), secret ? "Secret" : "ConfigMap",
+                                      pod.ns(), ref.name()));
+  }
+
   /// Empty: an optional reference to something that is not there, so no variable.
-  or_text<std::optional<std::string>> referenced(const api::json::object& from) const {
-    if (auto* field = api::object_at(from, {"fieldRef"})) {
-      auto value = field_value(pod, api::string_at(*field, {"fieldPath"}), facts);
-      if (!value) return tl::unexpected(value.error());
-      return std::optional(std::move(*value));
-    }
-    if (auto* resource = api::object_at(from, {"resourceFieldRef"})) {
-      auto name = api::string_at(*resource, {"containerName"});
-      auto* other = name.empty() ? &container : container_named(pod, name).spec;
+  or_text<std::optional<std::string>> referenced(corev1::env_var_source from) const {
+    if (const auto field = from.field_ref()) return field_value(pod, field.field_path(), facts);
+    if (const auto resource = from.resource_field_ref()) {
+      const auto name = resource.container_name();
+      const auto other = name.empty() ? container : container_named(pod, name).spec;
       if (!other) return tl::unexpected(fmt::format("container {} not found", name));
-      auto value = resource_value(*other, api::string_at(*resource, {"resource"}),
-                                  api::string_at(*resource, {"divisor"}), facts);
-      if (!value) return tl::unexpected(value.error());
-      return std::optional(std::move(*value));
+      return resource_value(other, resource.resource(), resource.divisor(), facts);
     }
-    if (auto* file = api::object_at(from, {"fileKeyRef"})) return value_of_file_key(*file, source.files);
-    for (bool secret : {false, true}) {
-      auto* ref = api::object_at(from, {secret ? "secretKeyRef" : "configMapKeyRef"});
-      if (!ref) continue;
-      auto name = api::string_at(*ref, {"name"}), key = api::string_at(*ref, {"key"});
-      bool optional = api::bool_at(*ref, {"optional"});
-      auto object = find(secret, name, optional);
-      if (!object) return tl::unexpected(object.error());
-      if (!*object) return std::optional<std::string>{};
-      auto* text = api::find((*object)->body(), {"data", key});
-      auto bytes = text && text->if_string() ? (secret ? from_base64(text->get_string())
-                                                       : std::optional<std::string>(text->get_string().c_str()))
-                                             : std::nullopt;
-      if (bytes) return bytes;
-      if (optional) return std::optional<std::string>{};
-      return tl::unexpected(
-          fmt::format("couldn't find key {} in {} {}/{}", key, secret ? "Secret" : "ConfigMap", pod.ns(), name));
-    }
+    if (const auto file = from.file_key_ref()) return value_of_file_key(file, source.files);
+    if (const auto key = from.config_map_key_ref()) return value_of_key(key, false);
+    if (const auto key = from.secret_key_ref()) return value_of_key(key, true);
     return std::optional<std::string>(std::string());
   }
 
-  or_text<void> add_one(const api::json::object& entry) {
-    auto name = api::string_at(entry, {"name"});
-    auto* from = api::object_at(entry, {"valueFrom"});
-    if (from) {
-      auto value = referenced(*from);
+  or_text<void> add_one(corev1::env_var entry) {
+    auto name = entry.name();
+    if (const auto from = entry.value_from()) {
+      auto value = referenced(from);
       if (!value) return tl::unexpected(value.error());
       return *value ? set(name, std::move(**value)) : or_text<void>();
     }
@@ -145,7 +132,7 @@ struct builder {
       if (found == positions.end()) return service_value(wanted);
       return out.variables[found->second].second;
     };
-    auto value = expand(api::string_at(entry, {"value"}), lookup, bytes_left);
+    auto value = expand(entry.value(), lookup, bytes_left);
     if (!value) return too_large(name);
     return set(name, std::move(*value));
   }
@@ -181,19 +168,18 @@ std::optional<std::string> from_base64(std::string_view text) {
   return out;
 }
 
-or_text<container_environment> environment_of(const api::object& pod, const api::json::object& container,
-                                              const object_source& source, const pod_facts& facts) {
+or_text<container_environment> environment_of(corev1::pod pod, corev1::container container, const object_source& source,
+                                              const pod_facts& facts) {
   builder b{pod, container, source, facts, {}, {}};
-  b.services = service_variables(source.services, pod.ns(), api::bool_at(pod.spec(), {"enableServiceLinks"}, true));
+  b.services = service_variables(source.services, pod.ns(), pod.spec().enable_service_links().value_or(true));
   b.service_value = lookup_in(b.services);
-  if (auto* from = api::array_at(container, {"envFrom"}))
-    for (auto& entry : *from)
-      if (auto* e = entry.if_object())
-        if (auto done = b.add_all(*e); !done) return tl::unexpected(done.error());
-  if (auto* env = api::array_at(container, {"env"}))
-    for (auto& entry : *env)
-      if (auto* e = entry.if_object())
-        if (auto done = b.add_one(*e); !done) return tl::unexpected(done.error());
+  for (auto from : container.env_from()) {
+    auto done = b.add_all(from.config_map_ref(), from.prefix(), false);
+    if (done) done = b.add_all(from.secret_ref(), from.prefix(), true);
+    if (!done) return tl::unexpected(done.error());
+  }
+  for (auto variable : container.env())
+    if (auto done = b.add_one(variable); !done) return tl::unexpected(done.error());
   for (auto& [name, value] : b.services)
     if (b.positions.emplace(name, b.out.variables.size()).second) b.out.variables.emplace_back(name, value);
   return std::move(b.out);

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
 #include <functional>
@@ -27,7 +28,7 @@ struct container_environment {
 /// The variables of a container: services, then envFrom, then env, with references resolved and $(NAME) expanded. The
 /// error is the message of CreateContainerConfigError: `configmap "x" not found`,
 /// `couldn't find key k in ConfigMap ns/x`.
-[[nodiscard]] or_text<container_environment> environment_of(const api::object& pod, const api::json::object& container,
+[[nodiscard]] or_text<container_environment> environment_of(corev1::pod pod, corev1::container container,
                                                             const object_source& source, const pod_facts& facts);
 
 /// Bytes of a member of a secret's base64 `data`; empty if the text is not base64.

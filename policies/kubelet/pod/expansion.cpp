@@ -1,4 +1,3 @@
-#include "policies/api/list_at.hpp"
 #include "policies/kubelet/pod/expansion.hpp"
 #include <unordered_map>
 
@@ -12,11 +11,10 @@ variable_lookup lookup_in(const std::vector<std::pair<std::string, std::string>>
   };
 }
 
-std::size_t expansion_limit(const api::object& pod) {
+std::size_t expansion_limit(corev1::pod pod) {
   constexpr std::size_t container_bytes_max = 6 << 20, pod_bytes_max = 64 << 20;
-  std::size_t containers = 0;
-  for (auto list : {"initContainers", "containers", "ephemeralContainers"})
-    containers += api::list_at(pod.spec(), {list}).size();
+  const auto spec = pod.spec();
+  const auto containers = spec.init_containers().size() + spec.containers().size() + spec.ephemeral_containers().size();
   return std::min(container_bytes_max, pod_bytes_max / std::max<std::size_t>(containers, 1));
 }
 

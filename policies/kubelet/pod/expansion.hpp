@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <functional>
 #include <optional>
 #include <string>
@@ -16,7 +16,7 @@ using variable_lookup = std::function<std::optional<std::string_view>(std::strin
 
 /// How many bytes a container of the pod may have in its environment, and again in its command and args: 6 MiB, the
 /// most that Linux ever passes to a process, or an equal share of 64 MiB if that is less.
-[[nodiscard]] std::size_t expansion_limit(const api::object& pod);
+[[nodiscard]] std::size_t expansion_limit(corev1::pod pod);
 
 /// Replaces each $(NAME) by its value. Unknown names stay as they are written, `$$` becomes `$`, and a `$(` without `)`
 /// stays (core/v1 Container: command, args, env). Returns nothing as soon as the result exceeds `bytes_max`.

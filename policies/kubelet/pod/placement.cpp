@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/placement.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -6,14 +7,6 @@
 namespace troupe::policies::node {
 
 namespace {
-
-/// What the binding of a pod leaves in its status.
-bool was_scheduled(const api::object& pod) {
-  auto* conditions = api::array_at(pod.status(), {"conditions"});
-  return conditions && std::any_of(conditions->begin(), conditions->end(), [](auto& c) {
-           return api::string_at(c, {"type"}) == "PodScheduled" && api::string_at(c, {"status"}) == "True";
-         });
-}
 
 std::optional<refusal> short_of(std::string_view resource, std::int64_t wanted, std::int64_t used, std::int64_t all) {
   if (wanted <= 0 || wanted <= all - used) return std::nullopt;
@@ -30,7 +23,7 @@ refusal failed(std::string_view predicate, std::string_view why) {
 
 std::optional<refusal> misplaced(const api::object_ptr& pod, const api::object_ptr& node,
                                  std::span<const api::object_ptr> others) {
-  if (was_scheduled(*pod)) return std::nullopt;
+  if (api::is_condition_true(corev1::pod(*pod).status().conditions(), "PodScheduled")) return std::nullopt;
   scheduling::node_info room{std::string(node->name())};
   room.set_object(node);
   for (auto& other : others)

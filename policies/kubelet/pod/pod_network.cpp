@@ -16,21 +16,19 @@ void add_new(std::vector<std::string>& list, std::string_view item) {
 
 std::string_view option_name(std::string_view option) { return option.substr(0, option.find(':')); }
 
-void merge_config(const api::json::object& config, oci::dns_config& out) {
-  if (auto* servers = api::array_at(config, {"nameservers"}))
-    for (auto& s : *servers)
-      if (auto* text = s.if_string()) add_new(out.servers, *text);
-  if (auto* searches = api::array_at(config, {"searches"}))
-    for (auto& s : *searches)
-      if (auto* text = s.if_string()) add_new(out.searches, *text);
-  auto* options = api::array_at(config, {"options"});
-  if (!options) return;
-  std::map<std::string_view, const api::json::value*> last; // It replaces earlier options of its name.
-  for (auto& o : *options) last[api::string_at(o, {"name"})] = &o;
+void merge_config(corev1::pod_dns_config config, oci::dns_config& out) {
+  for (auto server : config.nameservers())
+    add_new(out.servers, server);
+  for (auto search : config.searches())
+    add_new(out.searches, search);
+  const auto options = config.options();
+  std::map<std::string_view, std::size_t> last; // An option replaces earlier ones of the same name.
+  for (std::size_t i = 0; i < options.size(); ++i)
+    last[options[i].name()] = i;
   std::erase_if(out.options, [&](auto& old) { return last.contains(option_name(old)); });
-  for (auto& o : *options) {
-    auto name = api::string_at(o, {"name"}), value = api::string_at(o, {"value"});
-    if (last[name] == &o) out.options.push_back(value.empty() ? std::string(name) : fmt::format("{}:{}", name, value));
+  for (std::size_t i = 0; i < options.size(); ++i) {
+    const auto name = options[i].name(), value = options[i].value().value_or("");
+    if (last[name] == i) out.options.push_back(value.empty() ? std::string(name) : fmt::format("{}:{}", name, value));
   }
 }
 
@@ -48,9 +46,10 @@ void limit(oci::dns_config& c) {
 
 } // namespace
 
-oci::dns_config pod_dns(const api::object& pod, const cluster_dns& cluster) {
-  auto policy = api::string_at(pod.spec(), {"dnsPolicy"}, "ClusterFirst");
-  bool host_network = api::bool_at(pod.spec(), {"hostNetwork"});
+oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster) {
+  auto policy = pod.spec().dns_policy();
+  if (policy.empty()) policy = "ClusterFirst";
+  bool host_network = pod.spec().host_network();
   bool from_cluster = policy == "ClusterFirstWithHostNet" || (policy == "ClusterFirst" && !host_network);
   oci::dns_config out;
   if (policy == "None") {
@@ -63,7 +62,7 @@ oci::dns_config pod_dns(const api::object& pod, const cluster_dns& cluster) {
   } else {
     out = cluster.host;
   }
-  if (auto* config = api::object_at(pod.spec(), {"dnsConfig"})) merge_config(*config, out);
+  merge_config(pod.spec().dns_config(), out);
   limit(out);
   return out;
 }
@@ -98,18 +97,18 @@ bool names_only_a_stub(const oci::dns_config& dns) {
                                              [](auto& s) { return s == "127.0.0.53" || s == "127.0.0.54"; });
 }
 
-std::string pod_fqdn(const api::object& pod, std::string_view domain) {
-  auto subdomain = api::string_at(pod.spec(), {"subdomain"});
-  if (subdomain.empty() || api::find(pod.spec(), {"hostnameOverride"})) return {};
-  auto name = api::string_at(pod.spec(), {"hostname"});
+std::string pod_fqdn(corev1::pod pod, std::string_view domain) {
+  auto subdomain = pod.spec().subdomain();
+  if (subdomain.empty() || pod.spec().hostname_override()) return {};
+  auto name = pod.spec().hostname();
   return fmt::format("{}.{}.{}.svc.{}", name.empty() ? pod.name() : name, subdomain, pod.ns(), domain);
 }
 
-std::string pod_hostname(const api::object& pod, std::string_view domain) {
-  if (auto name = api::string_at(pod.spec(), {"hostnameOverride"}); !name.empty()) return std::string(name);
-  if (api::bool_at(pod.spec(), {"setHostnameAsFQDN"}))
+std::string pod_hostname(corev1::pod pod, std::string_view domain) {
+  if (auto name = pod.spec().hostname_override().value_or(""); !name.empty()) return std::string(name);
+  if (pod.spec().set_hostname_as_fqdn().value_or(false))
     if (auto full = pod_fqdn(pod, domain); !full.empty()) return full;
-  auto name = api::string_at(pod.spec(), {"hostname"});
+  auto name = pod.spec().hostname();
   std::string out(name.empty() ? pod.name() : name);
   if (out.size() > 63) {
     out.resize(63);
@@ -118,10 +117,10 @@ std::string pod_hostname(const api::object& pod, std::string_view domain) {
   return out;
 }
 
-std::string hosts_file(const api::object& pod, const std::vector<std::string>& pod_ips, std::string_view domain,
+std::string hosts_file(corev1::pod pod, const std::vector<std::string>& pod_ips, std::string_view domain,
                        std::string_view node_hosts) {
   std::string out = "# Kubernetes-managed hosts file";
-  if (api::bool_at(pod.spec(), {"hostNetwork"})) {
+  if (pod.spec().host_network()) {
     out += " (host network).\n";
     out += node_hosts;
   } else {
@@ -133,34 +132,31 @@ std::string hosts_file(const api::object& pod, const std::vector<std::string>& p
     for (auto& ip : pod_ips)
       out += full.empty() ? fmt::format("{}\t{}\n", ip, name) : fmt::format("{}\t{}\t{}\n", ip, full, name);
   }
-  auto* aliases = api::array_at(pod.spec(), {"hostAliases"});
-  if (!aliases || aliases->empty()) return out;
+  if (pod.spec().host_aliases().empty()) return out;
   out += "\n# Entries added by HostAliases.\n";
-  for (auto& a : *aliases) {
-    out += api::string_at(a, {"ip"});
-    if (auto* names = api::array_at(a, {"hostnames"}))
-      for (auto& n : *names)
-        if (auto* text = n.if_string()) out.append("\t").append(text->data(), text->size());
+  for (auto alias : pod.spec().host_aliases()) {
+    out += alias.ip();
+    for (auto name : alias.hostnames())
+      out.append("\t").append(name);
     out += '\n';
   }
   return out;
 }
 
-std::vector<oci::port_mapping> host_ports(const api::object& pod) {
+std::vector<oci::port_mapping> host_ports(corev1::pod pod) {
   std::vector<oci::port_mapping> out;
-  if (api::bool_at(pod.spec(), {"hostNetwork"})) return out;
+  if (pod.spec().host_network()) return out;
   for (auto& c : containers_of(pod)) {
-    auto* ports = api::array_at(*c.spec, {"ports"});
-    if (!ports || c.kind == container_kind::ephemeral) continue;
-    for (auto& p : *ports) {
-      auto host = api::int_at(p, {"hostPort"});
+    if (c.kind == container_kind::ephemeral) continue;
+    for (auto p : c.spec.ports()) {
+      auto host = p.host_port();
       if (host <= 0 || host > 65535) continue;
-      auto proto = api::string_at(p, {"protocol"}, "TCP");
+      auto proto = p.protocol();
       out.push_back({proto == "UDP"    ? oci::protocol::udp
                      : proto == "SCTP" ? oci::protocol::sctp
                                        : oci::protocol::tcp,
-                     static_cast<std::uint16_t>(api::int_at(p, {"containerPort"})), static_cast<std::uint16_t>(host),
-                     std::string(api::string_at(p, {"hostIP"}))});
+                     static_cast<std::uint16_t>(p.container_port_()), static_cast<std::uint16_t>(host),
+                     std::string(p.host_ip())});
     }
   }
   return out;

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/runtime/interface/config.hpp"
 #include <string>
 #include <string_view>
@@ -16,22 +16,22 @@ struct cluster_dns {
 };
 
 /// By dnsPolicy and dnsConfig; at most 3 servers, 32 search domains of 2048 characters together.
-[[nodiscard]] oci::dns_config pod_dns(const api::object& pod, const cluster_dns& cluster);
+[[nodiscard]] oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster);
 /// Reads the text of a resolv.conf.
 [[nodiscard]] oci::dns_config parse_resolv_conf(std::string_view text);
 /// Whether all its servers are the stub of systemd-resolved, which listens on the host's loopback interface.
 [[nodiscard]] bool names_only_a_stub(const oci::dns_config& dns);
 
 /// `spec.hostname` or the pod's name, at most 63 characters; with setHostnameAsFQDN the whole name.
-[[nodiscard]] std::string pod_hostname(const api::object& pod, std::string_view cluster_domain);
+[[nodiscard]] std::string pod_hostname(corev1::pod pod, std::string_view cluster_domain);
 /// "<hostname>.<subdomain>.<ns>.svc.<domain>", or empty without a subdomain.
-[[nodiscard]] std::string pod_fqdn(const api::object& pod, std::string_view cluster_domain);
+[[nodiscard]] std::string pod_fqdn(corev1::pod pod, std::string_view cluster_domain);
 
 /// The pod's /etc/hosts. With host network the node's file comes first, as `node_hosts`.
-[[nodiscard]] std::string hosts_file(const api::object& pod, const std::vector<std::string>& pod_ips,
+[[nodiscard]] std::string hosts_file(corev1::pod pod, const std::vector<std::string>& pod_ips,
                                      std::string_view cluster_domain, std::string_view node_hosts);
 
 /// Ports of app and init containers that ask for a host port; with host network none, they are there anyway.
-[[nodiscard]] std::vector<oci::port_mapping> host_ports(const api::object& pod);
+[[nodiscard]] std::vector<oci::port_mapping> host_ports(corev1::pod pod);
 
 } // namespace troupe::policies::node

@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_phase.hpp"
-#include "policies/api/list_index.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
@@ -7,6 +8,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unordered_map>
 
 namespace troupe::policies::node {
 
@@ -46,7 +48,7 @@ struct condition {
   std::string reason, message;
 };
 
-std::vector<std::string_view> names_where(const api::object& pod, const pod_record& record,
+std::vector<std::string_view> names_where(corev1::pod pod, const pod_record& record,
                                           bool (*wanted)(const container_ref&, const container_record&)) {
   std::vector<std::string_view> out;
   for (auto& c : containers_of(pod))
@@ -54,20 +56,11 @@ std::vector<std::string_view> names_where(const api::object& pod, const pod_reco
   return out;
 }
 
-const api::json::object* present_condition(const api::object& pod, std::string_view type) {
-  auto* all = api::array_at(pod.status(), {"conditions"});
-  if (!all) return nullptr;
-  for (auto& c : *all)
-    if (api::string_at(c, {"type"}) == type) return c.if_object();
-  return nullptr;
-}
-
-condition initialized(const api::object& pod, const pod_record& record, std::string_view phase) {
+condition initialized(corev1::pod pod, const pod_record& record, std::string_view phase) {
   if (phase == "Succeeded") return {"Initialized", true, "PodCompleted", ""};
   if (is_initialized(pod, record)) return {"Initialized", true, "", ""};
   // It was once; that its containers begin anew takes nothing back.
-  if (auto* before = could_restart_all(pod) ? present_condition(pod, "Initialized") : nullptr;
-      before && api::string_at(*before, {"status"}) == "True")
+  if (could_restart_all(pod) && api::is_condition_true(pod.status().conditions(), "Initialized"))
     return {"Initialized", true, "", ""};
   auto open = names_where(pod, record, [](const container_ref& c, const container_record& r) {
     if (c.kind == container_kind::sidecar) return !(r.running() && r.started);
@@ -77,7 +70,7 @@ condition initialized(const api::object& pod, const pod_record& record, std::str
           fmt::format("containers with incomplete status: [{}]", fmt::join(open, " "))};
 }
 
-condition containers_ready(const api::object& pod, const pod_record& record, std::string_view phase) {
+condition containers_ready(corev1::pod pod, const pod_record& record, std::string_view phase) {
   if (phase == "Succeeded") return {"ContainersReady", false, "PodCompleted", ""};
   if (phase == "Failed") return {"ContainersReady", false, "PodFailed", ""};
   auto unready = names_where(pod, record, [](const container_ref& c, const container_record& r) {
@@ -96,41 +89,40 @@ condition all_restarting(const pod_record& record, std::string_view phase) {
   return {type, true, "RestartAllContainersStarted", "container exited with restart policy rule"};
 }
 
-condition ready(const api::object& pod, const condition& containers) {
+condition ready(corev1::pod pod, const condition& containers) {
   if (!containers.truth) return {"Ready", false, containers.reason, containers.message};
   std::vector<std::string> open;
-  const api::list_index present(api::array_at(pod.status(), {"conditions"}), {"type"});
-  if (auto* gates = api::array_at(pod.spec(), {"readinessGates"}))
-    for (auto& g : *gates) {
-      auto type = api::string_at(g, {"conditionType"});
-      auto* c = present.find(type);
-      if (!c)
-        open.push_back(fmt::format("corresponding condition of pod readiness gate \"{}\" does not exist.", type));
-      else if (auto status = api::string_at(*c, {"status"}); status != "True")
-        open.push_back(fmt::format("the status of pod readiness gate \"{}\" is not \"True\", but {}", type, status));
-    }
+  std::unordered_map<std::string_view, std::string_view> statuses;
+  if (!pod.spec().readiness_gates().empty())
+    for (auto each : pod.status().conditions())
+      statuses.emplace(each.type(), each.status());
+  for (auto gate : pod.spec().readiness_gates()) {
+    const auto type = gate.condition_type();
+    if (const auto found = statuses.find(type); found == statuses.end())
+      open.push_back(fmt::format("corresponding condition of pod readiness gate \"{}\" does not exist.", type));
+    else if (found->second != "True")
+      open.push_back(
+          fmt::format("the status of pod readiness gate \"{}\" is not \"True\", but {}", type, found->second));
+  }
   if (open.empty()) return {"Ready", true, "", ""};
   return {"Ready", false, "ReadinessGatesNotReady", fmt::format("{}", fmt::join(open, ", "))};
 }
 
-api::json::object document(const api::object& pod, const condition& c, api::time_point now) {
+api::json::object document(corev1::pod pod, const condition& c, api::time_point now) {
   std::string_view status = c.truth ? "True" : "False";
-  auto* before = present_condition(pod, c.type);
-  bool same = before && api::string_at(*before, {"status"}) == status;
-  api::json::object out{{"type", c.type}};
-  if (pod.generation() > 0) out["observedGeneration"] = pod.generation();
-  out["status"] = status;
-  out["lastProbeTime"] = nullptr;
-  auto since = same ? api::string_at(*before, {"lastTransitionTime"}) : std::string_view{};
-  out["lastTransitionTime"] = since.empty() ? api::format_time(now) : std::string(since);
-  if (!c.reason.empty()) out["reason"] = c.reason;
-  if (!c.message.empty()) out["message"] = c.message;
+  const auto before = api::find_condition(pod.status().conditions(), c.type);
+  api::json::object out{{"type", c.type}, {"status", status}, {"lastProbeTime", nullptr}};
+  const corev1::pod_condition_editor edit(out);
+  if (pod.generation() > 0) edit.set_observed_generation(pod.generation());
+  edit.set_last_transition_time(before.status() == status ? before.last_transition_time().value_or(now) : now);
+  if (!c.reason.empty()) edit.set_reason(c.reason);
+  if (!c.message.empty()) edit.set_message(c.message);
   return out;
 }
 
 } // namespace
 
-std::string_view pod_phase(const api::object& pod, const pod_record& record) {
+std::string_view pod_phase(corev1::pod pod, const pod_record& record) {
   if (!record.reason.empty()) return anything_runs(record) ? "Running" : "Failed";
   auto all = containers_of(pod);
   auto apps = count_apps(all, record);
@@ -154,7 +146,7 @@ std::string_view pod_phase(const api::object& pod, const pod_record& record) {
   return apps.stopped == apps.succeeded ? "Succeeded" : "Failed";
 }
 
-api::json::array pod_conditions(const api::object& pod, const pod_record& record, std::string_view phase,
+api::json::array pod_conditions(corev1::pod pod, const pod_record& record, std::string_view phase,
                                 api::time_point now) {
   auto containers = containers_ready(pod, record, phase);
   std::vector<condition> own{
@@ -171,12 +163,11 @@ api::json::array pod_conditions(const api::object& pod, const pod_record& record
   if (!record.resize_reason.empty()) own.push_back({pending, true, record.resize_reason, record.resize_message});
   api::json::array out;
   for (auto& c : own) out.push_back(document(pod, c, now));
-  if (auto* all = api::array_at(pod.status(), {"conditions"}))
-    for (auto& c : *all) {
-      auto type = api::string_at(c, {"type"});
-      if (type != pending && std::none_of(own.begin(), own.end(), [&](auto& o) { return o.type == type; }))
-        out.push_back(c);
-    }
+  for (auto c : pod.status().conditions()) {
+    auto type = c.type();
+    if (type != pending && std::none_of(own.begin(), own.end(), [&](auto& o) { return o.type == type; }))
+      out.push_back(c.document());
+  }
   return out;
 }
 

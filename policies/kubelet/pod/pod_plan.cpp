@@ -7,11 +7,7 @@ namespace troupe::policies::node {
 
 namespace {
 
-std::string_view restart_policy(const api::object& pod) {
-  return api::string_at(pod.spec(), {"restartPolicy"}, "Always");
-}
-
-bool any_app_was_started(const api::object& pod, const pod_record& record) {
+bool any_app_was_started(corev1::pod pod, const pod_record& record) {
   for (auto& c : containers_of(pod))
     if (auto& r = record.of(c.name()); c.kind == container_kind::app && r.current && !r.stale) return true;
   return false;
@@ -20,11 +16,11 @@ bool any_app_was_started(const api::object& pod, const pod_record& record) {
 /// Whether a container runs with another image than the pod has by now. Others can't change theirs, or run only once.
 bool is_outdated(const container_ref& c, const container_record& r) {
   return r.running() && (c.kind == container_kind::app || c.kind == container_kind::sidecar) &&
-         !r.current->image.empty() && r.current->image != api::string_at(*c.spec, {"image"});
+         !r.current->image.empty() && r.current->image != c.spec.image();
 }
 
 /// Adds the start of a container that has no run or whose run ended, or its wait.
-void start_or_wait(const api::object& pod, const container_ref& c, const pod_record& record, api::time_point now,
+void start_or_wait(corev1::pod pod, const container_ref& c, const pod_record& record, api::time_point now,
                    pod_plan& plan) {
   auto& r = record.of(c.name());
   auto wake_at = [&](api::time_point t) { plan.wake = plan.wake ? std::min(*plan.wake, t) : t; };
@@ -40,14 +36,14 @@ void start_or_wait(const api::object& pod, const container_ref& c, const pod_rec
   }
   // A created run that was never started comes from a failed start: it is tried again as the same attempt.
   auto attempt = r.current ? r.current->attempt + (r.exited() ? 1 : 0) : 0;
-  bool hook = api::find(*c.spec, {"lifecycle", "postStart"}) != nullptr;
+  bool hook = static_cast<bool>(c.spec.lifecycle().post_start());
   bool again = r.exited() && !r.current->replaced;
   plan.starts.push_back({std::string(c.name()), attempt, again, hook && (!r.current || r.stale)});
 }
 
 /// Init containers and sidecars; true when the app containers may start.
-bool plan_init(const api::object& pod, const std::vector<container_ref>& all, const pod_record& record,
-               api::time_point now, pod_plan& plan) {
+bool plan_init(corev1::pod pod, const std::vector<container_ref>& all, const pod_record& record, api::time_point now,
+               pod_plan& plan) {
   bool apps_started = any_app_was_started(pod, record);
   for (auto& c : all) {
     auto& r = record.of(c.name());
@@ -80,16 +76,17 @@ void plan_restart_of_all(const std::vector<container_ref>& all, const pod_record
 
 } // namespace
 
-std::string crash_text(const api::object& pod, std::string_view container, api::duration delay) {
+std::string crash_text(corev1::pod pod, std::string_view container, api::duration delay) {
   return fmt::format("back-off {} restarting failed container={} pod={}", go_duration(delay), container,
                      pod_text(pod));
 }
 
-bool restarts(const api::object& pod, const container_ref& container, const container_run& exited) {
+bool restarts(corev1::pod pod, const container_ref& container, const container_run& exited) {
   if (exited.replaced) return true;
   // What the container says itself goes before what the pod says.
-  auto policy = api::string_at(*container.spec, {"restartPolicy"}, restart_policy(pod));
-  bool ruled = !action_for(*container.spec, exited.exit_code).empty();
+  auto policy = container.spec.restart_policy().value_or(pod.spec().restart_policy());
+  if (policy.empty()) policy = "Always";
+  bool ruled = !action_for(container.spec, exited.exit_code).empty();
   switch (container.kind) {
     case container_kind::sidecar: return true;
     case container_kind::ephemeral: return false;
@@ -101,7 +98,7 @@ bool restarts(const api::object& pod, const container_ref& container, const cont
   return false;
 }
 
-bool is_finished(const api::object& pod, const pod_record& record) {
+bool is_finished(corev1::pod pod, const pod_record& record) {
   if (!record.reason.empty()) return true;
   auto all = containers_of(pod);
   bool apps_started = any_app_was_started(pod, record);
@@ -118,7 +115,7 @@ bool is_finished(const api::object& pod, const pod_record& record) {
   });
 }
 
-bool is_initialized(const api::object& pod, const pod_record& record) {
+bool is_initialized(corev1::pod pod, const pod_record& record) {
   if (any_app_was_started(pod, record)) return true;
   for (auto& c : containers_of(pod)) {
     auto& r = record.of(c.name());
@@ -128,7 +125,7 @@ bool is_initialized(const api::object& pod, const pod_record& record) {
   return true;
 }
 
-pod_plan plan_pod(const api::object& pod, const pod_record& record, api::time_point now) {
+pod_plan plan_pod(corev1::pod pod, const pod_record& record, api::time_point now) {
   pod_plan plan;
   if (record.sandbox_busy) return plan;
   auto all = containers_of(pod);

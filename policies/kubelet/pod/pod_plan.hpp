@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <optional>
 #include <string>
@@ -32,19 +33,19 @@ struct pod_plan {
 /// Decides the next steps of a pod that is not being deleted (kuberuntime's computePodActions): the sandbox first, init
 /// containers one after another, sidecars as soon as it is their turn, then the app containers, each after the hooks of
 /// those before it; restarts by policy with a growing pause. `now` is the time of the clock of pauses.
-[[nodiscard]] pod_plan plan_pod(const api::object& pod, const pod_record& record, api::time_point now);
+[[nodiscard]] pod_plan plan_pod(corev1::pod pod, const pod_record& record, api::time_point now);
 
 /// Whether a container that ended runs again, by the restart policy of the pod and the kind of the container.
-[[nodiscard]] bool restarts(const api::object& pod, const container_ref& container, const container_run& exited);
+[[nodiscard]] bool restarts(corev1::pod pod, const container_ref& container, const container_run& exited);
 
 /// Whether nothing of the pod will run again: a failed init container under restartPolicy Never, or all app
 /// containers ended for good, or the kubelet rejected the pod.
-[[nodiscard]] bool is_finished(const api::object& pod, const pod_record& record);
+[[nodiscard]] bool is_finished(corev1::pod pod, const pod_record& record);
 
 /// Whether the init containers are done and each sidecar was started.
-[[nodiscard]] bool is_initialized(const api::object& pod, const pod_record& record);
+[[nodiscard]] bool is_initialized(corev1::pod pod, const pod_record& record);
 
 /// "back-off 10s restarting failed container=web pod=web_default(uid)"
-[[nodiscard]] std::string crash_text(const api::object& pod, std::string_view container, api::duration delay);
+[[nodiscard]] std::string crash_text(corev1::pod pod, std::string_view container, api::duration delay);
 
 } // namespace troupe::policies::node

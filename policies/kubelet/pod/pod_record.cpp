@@ -1,36 +1,30 @@
 #include "policies/kubelet/pod/pod_record.hpp"
+#include "policies/api/pod.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
 
-std::vector<container_ref> containers_of(const api::object& pod) {
+std::vector<container_ref> containers_of(corev1::pod pod) {
   std::vector<container_ref> out;
-  auto add = [&](std::string_view list, container_kind kind) {
-    auto* all = api::array_at(pod.spec(), {list});
-    if (!all) return;
-    for (auto& c : *all) {
-      auto* spec = c.if_object();
-      if (!spec) continue;
-      bool sidecar = kind == container_kind::init && api::string_at(*spec, {"restartPolicy"}) == "Always";
-      out.push_back({spec, sidecar ? container_kind::sidecar : kind});
-    }
-  };
-  add("initContainers", container_kind::init);
-  add("containers", container_kind::app);
-  add("ephemeralContainers", container_kind::ephemeral);
+  const auto spec = pod.spec();
+  for (auto each : spec.init_containers())
+    out.push_back({each, api::is_sidecar(each) ? container_kind::sidecar : container_kind::init});
+  for (auto each : spec.containers())
+    out.push_back({each, container_kind::app});
+  for (auto each : spec.ephemeral_containers())
+    out.push_back({each.document(), container_kind::ephemeral});
   return out;
 }
 
-container_ref container_named(const api::object& pod, std::string_view name) {
+container_ref container_named(corev1::pod pod, std::string_view name) {
   for (auto& c : containers_of(pod))
     if (c.name() == name) return c;
-  return {nullptr, container_kind::app};
+  return {{}, container_kind::app};
 }
 
-bool is_static(const api::object& pod) {
-  return api::string_at(pod.annotations(), {"kubernetes.io/config.source"}) == "file" &&
-         api::string_at(pod.metadata(), {"creationTimestamp"}).empty();
+bool is_static(corev1::pod pod) {
+  return pod.annotations()["kubernetes.io/config.source"] == "file" && !pod.metadata().creation_timestamp();
 }
 
 std::string field_path(const container_ref& container) {
@@ -43,7 +37,14 @@ std::string field_path(const container_ref& container) {
   return {};
 }
 
-std::string pod_text(const api::object& pod) { return fmt::format("{}_{}({})", pod.name(), pod.ns(), pod.uid()); }
+std::string pod_text(corev1::pod pod) { return fmt::format("{}_{}({})", pod.name(), pod.ns(), pod.uid()); }
+
+void container_run::mark_lost() {
+  state = run_state::exited;
+  exit_code = 137;
+  reason = "ContainerStatusUnknown";
+  message = "The container could not be located when the pod was terminated";
+}
 
 const container_record& pod_record::of(std::string_view name) const {
   static const container_record none;

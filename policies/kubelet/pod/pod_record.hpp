@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/back_off.hpp"
 #include <cstdint>
 #include <map>
@@ -16,21 +16,21 @@ namespace troupe::policies::node {
 enum class container_kind : std::uint8_t { init, sidecar, app, ephemeral };
 
 struct container_ref {
-  const api::json::object* spec; ///< part of the pod's document
+  corev1::container spec; ///< An ephemeral container has the same fields.
   container_kind kind;
-  [[nodiscard]] std::string_view name() const noexcept { return api::string_at(*spec, {"name"}); }
+  [[nodiscard]] std::string_view name() const noexcept { return spec.name(); }
 };
 
 /// All containers of a pod: init containers and sidecars in order, app containers, ephemeral containers.
-[[nodiscard]] std::vector<container_ref> containers_of(const api::object& pod);
-/// The container of that name; `spec` is null if there is none.
-[[nodiscard]] container_ref container_named(const api::object& pod, std::string_view name);
+[[nodiscard]] std::vector<container_ref> containers_of(corev1::pod pod);
+/// The container of that name; `spec` is absent if there is none.
+[[nodiscard]] container_ref container_named(corev1::pod pod, std::string_view name);
 /// Whether the node took the pod from a file, and not from the API, which says when it made its pods.
-[[nodiscard]] bool is_static(const api::object& pod);
+[[nodiscard]] bool is_static(corev1::pod pod);
 /// "spec.containers{web}", "spec.initContainers{init}", "spec.ephemeralContainers{debug}": of events.
 [[nodiscard]] std::string field_path(const container_ref& container);
 /// "web_default(uid)": of texts.
-[[nodiscard]] std::string pod_text(const api::object& pod);
+[[nodiscard]] std::string pod_text(corev1::pod pod);
 
 enum class run_state : std::uint8_t { created, running, exited };
 
@@ -47,6 +47,9 @@ struct container_run {
   std::uint32_t pid = 0;           ///< of a running one; 0: not known
   std::string image;               ///< as its pod wrote it then; empty: not known
   bool replaced = false;           ///< ended because the pod has another image now: it runs again in any case
+
+  /// Records the exit of a run that the runtime no longer knows.
+  void mark_lost();
 };
 
 /// What the kubelet knows about one container of a pod. Its pauses are measured by a clock that nobody sets.

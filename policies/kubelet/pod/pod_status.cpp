@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/pod_status.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <algorithm>
@@ -16,51 +17,31 @@ std::string_view short_id(std::string_view full) {
   return end == std::string_view::npos ? full : full.substr(end + 3);
 }
 
-api::json::object terminated(const container_run& run, std::string_view runtime) {
-  api::json::object t{{"exitCode", run.exit_code}};
-  t["reason"] = !run.reason.empty() ? run.reason : run.exit_code == 0 ? "Completed" : "Error";
-  if (!run.message.empty()) t["message"] = run.message;
-  // A run that never started shows null, as Kubernetes' zero time.
-  t["startedAt"] =
-      run.started == api::time_point{} ? api::json::value(nullptr) : api::json::value(api::format_time(run.started));
-  t["finishedAt"] =
-      run.finished == api::time_point{} ? api::json::value(nullptr) : api::json::value(api::format_time(run.finished));
-  if (!run.id.empty()) t["containerID"] = full_id(runtime, run.id);
-  return {{"terminated", std::move(t)}};
+void set_terminated(corev1::container_state_editor state, const container_run& run, std::string_view runtime) {
+  // Kubernetes shows a zero time as null.
+  const api::json::object without_times{{"startedAt", nullptr}, {"finishedAt", nullptr}};
+  const auto out = state.set_terminated(without_times).terminated();
+  out.set_exit_code(run.exit_code);
+  out.set_reason(!run.reason.empty() ? run.reason : run.exit_code == 0 ? "Completed" : "Error");
+  if (!run.message.empty()) out.set_message(run.message);
+  if (run.started != api::time_point{}) out.set_started_at(run.started);
+  if (run.finished != api::time_point{}) out.set_finished_at(run.finished);
+  if (!run.id.empty()) out.set_container_id(full_id(runtime, run.id));
 }
 
-api::json::object waiting(std::string_view reason, std::string_view message) {
-  api::json::object w{{"reason", reason}};
-  if (!message.empty()) w["message"] = message;
-  return {{"waiting", std::move(w)}};
-}
-
-std::string_view default_waiting(const api::object& pod, container_kind kind) {
-  auto* init = api::array_at(pod.spec(), {"initContainers"});
-  bool has_init = init && !init->empty();
+std::string_view default_waiting(corev1::pod pod, container_kind kind) {
+  const bool has_init = !pod.spec().init_containers().empty();
   return has_init && kind != container_kind::ephemeral ? "PodInitializing" : "ContainerCreating";
 }
 
-api::json::array volume_mounts(const api::json::object& container) {
-  api::json::array out;
-  auto* mounts = api::array_at(container, {"volumeMounts"});
-  if (!mounts) return out;
-  for (auto& m : *mounts) {
-    api::json::object entry{{"name", api::string_at(m, {"name"})}, {"mountPath", api::string_at(m, {"mountPath"})}};
-    if (api::bool_at(m, {"readOnly"})) {
-      entry["readOnly"] = true;
-      auto below = api::string_at(m, {"recursiveReadOnly"}, "Disabled");
-      entry["recursiveReadOnly"] = below == "Disabled" ? "Disabled" : "Enabled";
-    }
-    out.push_back(std::move(entry));
+void add_volume_mounts(corev1::container_status_editor status, corev1::container container) {
+  for (auto mount : container.volume_mounts()) {
+    const auto entry = status.add_to_volume_mounts();
+    entry.set_name(mount.name()).set_mount_path(mount.mount_path());
+    if (!mount.read_only()) continue;
+    const bool recursive = mount.recursive_read_only().value_or("Disabled") != "Disabled";
+    entry.set_read_only(true).set_recursive_read_only(recursive ? "Enabled" : "Disabled");
   }
-  return out;
-}
-
-api::json::array addresses(const std::vector<std::string>& ips) {
-  api::json::array out;
-  for (auto& ip : ips) out.push_back(api::json::object{{"ip", ip}});
-  return out;
 }
 
 /// Of a pod that the node refused nothing was tried: clients shall see the reason, not containers that wait.
@@ -69,86 +50,71 @@ bool was_refused(const pod_record& record) {
          std::none_of(record.containers.begin(), record.containers.end(), [](auto& c) { return c.second.current; });
 }
 
-void set_lists(const api::object& pod, const pod_record& record, api::json::object& status) {
-  if (was_refused(record)) {
-    for (auto* list : {"initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses"}) status.erase(list);
-    return;
-  }
-  struct entry {
-    std::string_view name;
-    api::json::object document;
-  };
-  std::vector<entry> init, apps, ephemeral;
-  for (auto& c : containers_of(pod)) {
+void set_container_statuses(corev1::pod pod, const pod_record& record, corev1::pod_status_editor status) {
+  status.clear_init_container_statuses().clear_container_statuses().clear_ephemeral_container_statuses();
+  if (was_refused(record)) return;
+  api::json::array init, apps, ephemeral;
+  auto containers = containers_of(pod);
+  // Init containers come first, and keep their order.
+  const auto first_app = containers.begin() + static_cast<std::ptrdiff_t>(pod.spec().init_containers().size());
+  std::ranges::sort(first_app, containers.end(), {}, &container_ref::name);
+  for (auto& c : containers) {
     auto& list = c.kind == container_kind::app ? apps : c.kind == container_kind::ephemeral ? ephemeral : init;
-    list.push_back({c.name(), container_status(pod, c, record.of(c.name()), record.runtime)});
+    list.push_back(container_status(pod, c, record.of(c.name()), record.runtime));
   }
-  auto put = [&](const char* name, std::vector<entry>& list, bool sorted) {
-    status.erase(name);
-    if (list.empty()) return;
-    if (sorted) std::sort(list.begin(), list.end(), [](auto& a, auto& b) { return a.name < b.name; });
-    api::json::array out;
-    for (auto& e : list) out.push_back(std::move(e.document));
-    status[name] = std::move(out);
-  };
-  put("initContainerStatuses", init, false);
-  put("containerStatuses", apps, true);
-  put("ephemeralContainerStatuses", ephemeral, true);
+  if (!init.empty()) status.set_init_container_statuses(init);
+  if (!apps.empty()) status.set_container_statuses(apps);
+  if (!ephemeral.empty()) status.set_ephemeral_container_statuses(ephemeral);
 }
 
 } // namespace
 
-api::json::object container_status(const api::object& pod, const container_ref& container, const container_record& r,
+api::json::object container_status(corev1::pod pod, const container_ref& container, const container_record& r,
                                    std::string_view runtime) {
   api::json::object s{{"name", container.name()}};
-  api::json::object last;
+  const corev1::container_status_editor out(s);
   const container_run* shown = r.current ? &*r.current : nullptr;
   if (r.running() && !r.hooked) {
-    s["state"] = {{"running", {{"startedAt", api::format_time(r.current->started)}}}};
+    out.state().running().set_started_at(r.current->started);
   } else if (!r.waiting_reason.empty()) {
-    s["state"] = waiting(r.waiting_reason, r.waiting_message);
+    out.state().waiting().set_reason(r.waiting_reason);
+    if (!r.waiting_message.empty()) out.state().waiting().set_message(r.waiting_message);
   } else if (r.exited()) {
-    s["state"] = terminated(*r.current, runtime);
+    set_terminated(out.state(), *r.current, runtime);
   } else {
-    s["state"] = waiting(default_waiting(pod, container.kind), "");
+    out.state().waiting().set_reason(default_waiting(pod, container.kind));
   }
+  const auto last_state = out.last_state();
   if (r.exited() && !r.waiting_reason.empty())
-    last = terminated(*r.current, runtime);
+    set_terminated(last_state, *r.current, runtime);
   else if (r.previous)
-    last = terminated(*r.previous, runtime);
-  s["lastState"] = std::move(last);
+    set_terminated(last_state, *r.previous, runtime);
   if (shown && shown->state == run_state::created && r.previous) shown = &*r.previous;
   bool done_init = container.kind == container_kind::init && r.exited() && r.current->exit_code == 0;
-  s["ready"] = done_init || (r.running() && r.ready);
-  s["restartCount"] = r.current ? r.current->attempt : 0;
-  s["image"] = api::string_at(*container.spec, {"image"});
-  s["imageID"] = shown ? shown->image_id : std::string();
-  if (shown && !shown->id.empty()) s["containerID"] = full_id(runtime, shown->id);
-  s["started"] = r.running() && r.started;
+  out.set_ready(done_init || (r.running() && r.ready)).set_restart_count(r.current ? r.current->attempt : 0);
+  out.set_image(container.spec.image()).set_image_id(shown ? shown->image_id : std::string());
+  if (shown && !shown->id.empty()) out.set_container_id(full_id(runtime, shown->id));
+  out.set_started(r.running() && r.started);
   if (r.resources && container.kind != container_kind::ephemeral) {
-    if (auto* requests = api::object_at(*r.resources, {"requests"}); requests && !requests->empty())
-      s["allocatedResources"] = *requests;
-    s["resources"] = *r.resources;
+    const corev1::resource_requirements resources(*r.resources);
+    if (!resources.requests().empty()) out.set_allocated_resources(resources.requests());
+    out.set_resources(resources);
   }
-  auto mounts = volume_mounts(*container.spec);
-  if (!mounts.empty()) s["volumeMounts"] = std::move(mounts);
+  add_volume_mounts(out, container.spec);
   return s;
 }
 
 namespace {
 
 /// A pod that is over shows no container that still waits.
-pod_record ended_record(const api::object& pod, pod_record record) {
+pod_record ended_record(corev1::pod pod, pod_record record) {
   for (auto& c : containers_of(pod)) {
     auto& r = record.containers[std::string(c.name())];
     r.waiting_reason.clear();
     if (r.exited()) continue;
     container_run lost;
-    lost.state = run_state::exited;
-    lost.exit_code = 137;
-    lost.reason = "ContainerStatusUnknown";
-    lost.message = "The container could not be located when the pod was terminated";
     if (r.current) lost.attempt = r.current->attempt;
+    lost.mark_lost();
     r.current = lost;
   }
   return record;
@@ -156,96 +122,75 @@ pod_record ended_record(const api::object& pod, pod_record record) {
 
 } // namespace
 
-api::json::object pod_status(const api::object& pod, const pod_record& present, api::time_point now) {
-  api::json::object s = pod.status();
+api::json::object pod_status(corev1::pod pod, const pod_record& present, api::time_point now) {
+  api::json::object s = pod.status().document();
   auto phase = pod_phase(pod, present);
   bool over = present.ending && (phase == "Succeeded" || phase == "Failed");
   auto without_waiters = over ? ended_record(pod, present) : pod_record{};
   auto& record = over ? without_waiters : present;
-  if (pod.generation() > 0) s["observedGeneration"] = pod.generation();
-  s["phase"] = phase;
-  s["conditions"] = pod_conditions(pod, record, phase, now);
-  auto text = [&](const char* name, const std::string& value) {
-    if (value.empty())
-      s.erase(name);
-    else
-      s[name] = value;
-  };
-  text("reason", record.reason);
-  text("message", record.message);
-  text("hostIP", record.host_ips.empty() ? "" : record.host_ips.front());
-  if (!record.host_ips.empty()) s["hostIPs"] = addresses(record.host_ips);
+  const corev1::pod_status_editor out(s);
+  if (pod.generation() > 0) out.set_observed_generation(pod.generation());
+  out.set_phase(phase).set_conditions(pod_conditions(pod, record, phase, now));
+  out.clear_reason().clear_message().clear_host_ip();
+  if (!record.reason.empty()) out.set_reason(record.reason);
+  if (!record.message.empty()) out.set_message(record.message);
+  if (!record.host_ips.empty()) out.set_host_ip(record.host_ips.front()).clear_host_ips();
+  for (auto& ip : record.host_ips)
+    out.add_to_host_ips().set_ip(ip);
   // A pod that ended keeps the address that it had.
-  if (!record.ips.empty()) {
-    s["podIP"] = record.ips.front();
-    s["podIPs"] = addresses(record.ips);
-  }
-  if (record.start_time != api::time_point{}) s["startTime"] = api::format_time(record.start_time);
-  set_lists(pod, record, s);
-  s["qosClass"] = qos_text(qos_of(pod));
+  if (!record.ips.empty()) out.set_pod_ip(record.ips.front()).clear_pod_ips();
+  for (auto& ip : record.ips)
+    out.add_to_pod_ips().set_ip(ip);
+  if (record.start_time != api::time_point{}) out.set_start_time(record.start_time);
+  set_container_statuses(pod, record, out);
+  out.set_qos_class(qos_text(qos_of(pod)));
   return s;
 }
 
 namespace {
 
-container_run run_from(const api::json::object& t, std::uint32_t attempt) {
+container_run run_from(corev1::container_state_terminated t, std::uint32_t attempt) {
   container_run run;
   run.state = run_state::exited;
   run.attempt = attempt;
-  run.exit_code = static_cast<std::int32_t>(api::int_at(t, {"exitCode"}));
-  run.reason = api::string_at(t, {"reason"});
-  run.message = api::string_at(t, {"message"});
-  run.started = api::parse_time(api::string_at(t, {"startedAt"})).value_or(api::time_point{});
-  run.finished = api::parse_time(api::string_at(t, {"finishedAt"})).value_or(api::time_point{});
-  run.id = short_id(api::string_at(t, {"containerID"}));
-  return run;
-}
-
-container_run lost_run(const api::json::object& status, std::uint32_t attempt) {
-  auto id = short_id(api::string_at(status, {"containerID"}));
-  container_run run;
-  run.state = run_state::exited;
-  run.attempt = attempt;
-  run.exit_code = 137;
-  run.reason = "ContainerStatusUnknown";
-  run.message = "The container could not be located when the pod was terminated";
-  run.id = id;
+  run.exit_code = static_cast<std::int32_t>(t.exit_code());
+  run.reason = t.reason();
+  run.message = t.message();
+  run.started = t.started_at().value_or(api::time_point{});
+  run.finished = t.finished_at().value_or(api::time_point{});
+  run.id = short_id(t.container_id());
   return run;
 }
 
 } // namespace
 
-pod_record record_of(const api::object& pod) {
+pod_record record_of(corev1::pod pod) {
   pod_record record;
-  record.start_time = api::parse_time(api::string_at(pod.status(), {"startTime"})).value_or(api::time_point{});
-  if (api::string_at(pod.status(), {"phase"}) == "Failed") {
-    record.reason = api::string_at(pod.status(), {"reason"});
-    record.message = api::string_at(pod.status(), {"message"});
+  record.start_time = pod.status().start_time().value_or(api::time_point{});
+  if (pod.status().phase() == "Failed") {
+    record.reason = pod.status().reason();
+    record.message = pod.status().message();
   }
-  if (auto ip = api::string_at(pod.status(), {"podIP"}); !ip.empty()) record.ips.emplace_back(ip);
-  for (std::string_view list : {"initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses"}) {
-    auto* all = api::array_at(pod.status(), {list});
-    if (!all) continue;
-    for (auto& value : *all) {
-      auto* s = value.if_object();
-      if (!s) continue;
-      auto& r = record.containers[std::string(api::string_at(*s, {"name"}))];
-      auto attempt = static_cast<std::uint32_t>(std::max<std::int64_t>(0, api::int_at(*s, {"restartCount"})));
-      auto* ended = api::object_at(*s, {"state", "terminated"});
-      auto* before = api::object_at(*s, {"lastState", "terminated"});
-      if (ended) {
-        r.current = run_from(*ended, attempt);
-      } else if (api::object_at(*s, {"state", "running"})) {
-        r.current = lost_run(*s, attempt);
+  if (auto ip = pod.status().pod_ip(); !ip.empty()) record.ips.emplace_back(ip);
+  const auto status = pod.status();
+  for (auto list :
+       {status.init_container_statuses(), status.container_statuses(), status.ephemeral_container_statuses()})
+    for (auto each : list) {
+      auto& r = record.containers[std::string(each.name())];
+      const auto attempt = static_cast<std::uint32_t>(std::max<std::int64_t>(0, each.restart_count()));
+      auto before = each.last_state().terminated();
+      if (const auto ended = each.state().terminated()) {
+        r.current = run_from(ended, attempt);
+      } else if (each.state().running()) {
+        r.current = container_run{.id = std::string(short_id(each.container_id())), .attempt = attempt};
+        r.current->mark_lost();
       } else if (before) {
-        r.current = run_from(*before, attempt);
-        before = nullptr;
+        r.current = run_from(std::exchange(before, {}), attempt);
       }
-      if (auto* given = api::object_at(*s, {"resources"})) r.resources = *given;
-      if (r.current) r.current->image_id = api::string_at(*s, {"imageID"});
-      if (before && attempt > 0) r.previous = run_from(*before, attempt - 1);
+      if (each.resources()) r.resources = each.resources().document();
+      if (r.current) r.current->image_id = each.image_id();
+      if (before && attempt > 0) r.previous = run_from(before, attempt - 1);
     }
-  }
   return record;
 }
 

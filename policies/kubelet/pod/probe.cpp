@@ -6,70 +6,55 @@ namespace troupe::policies::node {
 
 namespace {
 
-std::uint16_t port_of(const api::json::value* value, const api::json::object& container) {
-  if (!value) return 0;
-  auto in_range = [](std::int64_t n) { return n > 0 && n < 65536 ? static_cast<std::uint16_t>(n) : std::uint16_t{0}; };
-  if (auto* n = value->if_int64()) return in_range(*n);
-  auto* text = value->if_string();
-  if (!text) return 0;
-  if (auto* ports = api::array_at(container, {"ports"}))
-    for (auto& p : *ports)
-      if (api::string_at(p, {"name"}) == std::string_view(*text)) return in_range(api::int_at(p, {"containerPort"}));
+std::uint16_t valid_port(std::int64_t n) { return n > 0 && n < 65536 ? static_cast<std::uint16_t>(n) : 0; }
+
+std::uint16_t port_of(api::int_or_string port, corev1::container container) {
+  if (!port.is_string()) return valid_port(port.number());
+  const auto text = port.string();
+  for (auto each : container.ports())
+    if (each.name() == text) return valid_port(each.container_port_());
   std::int64_t number = 0;
-  auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), number);
-  return error == std::errc{} && end == text->data() + text->size() ? in_range(number) : std::uint16_t{0};
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc{} && end == text.data() + text.size() ? valid_port(number) : std::uint16_t{0};
 }
 
-http_check http_of(const api::json::object& get, const api::json::object& container) {
+http_check http_of(corev1::http_get_action get, corev1::container container) {
   http_check c;
-  c.scheme = api::string_at(get, {"scheme"}) == "HTTPS" ? "https" : "http";
-  c.host = api::string_at(get, {"host"});
-  c.path = api::string_at(get, {"path"}, "/");
+  c.scheme = get.scheme() == "HTTPS" ? "https" : "http";
+  c.host = get.host();
+  c.path = get.path();
   if (!c.path.starts_with('/')) c.path.insert(0, "/");
-  c.port = port_of(api::find(get, {"port"}), container);
-  if (auto* headers = api::array_at(get, {"httpHeaders"}))
-    for (auto& h : *headers) c.headers.emplace_back(api::string_at(h, {"name"}), api::string_at(h, {"value"}));
+  c.port = port_of(get.port(), container);
+  for (auto h : get.http_headers())
+    c.headers.emplace_back(h.name(), h.value());
   return c;
 }
 
 } // namespace
 
-check check_of(const api::json::object& handler, const api::json::object& container) {
-  if (auto* exec = api::object_at(handler, {"exec"})) {
-    exec_check c;
-    if (auto* command = api::array_at(*exec, {"command"}))
-      for (auto& word : *command)
-        if (auto* text = word.if_string()) c.command.emplace_back(*text);
-    return c;
-  }
-  if (auto* get = api::object_at(handler, {"httpGet"})) return http_of(*get, container);
-  if (auto* tcp = api::object_at(handler, {"tcpSocket"}))
-    return tcp_check{std::string(api::string_at(*tcp, {"host"})), port_of(api::find(*tcp, {"port"}), container)};
-  if (auto* grpc = api::object_at(handler, {"grpc"}))
-    return grpc_check{port_of(api::find(*grpc, {"port"}), container), std::string(api::string_at(*grpc, {"service"}))};
+check check_of(corev1::probe handler, corev1::container container) {
+  if (const auto exec = handler.exec())
+    return exec_check{std::vector<std::string>(exec.command().begin(), exec.command().end())};
+  if (const auto get = handler.http_get()) return http_of(get, container);
+  if (const auto tcp = handler.tcp_socket()) return tcp_check{std::string(tcp.host()), port_of(tcp.port(), container)};
+  if (const auto grpc = handler.grpc())
+    return grpc_check{valid_port(grpc.port()), std::string(grpc.service().value_or(""))};
   return std::monostate{};
 }
 
-std::optional<probe_spec> probe_of(const api::json::object& container, probe_kind kind) {
-  std::string_view member = kind == probe_kind::startup ? "startupProbe"
-                            : kind == probe_kind::readiness ? "readinessProbe" : "livenessProbe";
-  auto* probe = api::object_at(container, {member});
+std::optional<probe_spec> probe_of(corev1::container container, probe_kind kind) {
+  const auto probe = kind == probe_kind::startup     ? container.startup_probe()
+                     : kind == probe_kind::readiness ? container.readiness_probe()
+                                                     : container.liveness_probe();
   if (!probe) return std::nullopt;
-  auto seconds = [&](std::string_view name, std::int64_t otherwise) {
-    auto n = api::int_at(*probe, {name});
-    return std::chrono::seconds(n > 0 ? n : otherwise);
-  };
   probe_spec p;
-  p.what = check_of(*probe, container);
-  p.initial_delay = seconds("initialDelaySeconds", 0);
-  p.timeout = seconds("timeoutSeconds", 1);
-  p.period = seconds("periodSeconds", 10);
-  p.success_threshold =
-      static_cast<std::int32_t>(std::max<std::int64_t>(1, api::int_at(*probe, {"successThreshold"}, 1)));
-  p.failure_threshold =
-      static_cast<std::int32_t>(std::max<std::int64_t>(1, api::int_at(*probe, {"failureThreshold"}, 3)));
-  if (probe->contains("terminationGracePeriodSeconds"))
-    p.grace_seconds = api::int_at(*probe, {"terminationGracePeriodSeconds"});
+  p.what = check_of(probe, container);
+  if (const auto n = probe.initial_delay_seconds(); n > 0) p.initial_delay = std::chrono::seconds(n);
+  if (const auto n = probe.timeout_seconds(); n > 0) p.timeout = std::chrono::seconds(n);
+  if (const auto n = probe.period_seconds(); n > 0) p.period = std::chrono::seconds(n);
+  if (const auto n = probe.success_threshold(); n > 0) p.success_threshold = static_cast<std::int32_t>(n);
+  if (const auto n = probe.failure_threshold(); n > 0) p.failure_threshold = static_cast<std::int32_t>(n);
+  p.grace_seconds = probe.termination_grace_period_seconds();
   return p;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -32,9 +32,9 @@ struct grpc_check {
 /// What a probe or a lifecycle hook does; `monostate`: nothing.
 using check = std::variant<std::monostate, exec_check, http_check, tcp_check, grpc_check>;
 
-/// Reads `exec`, `httpGet`, `tcpSocket` or `grpc` of a probe or lifecycle handler. Names of ports are looked up in the
-/// container; a port that is not there becomes 0.
-[[nodiscard]] check check_of(const api::json::object& handler, const api::json::object& container);
+/// Reads `exec`, `httpGet`, `tcpSocket` or `grpc` of a probe, or of a lifecycle handler, which has the same fields.
+/// Port names are looked up in the container; an unknown port becomes 0.
+[[nodiscard]] check check_of(corev1::probe handler, corev1::container container);
 
 /// One probe of a container with API defaults.
 struct probe_spec {
@@ -44,7 +44,7 @@ struct probe_spec {
   std::optional<std::int64_t> grace_seconds; ///< terminationGracePeriodSeconds of the probe
 };
 /// Empty if the container has no such probe.
-[[nodiscard]] std::optional<probe_spec> probe_of(const api::json::object& container, probe_kind kind);
+[[nodiscard]] std::optional<probe_spec> probe_of(corev1::container container, probe_kind kind);
 
 /// Folds single results into a verdict, as the kubelet's prober worker. One per container run and probe.
 struct probe_fold {

@@ -4,45 +4,26 @@
 
 namespace troupe::policies::node {
 
-namespace {
-
-void add(std::set<std::string>& to, const api::json::value& from, api::path where) {
-  if (auto name = api::string_at(from, where); !name.empty()) to.emplace(name);
-}
-
-void add_volume(object_references& out, const api::json::value& volume) {
-  add(out.config_maps, volume, {"configMap", "name"});
-  add(out.secrets, volume, {"secret", "secretName"});
-  if (auto* sources = api::array_at(volume, {"projected", "sources"}))
-    for (auto& s : *sources) {
-      add(out.config_maps, s, {"configMap", "name"});
-      add(out.secrets, s, {"secret", "name"});
-    }
-}
-
-} // namespace
-
-object_references references_of(const api::object& pod) {
+object_references references_of(corev1::pod pod) {
   object_references out;
-  if (auto* volumes = api::array_at(pod.spec(), {"volumes"}))
-    for (auto& v : *volumes) {
-      add_volume(out, v);
-      if (auto claim = claim_name_of(pod, v); !claim.empty()) out.claims.insert(std::move(claim));
-    }
-  for (auto& c : containers_of(pod)) {
-    if (auto* env = api::array_at(*c.spec, {"env"}))
-      for (auto& e : *env) {
-        add(out.config_maps, e, {"valueFrom", "configMapKeyRef", "name"});
-        add(out.secrets, e, {"valueFrom", "secretKeyRef", "name"});
-      }
-    if (auto* from = api::array_at(*c.spec, {"envFrom"}))
-      for (auto& e : *from) {
-        add(out.config_maps, e, {"configMapRef", "name"});
-        add(out.secrets, e, {"secretRef", "name"});
-      }
+  const auto add = [&](std::string_view config_map, std::string_view secret) {
+    if (!config_map.empty()) out.config_maps.emplace(config_map);
+    if (!secret.empty()) out.secrets.emplace(secret);
+  };
+  for (auto volume : pod.spec().volumes()) {
+    add(volume.config_map().name(), volume.secret().secret_name());
+    for (auto source : volume.projected().sources())
+      add(source.config_map().name(), source.secret().name());
+    if (auto claim = claim_name_of(pod, volume); !claim.empty()) out.claims.insert(std::move(claim));
   }
-  if (auto* pull = api::array_at(pod.spec(), {"imagePullSecrets"}))
-    for (auto& s : *pull) add(out.secrets, s, {"name"});
+  for (auto& container : containers_of(pod)) {
+    for (auto variable : container.spec.env())
+      add(variable.value_from().config_map_key_ref().name(), variable.value_from().secret_key_ref().name());
+    for (auto from : container.spec.env_from())
+      add(from.config_map_ref().name(), from.secret_ref().name());
+  }
+  for (auto secret : pod.spec().image_pull_secrets())
+    add({}, secret.name());
   return out;
 }
 

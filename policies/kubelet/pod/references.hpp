@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <set>
 #include <string>
 
@@ -12,6 +12,6 @@ struct object_references {
 
 /// Those named by volumes (for an ephemeral one the claim that is made for it), env, envFrom and imagePullSecrets,
 /// optional ones too.
-[[nodiscard]] object_references references_of(const api::object& pod);
+[[nodiscard]] object_references references_of(corev1::pod pod);
 
 } // namespace troupe::policies::node

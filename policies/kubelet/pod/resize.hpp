@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <string>
 #include <vector>
@@ -11,9 +12,6 @@ struct resize_plan {
   std::vector<std::string> restart; ///< their resizePolicy wants a new start
   [[nodiscard]] bool empty() const noexcept { return adapt.empty() && restart.empty(); }
 };
-[[nodiscard]] resize_plan plan_resize(const api::object& pod, const pod_record& record);
-
-/// `resources` of a container's spec; empty if it has none.
-[[nodiscard]] api::json::object resources_of(const api::json::object& container);
+[[nodiscard]] resize_plan plan_resize(corev1::pod pod, const pod_record& record);
 
 } // namespace troupe::policies::node

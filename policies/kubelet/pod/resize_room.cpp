@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <fmt/format.h>
 
@@ -6,12 +7,19 @@ namespace troupe::policies::node {
 
 namespace {
 
-const api::json::object* given_to(const api::object& pod, std::string_view statuses, std::string_view container) {
-  auto* all = api::array_at(pod.status(), {statuses});
-  if (!all) return nullptr;
-  for (auto& s : *all)
-    if (api::string_at(s, {"name"}) == container) return api::object_at(s, {"resources"});
-  return nullptr;
+/// Returns `containers` with the resources that they run with.
+api::json::array as_running(api::list_view<corev1::container> containers,
+                            api::list_view<corev1::container_status> statuses, const pod_record* record) {
+  api::json::array out;
+  for (auto container : containers) {
+    const auto name = container.name();
+    const auto known = record && record->of(name).resources
+                           ? corev1::resource_requirements(*record->of(name).resources)
+                           : statuses.find_if([&](auto status) { return status.name() == name; }).resources();
+    auto& copy = out.emplace_back(container.document()).get_object();
+    if (known) corev1::container_editor(copy).set_resources(known);
+  }
+  return out;
 }
 
 /// What the node and its pods have of one resource.
@@ -24,26 +32,15 @@ struct share {
 } // namespace
 
 api::object_ptr with_given_resources(const api::object_ptr& pod, const pod_record* record) {
+  const auto spec = corev1::pod(*pod).spec();
+  const auto status = corev1::pod(*pod).status();
+  const auto containers = as_running(spec.containers(), status.container_statuses(), record);
+  const auto init = as_running(spec.init_containers(), status.init_container_statuses(), record);
+  if (containers == spec.containers().document() && init == spec.init_containers().document()) return pod;
   auto body = pod->body();
-  bool changed = false;
-  for (auto [list, statuses] :
-       {std::pair{"containers", "containerStatuses"}, {"initContainers", "initContainerStatuses"}}) {
-    auto* spec = body["spec"].if_object();
-    auto* value = spec ? spec->if_contains(list) : nullptr;
-    if (!value || !value->is_array()) continue;
-    for (auto& entry : value->get_array()) {
-      auto* container = entry.if_object();
-      if (!container) continue;
-      auto name = api::string_at(*container, {"name"});
-      auto* known =
-          record && record->of(name).resources ? &*record->of(name).resources : given_to(*pod, statuses, name);
-      auto* wanted = api::object_at(*container, {"resources"});
-      if (!known || (wanted && *wanted == *known)) continue;
-      (*container)["resources"] = *known;
-      changed = true;
-    }
-  }
-  return changed ? api::object::make(std::move(body), pod->revision()) : pod;
+  corev1::pod_editor(body).spec().set_containers(containers);
+  if (!init.empty()) corev1::pod_editor(body).spec().set_init_containers(init);
+  return api::object::make(std::move(body), pod->revision());
 }
 
 std::optional<refusal> no_room_to_grow(const api::object_ptr& pod, const api::object_ptr& node,
@@ -68,17 +65,14 @@ std::optional<refusal> no_room_to_grow(const api::object_ptr& pod, const api::ob
   return std::nullopt;
 }
 
-std::string resize_pending_text(const api::object& pod, const refusal& why) {
+std::string resize_pending_text(corev1::pod pod, const refusal& why) {
   api::json::object summary;
-  for (auto* list : {"initContainers", "containers"}) {
-    auto* all = api::array_at(pod.spec(), {list});
-    if (!all || all->empty()) continue;
+  for (auto [list, containers] :
+       {std::pair{"initContainers", pod.spec().init_containers()}, {"containers", pod.spec().containers()}}) {
+    if (containers.empty()) continue;
     api::json::array out;
-    for (auto& c : *all) {
-      auto* resources = api::object_at(c, {"resources"});
-      out.push_back(api::json::object{{"name", api::string_at(c, {"name"})},
-                                      {"resources", resources ? *resources : api::json::object{}}});
-    }
+    for (auto each : containers)
+      out.push_back(api::json::object{{"name", each.name()}, {"resources", each.resources().document()}});
     summary[list] = std::move(out);
   }
   summary["generation"] = pod.generation();

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <span>
@@ -15,6 +16,6 @@ namespace troupe::policies::node {
 [[nodiscard]] api::object_ptr with_given_resources(const api::object_ptr& pod, const pod_record* record = nullptr);
 
 /// "Pod resize Deferred: {…}": what the event says.
-[[nodiscard]] std::string resize_pending_text(const api::object& pod, const refusal& why);
+[[nodiscard]] std::string resize_pending_text(corev1::pod pod, const refusal& why);
 
 } // namespace troupe::policies::node

@@ -13,28 +13,19 @@ std::string_view qos_text(qos_class c) noexcept {
   return "";
 }
 
-api::quantity resource_of(const api::json::object& container, std::string_view list, std::string_view resource) {
-  auto* value = api::find(container, {"resources", list, resource});
-  if (!value) return {};
-  if (auto* n = value->if_int64()) return api::quantity::from_units(*n);
-  auto* text = value->if_string();
-  auto parsed = text ? api::quantity::parse(*text) : std::nullopt;
-  return parsed.value_or(api::quantity{});
-}
-
-qos_class qos_of(const api::object& pod) {
+qos_class qos_of(corev1::pod pod) {
   // The API server has decided it, also by amounts of the pod as a whole.
-  auto said = api::string_at(pod.status(), {"qosClass"});
+  auto said = pod.status().qos_class();
   for (auto c : {qos_class::guaranteed, qos_class::burstable, qos_class::best_effort})
     if (said == qos_text(c)) return c;
   api::quantity sum[2][2]; // [requests, limits][cpu, memory]
   bool every_limit = true;
-  constexpr std::string_view lists[] = {"requests", "limits"}, resources[] = {"cpu", "memory"};
+  constexpr std::string_view resources[] = {"cpu", "memory"};
   for (auto& c : containers_of(pod)) {
     if (c.kind == container_kind::ephemeral) continue;
     for (int l = 0; l < 2; ++l)
       for (int r = 0; r < 2; ++r) {
-        auto q = resource_of(*c.spec, lists[l], resources[r]);
+        auto q = (l == 0 ? c.spec.resources().requests() : c.spec.resources().limits())[resources[r]];
         sum[l][r] += q;
         if (l == 1 && q.zero()) every_limit = false;
       }
@@ -46,7 +37,7 @@ qos_class qos_of(const api::object& pod) {
   return every_limit && equal ? qos_class::guaranteed : qos_class::burstable;
 }
 
-std::string cgroup_parent(const api::object& pod) {
+std::string cgroup_parent(corev1::pod pod) {
   auto leaf = "pod" + std::string(pod.uid());
   switch (qos_of(pod)) {
     case qos_class::guaranteed: return leaf;
@@ -56,15 +47,15 @@ std::string cgroup_parent(const api::object& pod) {
   return leaf;
 }
 
-std::int64_t oom_score_adj(const api::object& pod, const api::json::object& container, std::int64_t node_memory_bytes) {
+std::int64_t oom_score_adj(corev1::pod pod, corev1::container container, std::int64_t node_memory_bytes) {
   constexpr std::int64_t node_critical = 2'000'001'000; // system-node-critical
-  if (api::int_at(pod.spec(), {"priority"}) >= node_critical) return -997;
+  if (pod.spec().priority().value_or(0) >= node_critical) return -997;
   switch (qos_of(pod)) {
     case qos_class::guaranteed: return -997;
     case qos_class::best_effort: return 1000;
     case qos_class::burstable: break;
   }
-  auto request = resource_of(container, "requests", "memory").value();
+  auto request = container.resources().requests()["memory"].value();
   auto share = node_memory_bytes > 0 ? static_cast<std::int64_t>(1000.0 * static_cast<double>(request) /
                                                                  static_cast<double>(node_memory_bytes))
                                      : 0;

@@ -8,40 +8,31 @@ namespace {
 constexpr std::string_view restart_all = "RestartAllContainers", reason = "RestartingAllContainers",
                            message = "The container is removed because RestartAllContainers in place";
 
-bool fits(const api::json::value& rule, std::int64_t code) {
-  auto* codes = api::array_at(rule, {"exitCodes", "values"});
-  bool listed = codes && std::any_of(codes->begin(), codes->end(), [&](auto& v) { return v == code; });
-  return listed == (api::string_at(rule, {"exitCodes", "operator"}) == "In");
-}
-
 } // namespace
 
-std::string_view action_for(const api::json::object& container, std::int64_t exit_code) {
-  auto* rules = api::array_at(container, {"restartPolicyRules"});
-  if (!rules) return {};
-  auto found = std::find_if(rules->begin(), rules->end(), [&](auto& rule) { return fits(rule, exit_code); });
-  return found == rules->end() ? std::string_view{} : api::string_at(*found, {"action"});
+std::string_view action_for(corev1::container container, std::int64_t exit_code) {
+  for (auto rule : container.restart_policy_rules())
+    if (rule.exit_codes().values().contains(exit_code) == (rule.exit_codes().operator_() == "In")) return rule.action();
+  return {};
 }
 
-bool could_restart_all(const api::object& pod) {
-  auto all = containers_of(pod);
-  return std::any_of(all.begin(), all.end(), [](auto& c) {
-    auto* rules = api::array_at(*c.spec, {"restartPolicyRules"});
-    return rules && std::any_of(rules->begin(), rules->end(),
-                                [](auto& rule) { return api::string_at(rule, {"action"}) == restart_all; });
-  });
+bool could_restart_all(corev1::pod pod) {
+  for (auto& container : containers_of(pod))
+    for (auto rule : container.spec.restart_policy_rules())
+      if (rule.action() == restart_all) return true;
+  return false;
 }
 
-bool calls_for_restart_of_all(const api::object& pod, const pod_record& record) {
+bool calls_for_restart_of_all(corev1::pod pod, const pod_record& record) {
   auto all = containers_of(pod);
   return std::any_of(all.begin(), all.end(), [&](auto& c) {
     auto& r = record.of(c.name());
     return c.kind != container_kind::ephemeral && r.exited() && !r.stale && !r.current->replaced &&
-           action_for(*c.spec, r.current->exit_code) == restart_all;
+           action_for(c.spec, r.current->exit_code) == restart_all;
   });
 }
 
-void begin_anew(const api::object& pod, pod_record& record) {
+void begin_anew(corev1::pod pod, pod_record& record) {
   for (auto& c : containers_of(pod)) {
     auto found = record.containers.find(c.name());
     if (c.kind == container_kind::ephemeral || found == record.containers.end() || !found->second.exited()) continue;

@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/service_variables.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <fmt/format.h>
 #include <map>
 
@@ -17,22 +18,21 @@ std::string join_host_port(std::string_view host, std::int64_t port) {
                                                   : fmt::format("[{}]:{}", host, port);
 }
 
-void add_service(const api::object& service, std::vector<std::pair<std::string, std::string>>& out) {
+void add_service(corev1::service service, std::vector<std::pair<std::string, std::string>>& out) {
   auto name = variable_name(service.name());
-  std::string ip(api::string_at(service.spec(), {"clusterIP"}));
-  auto* ports = api::array_at(service.spec(), {"ports"});
-  if (!ports || ports->empty()) return;
-  auto first = std::to_string(api::int_at((*ports)[0], {"port"}));
+  std::string ip(service.spec().cluster_ip());
+  const auto ports = service.spec().ports();
+  if (ports.empty()) return;
+  auto first = std::to_string(ports[0].port());
   out.emplace_back(name + "_SERVICE_HOST", ip);
   out.emplace_back(name + "_SERVICE_PORT", first);
-  for (auto& p : *ports)
-    if (auto port_name = api::string_at(p, {"name"}); !port_name.empty())
-      out.emplace_back(fmt::format("{}_SERVICE_PORT_{}", name, variable_name(port_name)),
-                       std::to_string(api::int_at(p, {"port"})));
+  for (auto p : ports)
+    if (auto port_name = p.name(); !port_name.empty())
+      out.emplace_back(fmt::format("{}_SERVICE_PORT_{}", name, variable_name(port_name)), std::to_string(p.port()));
   bool is_first = true;
-  for (auto& p : *ports) {
-    auto number = api::int_at(p, {"port"});
-    auto upper = std::string(api::string_at(p, {"protocol"}, "TCP"));
+  for (auto p : ports) {
+    auto number = p.port();
+    auto upper = std::string(p.protocol().empty() ? "TCP" : p.protocol());
     std::string lower = upper;
     for (auto& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
     auto url = fmt::format("{}://{}", lower, join_host_port(ip, number));
@@ -53,12 +53,12 @@ std::vector<std::pair<std::string, std::string>> service_variables(const std::ve
   // A service of the pod's namespace hides default/kubernetes where it has the same name.
   std::map<std::string_view, api::object_ptr> chosen;
   for (auto& s : services) {
-    auto ip = api::string_at(s->spec(), {"clusterIP"});
+    auto ip = corev1::service(*s).spec().cluster_ip();
     if (ip.empty() || ip == "None") continue;
     if (s->ns() == "default" && s->name() == "kubernetes") chosen.emplace(s->name(), s);
   }
   for (auto& s : services) {
-    auto ip = api::string_at(s->spec(), {"clusterIP"});
+    auto ip = corev1::service(*s).spec().cluster_ip();
     if (!links || ip.empty() || ip == "None" || s->ns() != ns) continue;
     chosen.insert_or_assign(s->name(), s);
   }

@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/static_pod.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/api/pod_references.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/registry.hpp"
@@ -35,7 +36,8 @@ std::string in_small_letters(std::string_view text) {
 
 /// Objects that the pod refers to: its node runs it without the API.
 std::string_view foreign_object(const json::object& pod) {
-  if (!api::string_at(pod, {"spec", "serviceAccountName"}).empty()) return "serviceaccounts";
+  const auto spec = corev1::pod(pod).spec();
+  if (!spec.service_account_name().empty()) return "serviceaccounts";
   std::string_view found;
   auto visit = [&](auto visitor, std::string_view what) {
     visitor(pod, [&](std::string_view) {
@@ -46,31 +48,20 @@ std::string_view foreign_object(const json::object& pod) {
   visit(authorization::visit_config_maps, "configmaps");
   visit(authorization::visit_claims, "persistentvolumeclaims");
   if (!found.empty()) return found;
-  if (auto* claims = api::array_at(pod, {"spec", "resourceClaims"}); claims && !claims->empty())
-    return "resourceclaims";
-  auto* volumes = api::array_at(pod, {"spec", "volumes"});
-  if (!volumes) return {};
-  for (auto& volume : *volumes)
-    if (auto* sources = api::array_at(volume, {"projected", "sources"}))
-      for (auto& source : *sources) {
-        if (api::find(source, {"serviceAccountToken"})) return "serviceaccounts";
-        if (api::find(source, {"clusterTrustBundle"})) return "clustertrustbundles";
-      }
+  if (!spec.resource_claims().empty()) return "resourceclaims";
+  for (auto volume : spec.volumes())
+    for (auto source : volume.projected().sources()) {
+      if (source.service_account_token()) return "serviceaccounts";
+      if (source.cluster_trust_bundle()) return "clustertrustbundles";
+    }
   return {};
 }
 
-json::object& member(json::object& in, std::string_view name) {
-  auto& value = in[name];
-  if (!value.is_object()) value.emplace_object();
-  return value.get_object();
-}
-
-/// No taint that a node gets takes such a pod away: nobody would bring it back.
-void tolerate_everything(json::object& spec) {
-  auto& list = spec["tolerations"];
-  if (!list.is_array()) list.emplace_array();
-  const json::value all = json::object{{"operator", "Exists"}, {"effect", "NoExecute"}};
-  if (std::ranges::find(list.get_array(), all) == list.get_array().end()) list.get_array().push_back(all);
+/// No controller would recreate a static pod that a taint has evicted.
+void tolerate_everything(corev1::pod_spec_editor spec) {
+  const json::object all{{"operator", "Exists"}, {"effect", "NoExecute"}};
+  if (!spec.view().tolerations().find_if([&](auto each) { return each.document() == all; }))
+    spec.add_to_tolerations(all);
 }
 
 std::string text_of(const api::field_errors& errors) {
@@ -84,44 +75,38 @@ std::string text_of(const api::field_errors& errors) {
 
 tl::expected<api::object_ptr, std::string> read(const json::value& document, std::string_view file,
                                                 std::string_view node) {
-  auto kind = api::string_at(document, {"kind"}), version = api::string_at(document, {"apiVersion"});
+  auto kind = corev1::pod(document).kind(), version = corev1::pod(document).api_version();
   if (kind != "Pod" || version != "v1")
     return tl::unexpected(fmt::format("it is not a v1 Pod, but kind \"{}\" of \"{}\"", kind, version));
   auto known = schema::conform(document, *schema::registry::builtin().type(pod_kind));
   if (!known) return tl::unexpected("invalid pod: " + known.error());
   auto body = std::move(known->body);
-  body["apiVersion"] = "v1";
-  body["kind"] = "Pod";
-  body.erase("status");
-  auto& metadata = member(body, "metadata");
-  metadata.erase("creationTimestamp"); // Only the API gives one.
-  std::string name(api::string_at(metadata, {"name"}));
+  const corev1::pod_editor pod(body);
+  pod.set_api_version("v1").set_kind("Pod").clear_status();
+  const auto metadata = pod.metadata();
+  metadata.clear_creation_timestamp(); // Only the API gives one.
+  const std::string name(pod.view().name());
   if (name.empty()) return tl::unexpected(std::string("invalid pod: name is needed for the pod"));
   if (auto what = foreign_object(body); !what.empty())
     return tl::unexpected(fmt::format("static pods may not reference {}", what));
-  if (api::string_at(metadata, {"uid"}).empty())
-    metadata["uid"] = digest({json::serialize(body), "host:", node, "file:", file});
-  metadata["name"] = name + "-" + in_small_letters(node);
-  if (api::string_at(metadata, {"namespace"}).empty()) metadata["namespace"] = "default";
-  auto& annotations = member(metadata, "annotations");
-  annotations[source_annotation] = "file";
-  annotations[hash_annotation] = metadata.at("uid");
-  annotations.erase(mirror_annotation);
+std::string uid(pod.view().uid());
+  if (uid.empty()) uid = digest({json::serialize(body), "host:", node, "file:", file});
+  metadata.set_uid(uid).set_name(name + "-" + in_small_letters(node));
+  if (pod.view().ns().empty()) metadata.set_namespace("default");
+  metadata.set_in_annotations(source_annotation, "file").set_in_annotations(hash_annotation, uid);
+  metadata.erase_from_annotations(mirror_annotation);
   kinds::set_pod_defaults(body);
-  auto& spec = member(body, "spec");
-  spec["nodeName"] = node;
-  tolerate_everything(spec);
+  tolerate_everything(pod.spec().set_node_name(node));
   if (auto wrong = kinds::validate_new_pod(body); !wrong.empty())
     return tl::unexpected("invalid pod: " + text_of(wrong));
-  body["status"] = json::object{{"phase", "Pending"}};
+  pod.status().set_phase("Pending");
   return api::object::make(std::move(body), 1);
 }
 
 bool is_mirror(const api::object& pod) { return pod.annotations().contains(mirror_annotation); }
 
 bool shows(const api::object& mirror, const api::object& pod) {
-  return api::string_at(mirror.annotations(), {mirror_annotation}) ==
-         api::string_at(pod.annotations(), {hash_annotation});
+  return corev1::pod(mirror).annotations()[mirror_annotation] == corev1::pod(pod).annotations()[hash_annotation];
 }
 
 bool same(const api::object& a, const api::object& b) {
@@ -130,14 +115,12 @@ bool same(const api::object& a, const api::object& b) {
 
 json::object mirror_of(const api::object& pod, const api::object& node) {
   auto body = pod.body();
-  body.erase("status");
-  auto& metadata = member(body, "metadata");
-  for (auto* own : {"uid", "resourceVersion", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds"})
-    metadata.erase(own);
-  auto& annotations = member(metadata, "annotations");
-  annotations[mirror_annotation] = annotations.at(hash_annotation);
-  metadata["ownerReferences"] = json::array{json::object{
-      {"apiVersion", "v1"}, {"kind", "Node"}, {"name", node.name()}, {"uid", node.uid()}, {"controller", true}}};
+  const auto metadata = corev1::pod_editor(body).clear_status().metadata();
+  metadata.clear_uid().clear_resource_version().clear_creation_timestamp().clear_owner_references();
+  metadata.clear_deletion_timestamp().clear_deletion_grace_period_seconds();
+  metadata.set_in_annotations(mirror_annotation, corev1::pod(pod).annotations()[hash_annotation]);
+  const auto owner = metadata.add_to_owner_references();
+  owner.set_api_version("v1").set_kind("Node").set_name(node.name()).set_uid(node.uid()).set_controller(true);
   return body;
 }
 
@@ -154,7 +137,7 @@ json::object status_changes(const api::object& mirror, const api::object& pod) {
 
 api::object_ptr with_status(const api::object& pod, const json::object& changes) {
   auto body = pod.body();
-  auto& status = member(body, "status");
+  auto& status = corev1::pod_editor(body).status().document();
   for (auto& m : changes)
     if (m.value().is_null())
       status.erase(m.key());
@@ -165,9 +148,10 @@ api::object_ptr with_status(const api::object& pod, const json::object& changes)
 
 api::object_ptr deleted(const api::object& pod, std::string_view time) {
   auto body = pod.body();
-  auto& metadata = member(body, "metadata");
-  metadata["deletionTimestamp"] = time;
-  metadata["deletionGracePeriodSeconds"] = api::int_at(pod.spec(), {"terminationGracePeriodSeconds"}, 30);
+  const auto grace = corev1::pod(pod).spec().termination_grace_period_seconds().value_or(30);
+  const auto metadata = corev1::pod_editor(body).metadata();
+  metadata.set_deletion_timestamp(api::parse_time(time).value_or(api::time_point{}))
+      .set_deletion_grace_period_seconds(grace);
   return api::object::make(std::move(body), pod.revision() + 1);
 }
 

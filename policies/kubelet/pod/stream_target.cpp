@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/stream_target.hpp"
+#include "policies/api/pod.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -12,15 +13,14 @@ tl::unexpected<stream_refusal> refuse(stream_refusal::kind what, std::string mes
 using kind = stream_refusal::kind;
 
 /// Why the container waits, as its status says.
-std::string waiting_reason(const api::object& pod, const container_record& r) {
+std::string waiting_reason(corev1::pod pod, const container_record& r) {
   if (!r.waiting_reason.empty()) return r.waiting_reason;
-  auto* init = api::array_at(pod.spec(), {"initContainers"});
-  return init && !init->empty() ? "PodInitializing" : "ContainerCreating";
+  return pod.spec().init_containers().empty() ? "ContainerCreating" : "PodInitializing";
 }
 
 } // namespace
 
-or_refusal<std::string> choose_container(const api::object& pod, std::string_view named) {
+or_refusal<std::string> choose_container(corev1::pod pod, std::string_view named) {
   if (!named.empty()) {
     if (container_named(pod, named).spec) return std::string(named);
     return refuse(kind::bad_request, fmt::format("container {} is not valid for pod {}", named, pod.name()));
@@ -40,19 +40,18 @@ or_refusal<std::string> choose_container(const api::object& pod, std::string_vie
   return refuse(kind::bad_request, std::move(text));
 }
 
-or_refusal<container_run> run_for_exec(const api::object& pod, const pod_record& record, std::string_view container) {
+or_refusal<container_run> run_for_exec(corev1::pod pod, const pod_record& record, std::string_view container) {
   if (!container_named(pod, container).spec)
     return refuse(kind::not_found, fmt::format("container {} not found in pod {}_{}", container, pod.name(), pod.ns()));
   auto& r = record.of(container);
   if (r.running()) return *r.current;
-  auto phase = api::string_at(pod.status(), {"phase"});
-  if (phase == "Succeeded" || phase == "Failed")
-    return refuse(kind::failed,
-                  fmt::format("cannot exec into a container in a completed pod; current phase is {}", phase));
+  if (api::is_terminal(pod))
+    return refuse(kind::failed, fmt::format("cannot exec into a container in a completed pod; current phase is {}",
+                                            pod.status().phase()));
   return refuse(kind::failed, fmt::format("container not found (\"{}\")", container));
 }
 
-or_refusal<container_run> run_for_logs(const api::object& pod, const pod_record& record, std::string_view container,
+or_refusal<container_run> run_for_logs(corev1::pod pod, const pod_record& record, std::string_view container,
                                        bool previous) {
   if (!container_named(pod, container).spec)
     return refuse(kind::bad_request, fmt::format("container {} is not valid for pod {}", container, pod.name()));

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <string>
 #include <tl/expected.hpp>
@@ -14,13 +15,13 @@ struct stream_refusal {
 template <class T> using or_refusal = tl::expected<T, stream_refusal>;
 
 /// The container that a session names, or the only one of the pod. The API server asks the same before it connects.
-[[nodiscard]] or_refusal<std::string> choose_container(const api::object& pod, std::string_view named);
+[[nodiscard]] or_refusal<std::string> choose_container(corev1::pod pod, std::string_view named);
 
 /// The run to execute in or attach to.
-[[nodiscard]] or_refusal<container_run> run_for_exec(const api::object& pod, const pod_record& record,
+[[nodiscard]] or_refusal<container_run> run_for_exec(corev1::pod pod, const pod_record& record,
                                                      std::string_view container);
 /// The run whose log is wanted: the newest that started, or with `previous` the one before it.
-[[nodiscard]] or_refusal<container_run> run_for_logs(const api::object& pod, const pod_record& record,
+[[nodiscard]] or_refusal<container_run> run_for_logs(corev1::pod pod, const pod_record& record,
                                                      std::string_view container, bool previous);
 
 } // namespace troupe::policies::node

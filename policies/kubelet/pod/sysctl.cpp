@@ -93,16 +93,14 @@ tl::expected<std::vector<std::string>, std::string> sysctl_patterns(std::string_
   return out;
 }
 
-std::string sysctl_complaint(const api::object& pod, std::string_view kernel, const std::vector<std::string>& allowed) {
-  auto* sysctls = api::array_at(pod.spec(), {"securityContext", "sysctls"});
-  if (!sysctls) return {};
-  for (auto& entry : *sysctls) {
-    auto name = sysctl_name(api::string_at(entry, {"name"}));
+std::string sysctl_complaint(corev1::pod pod, std::string_view kernel, const std::vector<std::string>& allowed) {
+  for (auto entry : pod.spec().security_context().sysctls()) {
+    auto name = sysctl_name(entry.name());
     auto space = namespace_of(name);
     bool known = is_safe(name, kernel) ||
                  std::any_of(allowed.begin(), allowed.end(), [&](auto& pattern) { return matches(pattern, name); });
     if (space.empty() || !known) return fmt::format("forbidden sysctl: \"{}\" not allowlisted", name);
-    if (api::bool_at(pod.spec(), {space == "ipc" ? "hostIPC" : "hostNetwork"}))
+    if (space == "ipc" ? pod.spec().host_ipc() : pod.spec().host_network())
       return fmt::format("forbidden sysctl: \"{}\" not allowed with host {} enabled", name, space);
   }
   return {};

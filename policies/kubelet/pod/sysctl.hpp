@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -17,7 +17,7 @@ namespace troupe::policies::node {
 
 /// Why the pod's sysctls are refused; empty if they are not. Without leave are those that Kubernetes calls safe and the
 /// kernel (its release, "6.1.0-13"; empty: any) has for each pod. `allowed` are patterns of others.
-[[nodiscard]] std::string sysctl_complaint(const api::object& pod, std::string_view kernel,
+[[nodiscard]] std::string sysctl_complaint(corev1::pod pod, std::string_view kernel,
                                            const std::vector<std::string>& allowed);
 
 } // namespace troupe::policies::node

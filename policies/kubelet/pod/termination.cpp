@@ -4,17 +4,15 @@
 
 namespace troupe::policies::node {
 
-std::int64_t grace_seconds(const api::object& pod) {
-  auto grace = api::int_at(pod.spec(), {"terminationGracePeriodSeconds"}, 30);
-  if (pod.deleting()) grace = api::int_at(pod.metadata(), {"deletionGracePeriodSeconds"}, grace);
+std::int64_t grace_seconds(corev1::pod pod) {
+  auto grace = pod.spec().termination_grace_period_seconds().value_or(30);
+  if (pod.deleting()) grace = pod.metadata().deletion_grace_period_seconds().value_or(grace);
   return std::max<std::int64_t>(0, grace);
 }
 
-std::optional<api::time_point> deletion_deadline(const api::object& pod) {
-  return api::parse_time(api::string_at(pod.metadata(), {"deletionTimestamp"}));
-}
+std::optional<api::time_point> deletion_deadline(corev1::pod pod) { return pod.metadata().deletion_timestamp(); }
 
-std::vector<std::vector<std::string>> stop_stages(const api::object& pod, const pod_record& record) {
+std::vector<std::vector<std::string>> stop_stages(corev1::pod pod, const pod_record& record) {
   std::vector<std::vector<std::string>> out;
   std::vector<std::string> apps;
   std::vector<std::string> sidecars;

@@ -1,4 +1,6 @@
 #include "policies/kubelet/volumes/claimed_volume.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
@@ -13,18 +15,17 @@ struct bound_pair {
   api::object_ptr claim, volume;
 };
 
-or_text<bound_pair> volume_behind(const api::object& pod, const std::string& claim_name, bool own,
+or_text<bound_pair> volume_behind(corev1::pod pod, const std::string& claim_name, bool own,
                                   const object_source& source) {
   auto claim = source.claim ? source.claim(claim_name) : nullptr;
   if (!claim)
     return tl::unexpected(
         fmt::format("failed to fetch PVC from API server: persistentvolumeclaims \"{}\" not found", claim_name));
-  auto* owner = claim->controller_owner();
-  if (own && (!owner || api::string_at(*owner, {"uid"}) != pod.uid()))
+  if (own && (!claim->controller_owner() || metav1::owner_reference(claim->controller_owner()).uid() != pod.uid()))
     return tl::unexpected(fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", pod.ns(),
                                       claim_name, pod.ns(), pod.name()));
   if (!volumes::is_bound(*claim)) return tl::unexpected(std::string("PVC is not bound"));
-  auto name = api::string_at(claim->spec(), {"volumeName"});
+  auto name = corev1::persistent_volume_claim(*claim).spec().volume_name();
   auto volume = source.persistent_volume ? source.persistent_volume(name) : nullptr;
   if (!volume)
     return tl::unexpected(
@@ -35,58 +36,59 @@ or_text<bound_pair> volume_behind(const api::object& pod, const std::string& cla
 }
 
 /// Why no container can use the volume as it wants to; empty if all can.
-std::string wrong_mode(const api::object& pod, std::string_view name, const api::object& volume) {
+std::string wrong_mode(corev1::pod pod, std::string_view name, const api::object& volume) {
   bool block = volumes::is_block(volume);
-  auto list = block ? "volumeMounts" : "volumeDevices";
+  const auto uses_it = [&](auto each) { return each.name() == name; };
   for (auto& c : containers_of(pod))
-    if (auto* used = api::array_at(*c.spec, {list}))
-      if (std::ranges::any_of(*used, [&](auto& each) { return api::string_at(each, {"name"}) == name; }))
-        return fmt::format("volume {} has volumeMode {}, but is specified in {}", name, block ? "Block" : "Filesystem",
-                           list);
+    if (block ? std::ranges::any_of(c.spec.volume_mounts(), uses_it)
+              : std::ranges::any_of(c.spec.volume_devices(), uses_it))
+      return fmt::format("volume {} has volumeMode {}, but is specified in {}", name, block ? "Block" : "Filesystem",
+                         block ? "volumeMounts" : "volumeDevices");
   return {};
 }
 
-/// Sources in a pod's own spec for which there are plugins.
-constexpr std::string_view own_sources[] = {"csi", "nfs", "iscsi"};
+bool is_inline(corev1::volume volume) { return volume.csi() || volume.nfs() || volume.iscsi(); }
 
-/// A volume of the pod alone, as if somebody had made a PersistentVolume for it.
-claimed_volume volume_of_pod(const api::object& pod, std::string_view kind, const api::json::object& source,
-                             std::string name) {
-  api::json::object own = source;
-  if (kind == "csi") own["volumeHandle"] = volumes::inline_handle(pod.uid(), name);
-  for (auto* reference : {"nodePublishSecretRef", "secretRef"})
-    if (auto wanted = api::string_at(source, {reference, "name"}); !wanted.empty())
-      own[reference] = api::json::object{{"namespace", pod.ns()}, {"name", wanted}};
-  api::json::object spec{{"accessModes", api::json::array{"ReadWriteOnce"}}, {kind, std::move(own)}};
-  auto volume = api::object::make({{"metadata", {{"name", name}}}, {"spec", std::move(spec)}});
-  return {std::move(name), std::move(volume), api::bool_at(source, {"readOnly"})};
+/// Presents an inline volume as a PersistentVolume, whose sources have the same fields and a few more.
+claimed_volume inline_volume(corev1::pod pod, corev1::volume volume) {
+  api::json::object body;
+  corev1::persistent_volume_editor(body).metadata().set_name(volume.name());
+  const auto spec = corev1::persistent_volume_editor(body).spec();
+  spec.add_to_access_modes("ReadWriteOnce");
+  if (const auto csi = volume.csi()) {
+    spec.set_csi(csi.document()).csi().set_volume_handle(volumes::inline_handle(pod.uid(), volume.name()));
+    if (!csi.node_publish_secret_ref().name().empty()) spec.csi().node_publish_secret_ref().set_namespace(pod.ns());
+  } else if (const auto iscsi = volume.iscsi()) {
+    spec.set_iscsi(iscsi.document());
+    if (!iscsi.secret_ref().name().empty()) spec.iscsi().secret_ref().set_namespace(pod.ns());
+  } else {
+    spec.set_nfs(volume.nfs());
+  }
+  const bool read_only =
+      volume.csi().read_only().value_or(false) || volume.iscsi().read_only() || volume.nfs().read_only();
+  return {std::string(volume.name()), api::object::make(std::move(body)), read_only};
 }
 
 } // namespace
 
-bool needs_plugin(const api::object& pod, const api::json::value& volume) {
-  return std::ranges::any_of(own_sources, [&](auto kind) { return api::object_at(volume, {kind}); }) ||
-         !claim_name_of(pod, volume).empty();
+bool needs_plugin(corev1::pod pod, corev1::volume volume) {
+  return is_inline(volume) || !claim_name_of(pod, volume).empty();
 }
 
-bool needs_plugins(const api::object& pod) {
-  auto* all = api::array_at(pod.spec(), {"volumes"});
-  return all && std::ranges::any_of(*all, [&](auto& each) { return needs_plugin(pod, each); });
+bool needs_plugins(corev1::pod pod) {
+  return std::ranges::any_of(pod.spec().volumes(), [&](auto each) { return needs_plugin(pod, each); });
 }
 
-std::string claim_name_of(const api::object& pod, const api::json::value& volume) {
-  if (api::object_at(volume, {"ephemeral"})) return fmt::format("{}-{}", pod.name(), api::string_at(volume, {"name"}));
-  return std::string(api::string_at(volume, {"persistentVolumeClaim", "claimName"}));
+std::string claim_name_of(corev1::pod pod, corev1::volume volume) {
+  if (volume.ephemeral()) return fmt::format("{}-{}", pod.name(), volume.name());
+  return std::string(volume.persistent_volume_claim().claim_name());
 }
 
-or_text<std::vector<claimed_volume>> claimed_volumes(const api::object& pod, const object_source& source) {
+or_text<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source) {
   std::vector<claimed_volume> out;
-  auto* all = api::array_at(pod.spec(), {"volumes"});
-  if (!all) return out;
-  for (auto& each : *all) {
-    std::string name(api::string_at(each, {"name"}));
-    for (auto kind : own_sources)
-      if (auto* own = api::object_at(each, {kind})) out.push_back(volume_of_pod(pod, kind, *own, name));
+  for (auto each : pod.spec().volumes()) {
+    std::string name(each.name());
+    if (is_inline(each)) out.push_back(inline_volume(pod, each));
     auto claim = claim_name_of(pod, each);
     if (claim.empty()) continue;
     auto refuse = [&](std::string_view why) {
@@ -94,48 +96,41 @@ or_text<std::vector<claimed_volume>> claimed_volumes(const api::object& pod, con
                                         "volumes=[], failed to process volumes=[{}]: {}",
                                         name, name, why));
     };
-    auto found = volume_behind(pod, claim, api::object_at(each, {"ephemeral"}) != nullptr, source);
+    auto found = volume_behind(pod, claim, static_cast<bool>(each.ephemeral()), source);
     if (!found) return refuse(fmt::format("error processing PVC {}/{}: {}", pod.ns(), claim, found.error()));
     if (auto why = wrong_mode(pod, name, *found->volume); !why.empty()) return refuse(why);
-    bool read_only = api::bool_at(each, {"persistentVolumeClaim", "readOnly"});
+    bool read_only = each.persistent_volume_claim().read_only();
     out.push_back({std::move(name), std::move(found->volume), read_only, std::move(found->claim)});
   }
   return out;
 }
 
-group_change group_change_of(const api::object& pod, const claimed_volume& volume) {
+group_change group_change_of(corev1::pod pod, const claimed_volume& volume) {
   // Directories of the host and of file servers belong to whoever made them, and a device has no files.
-  auto& spec = volume.volume->spec();
-  if (!volume_group(pod) || volume.read_only || api::find(spec, {"hostPath"}) || api::find(spec, {"nfs"}) ||
-      volumes::is_block(*volume.volume))
+  const auto spec = corev1::persistent_volume(*volume.volume).spec();
+  if (!volume_group(pod) || volume.read_only || spec.host_path() || spec.nfs() || volumes::is_block(*volume.volume))
     return group_change::none;
-  auto policy = api::string_at(pod.spec(), {"securityContext", "fsGroupChangePolicy"});
+  auto policy = pod.spec().security_context().fs_group_change_policy().value_or("");
   return policy == "OnRootMismatch" ? group_change::on_root_mismatch : group_change::always;
 }
 
 bool waits_for_growth(const claimed_volume& volume) {
   if (!volume.claim || !volumes::has_driver(*volume.volume)) return false;
-  auto& status = volume.claim->status();
-  auto stage = api::string_at(status, {"allocatedResourceStatuses", "storage"});
+  const corev1::persistent_volume_claim_status status(volume.claim->status());
+  const auto stage = status.allocated_resource_statuses()["storage"];
   if (stage == "NodeResizePending" || stage == "NodeResizeInProgress") return true;
-  auto* conditions = api::array_at(status, {"conditions"});
-  return conditions && std::ranges::any_of(*conditions, [](auto& each) {
-           return api::string_at(each, {"type"}) == "FileSystemResizePending" &&
-                  api::string_at(each, {"status"}) == "True";
-         });
+  return api::is_condition_true(status.conditions(), "FileSystemResizePending");
 }
 
 api::json::object grown_status(const claimed_volume& volume) {
   auto status = volume.claim->status();
-  api::set_at(status, {"capacity", "storage"}, api::json::value(volumes::capacity_of(*volume.volume).text()));
-  if (auto* all = status.if_contains("conditions"); all && all->is_array()) {
-    auto& conditions = all->get_array();
-    for (auto at = conditions.begin(); at != conditions.end();) {
-      auto type = api::string_at(*at, {"type"});
-      at = type == "FileSystemResizePending" || type == "Resizing" ? conditions.erase(at) : at + 1;
-    }
-  }
-  status.erase("allocatedResourceStatuses");
+  const corev1::persistent_volume_claim_status_editor edit(status);
+  edit.set_in_capacity("storage", volumes::capacity_of(*volume.volume)).clear_allocated_resource_statuses();
+  api::json::array kept;
+  for (auto condition : edit.view().conditions())
+    if (condition.type() != "FileSystemResizePending" && condition.type() != "Resizing")
+      kept.push_back(condition.document());
+  if (!edit.view().conditions().empty()) edit.set_conditions(kept);
   return status;
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/environment.hpp"
 #include <string>
 #include <vector>
@@ -14,18 +15,18 @@ struct claimed_volume {
 };
 
 /// The claim of a volume of the pod; empty if it has none. An ephemeral volume has one of its own.
-[[nodiscard]] std::string claim_name_of(const api::object& pod, const api::json::value& volume);
+[[nodiscard]] std::string claim_name_of(corev1::pod pod, corev1::volume volume);
 
 /// Whether a plugin brings the volume to the pod: it has a claim, a driver, or is on the network.
-[[nodiscard]] bool needs_plugin(const api::object& pod, const api::json::value& volume);
-[[nodiscard]] bool needs_plugins(const api::object& pod);
+[[nodiscard]] bool needs_plugin(corev1::pod pod, corev1::volume volume);
+[[nodiscard]] bool needs_plugins(corev1::pod pod);
 
 /// All of them. The error is the message of FailedMount, which names the volume and says why it has none yet.
-[[nodiscard]] or_text<std::vector<claimed_volume>> claimed_volumes(const api::object& pod, const object_source& source);
+[[nodiscard]] or_text<std::vector<claimed_volume>> claimed_volumes(corev1::pod pod, const object_source& source);
 
 /// How much of a volume the kubelet gives to the pod's fsGroup.
 enum class group_change { none, always, on_root_mismatch };
-[[nodiscard]] group_change group_change_of(const api::object& pod, const claimed_volume& volume);
+[[nodiscard]] group_change group_change_of(corev1::pod pod, const claimed_volume& volume);
 
 /// Whether the volume has become larger and its file system waits for this node to follow.
 [[nodiscard]] bool waits_for_growth(const claimed_volume& volume);

@@ -6,24 +6,22 @@
 
 namespace troupe::policies::volumes {
 
-bool is_mounted_by_host(const api::object& volume) noexcept {
-  return is_remote(volume) || api::find(volume.spec(), {"iscsi"}) ||
-         (api::find(volume.spec(), {"local"}) && !is_block(volume));
+bool is_mounted_by_host(corev1::persistent_volume volume) noexcept {
+  return is_remote(volume) || volume.spec().iscsi() ||
+         (volume.spec().local() && volume.spec().volume_mode() != "Block");
 }
 
-bool is_remote(const api::object& volume) noexcept { return api::find(volume.spec(), {"nfs"}) != nullptr; }
+bool is_remote(corev1::persistent_volume volume) noexcept { return static_cast<bool>(volume.spec().nfs()); }
 
-std::string_view folder_of(const api::object& volume) noexcept {
-  return is_remote(volume)                     ? "kubernetes.io~nfs"
-         : api::find(volume.spec(), {"iscsi"}) ? "kubernetes.io~iscsi"
-                                               : "kubernetes.io~local-volume";
+std::string_view folder_of(corev1::persistent_volume volume) noexcept {
+  return is_remote(volume)       ? "kubernetes.io~nfs"
+         : volume.spec().iscsi() ? "kubernetes.io~iscsi"
+                                 : "kubernetes.io~local-volume";
 }
 
-std::vector<std::string> mount_options(const api::object& volume, bool read_only) {
-  std::set<std::string> out;
-  if (auto* all = api::array_at(volume.spec(), {"mountOptions"}))
-    for (auto& each : *all)
-      if (each.is_string()) out.emplace(each.get_string());
+std::vector<std::string> mount_options(corev1::persistent_volume volume, bool read_only) {
+  const auto options = volume.spec().mount_options();
+  std::set<std::string> out(options.begin(), options.end());
   if (read_only) out.insert("ro");
   return {out.begin(), out.end()};
 }
@@ -40,11 +38,11 @@ command_line mount_command(std::string_view type, const std::vector<std::string>
   return out;
 }
 
-command_line share_command(const api::object& volume, bool read_only, std::string_view at) {
-  auto server = api::string_at(volume.spec(), {"nfs", "server"}), path = api::string_at(volume.spec(), {"nfs", "path"});
+command_line share_command(corev1::persistent_volume volume, bool read_only, std::string_view at) {
+  auto server = volume.spec().nfs().server(), path = volume.spec().nfs().path();
   bool six = server.find(':') != server.npos && !server.starts_with('[');
   auto source = fmt::format("{}{}{}:{}", six ? "[" : "", server, six ? "]" : "", path);
-  read_only = read_only || api::bool_at(volume.spec(), {"nfs", "readOnly"});
+  read_only = read_only || volume.spec().nfs().read_only();
   return mount_command("nfs", mount_options(volume, read_only), source, at);
 }
 

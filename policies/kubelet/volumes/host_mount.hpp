@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,18 +11,18 @@ namespace troupe::policies::volumes {
 using command_line = std::vector<std::string>;
 
 /// Shares (`nfs`), disks on the network (`iscsi`), and what is on the node already (`local`) unless it is used raw.
-[[nodiscard]] bool is_mounted_by_host(const api::object& volume) noexcept;
+[[nodiscard]] bool is_mounted_by_host(corev1::persistent_volume volume) noexcept;
 /// Whether a server may keep everybody waiting who touches the files.
-[[nodiscard]] bool is_remote(const api::object& volume) noexcept;
+[[nodiscard]] bool is_remote(corev1::persistent_volume volume) noexcept;
 /// Its folder below "volumes" of a pod's directory: "kubernetes.io~nfs".
-[[nodiscard]] std::string_view folder_of(const api::object& volume) noexcept;
+[[nodiscard]] std::string_view folder_of(corev1::persistent_volume volume) noexcept;
 
 /// `mountOptions` of the volume, each once, with "ro" where nobody shall write.
-[[nodiscard]] std::vector<std::string> mount_options(const api::object& volume, bool read_only);
+[[nodiscard]] std::vector<std::string> mount_options(corev1::persistent_volume volume, bool read_only);
 [[nodiscard]] command_line mount_command(std::string_view type, const std::vector<std::string>& options,
                                          std::string_view source, std::string_view at);
 /// For a volume with `nfs`.
-[[nodiscard]] command_line share_command(const api::object& volume, bool read_only, std::string_view at);
+[[nodiscard]] command_line share_command(corev1::persistent_volume volume, bool read_only, std::string_view at);
 
 /// How a program ended.
 struct command_end {

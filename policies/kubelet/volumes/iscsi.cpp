@@ -68,21 +68,20 @@ iscsi_disk iscsi_disk::of_record(const api::json::object& record) {
   return out;
 }
 
-iscsi_disk iscsi_disk_of(const api::object& volume) {
+iscsi_disk iscsi_disk_of(corev1::persistent_volume volume) {
   iscsi_disk out;
-  auto* source = api::object_at(volume.spec(), {"iscsi"});
+  const auto source = volume.spec().iscsi();
   if (!source) return out;
-  out.portals.push_back(with_port(api::string_at(*source, {"targetPortal"})));
-  if (auto* more = api::array_at(*source, {"portals"}))
-    for (auto& each : *more)
-      if (each.is_string()) out.portals.push_back(with_port(each.get_string()));
-  out.target = api::string_at(*source, {"iqn"});
-  out.lun = api::int_at(*source, {"lun"});
-  out.interface = api::string_at(*source, {"iscsiInterface"}, "default");
-  out.initiator = api::string_at(*source, {"initiatorName"});
+  out.portals.push_back(with_port(source.target_portal()));
+  for (auto portal : source.portals())
+    out.portals.push_back(with_port(portal));
+  out.target = source.iqn();
+  out.lun = source.lun();
+  out.interface = source.iscsi_interface().empty() ? "default" : source.iscsi_interface();
+  out.initiator = source.initiator_name().value_or("");
   if (!out.initiator.empty()) out.interface = fmt::format("{}:{}", out.portals.front(), volume.name());
-  out.secret_discovery = api::bool_at(*source, {"chapAuthDiscovery"});
-  out.secret_session = api::bool_at(*source, {"chapAuthSession"});
+  out.secret_discovery = source.chap_auth_discovery();
+  out.secret_session = source.chap_auth_session();
   return out;
 }
 

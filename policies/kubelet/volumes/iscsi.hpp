@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <map>
 #include <string>
@@ -19,7 +19,7 @@ struct iscsi_disk {
   [[nodiscard]] api::json::object record() const;
   [[nodiscard]] static iscsi_disk of_record(const api::json::object& record);
 };
-[[nodiscard]] iscsi_disk iscsi_disk_of(const api::object& volume);
+[[nodiscard]] iscsi_disk iscsi_disk_of(corev1::persistent_volume volume);
 
 /// A step that has done its work with these exit codes, too.
 struct tolerant_command {

@@ -4,10 +4,9 @@
 
 namespace troupe::policies::node {
 
-std::int64_t memory_volume_size(const api::object& pod, std::int64_t size_limit, const api::json::object& allocatable) {
-  const auto of_node = api::quantity::parse(api::string_at(allocatable, {"memory"}));
+std::int64_t memory_volume_size(corev1::pod pod, std::int64_t size_limit, api::resource_list allocatable) {
   std::int64_t smallest = 0;
-  for (auto limit : {size_limit, pod_limits(pod).memory_limit_bytes, of_node ? of_node->value() : 0})
+  for (auto limit : {size_limit, pod_limits(pod).memory_limit_bytes, allocatable["memory"].value()})
     if (limit > 0 && (smallest == 0 || limit < smallest)) smallest = limit;
   return smallest;
 }

@@ -1,12 +1,11 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 
 namespace troupe::policies::node {
 
 /// The size in bytes of an emptyDir with medium Memory: the smallest of its sizeLimit, the pod's memory limit and the
 /// node's allocatable memory. Zero stands for "no limit" in the argument and in the result.
-[[nodiscard]] std::int64_t memory_volume_size(const api::object& pod, std::int64_t size_limit,
-                                              const api::json::object& allocatable);
+[[nodiscard]] std::int64_t memory_volume_size(corev1::pod pod, std::int64_t size_limit, api::resource_list allocatable);
 
 } // namespace troupe::policies::node

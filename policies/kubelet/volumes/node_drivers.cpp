@@ -1,4 +1,6 @@
 #include "policies/kubelet/volumes/node_drivers.hpp"
+#include "policies/api/editors/storage_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::volumes {
@@ -11,17 +13,6 @@ constexpr std::string_view ids_annotation = "csi.volume.kubernetes.io/nodeid";
 
 /// Documents of parsed objects lie in memory that copies would keep alive.
 json::object own_copy(const json::object& document) { return {document, json::storage_ptr()}; }
-
-json::array& drivers_in(json::object& body) {
-  auto& list = api::ensure_object(body, {"spec"})["drivers"];
-  if (!list.is_array()) list = json::array();
-  return list.get_array();
-}
-
-void erase(json::array& drivers, std::string_view name) {
-  for (auto at = drivers.begin(); at != drivers.end();)
-    at = api::string_at(*at, {"name"}) == name ? drivers.erase(at) : at + 1;
-}
 
 } // namespace
 
@@ -39,34 +30,39 @@ json::object with_driver(const api::object* known, const api::object& node, cons
   for (auto& [key, value] : driver.topology)
     keys.emplace_back(key);
   json::object entry{{"name", driver.name}, {"nodeID", driver.node_id}, {"topologyKeys", std::move(keys)}};
-  if (driver.volumes_max > 0) entry["allocatable"] = json::object{{"count", driver.volumes_max}};
-  auto& drivers = drivers_in(body);
-  auto place = std::ranges::find_if(drivers, [&](auto& d) { return api::string_at(d, {"name"}) == driver.name; });
+  if (driver.volumes_max > 0) storagev1::csi_node_driver_editor(entry).allocatable().set_count(driver.volumes_max);
+  json::array drivers = storagev1::csi_node(body).spec().drivers().document();
+  auto place =
+      std::ranges::find_if(drivers, [&](storagev1::csi_node_driver each) { return each.name() == driver.name; });
   if (place == drivers.end())
     drivers.emplace_back(std::move(entry));
   else
     *place = std::move(entry);
+  storagev1::csi_node_editor(body).spec().set_drivers(drivers);
   return body;
 }
 
 json::object without_driver(const api::object& known, std::string_view name) {
   auto body = own_copy(known.body());
-  erase(drivers_in(body), name);
+  json::array kept;
+  for (auto driver : storagev1::csi_node(known).spec().drivers())
+    if (driver.name() != name) kept.push_back(driver.document());
+  storagev1::csi_node_editor(body).spec().set_drivers(kept);
   return body;
 }
 
 json::object node_changes(const api::object& node, const node_driver& driver) {
-  json::object metadata, labels;
+  json::object metadata;
+  const metav1::object_meta_editor edit(metadata);
   boost::system::error_code broken;
-  auto parsed = json::parse(api::string_at(node.annotations(), {ids_annotation}, "{}"), broken);
+  auto parsed = json::parse(corev1::node(node).annotations()[ids_annotation], broken);
   auto ids = !broken && parsed.is_object() ? parsed.get_object() : json::object();
   if (api::string_at(ids, {driver.name}) != driver.node_id) {
     ids[driver.name] = driver.node_id;
-    metadata["annotations"] = json::object{{ids_annotation, json::serialize(ids)}};
+    edit.set_in_annotations(ids_annotation, json::serialize(ids));
   }
   for (auto& [key, value] : driver.topology)
-    if (api::string_at(node.labels(), {key}) != value) labels[key] = value;
-  if (!labels.empty()) metadata["labels"] = std::move(labels);
+    if (corev1::node(node).labels()[key] != value) edit.set_in_labels(key, value);
   return metadata.empty() ? json::object() : json::object{{"metadata", std::move(metadata)}};
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/environment.hpp"
 #include <cstdint>
 #include <map>
@@ -27,9 +28,10 @@ struct token_need {
 using token_table = std::map<token_need, std::string>;
 
 /// The tokens that the projected volumes of a pod need, each once.
-[[nodiscard]] std::vector<token_need> tokens_needed(const api::object& pod);
+[[nodiscard]] std::vector<token_need> tokens_needed(corev1::pod pod);
+[[nodiscard]] std::string service_account_of(corev1::pod pod);
 /// Body of a TokenRequest (authentication.k8s.io/v1), bound to the pod.
-[[nodiscard]] api::json::object token_request(const api::object& pod, const token_need& need);
+[[nodiscard]] api::json::object token_request(corev1::pod pod, const token_need& need);
 /// When a token is fetched again: at 80 % of its life, or after a day less a quarter of an hour at most.
 [[nodiscard]] api::time_point token_refresh_time(api::time_point issued, api::time_point expires);
 
@@ -44,12 +46,14 @@ inline constexpr std::size_t volume_content_max = 128 << 20;
 
 /// Content of a configMap, secret, downwardAPI or projected volume. The error is the text behind
 /// `MountVolume.SetUp failed for volume "v" : `.
-[[nodiscard]] or_text<volume_files> volume_content(const api::object& pod, const api::json::object& volume,
-                                                   const object_source& source, const pod_facts& facts,
-                                                   const token_table& tokens,
+[[nodiscard]] or_text<volume_files> volume_content(corev1::pod pod, corev1::volume volume, const object_source& source,
+                                                   const pod_facts& facts, const token_table& tokens,
                                                    std::size_t bytes_max = volume_content_max);
 
+/// Decodes the `data` of a Secret. A value that is not base64 becomes empty.
+[[nodiscard]] std::map<std::string, std::string> secret_data(corev1::secret secret);
+
 /// Whether volume_content applies to it.
-[[nodiscard]] bool has_content(const api::json::object& volume);
+[[nodiscard]] bool has_content(corev1::volume volume);
 
 } // namespace troupe::policies::node

@@ -12,11 +12,11 @@ namespace troupe::policies::node {
 
 namespace {
 
-std::string_view plugin_of(const api::json::object& volume) {
-  if (volume.contains("configMap")) return "kubernetes.io~configmap";
-  if (volume.contains("secret")) return "kubernetes.io~secret";
-  if (volume.contains("downwardAPI")) return "kubernetes.io~downward-api";
-  if (volume.contains("projected")) return "kubernetes.io~projected";
+std::string_view plugin_of(corev1::volume volume) {
+  if (volume.config_map()) return "kubernetes.io~configmap";
+  if (volume.secret()) return "kubernetes.io~secret";
+  if (volume.downward_api()) return "kubernetes.io~downward-api";
+  if (volume.projected()) return "kubernetes.io~projected";
   return "kubernetes.io~empty-dir";
 }
 
@@ -34,55 +34,49 @@ or_text<std::string> expand_sub_path(std::string_view expression, const variable
   return std::move(*path);
 }
 
-bool holds_secrets(const api::json::object& volume) {
-  if (volume.contains("secret")) return true;
-  auto* sources = api::array_at(volume, {"projected", "sources"});
-  return sources && std::any_of(sources->begin(), sources->end(), [](auto& s) {
-           return api::find(s, {"secret"}) || api::find(s, {"serviceAccountToken"});
-         });
+bool holds_secrets(corev1::volume volume) {
+  if (volume.secret()) return true;
+  return std::ranges::any_of(volume.projected().sources(),
+                             [](auto source) { return source.secret() || source.service_account_token(); });
 }
 
 } // namespace
 
-std::string pod_directory(std::string_view pods_dir, const api::object& pod) {
+std::string pod_directory(std::string_view pods_dir, corev1::pod pod) {
   return fmt::format("{}/{}", pods_dir, pod.uid());
 }
 
-or_text<std::vector<volume_place>> volume_places(const api::object& pod, std::string_view pod_dir,
+or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
                                                  const claimed_places& claimed) {
   std::vector<volume_place> out;
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  if (!volumes) return out;
-  for (auto& value : *volumes) {
-    auto* v = value.if_object();
-    if (!v) continue;
+  for (auto v : pod.spec().volumes()) {
     volume_place p;
-    p.name = api::string_at(*v, {"name"});
-    p.path = fmt::format("{}/volumes/{}/{}", pod_dir, plugin_of(*v), p.name);
-    if (has_content(*v)) {
-      p.in_memory = holds_secrets(*v);
-    } else if (auto* host = api::object_at(*v, {"hostPath"})) {
+    p.name = v.name();
+    p.path = fmt::format("{}/volumes/{}/{}", pod_dir, plugin_of(v), p.name);
+    if (has_content(v)) {
+      p.in_memory = holds_secrets(v);
+    } else if (const auto host = v.host_path()) {
       p.kind = volume_kind::host_path;
-      p.path = api::string_at(*host, {"path"});
-      p.host_path_type = api::string_at(*host, {"type"});
-    } else if (auto* empty = api::object_at(*v, {"emptyDir"})) {
-      auto medium = api::string_at(*empty, {"medium"});
+      p.path = host.path();
+      p.host_path_type = host.type().value_or("");
+    } else if (const auto empty = v.empty_dir()) {
+      auto medium = empty.medium();
       auto pages = page_size_of_medium(pod, medium);
       if (!pages) return tl::unexpected(pages.error());
       p.page_size = std::move(*pages);
       p.kind = medium == "Memory" || !p.page_size.empty() ? volume_kind::memory : volume_kind::empty;
-      if (auto limit = api::quantity::parse(api::string_at(*empty, {"sizeLimit"}))) p.size_limit = limit->value();
-    } else if (auto* image = api::object_at(*v, {"image"})) {
+      if (auto limit = empty.size_limit()) p.size_limit = limit->value();
+    } else if (const auto image = v.image()) {
       p.kind = volume_kind::image;
-      p.path = api::string_at(*image, {"reference"});
+      p.path = image.reference();
       p.read_only = true;
-    } else if (needs_plugin(pod, value)) {
+    } else if (needs_plugin(pod, v)) {
       auto found = claimed.find(p.name);
       if (found == claimed.end()) continue;
       p.kind = volume_kind::claimed;
       p.path = found->second.path;
       p.read_only = found->second.read_only;
-    } else if (v->size() > 1) {
+    } else if (v.document().size() > 1) {
       return tl::unexpected(fmt::format("no volume plugin matched for volume \"{}\"", p.name));
     } else { // A volume without a source is an emptyDir.
       p.kind = volume_kind::empty;
@@ -102,38 +96,34 @@ bool is_safe_sub_path(std::string_view path) {
   return true;
 }
 
-or_text<std::vector<planned_mount>> volume_mounts(const api::json::object& container,
-                                                  const std::vector<volume_place>& places,
+or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,
                                                   const variable_lookup& lookup) {
   std::vector<planned_mount> out;
-  auto* mounts = api::array_at(container, {"volumeMounts"});
-  if (!mounts) return out;
   std::unordered_map<std::string_view, const volume_place*> by_name;
   for (auto& place : places)
     by_name.emplace(place.name, &place);
-  for (auto& m : *mounts) {
-    auto name = api::string_at(m, {"name"});
+  for (auto m : container.volume_mounts()) {
+    auto name = m.name();
     const auto* place = by_name[name];
     if (!place)
-      return tl::unexpected(fmt::format("cannot find volume \"{}\" to mount into container \"{}\"", name,
-                                        api::string_at(container, {"name"})));
+      return tl::unexpected(
+          fmt::format("cannot find volume \"{}\" to mount into container \"{}\"", name, container.name()));
     planned_mount out_mount;
     out_mount.mount.host_path = place->path;
-    out_mount.mount.container_path = api::string_at(m, {"mountPath"});
+    out_mount.mount.container_path = m.mount_path();
     if (!out_mount.mount.container_path.starts_with('/')) out_mount.mount.container_path.insert(0, "/");
     // Content that the kubelet writes is not for the containers to change.
-    out_mount.mount.read_only =
-        api::bool_at(m, {"readOnly"}) || place->read_only || place->kind == volume_kind::content;
-    auto spread = api::string_at(m, {"mountPropagation"});
+    out_mount.mount.read_only = m.read_only() || place->read_only || place->kind == volume_kind::content;
+    auto spread = m.mount_propagation().value_or("");
     out_mount.mount.spread = spread == "Bidirectional"     ? oci::propagation::bidirectional
                              : spread == "HostToContainer" ? oci::propagation::host_to_container
                                                            : oci::propagation::none;
-    auto below = api::string_at(m, {"recursiveReadOnly"});
+    auto below = m.recursive_read_only().value_or("");
     out_mount.mount.below = below == "Enabled"      ? oci::read_only_below::yes
                             : below == "IfPossible" ? oci::read_only_below::if_possible
                                                     : oci::read_only_below::no;
-    out_mount.sub_path = api::string_at(m, {"subPath"});
-    if (auto expression = api::string_at(m, {"subPathExpr"}); !expression.empty()) {
+    out_mount.sub_path = m.sub_path();
+    if (auto expression = m.sub_path_expr(); !expression.empty()) {
       auto expanded = expand_sub_path(expression, lookup);
       if (!expanded)
         return tl::unexpected(
@@ -142,7 +132,7 @@ or_text<std::vector<planned_mount>> volume_mounts(const api::json::object& conta
     }
     if (!is_safe_sub_path(out_mount.sub_path))
       return tl::unexpected(fmt::format("failed to create subPath directory for volumeMount \"{}\" of container \"{}\"",
-                                        name, api::string_at(container, {"name"})));
+                                        name, container.name()));
     if (place->kind == volume_kind::image) {
       out_mount.mount.image = std::exchange(out_mount.mount.host_path, {});
       out_mount.mount.image_path = std::exchange(out_mount.sub_path, {});
@@ -166,11 +156,11 @@ std::string host_path_complaint(std::string_view path, std::string_view type, st
   return fmt::format("hostPath type check failed: {} is not {}", path, noun);
 }
 
-std::string log_directory(std::string_view logs, const api::object& pod) {
+std::string log_directory(std::string_view logs, corev1::pod pod) {
   return fmt::format("{}/{}_{}_{}", logs, pod.ns(), pod.name(), pod.uid());
 }
 
-std::string log_file(std::string_view logs, const api::object& pod, std::string_view container, std::uint32_t attempt) {
+std::string log_file(std::string_view logs, corev1::pod pod, std::string_view container, std::uint32_t attempt) {
   return fmt::format("{}/{}/{}.log", log_directory(logs, pod), container, attempt);
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/expansion.hpp"
 #include "policies/runtime/interface/config.hpp"
@@ -40,10 +41,10 @@ struct claimed_place {
 using claimed_places = std::map<std::string, claimed_place, std::less<>>;
 
 /// "<pods_dir>/<uid>"
-[[nodiscard]] std::string pod_directory(std::string_view pods_dir, const api::object& pod);
+[[nodiscard]] std::string pod_directory(std::string_view pods_dir, corev1::pod pod);
 /// Places of the volumes of a pod below `pod_dir`, of those of claims only where plugins have brought them; fails for a
 /// volume type that nodes of Troupe cannot mount.
-[[nodiscard]] or_text<std::vector<volume_place>> volume_places(const api::object& pod, std::string_view pod_dir,
+[[nodiscard]] or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_view pod_dir,
                                                                const claimed_places& claimed = {});
 
 /// Whether a sub path stays inside of its volume: relative and without "..".
@@ -56,12 +57,11 @@ struct planned_mount {
   std::string sub_path;
 };
 /// The volume mounts of a container; `lookup` expands subPathExpr.
-[[nodiscard]] or_text<std::vector<planned_mount>> volume_mounts(const api::json::object& container,
-                                                                const std::vector<volume_place>& places,
-                                                                const variable_lookup& lookup);
+[[nodiscard]] or_text<std::vector<planned_mount>>
+volume_mounts(corev1::container container, const std::vector<volume_place>& places, const variable_lookup& lookup);
 
 /// The block devices of a container (`volumeDevices`).
-[[nodiscard]] or_text<std::vector<oci::device>> volume_devices(const api::json::object& container,
+[[nodiscard]] or_text<std::vector<oci::device>> volume_devices(corev1::container container,
                                                                const claimed_places& claimed);
 
 /// Why a host path of that type cannot be used; empty if it can. `found` is what lies there: "", "Directory", "File",
@@ -69,9 +69,9 @@ struct planned_mount {
 [[nodiscard]] std::string host_path_complaint(std::string_view path, std::string_view type, std::string_view found);
 
 /// "<logs>/<ns>_<pod>_<uid>": the sandbox's log directory, as /var/log/pods.
-[[nodiscard]] std::string log_directory(std::string_view logs, const api::object& pod);
+[[nodiscard]] std::string log_directory(std::string_view logs, corev1::pod pod);
 /// "<log directory>/<container>/<attempt>.log"
-[[nodiscard]] std::string log_file(std::string_view logs, const api::object& pod, std::string_view container,
+[[nodiscard]] std::string log_file(std::string_view logs, corev1::pod pod, std::string_view container,
                                    std::uint32_t attempt);
 
 } // namespace troupe::policies::node

@@ -143,8 +143,8 @@ void run_kubelet(stopwatch& watch, const api::object_ptr& pod) {
   watch.lap("kubelet: volumes");
   for (auto& container : node::containers_of(*pod)) {
     node::container_inputs inputs;
-    if (auto environment = node::environment_of(*pod, *container.spec, source, {})) inputs.env = environment->variables;
-    if (places) (void)node::volume_mounts(*container.spec, *places, node::lookup_in(inputs.env));
+    if (auto environment = node::environment_of(*pod, container.spec, source, {})) inputs.env = environment->variables;
+    if (places) (void)node::volume_mounts(container.spec, *places, node::lookup_in(inputs.env));
     (void)node::container_config_of(*pod, container, std::move(inputs));
   }
   watch.lap("kubelet: containers");

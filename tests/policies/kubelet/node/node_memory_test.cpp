@@ -13,7 +13,7 @@ std::int64_t swap_of(std::string_view resources, bool limited, std::string_view 
   memory.swap_bytes = gibibyte;
   memory.limited_swap = limited;
   auto pod = make_pod(fmt::format(R"({{{}"containers":[{{"name":"app","resources":{}}}]}})", more, resources));
-  return swap_limit(*pod, *container_named(*pod, "app").spec, memory);
+  return swap_limit(*pod, container_named(*pod, "app").spec, memory);
 }
 
 TEST(node_memory, only_burstable_pods_swap_by_their_share_of_the_memory) {

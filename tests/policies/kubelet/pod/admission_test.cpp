@@ -39,7 +39,7 @@ TEST(admission, the_profile_of_a_container_goes_before_that_of_its_pod) {
     auto p = make_pod(
         fmt::format(R"({{"securityContext":{},"containers":[{{"name":"app","securityContext":{}}}]}})", pod, container),
         fmt::format(R"({{"annotations":{}}})", annotations));
-    return app_armor_profile(*p, *containers_of(*p).front().spec);
+    return app_armor_profile(*p, containers_of(*p).front().spec);
   };
   constexpr auto of_pod = R"({"appArmorProfile":{"type":"Localhost","localhostProfile":"team"}})";
   constexpr auto noted = R"({"container.apparmor.security.beta.kubernetes.io/app":"localhost/old"})";

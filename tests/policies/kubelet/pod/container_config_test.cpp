@@ -88,11 +88,11 @@ TEST(container_config, limits) {
   auto pod = make_pod(R"({"initContainers":[{"name":"i","resources":{"limits":{"cpu":"3","memory":"1Mi"}}}],
     "containers":[{"name":"app","resources":{"limits":{"cpu":"1","memory":"4Mi"},"requests":{"cpu":"500m"}}},
       {"name":"b","resources":{"limits":{"cpu":"1","memory":"4Mi"}}}]})");
-  auto r = container_limits(*pod, *container_named(*pod, "app").spec, 1 << 30);
+  auto r = container_limits(*pod, container_named(*pod, "app").spec, 1 << 30);
   EXPECT_EQ(r.cpu_shares, 512);
   EXPECT_EQ(r.cpu_quota_us, 100000);
   EXPECT_EQ(r.memory_limit_bytes, 4 << 20);
-  EXPECT_EQ(container_limits(*pod, *container_named(*pod, "b").spec, 1).cpu_shares, 1024)
+  EXPECT_EQ(container_limits(*pod, container_named(*pod, "b").spec, 1).cpu_shares, 1024)
       << "the limit stands in for the request";
   auto p = pod_limits(*pod);
   EXPECT_EQ(p.cpu_quota_us, 300000) << "the init container needs more than the apps together";

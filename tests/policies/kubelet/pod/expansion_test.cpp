@@ -63,7 +63,7 @@ TEST(expansion, command_args_and_sub_paths_have_limits) {
   const auto config = container_config_of(*pod, container, inputs);
   ASSERT_FALSE(config);
   EXPECT_EQ(config.error(), "command and args are larger than the limit of 6291456 bytes");
-  const auto mounts = volume_mounts(*container.spec, {volume_place{.name = "v"}}, lookup_in(inputs.env));
+  const auto mounts = volume_mounts(container.spec, {volume_place{.name = "v"}}, lookup_in(inputs.env));
   ASSERT_FALSE(mounts);
   EXPECT_EQ(mounts.error(), R"(failed to expand subPathExpr of volumeMount "v": the path is longer than 4096 bytes)");
 }

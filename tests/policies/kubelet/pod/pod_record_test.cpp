@@ -18,7 +18,7 @@ TEST(pod_record, field_paths_name_the_list_of_the_container) {
   EXPECT_EQ(field_path(container_named(*pod, "s")), "spec.initContainers{s}");
   EXPECT_EQ(field_path(container_named(*pod, "app")), "spec.containers{app}");
   EXPECT_EQ(field_path(container_named(*pod, "debug")), "spec.ephemeralContainers{debug}");
-  EXPECT_EQ(container_named(*pod, "none").spec, nullptr);
+  EXPECT_FALSE(container_named(*pod, "none").spec);
   EXPECT_EQ(pod_text(*pod), "web_default(u1)");
 }
 

@@ -29,7 +29,7 @@ TEST(resources, kernel_numbers) {
 
 TEST(resources, cgroups_and_out_of_memory_scores) {
   auto burst = make_pod(R"({"containers":[{"name":"a","resources":{"requests":{"memory":"1Gi"}}}]})");
-  auto& c = *containers_of(*burst)[0].spec;
+  auto c = containers_of(*burst)[0].spec;
   constexpr std::int64_t node = std::int64_t(4) << 30;
   EXPECT_EQ(cgroup_parent(*burst), "burstable/podu1");
   EXPECT_EQ(cgroup_parent(*make_pod()), "besteffort/podu1");
