@@ -1,6 +1,8 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
 #include "policies/controller_manager/volume/volume_attachment.hpp"
 
@@ -13,14 +15,15 @@ namespace volumes = policies::volumes;
 void add_volume_of(const tables& view, const api::object_key& claim, const enqueue& add) {
   auto found = view.of(volumes::claims_type).find(claim);
   if (!found) return;
-  if (auto name = api::string_at(found->spec(), {"volumeName"}); !name.empty()) add({"", std::string(name)});
+  if (auto name = corev1::persistent_volume_claim(*found).spec().volume_name(); !name.empty())
+    add({"", std::string(name)});
 }
 
 /// Those that are attached to the node.
 void add_volumes_at(const tables& view, std::string_view node, const enqueue& add) {
   for (auto& each : view.of(volumes::attachments_type))
-    if (api::string_at(each->spec(), {"nodeName"}) == node)
-      add({"", std::string(api::string_at(each->spec(), {"source", "persistentVolumeName"}))});
+    if (const auto spec = storagev1::volume_attachment(*each).spec(); spec.node_name() == node)
+      add({"", std::string(spec.source().persistent_volume_name().value_or(""))});
 }
 
 void attachment_keys(const api::group_resource& type, const informer::change& c, const tables& view,
@@ -38,8 +41,8 @@ void attachment_keys(const api::group_resource& type, const informer::change& c,
   } else if (type == volumes::drivers_type) {
     for (auto& volume : view.of(volumes::volumes_type))
       if (volumes::driver_of(*volume) == any.name()) add(volume->key());
-  } else if (auto name = api::string_at(any.spec(), {"source", "persistentVolumeName"}); !name.empty()) {
-    add({"", std::string(name)});
+  } else if (const auto name = storagev1::volume_attachment(any).spec().source().persistent_volume_name()) {
+    add({"", std::string(*name)});
   }
 }
 

@@ -4,6 +4,8 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "policies/api/editors/autoscaling_v1.hpp"
+#include "policies/api/editors/autoscaling_v2.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_sources.hpp"
@@ -20,18 +22,18 @@ constexpr std::string_view autoscaler_component = "horizontal-pod-autoscaler";
 
 apiserver::user who() { return apiserver::component("system:kube-controller-manager"); }
 
-std::string_view group_of_target(const api::json::object& spec) {
-  auto version = api::string_at(spec, {"scaleTargetRef", "apiVersion"});
+std::string_view group_of_target(controllers::autoscaler_spec spec) {
+  auto version = spec.scale_target_ref().api_version();
   auto slash = version.find('/');
   return slash == version.npos ? std::string_view() : version.substr(0, slash);
 }
 
 /// Where objects of the target's kind are; any version that has the kind will do.
 std::optional<apiserver::resource_path> place_of_target(const policies::schema::registry& types,
-                                                        const api::json::object& spec) {
+                                                        controllers::autoscaler_spec spec) {
   auto group = group_of_target(spec);
   for (auto& type : types.all())
-    if (type.served && type.gvk.group == group && type.gvk.kind == api::string_at(spec, {"scaleTargetRef", "kind"}))
+    if (type.served && type.gvk.group == group && type.gvk.kind == spec.scale_target_ref().kind())
       return apiserver::resource_path{type.gvk.group, type.gvk.version, type.resource.resource};
   return std::nullopt;
 }
@@ -43,7 +45,7 @@ apiserver::call_ptr selected(const apiserver::resource_path& at, const std::stri
   return share(std::move(out));
 }
 
-std::string selector_of(const api::object& scale) { return std::string(api::string_at(scale.status(), {"selector"})); }
+std::string selector_of(autoscalingv1::scale scale) { return std::string(scale.status().selector()); }
 
 } // namespace
 
@@ -109,17 +111,16 @@ autoscaler_state::entry* autoscaler_state::find(const look_ptr& l) {
 }
 
 void autoscaler_state::read_scale(const look_ptr& l) {
-  auto& spec = l->autoscaler->spec();
+  const controllers::autoscaler_spec spec = l->autoscaler->spec();
   auto fail = [=, this](const std::string& why) {
     write_status(l, controllers::without_scale(l->autoscaler, why, env->now()));
   };
   auto place = place_of_target(*env->types(), spec);
   if (!place)
-    return fail(fmt::format("no matches for kind \"{}\" in group \"{}\"",
-                            api::string_at(spec, {"scaleTargetRef", "kind"}), group_of_target(spec)));
+    return fail(fmt::format("no matches for kind \"{}\" in group \"{}\"", spec.scale_target_ref().kind(),
+                            group_of_target(spec)));
   l->target = std::move(*place);
-  auto question =
-      *apiserver::get(who(), l->target, {l->key.ns, std::string(api::string_at(spec, {"scaleTargetRef", "name"}))});
+  auto question = *apiserver::get(who(), l->target, {l->key.ns, std::string(spec.scale_target_ref().name())});
   question.subresource = "scale";
   ask(share(std::move(question)), [=, this](auto& r) {
     if (!r) return fail(r.error());
@@ -142,9 +143,9 @@ void autoscaler_state::read_pods(const look_ptr& l) {
 /// Metrics that need no request are handled in the loop. A call for each of them would overflow the stack.
 void autoscaler_state::ask_adapters(const look_ptr& l) {
   if (!api) return end(l->key);
-  auto* metrics = api::array_at(l->autoscaler->spec(), {"metrics"});
-  while (metrics && l->answers.size() < metrics->size()) {
-    auto& metric = (*metrics)[l->answers.size()];
+  const auto metrics = controllers::autoscaler_spec(l->autoscaler->spec()).metrics();
+  while (l->answers.size() < metrics.size()) {
+    const auto metric = metrics[l->answers.size()];
     if (!controllers::needs_adapter(metric)) {
       l->answers.emplace_back(nullptr);
       continue;
@@ -191,7 +192,8 @@ void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<
   auto* e = find(l);
   if (!e) return;
   std::vector<api::object_ptr> pods(l->pods.begin(), l->pods.end()), figures;
-  controllers::scaled_pods target{.replicas = api::int_at(l->scale->spec(), {"replicas"}), .pods = pods, .metrics = {}};
+  controllers::scaled_pods target{
+      .replicas = autoscalingv1::scale(*l->scale).spec().replicas(), .pods = pods, .metrics = {}};
   target.answers = l->answers;
   if (metrics) {
     figures.assign(metrics->begin(), metrics->end());
@@ -206,7 +208,7 @@ void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<
 
 void autoscaler_state::write_scale(const look_ptr& l, std::shared_ptr<controllers::autoscaler_plan> plan) {
   auto scale = controllers::editable(*l->scale);
-  api::set_at(scale, {"spec", "replicas"}, *plan->replicas);
+  autoscalingv1::scale_editor(scale).spec().set_replicas(*plan->replicas);
   ask(apiserver::update(who(), l->target, std::move(scale), "scale"), [=, this](auto& r) {
     auto* e = find(l);
     if (!e) return;
@@ -226,7 +228,7 @@ void autoscaler_state::write_status(const look_ptr& l, const controllers::autosc
   if (!e) return;
   if (controllers::same_status(e->object->status(), plan.status)) return end(l->key);
   auto body = controllers::editable(*e->object);
-  body["status"] = plan.status;
+  autoscalingv2::horizontal_pod_autoscaler_editor(body).set_status(plan.status);
   // Somebody who was faster has changed the wish: the next look begins with it.
   ask(apiserver::update(who(), {"autoscaling", "v2", "horizontalpodautoscalers"}, std::move(body), "status"),
       [=, this](auto&) { end(l->key); });

@@ -1,5 +1,6 @@
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
 #include "actors/controller_manager/bindings.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
@@ -10,8 +11,8 @@ namespace {
 
 /// Nodes tell that they are alive all the time. Only what decides about pods matters here.
 bool offers_the_same_place(const api::object& a, const api::object& b) {
-  auto *x = api::find(a.spec(), {"taints"}), *y = api::find(b.spec(), {"taints"});
-  return a.labels() == b.labels() && (x && y ? *x == *y : x == y);
+  return a.labels() == b.labels() &&
+         corev1::node(a).spec().taints().document() == corev1::node(b).spec().taints().document();
 }
 
 void sets_of_node(const informer::change& c, const api::object_table& sets, const enqueue& add) {

@@ -1,8 +1,10 @@
 #include "actors/controller_manager/bindings.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/interface/taint_eviction.hpp"
 #include "policies/controller_manager/node/node_eviction.hpp"
 #include "policies/controller_manager/node/pod_gc.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::controller {
@@ -15,17 +17,15 @@ const api::object_key whole_cluster{"", "cluster"};
 /// The node controller looks at all zones together, beside each node. Nodes have no namespace.
 const api::object_key all_zones{"zones", "all"};
 
-std::string_view ready_status(const object_handle& node) {
-  auto* c = node ? controllers::condition(node->status(), "Ready") : nullptr;
-  return c ? api::string_at(*c, {"status"}) : std::string_view();
+std::string_view ready_status(corev1::node node) {
+  return api::find_condition(node.status().conditions(), "Ready").status();
 }
 
-bool same_taints(const object_handle& a, const object_handle& b) {
-  auto *x = api::find(a->spec(), {"taints"}), *y = api::find(b->spec(), {"taints"});
-  return x && y ? *x == *y : x == y;
+bool same_taints(corev1::node a, corev1::node b) {
+  return a.spec().taints().document() == b.spec().taints().document();
 }
 
-std::string_view node_of(const api::object& pod) { return api::string_at(pod.spec(), {"nodeName"}); }
+std::string_view node_of(corev1::pod pod) { return pod.spec().node_name(); }
 
 /// Which pods a node has, so that a change of one node is no walk over all pods.
 class pods_of_nodes {
@@ -81,7 +81,7 @@ struct node_controller {
       gone[any->key()] = any;
     }
     add(any->key());
-    if (!c.before || !c.after || ready_status(c.before) != ready_status(c.after) || !same_taints(c.before, c.after))
+    if (!c.before || !c.after || ready_status(*c.before) != ready_status(*c.after) || !same_taints(*c.before, *c.after))
       add(all_zones);
   }
 
@@ -109,7 +109,7 @@ struct node_controller {
   /// A new holder need not greet all nodes again.
   static bool created_since(const api::object& node, api::time_point since) {
     constexpr auto doubt = std::chrono::seconds(10);
-    auto created = api::parse_time(api::string_at(node.metadata(), {"creationTimestamp"}));
+    auto created = controllers::metadata_of(node).creation_timestamp();
     return created && *created + doubt >= since;
   }
 
@@ -170,7 +170,7 @@ binding taint_eviction(const controllers::node_lifecycle_config& config) {
               if (!node_of(*c.after).empty()) add(c.after->key());
               return;
             }
-            if (!c.after || (c.before && same_taints(c.before, c.after))) return;
+            if (!c.after || (c.before && same_taints(*c.before, *c.after))) return;
             known->bound.enqueue_all(c.after->name(), view.of(pods), add);
           },
       .plan =

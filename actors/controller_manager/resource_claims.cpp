@@ -1,6 +1,7 @@
 #include "policies/controller_manager/resource_claim/resource_claims.hpp"
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/devices/claim.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 
 namespace troupe::actors::controller {
 
@@ -28,8 +29,8 @@ void resource_claim_keys(const api::group_resource& type, const informer::change
   }
   if (type == dra::claims_type) {
     add_resource_claim(any.ns(), any.name(), add);
-    if (auto* owner = any.controller_owner(); owner && api::string_at(*owner, {"kind"}) == "Pod")
-      return add({std::string(any.ns()), std::string(api::string_at(*owner, {"name"}))});
+    if (const auto owner = controllers::controller_of(any); owner.kind() == "Pod")
+      return add({std::string(any.ns()), std::string(owner.name())});
     // Pods that have their node already wait for the allocation alone.
     if (!dra::allocation_of(any) || (c.before && dra::allocation_of(*c.before))) return;
   }

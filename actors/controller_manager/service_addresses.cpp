@@ -1,5 +1,6 @@
 #include "policies/controller_manager/service_cidr/service_addresses.hpp"
 #include "actors/controller_manager/bindings.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 
 namespace troupe::actors::controller {
@@ -14,7 +15,7 @@ void service_address_keys(const api::group_resource& type, const informer::chang
                           const enqueue& add) {
   namespace strategy = policies::strategy;
   auto address_of = [](const object_handle& service) {
-    return service ? api::string_at(service->spec(), {"clusterIP"}) : std::string_view();
+    return service ? corev1::service(*service).spec().cluster_ip() : std::string_view();
   };
   if (type == addressed_services) {
     if (c.after) add(c.after->key());

@@ -1,5 +1,7 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/endpoints/endpoint_slices.hpp"
 #include "policies/controller_manager/endpoints/endpoints.hpp"
 #include "policies/controller_manager/endpoints/mirrored_endpoints.hpp"
@@ -13,7 +15,7 @@ const api::group_resource services{"", "services"}, endpoint_type{"", "endpoints
 
 /// The key of the service that a slice belongs to.
 void service_of_slice(const api::object& slice, const enqueue& add) {
-  auto service = api::string_at(slice.labels(), {"kubernetes.io/service-name"});
+  auto service = controllers::label_of(slice, "kubernetes.io/service-name");
   if (!service.empty()) add({std::string(slice.ns()), std::string(service)});
 }
 
@@ -21,9 +23,9 @@ void service_of_slice(const api::object& slice, const enqueue& add) {
 void services_of_pod(const informer::change& c, const api::object_table& all, const enqueue& add) {
   auto& any = c.after ? c.after : c.before;
   for (auto& service : all.in_namespace(any->ns())) {
-    auto* selector = api::object_at(service->spec(), {"selector"});
-    if (!selector || selector->empty()) continue;
-    auto wanted = api::label_selector::from_map(*selector);
+    const auto selector = corev1::service(*service).spec().selector();
+    if (selector.empty()) continue;
+    auto wanted = api::label_selector::from_labels(selector);
     if ((c.before && wanted.matches(c.before->labels())) || (c.after && wanted.matches(c.after->labels())))
       add(service->key());
   }

@@ -1,5 +1,7 @@
 #include "policies/api/storage/storage.hpp"
 #include "actors/controller_manager/bindings.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/volume/ephemeral_claims.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
@@ -20,7 +22,8 @@ void enqueue_waiting_claims(const tables& view, std::string_view class_name, con
 void claim_changed(const informer::change& c, const tables& view, const enqueue& add) {
   auto& any = c.after ? c.after : c.before;
   add(any->key());
-  if (auto name = api::string_at(any->spec(), {"volumeName"}); !name.empty()) return add({"", std::string(name)});
+  if (auto name = corev1::persistent_volume_claim(*any).spec().volume_name(); !name.empty())
+    return add({"", std::string(name)});
   // One that went before it named its volume: that still refers to it.
   if (c.after) return;
   for (auto& volume : view.of(volumes::volumes_type))
@@ -30,11 +33,14 @@ void claim_changed(const informer::change& c, const tables& view, const enqueue&
 void volume_changed(const informer::change& c, const tables& view, const enqueue& add) {
   auto& any = c.after ? c.after : c.before;
   add(any->key());
-  for (auto& version : {c.before, c.after})
-    if (auto* reference = version ? api::object_at(version->spec(), {"claimRef"}) : nullptr)
-      add({std::string(api::string_at(*reference, {"namespace"})), std::string(api::string_at(*reference, {"name"}))});
-  bool free = c.after && !api::find(c.after->spec(), {"claimRef"});
-  if (free && api::string_at(c.after->status(), {"phase"}) == "Available")
+  for (auto& version : {c.before, c.after}) {
+    if (!version) continue;
+    if (const auto claim = corev1::persistent_volume(*version).spec().claim_ref())
+      add({std::string(claim.ns()), std::string(claim.name())});
+  }
+  if (!c.after) return;
+  const corev1::persistent_volume volume = *c.after;
+  if (!volume.spec().claim_ref() && volume.status().phase() == "Available")
     enqueue_waiting_claims(view, volumes::class_of(*c.after), add);
 }
 
@@ -44,7 +50,7 @@ void node_changed(const informer::change& c, const tables& view, const enqueue& 
   auto name = (c.after ? c.after : c.before)->name();
   for (auto& volume : view.of(volumes::volumes_type))
     if (volumes::is_local(*volume) && volumes::node_of(*volume) == name &&
-        api::string_at(volume->status(), {"phase"}) != "Bound")
+        corev1::persistent_volume(*volume).status().phase() != "Bound")
       add(volume->key());
 }
 
@@ -108,7 +114,7 @@ binding ephemeral_volumes() {
                 // The pod's next claim has the name of the one that went.
                 if (c.after || !c.before->controller_owner()) return;
                 api::object_key owner{std::string(c.before->ns()),
-                                      std::string(api::string_at(*c.before->controller_owner(), {"name"}))};
+                                      std::string(controllers::controller_of(*c.before).name())};
                 if (view.of(pods).find(owner)) add(owner);
               },
           .plan =

@@ -1,4 +1,6 @@
 #include "actors/controller_manager/bindings.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/controller_manager/disruption/disruption.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
@@ -12,9 +14,9 @@ const api::group_resource deployments{"apps", "deployments"}, replica_sets{"apps
 
 /// The key of the controlling owner, if it is of that kind.
 std::optional<api::object_key> owner_of(const object_handle& object, std::string_view kind) {
-  auto* owner = object ? object->controller_owner() : nullptr;
-  if (!owner || api::string_at(*owner, {"kind"}) != kind) return std::nullopt;
-  return api::object_key{std::string(object->ns()), std::string(api::string_at(*owner, {"name"}))};
+  const auto owner = object ? controllers::controller_of(*object) : metav1::owner_reference();
+  if (owner.kind() != kind) return std::nullopt;
+  return api::object_key{std::string(object->ns()), std::string(owner.name())};
 }
 
 } // namespace
@@ -90,9 +92,9 @@ binding disruption() {
               if (type == pods)
                 return (c.before && controllers::protects(budget, *c.before)) ||
                        (c.after && controllers::protects(budget, *c.after));
-              // Of those who own pods only the size counts.
-              return !c.before || !c.after ||
-                     api::int_at(c.before->spec(), {"replicas"}) != api::int_at(c.after->spec(), {"replicas"});
+              // Only the size of a workload matters, and all four kinds keep it in the same field.
+              const auto size = [](appsv1::replica_set workload) { return workload.spec().replicas().value_or(0); };
+              return !c.before || !c.after || size(*c.before) != size(*c.after);
             };
             for (auto& budget : view.of(controllers::budgets_type).in_namespace(any->ns()))
               if (concerned(*budget)) add(budget->key());

@@ -3,6 +3,7 @@
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/node/kubelet.hpp"
+#include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/schema/registry.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -23,16 +24,23 @@ apiserver::resource_path path_of(const policies::schema::registry& types, const 
 }
 
 api::json::object delete_options(const controllers::step& s) {
-  api::json::object out, preconditions;
-  if (!s.uid.empty()) preconditions["uid"] = s.uid;
-  if (!s.resource_version.empty()) preconditions["resourceVersion"] = s.resource_version;
-  if (!preconditions.empty()) out["preconditions"] = std::move(preconditions);
-  if (s.grace_period_seconds) out["gracePeriodSeconds"] = *s.grace_period_seconds;
+  api::json::object out;
+  const metav1::delete_options_editor options(out);
+  if (!s.uid.empty()) options.preconditions().set_uid(s.uid);
+  if (!s.resource_version.empty()) options.preconditions().set_resource_version(s.resource_version);
+  if (s.grace_period_seconds) options.set_grace_period_seconds(*s.grace_period_seconds);
   switch (s.policy) {
-    case controllers::propagation::background: out["propagationPolicy"] = "Background"; break;
-    case controllers::propagation::foreground: out["propagationPolicy"] = "Foreground"; break;
-    case controllers::propagation::orphan: out["propagationPolicy"] = "Orphan"; break;
-    case controllers::propagation::unset: break;
+  case controllers::propagation::background:
+    options.set_propagation_policy("Background");
+    break;
+  case controllers::propagation::foreground:
+    options.set_propagation_policy("Foreground");
+    break;
+  case controllers::propagation::orphan:
+    options.set_propagation_policy("Orphan");
+    break;
+  case controllers::propagation::unset:
+    break;
   }
   return out;
 }
@@ -100,8 +108,7 @@ apiserver::call_ptr call_of(const policies::schema::registry& types, const contr
   c.what = apiserver::verb::remove_collection;
   if (auto options = delete_options(s); !options.empty()) {
     c.content_type = "application/json";
-    options["kind"] = "DeleteOptions";
-    options["apiVersion"] = "v1";
+    metav1::delete_options_editor(options).set_kind("DeleteOptions").set_api_version("v1");
     c.body = api::json::serialize(options);
   }
   return share(std::move(c));

@@ -1,5 +1,7 @@
 #include "policies/controller_manager/api_config/flow_configuration.hpp"
+#include "policies/api/views/flowcontrol_v1.hpp"
 #include "policies/apiserver/interface/default_flows.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <fmt/format.h>
 
@@ -11,7 +13,7 @@ void keep_default_flows(plan& out, const api::group_resource& type, const api::o
                         std::vector<json::object> wanted) {
   batch steps;
   for (auto& each : wanted) {
-    const std::string name(api::string_at(each, {"metadata", "name"}));
+    const std::string name(api::object_view(each).name());
     // Servers go by the cluster's objects once this one is there.
     if (name == flow_control::catch_all) out.then(std::exchange(steps, {}));
     const auto found = present.find({"", name});
@@ -21,7 +23,7 @@ void keep_default_flows(plan& out, const api::group_resource& type, const api::o
       continue;
     }
     const bool mandatory = name == flow_control::catch_all || (name == "exempt" && type == flow_control::schemas_type);
-    if (!mandatory && api::string_at(found->annotations(), {flow_control::auto_update}) != "true") continue;
+    if (!mandatory && annotation_of(*found, flow_control::auto_update) != "true") continue;
     if (api::semantically_equal(found->spec(), each.at("spec"))) continue;
     auto body = editable(*found);
     body["spec"] = each.at("spec");
@@ -39,15 +41,15 @@ plan plan_flow_configuration(const api::object_table& schemas, const api::object
   if (!out.idle()) return out;
   batch steps;
   for (auto& schema : schemas) {
-    const std::string level(api::string_at(schema->spec(), {"priorityLevelConfiguration", "name"}));
+    const std::string level(flowcontrolv1::flow_schema(*schema).spec().priority_level_configuration().name());
     const bool found = levels.find({"", level}) != nullptr;
     const condition_change dangling{
         "Dangling", found ? "False" : "True", found ? "Found" : "NotFound",
         fmt::format(R"(This FlowSchema references the PriorityLevelConfiguration object named "{}" {})", level,
                     found ? "and it exists" : "but there is no such object")};
-    auto body = editable(*schema);
-    if (set_condition(api::ensure_object(body, {"status"}), dangling, now))
-      steps.push_back(update(flow_control::schemas_type, std::move(body), "status"));
+    json::object status(schema->status(), json::storage_ptr());
+    if (set_condition(status, dangling, now))
+      steps.push_back(update_status(flow_control::schemas_type, *schema, std::move(status)));
   }
   out.then(std::move(steps));
   return out;

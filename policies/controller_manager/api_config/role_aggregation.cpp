@@ -1,4 +1,5 @@
 #include "policies/controller_manager/api_config/role_aggregation.hpp"
+#include "policies/api/editors/rbac_v1.hpp"
 #include "policies/api/list_index.hpp"
 #include "policies/api/selector.hpp"
 #include <algorithm>
@@ -10,21 +11,16 @@ namespace {
 const api::group_resource cluster_roles_type{"rbac.authorization.k8s.io", "clusterroles"};
 
 /// The selectors by which a role gathers others; one that cannot be read chooses nothing.
-std::vector<api::label_selector> selectors_of(const api::object& role) {
+std::vector<api::label_selector> selectors_of(rbacv1::cluster_role role) {
   std::vector<api::label_selector> out;
-  auto* list = api::array_at(role.body(), {"aggregationRule", "clusterRoleSelectors"});
-  if (!list) return out;
-  for (auto& document : *list) {
-    auto selector = api::label_selector::from_document(document.if_object());
+  for (const auto each : role.aggregation_rule().cluster_role_selectors()) {
+    auto selector = api::label_selector::from(each);
     out.push_back(selector ? std::move(*selector) : api::label_selector::nothing());
   }
   return out;
 }
 
-bool is_aggregated(const api::object& role) {
-  auto* rule = role.body().if_contains("aggregationRule");
-  return rule && !rule->is_null();
-}
+bool is_aggregated(rbacv1::cluster_role role) { return bool(role.aggregation_rule()); }
 
 } // namespace
 
@@ -52,16 +48,15 @@ plan plan_role_aggregation(const api::object_table& cluster_roles, const api::ob
   std::unordered_set<std::string_view> gathered;
   for (auto& selector : selectors_of(*role))
     for (auto& other : cluster_roles) {
-      auto* theirs = api::array_at(other->body(), {"rules"});
-      if (other->name() == key.name || !theirs || !selector.matches(other->labels())) continue;
+      if (other->name() == key.name || !selector.matches(other->labels())) continue;
       if (!gathered.insert(other->name()).second) continue;
-      for (auto& rule : *theirs)
+      for (auto& rule : rbacv1::cluster_role(*other).rules().document())
         if (known.insert(api::semantic_key(rule)).second) rules.push_back(rule);
     }
-  auto* present = role->body().if_contains("rules");
-  if (api::semantically_equal(rules, present ? *present : json::value())) return out;
+  if (api::semantically_equal(rules, json::array(rbacv1::cluster_role(*role).rules().document(), json::storage_ptr())))
+    return out;
   auto body = editable(*role);
-  body["rules"] = std::move(rules);
+  rbacv1::cluster_role_editor(body).set_rules(rules);
   out.then(update(cluster_roles_type, std::move(body)));
   out.reason = "the aggregated roles have changed";
   return out;

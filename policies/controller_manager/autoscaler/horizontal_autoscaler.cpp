@@ -1,5 +1,8 @@
 #include "policies/controller_manager/autoscaler/horizontal_autoscaler.hpp"
+#include "policies/api/editors/autoscaling_v2.hpp"
+#include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/api/views/autoscaling_v1.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_sources.hpp"
 #include <fmt/format.h>
 
@@ -7,22 +10,24 @@ namespace troupe::policies::controllers {
 
 namespace {
 
+using autoscaler_view = autoscalingv2::horizontal_pod_autoscaler;
+using status_editor = autoscalingv2::horizontal_pod_autoscaler_status_editor;
+
 constexpr std::string_view able = "AbleToScale", active = "ScalingActive", limited = "ScalingLimited";
 
-/// Unlike other controllers, this one tells of a new message alone as well.
+/// Unlike other controllers, this one also writes a condition if only its message has changed.
 void set_autoscaler_condition(json::object& status, std::string_view type, bool is, std::string_view reason,
                               std::string_view message, api::time_point now) {
-  auto& member = status["conditions"];
-  auto& all = member.is_array() ? member.get_array() : member.emplace_array();
-  json::object* found = nullptr;
-  for (auto& c : all)
-    if (c.is_object() && api::string_at(c, {"type"}) == type) found = &c.get_object();
-  if (!found) found = &all.emplace_back(json::object{{"type", type}}).get_object();
-  std::string_view text = is ? "True" : "False";
-  if (api::string_at(*found, {"status"}) != text) (*found)["lastTransitionTime"] = api::format_time(now);
-  (*found)["status"] = text;
-  (*found)["reason"] = reason;
-  (*found)["message"] = message;
+  const status_editor editor(status);
+  json::array all = editor.view().conditions().document();
+  auto found = std::ranges::find(all, type, [](metav1::condition each) { return each.type(); });
+  if (found == all.end()) found = all.insert(all.end(), json::object());
+  const metav1::condition_editor condition(found->as_object());
+  const std::string_view text = is ? "True" : "False";
+  condition.set_type(type);
+  if (condition.view().status() != text) condition.set_last_transition_time(now);
+  condition.set_status(text).set_reason(reason).set_message(message);
+  editor.set_conditions(all);
 }
 
 event note(const api::object_ptr& about, bool warning, std::string_view reason, std::string message) {
@@ -37,22 +42,19 @@ autoscaler_plan begin_plan(const api::object_ptr& autoscaler) {
 }
 
 void set_replicas(json::object& status, std::int64_t current, std::int64_t desired) {
-  status["currentReplicas"] = current;
-  status["desiredReplicas"] = desired;
+  status_editor(status).set_current_replicas(current).set_desired_replicas(desired);
 }
 
-judged_metric judge_resource(const json::value& metric, bool of_container, const scaled_pods& target,
-                             const tolerances& tolerated, const autoscaler_config& config, api::time_point now) {
-  std::string_view member = of_container ? "containerResource" : "resource";
-  resource_target t;
-  t.resource = api::string_at(metric, {member, "name"});
-  t.container = api::string_at(metric, {member, "container"});
-  t.utilization = api::int_at(metric, {member, "target", "averageUtilization"});
-  const auto* average = api::find(metric, {member, "target", "averageValue"});
-  if (average && average->is_string()) {
-    t.utilization = 0;
-    if (auto q = api::quantity::parse(std::string_view(average->get_string()))) t.average_milli = q->milli();
-  }
+judged_metric judge_resource(autoscalingv2::metric_spec metric, const scaled_pods& target, const tolerances& tolerated,
+                             const autoscaler_config& config, api::time_point now) {
+  const bool of_container = metric.type() == "ContainerResource";
+  // A ResourceMetricSource has the same fields, except for the container.
+  const auto source = of_container ? metric.container_resource()
+                                   : autoscalingv2::container_resource_metric_source(metric.resource().document());
+  const auto average = source.target().average_value();
+  const resource_target t{std::string(source.name()), std::string(source.container()),
+                          average ? 0 : source.target().average_utilization().value_or(0),
+                          average ? average->milli() : 0};
   auto reason = of_container ? "FailedGetContainerResourceMetric" : "FailedGetResourceMetric";
   auto failure = of_container ? fmt::format("failed to get {} container metric value: ", t.container)
                               : fmt::format("failed to get {} resource metric value: ", t.resource);
@@ -68,30 +70,34 @@ judged_metric judge_resource(const json::value& metric, bool of_container, const
         failure);
   judged_metric out;
   out.replicas = proposal->replicas;
-  json::object current{{"averageValue", api::quantity::from_milli(proposal->average_milli).text()}};
+  json::object current;
+  const autoscalingv2::metric_value_status_editor value(current);
+  value.set_average_value(api::quantity::from_milli(proposal->average_milli));
   if (t.utilization > 0) {
-    current["averageUtilization"] = proposal->utilization;
+    value.set_average_utilization(proposal->utilization);
     out.name =
         fmt::format("{} {}resource utilization (percentage of request)", t.resource, of_container ? "container " : "");
   } else {
     out.name = t.resource + " resource";
   }
-  json::object source{{"name", t.resource}, {"current", std::move(current)}};
-  if (of_container) source["container"] = t.container;
-  out.status = {{"type", of_container ? "ContainerResource" : "Resource"}, {member, std::move(source)}};
+  const autoscalingv2::metric_status_editor status(out.status);
+  if (of_container)
+    status.set_type("ContainerResource")
+        .container_resource()
+        .set_name(t.resource)
+        .set_current(current)
+        .set_container(t.container);
+  else
+    status.set_type("Resource").resource().set_name(t.resource).set_current(current);
   return out;
 }
 
-tolerances tolerances_of(const json::object& spec, const autoscaler_config& config) {
-  tolerances out{config.tolerance, config.tolerance};
-  constexpr double thousand = 1000;
-  auto read = [&](std::string_view direction, double& to) {
-    if (auto q = api::quantity::parse(api::string_at(spec, {"behavior", direction, "tolerance"})))
-      to = static_cast<double>(q->milli()) / thousand;
+tolerances tolerances_of(autoscalingv2::horizontal_pod_autoscaler_behavior behavior, const autoscaler_config& config) {
+  const auto read = [&](autoscalingv2::hpa_scaling_rules rules) {
+    const auto tolerance = rules.tolerance();
+    return tolerance ? static_cast<double>(tolerance->milli()) / 1000 : config.tolerance;
   };
-  read("scaleUp", out.up);
-  read("scaleDown", out.down);
-  return out;
+  return {.down = read(behavior.scale_down()), .up = read(behavior.scale_up())};
 }
 
 /// What all metrics together want.
@@ -100,7 +106,7 @@ struct judgement {
   std::string metric;                   ///< that wants the most
 };
 
-judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler, const json::object& scale,
+judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler, autoscalingv1::scale scale,
                         const scaled_pods& target, const std::vector<std::string>& rivals,
                         const autoscaler_config& config, api::time_point now) {
   auto refuse = [&](std::string_view event_reason, std::string_view reason, std::string_view condition_text,
@@ -110,7 +116,7 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
     out.events.push_back(note(autoscaler, true, "FailedComputeMetricsReplicas", text));
     return judgement{};
   };
-  auto selector = api::string_at(scale, {"status", "selector"});
+  auto selector = scale.status().selector();
   if (selector.empty())
     return refuse("SelectorRequired", "InvalidSelector", "the HPA target's scale is missing a selector",
                   "selector is required");
@@ -123,26 +129,24 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   std::size_t failures = 0, count = 0;
   std::optional<judged_metric> first_failure;
   json::array statuses;
-  auto tolerated = tolerances_of(autoscaler->spec(), config);
-  if (auto* metrics = api::array_at(autoscaler->spec(), {"metrics"}))
-    for (auto& metric : *metrics) {
-      auto type = api::string_at(metric, {"type"});
-      const auto answer = count < target.answers.size() ? target.answers[count]
-                                                        : tl::unexpected<std::string>("the metric was not requested");
-      ++count;
-      auto judged = needs_adapter(metric)
-                        ? judge_answer(metric, answer, autoscaler->ns(), target,
-                                       api::int_at(scale, {"status", "replicas"}), tolerated)
-                        : judge_resource(metric, type == "ContainerResource", target, tolerated, config, now);
-      statuses.push_back(judged.status);
-      if (!judged.failure.empty()) {
-        out.events.push_back(note(autoscaler, true, judged.failed_reason, judged.why));
-        if (++failures == 1) first_failure = std::move(judged);
-      } else if (!best.replicas || judged.replicas > *best.replicas) {
-        best = {judged.replicas, judged.name};
-      }
+  const auto spec = autoscaler_view(*autoscaler).spec();
+  auto tolerated = tolerances_of(spec.behavior(), config);
+  for (const auto metric : spec.metrics()) {
+    const auto answer = count < target.answers.size() ? target.answers[count]
+                                                      : tl::unexpected<std::string>("the metric was not requested");
+    ++count;
+    auto judged = needs_adapter(metric)
+                      ? judge_answer(metric, answer, autoscaler->ns(), target, scale.status().replicas(), tolerated)
+                      : judge_resource(metric, target, tolerated, config, now);
+    statuses.push_back(judged.status);
+    if (!judged.failure.empty()) {
+      out.events.push_back(note(autoscaler, true, judged.failed_reason, judged.why));
+      if (++failures == 1) first_failure = std::move(judged);
+    } else if (!best.replicas || judged.replicas > *best.replicas) {
+      best = {judged.replicas, judged.name};
     }
-  out.status["currentMetrics"] = std::move(statuses);
+  }
+  status_editor(out.status).set_current_metrics(statuses);
   // With a metric missing, nobody knows whether fewer would do.
   if (failures > 0 && (failures >= count || *best.replicas < target.replicas)) {
     set_autoscaler_condition(out.status, active, false, first_failure->failed_reason,
@@ -172,14 +176,14 @@ autoscaler_plan plan_autoscaler(const api::object_ptr& autoscaler, const json::o
                                 const std::vector<std::string>& rivals, autoscaler_memory& memory,
                                 const autoscaler_config& config, const look_time& when) {
   auto out = begin_plan(autoscaler);
-  auto& spec = autoscaler->spec();
+  const auto spec = autoscaler_view(*autoscaler).spec();
   const auto now = when.now;
   set_autoscaler_condition(out.status, able, true, "SucceededGetScale",
                            "the HPA controller was able to get the target's current scale", now);
   const auto current = out.current = target.replicas;
-  const auto fewest = min_replicas(spec), most = api::int_at(spec, {"maxReplicas"});
+  const auto fewest = spec.min_replicas().value_or(1), most = spec.max_replicas();
   if (memory.recommendations.empty()) memory.recommendations.push_back({when.steady, current});
-  out.status.erase("currentMetrics"); // Those of this look, if it comes to them.
+  status_editor(out.status).clear_current_metrics();
   if (current == 0 && fewest != 0) {
     set_autoscaler_condition(out.status, active, false, "ScalingDisabled",
                              "scaling is disabled since the replica count of the target is zero", now);
@@ -195,7 +199,7 @@ autoscaler_plan plan_autoscaler(const api::object_ptr& autoscaler, const json::o
   }
   auto judged = judge_metrics(out, autoscaler, scale, target, rivals, config, now);
   if (!judged.replicas) {
-    set_replicas(out.status, current, api::int_at(out.status, {"desiredReplicas"}));
+    set_replicas(out.status, current, autoscaler_view(*autoscaler).status().desired_replicas());
     return out;
   }
   const auto wanted = *judged.replicas;
@@ -216,7 +220,7 @@ void scale_changed(autoscaler_plan& plan, const api::object_ptr& autoscaler, aut
   plan.events.push_back(note(autoscaler, false, "SuccessfulRescale",
                              fmt::format("New size: {}; reason: {}", *plan.replicas, plan.reason)));
   memory.scaled(autoscaler->spec(), plan.current, *plan.replicas, when.steady);
-  plan.status["lastScaleTime"] = api::format_time(when.now);
+  status_editor(plan.status).set_last_scale_time(when.now);
 }
 
 void scale_not_changed(autoscaler_plan& plan, const api::object_ptr& autoscaler, const std::string& error,
@@ -225,7 +229,7 @@ void scale_not_changed(autoscaler_plan& plan, const api::object_ptr& autoscaler,
                              fmt::format("New size: {}; reason: {}; error: {}", *plan.replicas, plan.reason, error)));
   set_autoscaler_condition(plan.status, able, false, "FailedUpdateScale",
                            "the HPA controller was unable to update the target scale: " + error, now);
-  plan.status["desiredReplicas"] = api::int_at(autoscaler->status(), {"desiredReplicas"});
+  status_editor(plan.status).set_desired_replicas(autoscaler_view(*autoscaler).status().desired_replicas());
 }
 
 } // namespace troupe::policies::controllers

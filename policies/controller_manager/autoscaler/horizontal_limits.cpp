@@ -1,4 +1,5 @@
 #include "policies/controller_manager/autoscaler/horizontal_limits.hpp"
+#include "policies/api/views/autoscaling_v2.hpp"
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -32,19 +33,18 @@ struct scaling_rules {
   std::vector<rate> rates;
 };
 
-scaling_rules rules_of(const json::object& behavior, std::string_view direction, api::duration window) {
+scaling_rules rules_of(autoscalingv2::horizontal_pod_autoscaler_behavior behavior, bool up, api::duration window) {
+  const auto rules = up ? behavior.scale_up() : behavior.scale_down();
   constexpr auto usual_period = std::chrono::seconds(15);
   scaling_rules out;
-  out.window = std::chrono::seconds(api::int_at(behavior, {direction, "stabilizationWindowSeconds"},
-                                                std::chrono::duration_cast<std::chrono::seconds>(window).count()));
-  out.select = api::string_at(behavior, {direction, "selectPolicy"}, "Max");
-  if (auto* policies = api::array_at(behavior, {direction, "policies"}))
-    for (auto& p : *policies)
-      out.rates.push_back({api::string_at(p, {"type"}) == "Percent", api::int_at(p, {"value"}),
-                           std::chrono::seconds(api::int_at(p, {"periodSeconds"}))});
+  out.window = std::chrono::seconds(
+      rules.stabilization_window_seconds().value_or(std::chrono::duration_cast<std::chrono::seconds>(window).count()));
+  out.select = rules.select_policy().value_or("Max");
+  for (const auto policy : rules.policies())
+    out.rates.push_back({policy.type() == "Percent", policy.value(), std::chrono::seconds(policy.period_seconds())});
   if (!out.rates.empty()) return out;
   out.rates.push_back({true, 100, usual_period});
-  if (direction == "scaleUp") out.rates.push_back({false, 4, usual_period});
+  if (up) out.rates.push_back({false, 4, usual_period});
   return out;
 }
 
@@ -85,7 +85,7 @@ std::int64_t rate_limit(const scaling_rules& rules, const autoscaler_memory& mem
 }
 
 /// Without behavior: down only to the highest recommendation of the last minutes, up to twice as many at a time.
-limited_replicas by_default_rules(const json::object& spec, autoscaler_memory& memory, std::int64_t current,
+limited_replicas by_default_rules(autoscaler_spec spec, autoscaler_memory& memory, std::int64_t current,
                                   std::int64_t wanted, const autoscaler_config& config, api::time_point now) {
   forget_before(memory.recommendations, now - config.downscale_stabilization);
   auto stable = wanted;
@@ -99,8 +99,8 @@ limited_replicas by_default_rules(const json::object& spec, autoscaler_memory& m
                        .limit_message = in_range};
   if (stable != wanted) out.able_reason = "ScaleDownStabilized", out.able_message = down_stabilized;
   constexpr std::int64_t factor = 2, always_allowed = 4;
-  const auto fastest = std::max(factor * current, always_allowed), most = api::int_at(spec, {"maxReplicas"});
-  const auto fewest = min_replicas(spec), allowed = std::min(most, fastest);
+  const auto fastest = std::max(factor * current, always_allowed), most = spec.max_replicas();
+  const auto fewest = spec.min_replicas().value_or(1), allowed = std::min(most, fastest);
   if (stable < fewest) {
     out.replicas = fewest;
     out.limit_reason = "TooFewReplicas", out.limit_message = too_few;
@@ -115,12 +115,10 @@ limited_replicas by_default_rules(const json::object& spec, autoscaler_memory& m
 
 } // namespace
 
-std::int64_t min_replicas(const json::object& spec) noexcept { return api::int_at(spec, {"minReplicas"}, 1); }
-
-void autoscaler_memory::scaled(const json::object& spec, std::int64_t before, std::int64_t after, api::time_point now) {
-  auto* behavior = api::object_at(spec, {"behavior"});
+void autoscaler_memory::scaled(autoscaler_spec spec, std::int64_t before, std::int64_t after, api::time_point now) {
+  const auto behavior = spec.behavior();
   if (!behavior || before == after) return;
-  auto kept = std::max(longest(rules_of(*behavior, "scaleUp", {})), longest(rules_of(*behavior, "scaleDown", {})));
+  auto kept = std::max(longest(rules_of(behavior, true, {})), longest(rules_of(behavior, false, {})));
   forget_before(added, now - kept);
   forget_before(removed, now - kept);
   if (after > before)
@@ -129,12 +127,12 @@ void autoscaler_memory::scaled(const json::object& spec, std::int64_t before, st
     removed.push_back({now, before - after});
 }
 
-limited_replicas limit_replicas(const json::object& spec, autoscaler_memory& memory, std::int64_t current,
+limited_replicas limit_replicas(autoscaler_spec spec, autoscaler_memory& memory, std::int64_t current,
                                 std::int64_t wanted, const autoscaler_config& config, api::time_point now) {
-  auto* behavior = api::object_at(spec, {"behavior"});
+  const auto behavior = spec.behavior();
   if (!behavior) return by_default_rules(spec, memory, current, wanted, config, now);
-  auto up = rules_of(*behavior, "scaleUp", {});
-  auto down = rules_of(*behavior, "scaleDown", config.downscale_stabilization);
+  auto up = rules_of(behavior, true, {});
+  auto down = rules_of(behavior, false, config.downscale_stabilization);
   // Between the lowest recommendation of the one window and the highest of the other nothing changes.
   auto lowest = wanted, highest = wanted;
   for (auto& r : memory.recommendations) {
@@ -154,14 +152,14 @@ limited_replicas limit_replicas(const json::object& spec, autoscaler_memory& mem
     out.able_message = wanted >= current ? up_stabilized : down_stabilized;
   }
   if (stable > current) {
-    auto most = api::int_at(spec, {"maxReplicas"}), fastest = rate_limit(up, memory, current, true, now);
+    auto most = spec.max_replicas(), fastest = rate_limit(up, memory, current, true, now);
     if (stable > std::min(most, fastest)) {
       out.replicas = std::min(most, fastest);
       out.limit_reason = most > fastest ? "ScaleUpLimit" : "TooManyReplicas";
       out.limit_message = most > fastest ? too_fast : too_many;
     }
   } else if (stable < current) {
-    auto fewest = min_replicas(spec), fastest = rate_limit(down, memory, current, false, now);
+    auto fewest = spec.min_replicas().value_or(1), fastest = rate_limit(down, memory, current, false, now);
     if (stable < std::max(fewest, fastest)) {
       out.replicas = std::max(fewest, fastest);
       out.limit_reason = fewest < fastest ? "ScaleDownLimit" : "TooFewReplicas";

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/api/views/autoscaling_v2.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
 #include <optional>
 #include <string_view>
@@ -8,6 +9,8 @@
 namespace troupe::policies::controllers {
 
 namespace json = boost::json;
+
+using autoscaler_spec = autoscalingv2::horizontal_pod_autoscaler_spec;
 
 /// What a controller remembers of one autoscaler. It is gone with the process, as in Kubernetes. Its times are those of
 /// a clock that never jumps.
@@ -20,7 +23,7 @@ struct autoscaler_memory {
   std::vector<entry> added, removed;  ///< changes that were made, by number of replicas
 
   /// Notes a change of the target's scale, if the autoscaler has rules that ask for it.
-  void scaled(const json::object& spec, std::int64_t before, std::int64_t after, api::time_point now);
+  void scaled(autoscaler_spec spec, std::int64_t before, std::int64_t after, api::time_point now);
 };
 
 /// A number of replicas within all limits, and what the conditions say of them.
@@ -32,11 +35,8 @@ struct limited_replicas {
 };
 
 /// Holds a recommendation within the autoscaler's bounds, its stabilization windows and its rates, and remembers it.
-[[nodiscard]] limited_replicas limit_replicas(const json::object& spec, autoscaler_memory& memory, std::int64_t current,
+[[nodiscard]] limited_replicas limit_replicas(autoscaler_spec spec, autoscaler_memory& memory, std::int64_t current,
                                               std::int64_t wanted, const autoscaler_config& config,
                                               api::time_point now);
-
-/// `minReplicas`, 1 where it is not set.
-[[nodiscard]] std::int64_t min_replicas(const json::object& autoscaler_spec) noexcept;
 
 } // namespace troupe::policies::controllers

@@ -1,7 +1,8 @@
 #include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/api/resource_amounts.hpp"
-#include "policies/framework/controller/condition.hpp"
+#include "policies/api/views/metrics_v1beta1.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -23,11 +24,6 @@ struct measured_pod {
   api::duration window{};
 };
 using measured_pods = std::map<std::string, measured_pod, std::less<>>;
-
-std::optional<std::int64_t> milli_of(const json::value& container, api::path where) {
-  auto q = api::quantity::parse(api::string_at(container, where));
-  return q ? std::optional(q->milli()) : std::nullopt;
-}
 
 /// Go's text of a duration ("1m0.5s") as far as PodMetrics have it.
 api::duration window_of(std::string_view text) {
@@ -54,18 +50,16 @@ tl::expected<measured_pods, std::string> measure(const resource_target& target, 
   if (of.metrics->empty()) return failed("no metrics returned from resource metrics API");
   measured_pods out;
   for (auto& m : *of.metrics) {
-    measured_pod pod{.at = api::parse_time(api::string_at(m->body(), {"timestamp"})).value_or(api::time_point{}),
-                     .window = window_of(api::string_at(m->body(), {"window"}))};
-    // A pod of which a part is not known has no figures.
+    const metricsv1beta1::pod_metrics metrics = *m;
+    measured_pod pod{.at = metrics.timestamp().value_or(api::time_point{}), .window = window_of(metrics.window())};
+    // A pod is left out if the usage of one of its containers is unknown.
     bool found = false, whole = true;
-    if (auto* containers = api::array_at(m->body(), {"containers"}))
-      for (auto& c : *containers)
-        if (target.container.empty() || api::string_at(c, {"name"}) == target.container) {
-          auto used = milli_of(c, {"usage", target.resource});
-          pod.milli += used.value_or(0);
-          whole = whole && used;
-          found = true;
-        }
+    for (const auto container : metrics.containers()) {
+      if (!target.container.empty() && container.name() != target.container) continue;
+      pod.milli += container.usage()[target.resource].milli();
+      whole = whole && container.usage().contains(target.resource);
+      found = true;
+    }
     if (!found && !target.container.empty())
       return failed(fmt::format("failed to get container metrics: container {} not present in metrics for pod {}/{}",
                                 target.container, m->ns(), m->name()));
@@ -75,13 +69,12 @@ tl::expected<measured_pods, std::string> measure(const resource_target& target, 
 }
 
 /// A pod whose figures say nothing of the load yet: it starts, or it has never been ready.
-bool too_young(const api::object& pod, const measured_pod& figures, const autoscaler_config& config,
-               api::time_point now) {
-  auto* ready = condition(pod.status(), "Ready");
-  auto started = api::parse_time(api::string_at(pod.status(), {"startTime"}));
+bool too_young(corev1::pod pod, const measured_pod& figures, const autoscaler_config& config, api::time_point now) {
+  const auto ready = api::find_condition(pod.status().conditions(), "Ready");
+  const auto started = pod.status().start_time();
   if (!ready || !started) return true;
-  const bool is_unready = api::string_at(*ready, {"status"}) == "False";
-  auto since = api::parse_time(api::string_at(*ready, {"lastTransitionTime"})).value_or(api::time_point{});
+  const bool is_unready = ready.status() == "False";
+  const auto since = ready.last_transition_time().value_or(api::time_point{});
   if (*started + config.cpu_initialization_period > now) return is_unready || figures.at < since + figures.window;
   return is_unready && *started + config.initial_readiness_delay > since;
 }
@@ -96,7 +89,7 @@ pod_groups group(const resource_target& target, const scaled_pods& of, measured_
                  const autoscaler_config& config, api::time_point now) {
   pod_groups out;
   for (auto& pod : of.pods) {
-    auto phase = api::string_at(pod->status(), {"phase"});
+    auto phase = corev1::pod(*pod).status().phase();
     auto found = figures.find(pod->name());
     if (pod->deleting() || phase == "Failed") {
       if (found != figures.end()) figures.erase(found);
@@ -127,24 +120,20 @@ tl::expected<std::int64_t, std::string> request_of_whole(const api::object& pod,
 
 /// What a pod requests of the resource, in thousandths.
 tl::expected<std::int64_t, std::string> request_of(const api::object& pod, const resource_target& target) {
-  if (target.container.empty() && api::object_at(pod.spec(), {"resources", "requests"}))
-    return request_of_whole(pod, target.resource);
+  const auto spec = corev1::pod(pod).spec();
+  if (target.container.empty() && spec.resources().requests()) return request_of_whole(pod, target.resource);
   std::int64_t sum = 0;
   bool found = false;
-  for (auto* list : {api::array_at(pod.spec(), {"containers"}), api::array_at(pod.spec(), {"initContainers"})}) {
-    if (!list) continue;
-    const bool init = list == api::array_at(pod.spec(), {"initContainers"});
-    for (auto& c : *list) {
-      auto name = api::string_at(c, {"name"});
-      if (init && api::string_at(c, {"restartPolicy"}) != "Always") continue;
-      if (!target.container.empty() && name != target.container) continue;
-      auto wanted = api::quantity::parse(api::string_at(c, {"resources", "requests", target.resource}));
-      if (!wanted)
-        return text_error(
-            fmt::format("missing request for {} in container {} of Pod {}", target.resource, name, pod.name()));
-      sum += wanted->milli();
-      found = true;
-    }
+  std::vector<corev1::container> containers(spec.containers().begin(), spec.containers().end());
+  std::ranges::copy_if(spec.init_containers(), std::back_inserter(containers), api::is_sidecar);
+  for (const auto container : containers) {
+    if (!target.container.empty() && container.name() != target.container) continue;
+    const auto request = container.resources().requests().find(target.resource);
+    if (!request)
+      return text_error(fmt::format("missing request for {} in container {} of Pod {}", target.resource,
+                                    container.name(), pod.name()));
+    sum += request->milli();
+    found = true;
   }
   if (!found && !target.container.empty())
     return text_error(fmt::format("container {} not found in Pod {}", target.container, pod.name()));

@@ -1,7 +1,8 @@
 #include "policies/controller_manager/autoscaler/horizontal_sources.hpp"
+#include "policies/api/editors/autoscaling_v2.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/api/selector.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <cmath>
 #include <fmt/format.h>
@@ -10,24 +11,26 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-/// "pods", "object" or "external": the member of a metric that has its source.
-std::string source_member(const json::value& metric) {
-  std::string out(api::string_at(metric, {"type"}));
-  if (!out.empty()) out[0] = static_cast<char>(out[0] + 32);
-  return out;
+/// The Pods and External sources have a subset of the fields of the Object source.
+using metric_source = autoscalingv2::object_metric_source;
+
+metric_source source_of(autoscalingv2::metric_spec metric) {
+  if (metric.type() == "Object") return metric.object();
+  const api::view source = metric.type() == "Pods" ? api::view(metric.pods()) : api::view(metric.external());
+  return source ? &source.document() : nullptr;
 }
 
-std::string metric_selector(const json::value& source) {
-  auto* document = api::object_at(source, {"metric", "selector"});
-  auto parsed = api::label_selector::from_document(document);
-  return document && parsed ? parsed->text() : std::string();
+std::string metric_selector(metric_source source) {
+  const auto selector = source.metric().selector();
+  const auto parsed = api::label_selector::from(selector);
+  return selector && parsed ? parsed->text() : std::string();
 }
 
-std::optional<std::int64_t> thousandths_at(const json::value& in, api::path where) {
-  auto* value = api::find(in, where);
-  auto parsed =
-      value ? api::quantity::parse(value->is_string() ? std::string(value->get_string()) : json::serialize(*value))
-            : std::nullopt;
+/// The custom and external metrics APIs have no views.
+std::optional<std::int64_t> milli_value_of(const json::value& item) {
+  auto* value = api::find(item, {"value"});
+  if (!value) return std::nullopt;
+  auto parsed = api::quantity::parse(value->is_string() ? std::string(value->get_string()) : json::serialize(*value));
   return parsed ? std::optional(parsed->milli()) : std::nullopt;
 }
 
@@ -37,30 +40,27 @@ std::int64_t ceiling(double number) {
 }
 
 /// What a figure for all pods together asks for. Its `average_milli` is the figure as the target speaks of it.
-tl::expected<replica_proposal, std::string> propose_for_sum(double sum, const json::value& source,
+tl::expected<replica_proposal, std::string> propose_for_sum(double sum, autoscalingv2::metric_target target,
                                                             const scaled_pods& of, std::int64_t present,
                                                             const tolerances& tolerated) {
-  if (auto each = thousandths_at(source, {"target", "averageValue"});
-      each && api::string_at(source, {"target", "type"}) != "Value") {
-    const double needed = sum / static_cast<double>(std::max<std::int64_t>(*each, 1));
+  if (auto each = target.average_value(); each && target.type() != "Value") {
+    const double needed = sum / static_cast<double>(std::max<std::int64_t>(each->milli(), 1));
     const bool near = present > 0 && tolerated.covers(needed / static_cast<double>(present));
     return replica_proposal{
         near ? present : ceiling(needed), 0,
         static_cast<std::int64_t>(std::ceil(sum / static_cast<double>(std::max<std::int64_t>(present, 1))))};
   }
-  auto whole = thousandths_at(source, {"target", "value"});
+  auto whole = target.value();
   if (!whole) return tl::unexpected<std::string>("neither a value target nor an average value target was set");
-  const double ratio = sum / static_cast<double>(std::max<std::int64_t>(*whole, 1));
+  const double ratio = sum / static_cast<double>(std::max<std::int64_t>(whole->milli(), 1));
   replica_proposal out{of.replicas, 0, static_cast<std::int64_t>(sum)};
   if (of.replicas == 0) out.replicas = ceiling(ratio);
   if (of.replicas == 0 || tolerated.covers(ratio)) return out;
   if (of.pods.empty())
     return tl::unexpected<std::string>(
         "unable to calculate ready pods: no pods returned by selector while calculating replica count");
-  const auto ready = std::ranges::count_if(of.pods, [](auto& pod) {
-    auto* is = condition(pod->status(), "Ready");
-    return api::string_at(pod->status(), {"phase"}) == "Running" && is && api::string_at(*is, {"status"}) == "True";
-  });
+  const auto ready = std::ranges::count_if(
+      of.pods, [](auto& pod) { return corev1::pod(*pod).status().phase() == "Running" && api::is_pod_ready(*pod); });
   out.replicas = ceiling(ratio * static_cast<double>(ready));
   return out;
 }
@@ -73,7 +73,7 @@ tl::expected<std::vector<std::pair<std::string, std::int64_t>>, std::string> fig
   std::vector<std::pair<std::string, std::int64_t>> out;
   if (auto* items = api::array_at((*answer)->body(), {"items"}))
     for (auto& item : *items)
-      if (auto value = thousandths_at(item, {"value"}))
+      if (auto value = milli_value_of(item))
         out.emplace_back(api::string_at(item, {"describedObject", "name"}), *value);
   if (out.empty()) return tl::unexpected(fmt::format("no metrics returned from {} metrics API", api_name));
   return out;
@@ -85,18 +85,16 @@ struct metric_words {
   std::string name, unable, failure;
 };
 
-metric_words words_for(std::string_view member, const json::value& source, std::string_view ns) {
-  const auto name = api::string_at(source, {"metric", "name"}),
-             kind = api::string_at(source, {"describedObject", "kind"});
-  if (member == "pods")
+metric_words words_for(std::string_view type, metric_source source, std::string_view ns) {
+  const auto name = source.metric().name(), kind = source.described_object().kind();
+  if (type == "Pods")
     return {"FailedGetPodsMetric", fmt::format("pods metric {}", name), fmt::format("unable to get metric {}: ", name),
             "failed to get pods metric value: "};
-  if (member == "object")
+  if (type == "Object")
     return {"FailedGetObjectMetric", fmt::format("{} metric {}", kind, name),
-            fmt::format("unable to get metric {}: {} on {} {}/", name, kind, ns,
-                        api::string_at(source, {"describedObject", "name"})),
+            fmt::format("unable to get metric {}: {} on {} {}/", name, kind, ns, source.described_object().name()),
             "failed to get object metric value: "};
-  const auto selector = api::object_at(source, {"metric", "selector"}) ? metric_selector(source) : "nil";
+  const auto selector = source.metric().selector() ? metric_selector(source) : "nil";
   return {"FailedGetExternalMetric", fmt::format("external metric {}({})", name, selector),
           fmt::format("unable to get external metric {}/{}/{}: ", ns, name, selector),
           fmt::format("failed to get {} external metric value: ", name)};
@@ -104,18 +102,17 @@ metric_words words_for(std::string_view member, const json::value& source, std::
 
 } // namespace
 
-bool needs_adapter(const json::value& metric) noexcept {
-  const auto type = api::string_at(metric, {"type"});
+bool needs_adapter(autoscalingv2::metric_spec metric) noexcept {
+  const auto type = metric.type();
   return type == "Pods" || type == "Object" || type == "External";
 }
 
-tl::expected<metric_question, std::string> question_for(const json::value& metric, std::string_view ns,
+tl::expected<metric_question, std::string> question_for(autoscalingv2::metric_spec metric, std::string_view ns,
                                                         std::string_view selector, const schema::registry& types) {
-  const auto member = source_member(metric);
-  auto* found = api::find(metric, {member});
-  if (!found) return tl::unexpected<std::string>("the metric has no source");
-  const std::string name(api::string_at(*found, {"metric", "name"}));
-  if (member == "external") {
+  const auto source = source_of(metric);
+  if (!source) return tl::unexpected<std::string>("the metric has no source");
+  const std::string name(source.metric().name());
+  if (metric.type() == "External") {
     if (!types.remote("external.metrics.k8s.io", "v1beta1"))
       return tl::unexpected(
           fmt::format("the server could not find the requested resource (get {}.external.metrics.k8s.io)", name));
@@ -125,7 +122,7 @@ tl::expected<metric_question, std::string> question_for(const json::value& metri
                            name,
                            {},
                            {},
-                           {{"labelSelector", metric_selector(*found)}}};
+                           {{"labelSelector", metric_selector(source)}}};
   }
   metric_question out{"custom.metrics.k8s.io",
                       "v1beta2",
@@ -133,16 +130,16 @@ tl::expected<metric_question, std::string> question_for(const json::value& metri
                       "pods",
                       "*",
                       name,
-                      {{"metricLabelSelector", metric_selector(*found)}}};
+                      {{"metricLabelSelector", metric_selector(source)}}};
   if (!types.remote(out.group, out.version)) out.version = "v1beta1";
   if (!types.remote(out.group, out.version))
     return tl::unexpected<std::string>("no custom metrics API (custom.metrics.k8s.io) registered");
-  if (member == "pods") {
+  if (metric.type() == "Pods") {
     out.query["labelSelector"] = selector;
     return out;
   }
-  const auto kind = api::group_version_kind::parse(api::string_at(*found, {"describedObject", "apiVersion"}),
-                                                   api::string_at(*found, {"describedObject", "kind"}));
+  const auto described = source.described_object();
+  const auto kind = api::group_version_kind::parse(described.api_version(), described.kind());
   // An autoscaler sees the figures of its own namespace, whichever it names.
   if (kind.group.empty() && kind.kind == "Namespace")
     return metric_question{out.group, out.version, out.ns, "metrics", name, {}, out.query};
@@ -151,7 +148,7 @@ tl::expected<metric_question, std::string> question_for(const json::value& metri
   if (type == all.end())
     return tl::unexpected(fmt::format(R"(no matches for kind "{}" in group "{}")", kind.kind, kind.group));
   out.resource = type->resource.text();
-  out.name = api::string_at(*found, {"describedObject", "name"});
+  out.name = described.name();
   return out;
 }
 
@@ -163,28 +160,30 @@ judged_metric failed_metric(std::string_view reason, std::string why, const std:
   return out;
 }
 
-judged_metric judge_answer(const json::value& metric, const adapter_answer& answer, std::string_view ns,
+judged_metric judge_answer(autoscalingv2::metric_spec metric, const adapter_answer& answer, std::string_view ns,
                            const scaled_pods& target, std::int64_t present, const tolerances& tolerated) {
-  const auto member = source_member(metric);
-  auto* found = api::find(metric, {member});
-  const json::value source(found ? *found : json::value(json::object()), json::storage_ptr());
-  const auto words = words_for(member, source, ns);
-  auto figures = figures_in(answer, member == "external" ? "external" : "custom");
+  const auto type = metric.type();
+  const auto source = source_of(metric);
+  const auto words = words_for(type, source, ns);
+  auto figures = figures_in(answer, type == "External" ? "external" : "custom");
   if (!figures) return failed_metric(words.reason, words.unable + figures.error(), words.failure);
   double sum = 0;
   for (auto& [name, value] : *figures)
     sum += static_cast<double>(value);
-  auto proposal = member == "pods"
-                      ? propose_replicas(*figures, thousandths_at(source, {"target", "averageValue"}).value_or(0),
-                                         target, tolerated)
-                      : propose_for_sum(sum, source, target, present, tolerated);
+  const auto average = source.target().average_value();
+  auto proposal = type == "Pods" ? propose_replicas(*figures, average ? average->milli() : 0, target, tolerated)
+                                 : propose_for_sum(sum, source.target(), target, present, tolerated);
   if (!proposal) return failed_metric(words.reason, proposal.error(), words.failure);
-  auto shown = source.as_object();
-  const bool averaged = member == "pods" || api::string_at(source, {"target", "type"}) != "Value";
-  shown.erase("target");
-  shown["current"] =
-      json::object{{averaged ? "averageValue" : "value", api::quantity::from_milli(proposal->average_milli).text()}};
-  return {proposal->replicas, words.name, {{"type", api::string_at(metric, {"type"})}, {member, std::move(shown)}}};
+  json::object shown(source.document(), json::storage_ptr());
+  autoscalingv2::object_metric_source_editor(shown).clear_target();
+  const auto current = autoscalingv2::object_metric_status_editor(shown).current();
+  const auto value = api::quantity::from_milli(proposal->average_milli);
+  type == "Pods" || source.target().type() != "Value" ? current.set_average_value(value) : current.set_value(value);
+  judged_metric out{proposal->replicas, words.name};
+  const autoscalingv2::metric_status_editor status(out.status);
+  status.set_type(type);
+  type == "Pods" ? status.set_pods(shown) : type == "Object" ? status.set_object(shown) : status.set_external(shown);
+  return out;
 }
 
 } // namespace troupe::policies::controllers

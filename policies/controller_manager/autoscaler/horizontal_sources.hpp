@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/schema/registry.hpp"
+#include "policies/api/views/autoscaling_v2.hpp"
 #include "policies/controller_manager/autoscaler/horizontal_replicas.hpp"
 #include <map>
 
@@ -13,9 +14,9 @@ struct metric_question {
 };
 
 /// Whether one of `spec.metrics` is of such a type.
-[[nodiscard]] bool needs_adapter(const api::json::value& metric) noexcept;
+[[nodiscard]] bool needs_adapter(autoscalingv2::metric_spec metric) noexcept;
 /// What is to be asked for it, or why nobody can be. `selector` chooses the target's pods.
-[[nodiscard]] tl::expected<metric_question, std::string> question_for(const api::json::value& metric,
+[[nodiscard]] tl::expected<metric_question, std::string> question_for(autoscalingv2::metric_spec metric,
                                                                       std::string_view ns, std::string_view selector,
                                                                       const schema::registry& types);
 
@@ -31,7 +32,7 @@ struct judged_metric {
 [[nodiscard]] judged_metric failed_metric(std::string_view reason, std::string why, const std::string& failure);
 
 /// From the adapter's answer. `present`: `status.replicas` of the target's scale.
-[[nodiscard]] judged_metric judge_answer(const api::json::value& metric, const adapter_answer& answer,
+[[nodiscard]] judged_metric judge_answer(autoscalingv2::metric_spec metric, const adapter_answer& answer,
                                          std::string_view ns, const scaled_pods& target, std::int64_t present,
                                          const tolerances& tolerated);
 

@@ -1,4 +1,6 @@
 #include "policies/controller_manager/certificates/root_certificate.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/service_account/service_account.hpp"
 
 namespace troupe::policies::controllers {
@@ -31,11 +33,11 @@ plan plan_root_certificate(const root_certificate_view& view, const api::object_
     out.then(std::move(s));
     return out;
   }
-  auto* has = current->body().if_contains("data");
-  if (has && *has == data && current->annotations().contains(description_key)) return out;
+  const auto has = corev1::config_map(*current).data();
+  if (has.document() == data.get_object() && current->annotations().contains(description_key)) return out;
   auto body = editable(*current);
-  body["data"] = std::move(data);
-  api::set_at(body, {"metadata", "annotations", description_key}, json::value(description));
+  corev1::config_map_editor(body).set_data(data);
+  edit_metadata(body).set_in_annotations(description_key, description);
   out.then(update(config_maps_type, std::move(body)));
   return out;
 }

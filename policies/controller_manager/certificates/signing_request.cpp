@@ -1,4 +1,6 @@
 #include "policies/controller_manager/certificates/signing_request.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/certificates_v1.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
@@ -9,7 +11,7 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::string_at;
+using request_view = certificatesv1::certificate_signing_request;
 using usage_set = std::set<std::string, std::less<>>;
 
 constexpr api::duration longest_life = std::chrono::hours(24 * 365);
@@ -18,11 +20,10 @@ constexpr std::string_view apiserver_client = "kubernetes.io/kube-apiserver-clie
                            kubelet_client = "kubernetes.io/kube-apiserver-client-kubelet",
                            kubelet_serving = "kubernetes.io/kubelet-serving", any_use = "kubernetes.io/legacy-unknown";
 
-usage_set usages_of(const api::object& request) {
+usage_set usages_of(request_view request) {
   usage_set out;
-  if (auto* list = api::array_at(request.spec(), {"usages"}))
-    for (auto& usage : *list)
-      if (auto* text = usage.if_string()) out.emplace(*text);
+  for (const auto usage : request.spec().usages())
+    out.emplace(usage);
   return out;
 }
 
@@ -99,54 +100,46 @@ certificate_use use_of(const usage_set& usages) {
   return out;
 }
 
-step request_status(const api::object& request, json::object status) {
-  auto body = editable(request);
-  body["status"] = std::move(status);
-  return update(signing_requests_type, std::move(body), "status");
-}
-
 step failed_request(const api::object& request, const std::string& why, api::time_point now) {
   json::object status(request.status(), json::storage_ptr());
   set_condition(status, {"Failed", "True", "SignerValidationFailure", why}, now, update_time::present);
-  return request_status(request, std::move(status));
+  return update_status(signing_requests_type, request, std::move(status));
 }
 
-api::duration lifetime_of(const api::object& request) {
-  auto* wanted = api::find(request.spec(), {"expirationSeconds"});
-  if (!wanted || !wanted->is_number()) return longest_life;
-  // Kubernetes' signers give no certificate for less than ten minutes.
-  return std::clamp<api::duration>(std::chrono::seconds(api::int_at(request.spec(), {"expirationSeconds"})),
-                                   std::chrono::minutes(10), longest_life);
+api::duration lifetime_of(request_view request) {
+  const auto seconds = request.spec().expiration_seconds();
+  if (!seconds) return longest_life;
+  // Kubernetes' signers issue no certificate for less than ten minutes.
+  return std::clamp<api::duration>(std::chrono::seconds(*seconds), std::chrono::minutes(10), longest_life);
 }
 
 step signed_request(const api::object& request, const certificate_maker& maker, api::time_point now) {
-  auto pem = defaulting::decode_base64(string_at(request.spec(), {"request"})).value_or("");
+  const auto spec = request_view(request).spec();
+  auto pem = defaulting::decode_base64(spec.request()).value_or("");
   auto wish = maker.read(pem);
   if (!wish) return failed_request(request, "unable to parse csr: " + wish.error(), now);
   auto usages = usages_of(request);
-  if (auto why = objection(string_at(request.spec(), {"signerName"}), *wish, usages); !why.empty())
-    return failed_request(request, why, now);
+  if (auto why = objection(spec.signer_name(), *wish, usages); !why.empty()) return failed_request(request, why, now);
   auto certificate = maker.sign(pem, use_of(usages), lifetime_of(request));
   if (!certificate) return failed_request(request, certificate.error(), now);
   json::object status(request.status(), json::storage_ptr());
-  status["certificate"] = defaulting::encode_base64(*certificate);
-  return request_status(request, std::move(status));
+  certificatesv1::certificate_signing_request_status_editor(status).set_certificate(
+      defaulting::encode_base64(*certificate));
+  return update_status(signing_requests_type, request, std::move(status));
 }
 
-bool has_condition(const api::object& request, std::string_view type) {
-  return condition(request.status(), type) != nullptr;
+bool has_condition(request_view request, std::string_view type) {
+  return bool(api::find_condition(request.status().conditions(), type));
 }
 
 /// When nobody needs the request any more.
-api::time_point end_of_request(const api::object& request, const certificate_maker& maker) {
-  auto made = api::parse_time(string_at(request.metadata(), {"creationTimestamp"})).value_or(api::time_point{});
+api::time_point end_of_request(request_view request, const certificate_maker& maker) {
+  auto made = request.metadata().creation_timestamp().value_or(api::time_point{});
   auto out = made + undecided_stays;
   for (std::string_view type : {"Approved", "Denied", "Failed"})
-    if (auto* c = condition(request.status(), type)) {
-      auto at = api::parse_time(string_at(*c, {"lastUpdateTime"}));
-      out = at.value_or(made) + decided_stays;
-    }
-  auto certificate = defaulting::decode_base64(string_at(request.status(), {"certificate"}));
+    if (const auto condition = api::find_condition(request.status().conditions(), type))
+      out = condition.last_update_time().value_or(made) + decided_stays;
+  auto certificate = defaulting::decode_base64(request.status().certificate());
   if (certificate && !certificate->empty())
     if (auto end = maker.end_of(*certificate)) out = std::min(out, *end);
   return out;
@@ -166,10 +159,10 @@ plan plan_signing_request(const api::object_table& requests, const certificate_m
     out.reason = "the request is no longer needed";
     return out;
   }
-  auto signer = string_at(request->spec(), {"signerName"});
+  auto signer = request_view(*request).spec().signer_name();
   bool ours = signer == apiserver_client || signer == kubelet_client || signer == kubelet_serving || signer == any_use;
   if (!ours || !has_condition(*request, "Approved") || has_condition(*request, "Denied") ||
-      has_condition(*request, "Failed") || !string_at(request->status(), {"certificate"}).empty())
+      has_condition(*request, "Failed") || !request_view(*request).status().certificate().empty())
     return out;
   out.then(signed_request(*request, maker, now));
   out.reason = "signs an approved request";

@@ -1,4 +1,5 @@
 #include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/framework/mutations.hpp"
 
@@ -12,8 +13,8 @@ claims claim(const claimant& who, const api::group_resource& type, const api::la
   bool leaving = who.owner.deleting();
   for (auto& candidate : candidates) {
     bool selected = selector.matches(candidate->labels());
-    auto* controller = candidate->controller_owner();
-    bool own = controller && api::string_at(*controller, {"uid"}) == who.owner.uid();
+    const auto controller = controller_of(*candidate);
+    bool own = controller && controller.uid() == who.owner.uid();
     if (controller && !own && !active(bug::foreign_adoption)) continue;
     if (own) {
       if (selected) {
@@ -25,7 +26,7 @@ claims claim(const claimant& who, const api::group_resource& type, const api::la
       }
     } else if (selected && !leaving && !candidate->deleting()) {
       auto body = editable(*candidate);
-      if (controller) drop_owner(body, api::string_at(*controller, {"uid"}));
+      if (controller) drop_owner(body, controller.uid());
       add_owner(body, controller_reference(who.owner, who.api_version, who.kind));
       out.changes.push_back(update(type, std::move(body)));
       out.owned.push_back(candidate);

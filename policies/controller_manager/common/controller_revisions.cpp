@@ -1,4 +1,7 @@
 #include "policies/controller_manager/common/controller_revisions.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
 #include <algorithm>
@@ -29,18 +32,16 @@ json::value in_order(const json::value& v) {
   return out;
 }
 
-json::object new_revision(const claimant& who, const json::object& pod_template, const json::value& data,
+json::object new_revision(const claimant& who, corev1::pod_template_spec pod_template, const json::value& data,
                           std::string_view hash_label, const std::string& hash, std::int64_t number) {
-  json::object metadata{{"name", fmt::format("{}-{}", who.owner.name(), hash)}, {"namespace", who.owner.ns()}};
-  // Among them is the cause of the change, which the history shows.
-  if (!who.owner.annotations().empty()) metadata["annotations"] = who.owner.annotations();
-  if (auto* labels = api::object_at(pod_template, {"metadata", "labels"})) metadata["labels"] = *labels;
-  json::object body{{"apiVersion", "apps/v1"},
-                    {"kind", "ControllerRevision"},
-                    {"metadata", std::move(metadata)},
-                    {"data", data},
-                    {"revision", number}};
-  api::set_at(body, {"metadata", "labels", hash_label}, json::value(hash));
+  json::object body;
+  const appsv1::controller_revision_editor revision(body);
+  const auto metadata = revision.set_api_version("apps/v1").set_kind("ControllerRevision").metadata();
+  metadata.set_name(fmt::format("{}-{}", who.owner.name(), hash)).set_namespace(who.owner.ns());
+  // The annotations include the change cause, which `kubectl rollout history` shows.
+  if (!who.owner.annotations().empty()) metadata.set_annotations(who.owner.annotations());
+  metadata.set_labels(pod_template.metadata().labels()).set_in_labels(hash_label, hash);
+  revision.set_data(data).set_revision(number);
   add_owner(body, controller_reference(who.owner, who.api_version, who.kind));
   return body;
 }
@@ -56,8 +57,7 @@ revision_list revisions_of(const claimant& who, const api::label_selector& selec
   out.all.insert(out.all.end(), orphans.begin(), orphans.end());
   std::erase_if(out.all, [&](auto& r) { return !selector.matches(r->labels()); });
   std::ranges::sort(out.all, {}, [](auto& r) {
-    // RFC 3339 in UTC sorts as text.
-    return std::tuple(number_of_revision(*r), api::string_at(r->metadata(), {"creationTimestamp"}), r->name());
+    return std::tuple(number_of_revision(*r), metadata_of(*r).creation_timestamp(), r->name());
   });
   for (auto& r : out.all) {
     if (r->controller_owner() || r->deleting() || owner.deleting()) continue;
@@ -68,11 +68,13 @@ revision_list revisions_of(const claimant& who, const api::label_selector& selec
   return out;
 }
 
-std::int64_t number_of_revision(const api::object& revision) { return api::int_at(revision.body(), {"revision"}); }
+std::int64_t number_of_revision(const api::object& revision) {
+  return appsv1::controller_revision(revision).revision();
+}
 
 const json::value& data_of_revision(const api::object& revision) {
   static const json::value none;
-  auto* found = revision.body().if_contains("data");
+  auto* found = appsv1::controller_revision(revision).data();
   return found ? *found : none;
 }
 
@@ -88,8 +90,7 @@ revision_draft draft_revision(const claimant& who, const json::object& pod_templ
   for (;; ++collisions) {
     auto hash = template_hash(pod_template, collisions);
     revision_draft out{new_revision(who, pod_template, data, hash_label, hash, number), collisions};
-    auto name = std::string(api::string_at(out.body, {"metadata", "name"}));
-    auto taken = revisions.find({std::string(who.owner.ns()), std::move(name)});
+    auto taken = revisions.find(api::object_view(out.body).key());
     out.is_there = taken && api::semantically_equal(data_of_revision(*taken), data);
     if (!taken || out.is_there) return out;
   }

@@ -1,5 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include <string>
 #include <string_view>
 
@@ -13,13 +15,13 @@ namespace json = boost::json;
 /// Whether the object's controlling owner has this uid.
 [[nodiscard]] bool controlled_by(const api::object& object, std::string_view uid) noexcept;
 /// Adds an owner reference to a document.
-void add_owner(json::object& body, json::object reference);
+void add_owner(json::object& body, metav1::owner_reference reference);
 /// Removes all references with this uid; the member goes when it becomes empty.
 void drop_owner(json::object& body, std::string_view uid);
 
 /// A document for a pod from a pod template (`metadata` and `spec`): labels, annotations and finalizers of the
 /// template, a generated name after the owner's, and the owner as controller.
-[[nodiscard]] json::object pod_from_template(const json::object& pod_template, const api::object& owner,
+[[nodiscard]] json::object pod_from_template(corev1::pod_template_spec pod_template, const api::object& owner,
                                              std::string_view api_version, std::string_view kind);
 
 } // namespace troupe::policies::controllers

@@ -1,5 +1,6 @@
 #include "policies/controller_manager/common/pods.hpp"
-#include "policies/framework/controller/condition.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -7,8 +8,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::array_at, api::int_at, api::string_at;
 
 /// Everything that decides about the order, computed once a pod.
 struct candidate {
@@ -24,32 +23,32 @@ struct candidate {
 };
 
 std::int64_t deletion_cost(const api::object& pod) {
-  auto text = string_at(pod.annotations(), {"controller.kubernetes.io/pod-deletion-cost"});
+  auto text = annotation_of(pod, "controller.kubernetes.io/pod-deletion-cost");
   std::int32_t cost = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), cost);
   return error == std::errc{} && end == text.data() + text.size() ? cost : 0;
 }
 
-std::int64_t most_restarts(const api::object& pod) {
+std::int64_t most_restarts(corev1::pod pod) {
   std::int64_t most = 0;
-  if (auto* statuses = array_at(pod.status(), {"containerStatuses"}))
-    for (auto& s : *statuses) most = std::max(most, int_at(s, {"restartCount"}));
+  for (const auto status : pod.status().container_statuses())
+    most = std::max(most, status.restart_count());
   return most;
 }
 
 candidate weigh(api::object_ptr pod, const std::map<std::string, int>& related_per_node) {
   candidate c;
-  auto node = string_at(pod->spec(), {"nodeName"});
-  auto phase = string_at(pod->status(), {"phase"});
+  auto node = corev1::pod(*pod).spec().node_name();
+  auto phase = corev1::pod(*pod).status().phase();
   c.assigned = !node.empty();
   c.phase = phase == "Running" ? 2 : phase == "Unknown" ? 1 : 0;
-  c.ready = is_ready(*pod);
+  c.ready = api::is_pod_ready(*pod);
   c.cost = deletion_cost(*pod);
   auto related = related_per_node.find(std::string(node));
   c.related = related == related_per_node.end() ? 0 : related->second;
   if (c.ready) c.ready_time = ready_since(*pod);
   c.restarts = most_restarts(*pod);
-  c.created = api::parse_time(string_at(pod->metadata(), {"creationTimestamp"}));
+  c.created = metadata_of(*pod).creation_timestamp();
   c.pod = std::move(pod);
   return c;
 }
@@ -84,25 +83,17 @@ bool goes_first(const candidate& x, const candidate& y, api::time_point now) {
 
 } // namespace
 
-bool is_finished(const api::object& pod) noexcept {
-  auto phase = string_at(pod.status(), {"phase"});
-  return phase == "Succeeded" || phase == "Failed";
+bool is_out_of_service(corev1::node node) noexcept {
+  return bool(
+      node.spec().taints().find_if([](auto taint) { return taint.key() == "node.kubernetes.io/out-of-service"; }));
 }
 
-bool is_active(const api::object& pod) noexcept { return !is_finished(pod) && !pod.deleting(); }
-
-bool is_ready(const api::object& pod) noexcept {
-  auto* c = condition(pod.status(), "Ready");
-  return c && string_at(*c, {"status"}) == "True";
+std::optional<api::time_point> ready_since(corev1::pod pod) noexcept {
+  return api::find_condition(pod.status().conditions(), "Ready").last_transition_time();
 }
 
-std::optional<api::time_point> ready_since(const api::object& pod) noexcept {
-  auto* c = condition(pod.status(), "Ready");
-  return c ? api::parse_time(string_at(*c, {"lastTransitionTime"})) : std::nullopt;
-}
-
-bool is_available(const api::object& pod, std::int64_t min_ready_seconds, api::time_point now) noexcept {
-  if (!is_ready(pod)) return false;
+bool is_available(corev1::pod pod, std::int64_t min_ready_seconds, api::time_point now) noexcept {
+  if (!api::is_pod_ready(pod)) return false;
   if (min_ready_seconds == 0) return true;
   auto since = ready_since(pod);
   return since && *since + std::chrono::seconds(min_ready_seconds) <= now;

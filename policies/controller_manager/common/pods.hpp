@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <map>
 #include <optional>
 #include <string>
@@ -11,16 +12,12 @@ namespace troupe::policies::controllers {
 
 inline const api::group_resource pods_type{"", "pods"};
 
-/// Neither finished nor being deleted.
-[[nodiscard]] bool is_active(const api::object& pod) noexcept;
-/// The Ready condition is True.
-[[nodiscard]] bool is_ready(const api::object& pod) noexcept;
 /// When the Ready condition changed last; empty if it was never written.
-[[nodiscard]] std::optional<api::time_point> ready_since(const api::object& pod) noexcept;
+[[nodiscard]] std::optional<api::time_point> ready_since(corev1::pod pod) noexcept;
 /// Ready for at least `min_ready_seconds`.
-[[nodiscard]] bool is_available(const api::object& pod, std::int64_t min_ready_seconds, api::time_point now) noexcept;
-/// Succeeded or Failed.
-[[nodiscard]] bool is_finished(const api::object& pod) noexcept;
+[[nodiscard]] bool is_available(corev1::pod pod, std::int64_t min_ready_seconds, api::time_point now) noexcept;
+/// Whether an administrator has marked the node as shut down.
+[[nodiscard]] bool is_out_of_service(corev1::node node) noexcept;
 
 /// Sorts pods so that those come first which a controller should delete first (Kubernetes' ActivePodsWithRanks):
 /// not assigned, pending, not ready, low deletion cost, many related pods on the same node, ready for a short time,

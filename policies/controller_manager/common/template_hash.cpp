@@ -1,4 +1,5 @@
 #include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <vector>
@@ -55,7 +56,7 @@ void add(fnv1a& hash, const json::value& v) {
 
 json::object without_hash(const json::object& pod_template) {
   json::object out(pod_template, json::storage_ptr());
-  api::erase_at(out, {"metadata", "labels", template_hash_label});
+  corev1::pod_template_spec_editor(out).metadata().erase_from_labels(template_hash_label);
   return out;
 }
 

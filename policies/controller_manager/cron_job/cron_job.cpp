@@ -1,4 +1,6 @@
 #include "policies/controller_manager/cron_job/cron_job.hpp"
+#include "policies/api/editors/batch_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/cron_job/cron_job_history.hpp"
 #include "policies/controller_manager/cron_job/cron_starts.hpp"
@@ -12,7 +14,6 @@ namespace troupe::policies::controllers {
 namespace {
 
 using namespace std::chrono;
-using api::string_at;
 
 /// RFC 3339 with the zone's distance to UTC, as Go writes it.
 std::string time_on_clock(sys_seconds t, const cron_zone& zone) {
@@ -26,15 +27,14 @@ std::string time_on_clock(sys_seconds t, const cron_zone& zone) {
 }
 
 json::object scheduled_job(const api::object& cron_job, sys_seconds start, const cron_zone& zone) {
-  json::object metadata{{"name", scheduled_job_name(cron_job, start)}, {"namespace", cron_job.ns()}};
-  json::object body{{"apiVersion", "batch/v1"}, {"kind", "Job"}};
-  if (auto* job_template = api::object_at(cron_job.spec(), {"jobTemplate"})) {
-    for (auto member : {"labels", "annotations"})
-      if (auto* value = api::find(*job_template, {"metadata", member})) metadata[member] = *value;
-    if (auto* spec = job_template->if_contains("spec")) body["spec"] = *spec;
-  }
-  body["metadata"] = std::move(metadata);
-  api::set_at(body, {"metadata", "annotations", scheduled_time_key}, json::value(time_on_clock(start, zone)));
+  const auto job_template = batchv1::cron_job(cron_job).spec().job_template();
+  json::object body;
+  const batchv1::job_editor job(body);
+  job.set_api_version("batch/v1").set_kind("Job");
+  if (job_template.spec()) job.set_spec(job_template.spec());
+  job.metadata().set_name(scheduled_job_name(cron_job, start)).set_namespace(cron_job.ns());
+  copy_labels_and_annotations(job_template.metadata(), body);
+  job.metadata().set_in_annotations(scheduled_time_key, time_on_clock(start, zone));
   add_owner(body, controller_reference(cron_job, "batch/v1", "CronJob"));
   return body;
 }
@@ -43,18 +43,15 @@ json::object scheduled_job(const api::object& cron_job, sys_seconds start, const
 class cron_job_turn {
 public:
   cron_job_turn(const cron_job_view& view, api::object_ptr cron_job, api::time_point now)
-    : view_(view), cron_job_(std::move(cron_job)), now_(now),
-      history_(history_of(cron_job_, view.jobs.controlled_by(cron_job_->ns(), cron_job_->uid()))) {}
+      : view_(view), cron_job_(std::move(cron_job)), spec_(cron_job_->spec()), now_(now),
+        history_(history_of(cron_job_, view.jobs.controlled_by(cron_job_->ns(), cron_job_->uid()))) {}
 
   plan run() {
     out_.events = std::move(history_.events);
     remove_jobs(history_.surplus);
-    if (!cron_job_->deleting() && !api::bool_at(cron_job_->spec(), {"suspend"})) follow_schedule();
-    if (!same_status(history_.status, cron_job_->status())) {
-      auto body = editable(*cron_job_);
-      body["status"] = std::move(history_.status);
-      out_.then(update(cron_jobs_type, std::move(body), "status"));
-    }
+    if (!cron_job_->deleting() && !spec_.suspend().value_or(false)) follow_schedule();
+    if (!same_status(history_.status, cron_job_->status()))
+      out_.then(update_status(cron_jobs_type, *cron_job_, std::move(history_.status)));
     return std::move(out_);
   }
 
@@ -62,7 +59,7 @@ private:
   void follow_schedule() {
     auto zone = this->zone();
     if (!zone) return;
-    auto text = string_at(cron_job_->spec(), {"schedule"});
+    auto text = spec_.schedule();
     auto schedule = cron_expression::parse(text);
     if (!schedule) return tell(true, "UnparseableSchedule", fmt::format("unparseable schedule: \"{}\"", text));
     auto starts = starts_since(*schedule, *zone, earliest_start(), floor<seconds>(now_));
@@ -77,7 +74,7 @@ private:
 
   const cron_zone* zone() {
     static const cron_zone utc;
-    auto name = std::string(string_at(cron_job_->spec(), {"timeZone"}));
+    auto name = std::string(spec_.time_zone().value_or(""));
     if (name.empty()) return &utc;
     auto* found = view_.zone(name);
     if (!found) tell(true, "UnknownTimeZone", fmt::format("invalid timeZone: \"{0}\": unknown time zone {0}", name));
@@ -86,16 +83,16 @@ private:
 
   /// Starts up to this time are made, or it is too late for them.
   sys_seconds earliest_start() const {
-    auto last = api::parse_time(string_at(history_.status, {"lastScheduleTime"}));
-    if (!last) last = api::parse_time(string_at(cron_job_->metadata(), {"creationTimestamp"}));
+    auto last = batchv1::cron_job_status(history_.status).last_schedule_time();
+    if (!last) last = metadata_of(*cron_job_).creation_timestamp();
     auto out = floor<seconds>(last.value_or(now_));
-    if (cron_job_->spec().contains("startingDeadlineSeconds"))
-      out = std::max(out, floor<seconds>(now_) - seconds(api::int_at(cron_job_->spec(), {"startingDeadlineSeconds"})));
+    if (const auto deadline = spec_.starting_deadline_seconds())
+      out = std::max(out, floor<seconds>(now_) - seconds(*deadline));
     return out;
   }
 
   bool may_start() {
-    auto policy = string_at(cron_job_->spec(), {"concurrencyPolicy"});
+    auto policy = spec_.concurrency_policy();
     if (history_.active.empty() || (policy != "Forbid" && policy != "Replace")) return true;
     if (policy == "Forbid") {
       tell(false, "JobAlreadyActive",
@@ -103,13 +100,13 @@ private:
       return false;
     }
     remove_jobs(history_.active);
-    history_.status.erase("active");
+    batchv1::cron_job_status_editor(history_.status).clear_active();
     return true;
   }
 
   void start(sys_seconds time, const cron_zone& zone) {
     // The new job is listed as active when it is seen: its uid is not known yet.
-    history_.status["lastScheduleTime"] = api::format_time(time);
+    batchv1::cron_job_status_editor(history_.status).set_last_schedule_time(time);
     auto s = create(jobs_type, scheduled_job(*cron_job_, time, zone));
     // There is one job a minute at most, whatever "@every" says.
     if (view_.jobs.find(s.key)) return;
@@ -138,6 +135,7 @@ private:
 
   const cron_job_view& view_;
   api::object_ptr cron_job_;
+  batchv1::cron_job_spec spec_;
   api::time_point now_;
   cron_job_history history_;
   plan out_;

@@ -1,7 +1,10 @@
 #include "policies/controller_manager/cron_job/cron_job_history.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/batch_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/cron_job/cron_job.hpp"
 #include "policies/controller_manager/job/job_census.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -9,26 +12,14 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::string_at;
-
-bool has_completed(const api::object& job) noexcept {
-  auto* c = condition(job.status(), "Complete");
-  return c && string_at(*c, {"status"}) == "True";
-}
+bool has_completed(batchv1::job job) noexcept { return api::is_condition_true(job.status().conditions(), "Complete"); }
 
 /// Empty if somebody made the Job by hand, as `kubectl create job --from` does.
 std::optional<std::chrono::sys_seconds> scheduled_start(const api::object& cron_job, const api::object& job) {
-  auto time = api::parse_time(string_at(job.annotations(), {scheduled_time_key}));
+  auto time = api::parse_time(annotation_of(job, scheduled_time_key));
   if (!time) return std::nullopt;
   auto start = std::chrono::floor<std::chrono::seconds>(*time);
   return job.name() == scheduled_job_name(cron_job, start) ? std::optional(start) : std::nullopt;
-}
-
-/// Writes a time unless the member has a later one.
-void advance_time(json::object& status, std::string_view member, std::optional<api::time_point> time) {
-  if (!time) return;
-  auto known = api::parse_time(string_at(status, {member}));
-  if (!known || *known < *time) status[member] = api::format_time(*time);
 }
 
 json::object job_reference(const api::object& job) {
@@ -46,19 +37,18 @@ public:
   cron_job_history run() {
     follow_listed();
     for (auto& job : jobs_) follow(*job, job);
-    if (active_.empty()) out_.status.erase("active");
-    else out_.status["active"] = std::move(active_);
-    keep_latest(true, "successfulJobsHistoryLimit");
-    keep_latest(false, "failedJobsHistoryLimit");
+    const batchv1::cron_job_status_editor status(out_.status);
+    active_.empty() ? status.clear_active() : status.set_active(active_);
+    const auto spec = batchv1::cron_job(*cron_job_).spec();
+    keep_latest(true, spec.successful_jobs_history_limit());
+    keep_latest(false, spec.failed_jobs_history_limit());
     return std::move(out_);
   }
 
 private:
   void follow_listed() {
-    auto* listed = api::array_at(cron_job_->status(), {"active"});
-    if (!listed) return;
-    for (auto& reference : *listed) {
-      auto uid = string_at(reference, {"uid"}), name = string_at(reference, {"name"});
+    for (auto& reference : batchv1::cron_job(*cron_job_).status().active().document()) {
+      auto uid = corev1::object_reference(reference).uid(), name = corev1::object_reference(reference).name();
       auto job = std::ranges::find_if(jobs_, [&](auto& j) { return j->uid() == uid; });
       if (job == jobs_.end()) {
         tell(false, "MissingJob", fmt::format("Active job went missing: {}", name));
@@ -74,9 +64,11 @@ private:
 
   void follow(const api::object& job, const api::object_ptr& handle) {
     auto start = scheduled_start(*cron_job_, job);
-    advance_time(out_.status, "lastScheduleTime", start);
-    if (has_completed(job))
-      advance_time(out_.status, "lastSuccessfulTime", api::parse_time(string_at(job.status(), {"completionTime"})));
+    const batchv1::cron_job_status_editor status(out_.status);
+    // An absent time compares as earlier than any other.
+    if (start && status.view().last_schedule_time() < *start) status.set_last_schedule_time(*start);
+    const auto end = batchv1::job(job).status().completion_time();
+    if (end && has_completed(job) && status.view().last_successful_time() < *end) status.set_last_successful_time(*end);
     if (is_finished_job(job) || std::ranges::find(out_.active, handle) != out_.active.end()) return;
     if (start) {
       active_.push_back(job_reference(job));
@@ -87,17 +79,15 @@ private:
     }
   }
 
-  void keep_latest(bool completed, std::string_view limit) {
-    auto* most = cron_job_->spec().if_contains(limit);
-    if (!most || !most->is_number()) return;
+  void keep_latest(bool completed, std::optional<std::int64_t> limit) {
+    if (!limit) return;
     std::vector<api::object_ptr> finished;
     for (auto& job : jobs_)
       if (is_finished_job(*job) && has_completed(*job) == completed && !job->deleting()) finished.push_back(job);
     std::ranges::sort(finished, {}, [](auto& job) {
-      return std::pair(api::parse_time(string_at(job->status(), {"startTime"})).value_or(api::time_point::max()),
-                       job->name());
+      return std::pair(batchv1::job(*job).status().start_time().value_or(api::time_point::max()), job->name());
     });
-    auto kept = static_cast<std::size_t>(std::max<std::int64_t>(0, api::int_at(cron_job_->spec(), {limit})));
+    auto kept = static_cast<std::size_t>(std::max<std::int64_t>(0, *limit));
     if (finished.size() <= kept) return;
     out_.surplus.insert(out_.surplus.end(), finished.begin(),
                         finished.end() - static_cast<std::ptrdiff_t>(kept));

@@ -1,5 +1,8 @@
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
@@ -13,15 +16,7 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::string_at;
-
 constexpr std::size_t daemon_burst_max = 250; ///< pods that one plan makes, and as many that it deletes
-
-step daemon_status_step(const api::object& set, json::object status) {
-  auto body = editable(set);
-  body["status"] = std::move(status);
-  return update(daemon_sets_type, std::move(body), "status");
-}
 
 /// One turn of work on one DaemonSet.
 class daemon_turn {
@@ -29,7 +24,7 @@ public:
   daemon_turn(const daemon_set_view& view, api::object_ptr set, const daemon_revisions& revisions,
               const std::vector<api::object_ptr>& pods, daemon_backoff& backoff, api::time_point now)
       : set_(std::move(set)), revisions_(revisions), owned_(pods), backoff_(backoff), now_(now),
-        min_ready_seconds_(int_at(set_->spec(), {"minReadySeconds"})), surges_(allows_surge(*set_)) {
+        min_ready_seconds_(appsv1::daemon_set(*set_).spec().min_ready_seconds()), surges_(allows_surge(*set_)) {
     for (auto& pod : pods)
       if (auto node = target_node_of(*pod); !node.empty()) by_node_[std::string(node)].push_back(pod);
     for (auto& [node, here] : by_node_)
@@ -70,7 +65,7 @@ private:
       if (pod->deleting()) continue;
       if (!place.stays)
         changes_.removals.push_back(pod);
-      else if (!is_finished(*pod))
+      else if (!api::is_terminal(*pod))
         running.push_back(pod);
       else if (may_replace(*pod, node))
         changes_.removals.push_back(pod);
@@ -82,13 +77,14 @@ private:
   }
 
   bool may_replace(const api::object& pod, const api::object& node) {
-    if (string_at(pod.status(), {"phase"}) == "Succeeded") {
+    if (corev1::pod(pod).status().phase() == "Succeeded") {
       out_.events.push_back({set_, false, "SucceededDaemonPod",
                              fmt::format("Found succeeded daemon pod {} on node {}, will try to delete it",
                                          pod.key().text(), node.name())});
       return true;
     }
-    auto place = fmt::format("{}/{}/{}", set_->uid(), int_at(set_->status(), {"observedGeneration"}), node.name());
+    auto place =
+        fmt::format("{}/{}/{}", set_->uid(), appsv1::daemon_set(*set_).status().observed_generation(), node.name());
     if (auto left = backoff_.left(place, now_); left > api::duration{}) {
       out_.look_again_after(left);
       return false;
@@ -106,13 +102,13 @@ private:
     if (running.size() <= 1) return;
     api::object_ptr fresh, old;
     for (auto& pod : running) {
-      auto& slot = string_at(pod->labels(), {revision_hash_label}) == revisions_.hash ? fresh : old;
+      auto& slot = label_of(*pod, revision_hash_label) == revisions_.hash ? fresh : old;
       if (slot)
         changes_.removals.push_back(pod);
       else
         slot = pod;
     }
-    if (fresh && old && (!is_ready(*old) || is_available(*fresh, min_ready_seconds_, now_)))
+    if (fresh && old && (!api::is_pod_ready(*old) || is_available(*fresh, min_ready_seconds_, now_)))
       changes_.removals.push_back(old);
   }
 
@@ -121,7 +117,7 @@ private:
     for (auto& [node, here] : by_node_) {
       if (nodes.find({"", node})) continue;
       for (auto& pod : here)
-        if (!pod->deleting() && string_at(pod->spec(), {"nodeName"}).empty()) changes_.removals.push_back(pod);
+        if (!pod->deleting() && corev1::pod(*pod).spec().node_name().empty()) changes_.removals.push_back(pod);
     }
   }
 
@@ -162,25 +158,22 @@ private:
       if (!wanted_.contains(node)) continue;
       auto& first = *here.front();
       ++current;
-      ready += is_ready(first);
+      ready += api::is_pod_ready(first);
       available += is_available(first, min_ready_seconds_, now_);
       updated += is_updated(*set_, first, revisions_.hash);
     }
     auto wanted = static_cast<std::int64_t>(wanted_.size());
     json::object status(set_->status(), json::storage_ptr());
-    status["currentNumberScheduled"] = current;
-    status["numberMisscheduled"] = misplaced_;
-    status["desiredNumberScheduled"] = wanted;
-    status["numberReady"] = ready;
-    status["observedGeneration"] = set_->generation();
-    for (auto& [name, value] : {std::pair{"updatedNumberScheduled", updated},
-                                {"numberAvailable", available},
-                                {"numberUnavailable", wanted - available},
-                                {"collisionCount", revisions_.collisions}})
-      if (value != 0)
-        status[name] = value;
-      else
-        status.erase(name);
+    const appsv1::daemon_set_status_editor editor(status);
+    editor.set_current_number_scheduled(current)
+        .set_number_misscheduled(misplaced_)
+        .set_desired_number_scheduled(wanted)
+        .set_number_ready(ready)
+        .set_observed_generation(set_->generation());
+    updated ? editor.set_updated_number_scheduled(updated) : editor.clear_updated_number_scheduled();
+    available ? editor.set_number_available(available) : editor.clear_number_available();
+    wanted != available ? editor.set_number_unavailable(wanted - available) : editor.clear_number_unavailable();
+    revisions_.collisions ? editor.set_collision_count(revisions_.collisions) : editor.clear_collision_count();
     return status;
   }
 
@@ -189,7 +182,7 @@ private:
     auto status = counted();
     look_again();
     if (same_status(status, set_->status())) return;
-    auto s = daemon_status_step(*set_, std::move(status));
+    auto s = update_status(daemon_sets_type, *set_, std::move(status));
     if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
     out_.then(std::move(s));
   }
@@ -198,7 +191,7 @@ private:
   void look_again() {
     if (min_ready_seconds_ == 0) return;
     for (auto& pod : owned_) {
-      auto since = is_ready(*pod) ? ready_since(*pod) : std::nullopt;
+      auto since = api::is_pod_ready(*pod) ? ready_since(*pod) : std::nullopt;
       if (since && !is_available(*pod, min_ready_seconds_, now_))
         out_.look_again_after(*since + std::chrono::seconds(min_ready_seconds_) - now_);
     }
@@ -226,7 +219,7 @@ plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, da
   // Who deletes the set says what becomes of its pods and revisions.
   if (!set || set->deleting()) return {};
   plan out;
-  auto selector = api::label_selector::from_document(api::object_at(set->spec(), {"selector"}));
+  auto selector = api::label_selector::from(appsv1::daemon_set(*set).spec().selector());
   if (!selector) return out;
   if (selector->selects_everything()) {
     out.events.push_back(
@@ -249,10 +242,10 @@ plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, da
   if (known.changes.empty()) return daemon_turn(view, set, known, pods.owned, backoff, now).run();
   // Pods are made when their revision is there.
   out.then(std::move(known.changes));
-  if (known.collisions != int_at(set->status(), {"collisionCount"})) {
+  if (known.collisions != appsv1::daemon_set(*set).status().collision_count().value_or(0)) {
     json::object status(set->status(), json::storage_ptr());
-    status["collisionCount"] = known.collisions;
-    out.then(daemon_status_step(*set, std::move(status)));
+    appsv1::daemon_set_status_editor(status).set_collision_count(known.collisions);
+    out.then(update_status(daemon_sets_type, *set, std::move(status)));
   }
   out.reason = "writes a revision";
   return out;

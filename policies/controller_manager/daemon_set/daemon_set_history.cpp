@@ -1,4 +1,6 @@
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include <algorithm>
 #include <set>
@@ -7,15 +9,11 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::string_at;
-
-std::string_view hash_of(const api::object& labeled) noexcept {
-  return string_at(labeled.labels(), {revision_hash_label});
-}
+std::string_view hash_of(const api::object& labeled) noexcept { return label_of(labeled, revision_hash_label); }
 
 step with_hash(const api::group_resource& type, const api::object& object, std::string_view hash) {
   auto body = editable(object);
-  api::set_at(body, {"metadata", "labels", revision_hash_label}, json::value(hash));
+  edit_metadata(body).set_in_labels(revision_hash_label, hash);
   return update(type, std::move(body));
 }
 
@@ -36,12 +34,10 @@ void merge_into(const api::object& kept, const std::vector<api::object_ptr>& sam
 
 daemon_revisions daemon_revisions_of(const api::object& set, const std::vector<api::object_ptr>& own,
                                      const std::vector<api::object_ptr>& pods, const api::object_table& revisions) {
-  static const json::object nothing;
-  auto* wanted = api::object_at(set.spec(), {"template"});
-  auto& pod_template = wanted ? *wanted : nothing;
+  auto& pod_template = appsv1::daemon_set(set).spec().template_().document();
   auto data = revision_data(pod_template);
   daemon_revisions out;
-  out.collisions = int_at(set.status(), {"collisionCount"});
+  out.collisions = appsv1::daemon_set(set).status().collision_count().value_or(0);
   std::vector<api::object_ptr> same;
   for (auto& r : own) {
     // What somebody else has written may lack the label by which pods are told apart.
@@ -53,7 +49,7 @@ daemon_revisions daemon_revisions_of(const api::object& set, const std::vector<a
   if (same.empty()) {
     auto draft = draft_revision({set, "apps/v1", "DaemonSet"}, pod_template, revision_hash_label, next, out.collisions,
                                 revisions);
-    out.hash = string_at(draft.body, {"metadata", "labels", revision_hash_label});
+    out.hash = api::object_view(draft.body).labels()[revision_hash_label];
     out.collisions = draft.collisions;
     if (!draft.is_there) out.changes.push_back(create(revisions_type, std::move(draft.body)));
     return out;
@@ -63,16 +59,16 @@ daemon_revisions daemon_revisions_of(const api::object& set, const std::vector<a
   if (same.size() > 1) merge_into(kept, same, pods, out.changes);
   if (out.changes.empty() && number_of_revision(kept) < next) {
     auto body = editable(kept);
-    body["revision"] = next;
+    appsv1::controller_revision_editor(body).set_revision(next);
     out.changes.push_back(update(revisions_type, std::move(body)));
   }
   return out;
 }
 
 bool is_copy(const api::object& revision, const api::object_table& revisions) {
-  auto* owner = revision.controller_owner();
+  const auto owner = controller_of(revision);
   if (!owner) return false;
-  auto own = revisions.controlled_by(revision.ns(), string_at(*owner, {"uid"}));
+  auto own = revisions.controlled_by(revision.ns(), owner.uid());
   return std::ranges::any_of(own, [&](auto& other) {
     return other->uid() != revision.uid() &&
            api::semantically_equal(data_of_revision(*other), data_of_revision(revision));
@@ -81,7 +77,8 @@ bool is_copy(const api::object& revision, const api::object_table& revisions) {
 
 batch remove_old_daemon_revisions(const api::object& set, const std::vector<api::object_ptr>& old,
                                   const std::vector<api::object_ptr>& pods) {
-  auto excess = static_cast<std::int64_t>(old.size()) - int_at(set.spec(), {"revisionHistoryLimit"}, 10);
+  auto excess =
+      static_cast<std::int64_t>(old.size()) - appsv1::daemon_set(set).spec().revision_history_limit().value_or(10);
   batch out;
   if (excess <= 0) return out;
   std::set<std::string_view> in_use;

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/scheduler/interface/pod_info.hpp"
 #include <cstdint>
 #include <string>
@@ -19,7 +20,7 @@ inline constexpr std::string_view template_generation_label = "pod-template-gene
 void pin_to_node(json::object& pod, std::string_view node);
 
 /// The node that a pod is on, or pinned to; empty if neither.
-[[nodiscard]] std::string_view target_node_of(const api::object& pod) noexcept;
+[[nodiscard]] std::string_view target_node_of(corev1::pod pod) noexcept;
 /// Whether the pod is of the set's present template.
 [[nodiscard]] bool is_updated(const api::object& set, const api::object& pod, std::string_view hash) noexcept;
 

@@ -1,4 +1,7 @@
 #include "policies/controller_manager/daemon_set/daemon_set_rollout.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
@@ -10,8 +13,11 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-const json::value* rolling_update(const api::object& set, std::string_view member) {
-  return api::find(set.spec(), {"updateStrategy", "rollingUpdate", member});
+/// Returns an empty optional unless the set uses rolling updates.
+std::optional<appsv1::rolling_update_daemon_set> rolling_update(appsv1::daemon_set set) noexcept {
+  const auto strategy = set.spec().update_strategy();
+  if (!strategy.type().empty() && strategy.type() != "RollingUpdate") return std::nullopt;
+  return strategy.rolling_update();
 }
 
 /// The pods of one node that are not on their way out; `odd` where there are several of a kind, which the rule for
@@ -33,7 +39,7 @@ pair_on_node pair_of(const daemon_rollout& r, const std::vector<api::object_ptr>
 }
 
 bool works(const daemon_rollout& r, const api::object& pod) {
-  return is_available(pod, api::int_at(r.set.spec(), {"minReadySeconds"}), r.now);
+  return is_available(pod, appsv1::daemon_set(r.set).spec().min_ready_seconds(), r.now);
 }
 
 /// As many of the candidates as there is room for.
@@ -86,24 +92,25 @@ daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, 
 } // namespace
 
 bool allows_surge(const api::object& set) noexcept {
-  if (api::string_at(set.spec(), {"updateStrategy", "type"}, "RollingUpdate") != "RollingUpdate") return false;
-  return number_or_share(rolling_update(set, "maxSurge"), 100, rounding::up) > 0;
+  const auto rolling = rolling_update(set);
+  return rolling && number_or_share(rolling->max_surge(), 100, rounding::up) > 0;
 }
 
 daemon_changes roll_daemons(const daemon_rollout& r, const daemon_pods& pods) {
-  if (api::string_at(r.set.spec(), {"updateStrategy", "type"}, "RollingUpdate") != "RollingUpdate") return {};
+  const auto rolling = rolling_update(r.set);
+  if (!rolling) return {};
   auto total = static_cast<std::int64_t>(r.wanted.size());
-  auto surge = number_or_share(rolling_update(r.set, "maxSurge"), total, rounding::up);
+  auto surge = number_or_share(rolling->max_surge(), total, rounding::up);
   if (surge > 0) return replace_beside(r, pods, surge);
-  auto* most = rolling_update(r.set, "maxUnavailable");
+  const auto most = rolling->max_unavailable();
   // A rollout that may neither lack a pod nor have one more would never end.
   return replace_in_place(r, pods, std::max<std::int64_t>(1, number_or_share(most, total, rounding::up)));
 }
 
 void sort_daemons(std::vector<api::object_ptr>& pods) {
   std::ranges::sort(pods, {}, [](auto& pod) {
-    return std::tuple(api::string_at(pod->spec(), {"nodeName"}).empty(),
-                      api::string_at(pod->metadata(), {"creationTimestamp"}), pod->name());
+    return std::tuple(corev1::pod(*pod).spec().node_name().empty(), metadata_of(*pod).creation_timestamp(),
+                      pod->name());
   });
 }
 

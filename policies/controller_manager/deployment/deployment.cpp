@@ -1,5 +1,8 @@
 #include "policies/controller_manager/deployment/deployment.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/deployment/deployment_conditions.hpp"
@@ -14,30 +17,27 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::object_at, api::string_at;
-
 const api::group_resource deployments_type{"apps", "deployments"};
 const api::group_resource sets_type{"apps", "replicasets"};
 
 std::vector<api::object_ptr> candidates(const api::object_table& sets, const api::object& deployment) {
   std::vector<api::object_ptr> out;
   for_each_in(sets, std::string(deployment.ns()), [&](const api::object_ptr& set) {
-    auto* controller = set->controller_owner();
-    if (!controller || string_at(*controller, {"uid"}) == deployment.uid()) out.push_back(set);
+    const auto controller = controller_of(*set);
+    if (!controller || controller.uid() == deployment.uid()) out.push_back(set);
   });
   return out;
 }
 
 step status_step(const deployment_state& s) {
-  auto body = editable(*s.deployment);
-  body["status"] = s.status;
-  if (!s.revision.empty()) api::set_at(body, {"metadata", "annotations", revision_annotation}, json::value(s.revision));
-  return update(deployments_type, std::move(body), "status");
+  auto out = update_status(deployments_type, *s.deployment, s.status);
+  if (!s.revision.empty()) edit_metadata(out.body).set_in_annotations(revision_annotation, s.revision);
+  return out;
 }
 
 bool status_differs(const deployment_state& s) {
   return !same_status(s.status, s.deployment->status()) ||
-         s.revision != string_at(s.deployment->annotations(), {revision_annotation});
+         s.revision != annotation_of(*s.deployment, revision_annotation);
 }
 
 /// Writes the size and what is known about it into a set that changes its size, or whose notes are out of date.
@@ -48,7 +48,7 @@ void write_size(const deployment_state& s, rollout_set& set, notes when) {
   set.annotate(max_replicas_annotation, std::to_string(s.replicas + s.max_surge));
   if (set.replicas == set.before) return;
   set.changed = true;
-  api::set_at(set.body, {"spec", "replicas"}, set.replicas);
+  appsv1::replica_set_editor(set.body).spec().set_replicas(set.replicas);
 }
 
 step set_step(const deployment_state& s, const rollout_set& set) {
@@ -123,7 +123,7 @@ private:
     for (auto* set : state_.old_sets()) {
       if (set == fresh || !set->object) continue;
       for (auto& pod : view_.pods.controlled_by(set->object->ns(), set->object->uid()))
-        if (!is_finished(*pod)) return true;
+        if (!api::is_terminal(*pod)) return true;
     }
     return false;
   }
@@ -148,7 +148,7 @@ private:
       s.status = json::object(s.deployment->status(), json::storage_ptr());
       if (s.progress_deadline_seconds())
         set_condition(s.status, {"Progressing", "False", "ReplicaSetCreateError", text}, s.now, update_time::present);
-      s.revision = string_at(s.deployment->annotations(), {revision_annotation});
+      s.revision = annotation_of(*s.deployment, revision_annotation);
       if (status_differs(s)) out.push_back(status_step(s));
       return out;
     };
@@ -164,7 +164,7 @@ plan refuse(const api::object_ptr& deployment) {
   out.events.push_back({deployment, true, "SelectingAll",
                         "This deployment is selecting all pods. A non-empty selector is required."});
   auto body = editable(*deployment);
-  api::set_at(body, {"status", "observedGeneration"}, deployment->generation());
+  appsv1::deployment_editor(body).status().set_observed_generation(deployment->generation());
   if (!api::semantically_equal(body, deployment->body())) out.then(update(deployments_type, std::move(body), "status"));
   return out;
 }
@@ -174,7 +174,7 @@ plan refuse(const api::object_ptr& deployment) {
 plan plan_deployment(const deployment_view& view, const api::object_key& key, api::time_point now) {
   auto deployment = view.deployments.find(key);
   if (!deployment) return {};
-  auto selector = api::label_selector::from_document(object_at(deployment->spec(), {"selector"}));
+  auto selector = api::label_selector::from(appsv1::deployment(*deployment).spec().selector());
   if (!selector) return {};
   if (selector->selects_everything()) return refuse(deployment);
   auto claimed =

@@ -1,4 +1,6 @@
 #include "policies/controller_manager/deployment/deployment_conditions.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/apps_v1.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -6,8 +8,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::int_at, api::string_at;
 
 constexpr std::string_view progressing = "Progressing";
 
@@ -21,16 +21,14 @@ std::string subject(deployment_state& s) {
                      : fmt::format("Deployment \"{}\"", s.deployment->name());
 }
 
-bool moved(const json::object& before, const json::object& after) {
-  auto grew = [&](std::string_view member) { return int_at(after, {member}) > int_at(before, {member}); };
-  auto old_ones = [](const json::object& s) { return int_at(s, {"replicas"}) - int_at(s, {"updatedReplicas"}); };
-  return grew("updatedReplicas") || grew("readyReplicas") || grew("availableReplicas") ||
-         old_ones(after) < old_ones(before);
+bool moved(appsv1::deployment_status before, appsv1::deployment_status after) {
+  return after.updated_replicas() > before.updated_replicas() || after.ready_replicas() > before.ready_replicas() ||
+         after.available_replicas() > before.available_replicas() ||
+         after.replicas() - after.updated_replicas() < before.replicas() - before.updated_replicas();
 }
 
-std::optional<api::time_point> last_update(const json::object& status) {
-  auto* c = condition(status, progressing);
-  return c ? api::parse_time(string_at(*c, {"lastUpdateTime"})) : std::nullopt;
+std::optional<api::time_point> last_update(appsv1::deployment_status status) {
+  return api::find_condition(status.conditions(), progressing).last_update_time();
 }
 
 bool timed_out(const deployment_state& s, std::int64_t deadline_seconds) {
@@ -43,26 +41,23 @@ bool timed_out(const deployment_state& s, std::int64_t deadline_seconds) {
 
 /// Movement refreshes the condition's update time even where nothing else of it changes.
 void set_moving(deployment_state& s) {
-  condition_change change{"Progressing", "True", "ReplicaSetUpdated", subject(s) + " is progressing."};
-  std::string since;
-  if (auto* c = condition(s.status, progressing); c && string_at(*c, {"status"}) == "True")
-    since = string_at(*c, {"lastTransitionTime"});
-  remove_condition(s.status, progressing);
-  set(s, change);
-  if (!since.empty()) s.status["conditions"].as_array().back().as_object()["lastTransitionTime"] = since;
+  replace_condition(s.status, {"Progressing", "True", "ReplicaSetUpdated", subject(s) + " is progressing."}, s.now,
+                    update_time::present);
 }
 
 void take_over_failures(deployment_state& s) {
-  const json::object* failure = nullptr;
-  for (auto& x : s.sets)
-    if (auto* c = x.object ? condition(x.object->status(), "ReplicaFailure") : nullptr)
-      if (!failure || &x == s.new_set()) failure = c;
+  appsv1::replica_set_condition failure;
+  for (auto& x : s.sets) {
+    if (!x.object) continue;
+    const auto found = api::find_condition(appsv1::replica_set(*x.object).status().conditions(), "ReplicaFailure");
+    if (found && (!failure || &x == s.new_set())) failure = found;
+  }
   if (!failure) {
     remove_condition(s.status, "ReplicaFailure");
     return;
   }
-  set(s, {"ReplicaFailure", std::string(string_at(*failure, {"status"})), std::string(string_at(*failure, {"reason"})),
-          std::string(string_at(*failure, {"message"}))});
+  set(s,
+      {"ReplicaFailure", std::string(failure.status()), std::string(failure.reason()), std::string(failure.message())});
 }
 
 } // namespace
@@ -76,27 +71,27 @@ void note_pause(deployment_state& s) {
     set(s, {"Progressing", "Unknown", "DeploymentResumed", "Deployment is resumed"});
 }
 
-bool is_complete(const deployment_state& s, const json::object& status) {
-  return int_at(status, {"updatedReplicas"}) == s.replicas && int_at(status, {"replicas"}) == s.replicas &&
-         int_at(status, {"availableReplicas"}) == s.replicas &&
-         int_at(status, {"observedGeneration"}) >= s.deployment->generation();
+bool is_complete(const deployment_state& s, appsv1::deployment_status status) {
+  return status.updated_replicas() == s.replicas && status.replicas() == s.replicas &&
+         status.available_replicas() == s.replicas && status.observed_generation() >= s.deployment->generation();
 }
 
 void count_status(deployment_state& s) {
   std::int64_t actual = 0, ready = 0, ending = 0;
   for (auto& x : s.sets) {
-    if (x.object) ending += int_at(x.object->status(), {"terminatingReplicas"});
+    if (x.object) ending += appsv1::replica_set(*x.object).status().terminating_replicas().value_or(0);
     actual += x.actual;
     ready += x.ready;
   }
   auto available = s.total_available();
-  s.status["observedGeneration"] = s.deployment->generation();
-  s.status["replicas"] = actual;
-  s.status["updatedReplicas"] = s.new_set() ? s.new_set()->actual : 0;
-  s.status["readyReplicas"] = ready;
-  s.status["availableReplicas"] = available;
-  s.status["terminatingReplicas"] = ending;
-  s.status["unavailableReplicas"] = std::max<std::int64_t>(0, s.total_replicas() - available);
+  appsv1::deployment_status_editor(s.status)
+      .set_observed_generation(s.deployment->generation())
+      .set_replicas(actual)
+      .set_updated_replicas(s.new_set() ? s.new_set()->actual : 0)
+      .set_ready_replicas(ready)
+      .set_available_replicas(available)
+      .set_terminating_replicas(ending)
+      .set_unavailable_replicas(std::max<std::int64_t>(0, s.total_replicas() - available));
   if (available >= s.replicas - s.max_unavailable)
     set(s, {"Available", "True", "MinimumReplicasAvailable", "Deployment has minimum availability."});
   else
@@ -106,7 +101,8 @@ void count_status(deployment_state& s) {
 std::optional<api::duration> judge_progress(deployment_state& s) {
   auto deadline = s.progress_deadline_seconds();
   if (!deadline) remove_condition(s.status, progressing);
-  bool was_complete = int_at(s.status, {"replicas"}) == int_at(s.status, {"updatedReplicas"}) &&
+  const appsv1::deployment_status status = s.status;
+  bool was_complete = status.replicas() == status.updated_replicas() &&
                       condition_reason(s.status, progressing) == "NewReplicaSetAvailable";
   if (deadline && !was_complete) {
     if (is_complete(s, s.status))

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 
 namespace troupe::policies::controllers {
@@ -14,6 +15,6 @@ void count_status(deployment_state& state);
 std::optional<api::duration> judge_progress(deployment_state& state);
 
 /// All wanted pods have the present template and are available, and nothing else is left.
-[[nodiscard]] bool is_complete(const deployment_state& state, const json::object& status);
+[[nodiscard]] bool is_complete(const deployment_state& state, appsv1::deployment_status status);
 
 } // namespace troupe::policies::controllers

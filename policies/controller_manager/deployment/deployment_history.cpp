@@ -1,4 +1,5 @@
 #include "policies/controller_manager/deployment/deployment_history.hpp"
+#include "policies/api/editors/apps_v1.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
 #include "policies/controller_manager/deployment/deployment_rollout.hpp"
@@ -10,8 +11,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::find, api::int_at, api::object_at, api::string_at;
 
 constexpr std::size_t history_bytes_max = 2000;
 
@@ -54,34 +53,25 @@ void set_revision(rollout_set& set, std::int64_t revision) {
 }
 
 void copy_annotations(const api::object& deployment, rollout_set& set) {
-  for (auto& member : deployment.annotations())
-    if (auto* text = member.value().if_string(); text && !stays_on_deployment(member.key()))
-      set.annotate(member.key(), std::string(*text));
-}
-
-bool has_history_limit(const api::object& deployment) {
-  auto* limit = find(deployment.spec(), {"revisionHistoryLimit"});
-  return limit && limit->is_number() &&
-         int_at(deployment.spec(), {"revisionHistoryLimit"}) < std::numeric_limits<std::int32_t>::max();
+  for (const auto [key, value] : api::object_view(deployment).annotations())
+    if (!stays_on_deployment(key)) set.annotate(key, std::string(value));
 }
 
 /// The document of a set for the present template.
 json::object new_body(const deployment_state& s, const std::string& hash) {
-  auto& spec = s.deployment->spec();
-  json::object pod_template, selector;
-  if (auto* t = object_at(spec, {"template"})) pod_template = json::object(*t, json::storage_ptr());
-  if (auto* x = object_at(spec, {"selector"})) selector = json::object(*x, json::storage_ptr());
-  api::set_at(pod_template, {"metadata", "labels", template_hash_label}, json::value(hash));
-  api::set_at(selector, {"matchLabels", template_hash_label}, json::value(hash));
-  json::object body{
-    {"apiVersion", "apps/v1"},
-    {"kind", "ReplicaSet"},
-    {"metadata", json::object{{"name", fmt::format("{}-{}", s.deployment->name(), hash)},
-                              {"namespace", s.deployment->ns()},
-                              {"labels", *object_at(pod_template, {"metadata", "labels"})}}},
-    {"spec", json::object{{"replicas", 0}, {"selector", std::move(selector)}, {"template", std::move(pod_template)}}}};
-  if (auto seconds = int_at(spec, {"minReadySeconds"}); seconds != 0)
-    api::set_at(body, {"spec", "minReadySeconds"}, seconds);
+  json::object body;
+  const appsv1::replica_set_editor set(body);
+  set.set_api_version("apps/v1").set_kind("ReplicaSet");
+  set.metadata()
+      .set_name(fmt::format("{}-{}", s.deployment->name(), hash))
+      .set_namespace(s.deployment->ns())
+      .set_labels(s.spec().template_().metadata().labels())
+      .set_in_labels(template_hash_label, hash);
+  const auto spec = set.spec();
+  spec.set_replicas(0).set_selector(s.spec().selector()).set_template(s.spec().template_());
+  spec.selector().set_in_match_labels(template_hash_label, hash);
+  spec.template_().metadata().set_in_labels(template_hash_label, hash);
+  if (const auto seconds = s.spec().min_ready_seconds(); seconds != 0) spec.set_min_ready_seconds(seconds);
   add_owner(body, controller_reference(*s.deployment, "apps/v1", "Deployment"));
   return body;
 }
@@ -93,9 +83,9 @@ void sync_new_set(deployment_state& s) {
   if (!set) return;
   copy_annotations(*s.deployment, *set);
   set_revision(*set, highest_old_revision(s) + 1);
-  auto seconds = int_at(s.deployment->spec(), {"minReadySeconds"});
-  if (int_at(set->body, {"spec", "minReadySeconds"}) != seconds) {
-    api::set_at(set->body, {"spec", "minReadySeconds"}, seconds);
+  const auto seconds = s.spec().min_ready_seconds();
+  if (appsv1::replica_set(set->body).spec().min_ready_seconds() != seconds) {
+    appsv1::replica_set_editor(set->body).spec().set_min_ready_seconds(seconds);
     set->changed = true;
   }
   s.revision = set->annotation(revision_annotation);
@@ -105,16 +95,12 @@ void sync_new_set(deployment_state& s) {
 }
 
 bool create_new_set(deployment_state& s, const std::function<bool(const std::string& name)>& taken) {
-  static const json::object nothing;
-  auto* pod_template = object_at(s.deployment->spec(), {"template"});
-  std::optional<std::int64_t> collisions;
-  if (auto* count = find(s.status, {"collisionCount"}); count && count->is_number())
-    collisions = int_at(s.status, {"collisionCount"});
-  auto hash = template_hash(pod_template ? *pod_template : nothing, collisions);
+  const auto collisions = appsv1::deployment_status(s.status).collision_count();
+  auto hash = template_hash(s.spec().template_().document(), collisions);
   rollout_set set;
   set.body = new_body(s, hash);
   if (taken(std::string(set.name()))) {
-    s.status["collisionCount"] = collisions.value_or(0) + 1;
+    appsv1::deployment_status_editor(s.status).set_collision_count(collisions.value_or(0) + 1);
     return false;
   }
   auto revision = highest_old_revision(s) + 1;
@@ -134,15 +120,15 @@ bool create_new_set(deployment_state& s, const std::function<bool(const std::str
 
 batch remove_old_sets(deployment_state& s) {
   batch out;
-  if (!has_history_limit(*s.deployment)) return out;
+  const auto limit = s.spec().revision_history_limit();
+  if (!limit || *limit >= std::numeric_limits<std::int32_t>::max()) return out;
   auto old = s.old_sets();
   std::erase_if(old, [](auto* set) { return set->object->deleting(); });
-  auto excess = static_cast<std::int64_t>(old.size()) - int_at(s.deployment->spec(), {"revisionHistoryLimit"});
+  auto excess = std::ssize(old) - *limit;
   std::ranges::stable_sort(old, {}, [](auto* set) { return set->revision(); });
   for (std::int64_t i = 0; i < excess; ++i) {
     auto& set = *old[static_cast<std::size_t>(i)];
-    bool observed = set.object->generation() <= int_at(set.object->status(), {"observedGeneration"});
-    if (set.actual == 0 && set.before == 0 && observed) out.push_back(remove({"apps", "replicasets"}, *set.object));
+    if (set.actual == 0 && set.before == 0 && set.observed) out.push_back(remove({"apps", "replicasets"}, *set.object));
   }
   return out;
 }

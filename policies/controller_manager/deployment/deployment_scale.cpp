@@ -1,4 +1,5 @@
 #include "policies/controller_manager/deployment/deployment_scale.hpp"
+#include "policies/api/views/apps_v1.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -34,7 +35,7 @@ std::int64_t fraction(const deployment_state& s, const rollout_set& set) {
   if (s.replicas == 0) return -set.replicas;
   auto most = s.replicas + s.max_surge;
   auto most_before = number(set.annotation(max_replicas_annotation)).value_or(0);
-  if (most_before == 0) most_before = api::int_at(s.deployment->status(), {"replicas"});
+  if (most_before == 0) most_before = appsv1::deployment(*s.deployment).status().replicas();
   if (most_before == 0) most_before = most;
   auto size = std::round(double(set.replicas) * double(most) / double(most_before));
   return static_cast<std::int64_t>(size) - set.replicas;

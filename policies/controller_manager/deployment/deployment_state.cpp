@@ -1,4 +1,6 @@
 #include "policies/controller_manager/deployment/deployment_state.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
 #include <algorithm>
 #include <charconv>
@@ -7,8 +9,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::find, api::int_at, api::object_at, api::string_at;
 
 std::int64_t integer(std::string_view text) {
   std::int64_t out = 0;
@@ -19,24 +19,25 @@ std::int64_t integer(std::string_view text) {
 rollout_set read_set(api::object_ptr object) {
   rollout_set out;
   out.body = editable(*object);
-  out.before = out.replicas = int_at(object->spec(), {"replicas"});
-  out.actual = int_at(object->status(), {"replicas"});
-  out.ready = int_at(object->status(), {"readyReplicas"});
-  out.available = int_at(object->status(), {"availableReplicas"});
-  out.observed = int_at(object->status(), {"observedGeneration"}) >= int_at(object->metadata(), {"generation"});
+  const appsv1::replica_set set = *object;
+  out.before = out.replicas = set.spec().replicas().value_or(0);
+  out.actual = set.status().replicas();
+  out.ready = set.status().ready_replicas();
+  out.available = set.status().available_replicas();
+  out.observed = set.status().observed_generation() >= set.generation();
   out.object = std::move(object);
   return out;
 }
 
 void read_strategy(deployment_state& s) {
-  auto& spec = s.deployment->spec();
-  s.rolling = string_at(spec, {"strategy", "type"}, "RollingUpdate") == "RollingUpdate";
+  const auto strategy = s.spec().strategy();
+  s.rolling = strategy.type().empty() || strategy.type() == "RollingUpdate";
   if (!s.rolling) return;
   static const json::value quarter("25%");
-  auto* surge = find(spec, {"strategy", "rollingUpdate", "maxSurge"});
-  auto* away = find(spec, {"strategy", "rollingUpdate", "maxUnavailable"});
-  s.max_surge = number_or_share(surge ? surge : &quarter, s.replicas, rounding::up);
-  s.max_unavailable = number_or_share(away ? away : &quarter, s.replicas, rounding::down);
+  const api::int_or_string fallback(&quarter);
+  const auto rolling = strategy.rolling_update();
+  s.max_surge = number_or_share(rolling.max_surge().value_or(fallback), s.replicas, rounding::up);
+  s.max_unavailable = number_or_share(rolling.max_unavailable().value_or(fallback), s.replicas, rounding::down);
   // With neither a rollout could not move.
   if (s.max_surge == 0 && s.max_unavailable == 0) s.max_unavailable = 1;
   s.max_unavailable = std::min(s.max_unavailable, s.replicas);
@@ -44,32 +45,27 @@ void read_strategy(deployment_state& s) {
 
 /// The oldest set with the deployment's template.
 std::optional<std::size_t> find_newest(const deployment_state& s) {
-  static const json::object nothing;
-  auto* wanted = object_at(s.deployment->spec(), {"template"});
-  for (std::size_t i = 0; i < s.sets.size(); ++i) {
-    auto* has = object_at(s.sets[i].body, {"spec", "template"});
-    if (same_template(wanted ? *wanted : nothing, has ? *has : nothing)) return i;
-  }
+  auto& wanted = s.spec().template_().document();
+  for (std::size_t i = 0; i < s.sets.size(); ++i)
+    if (same_template(wanted, appsv1::replica_set(s.sets[i].body).spec().template_().document())) return i;
   return std::nullopt;
 }
 
 } // namespace
 
-std::int64_t number_or_share(const json::value* value, std::int64_t total, rounding how) {
+std::int64_t number_or_share(std::optional<api::int_or_string> value, std::int64_t total, rounding how) {
   if (!value) return 0;
-  if (value->is_int64()) return value->get_int64();
-  if (value->is_uint64()) return static_cast<std::int64_t>(value->get_uint64());
-  auto* text = value->if_string();
-  if (!text || !std::string_view(*text).ends_with('%')) return 0;
-  auto share = integer(std::string_view(*text).substr(0, text->size() - 1)) * total;
+  const auto text = value->string();
+  if (!text.ends_with('%')) return value->number();
+  auto share = integer(text.substr(0, text.size() - 1)) * total;
   return how == rounding::up ? (share + 99) / 100 : share / 100;
 }
 
 std::int64_t rollout_set::revision() const { return integer(annotation(revision_annotation)); }
 
 void rollout_set::annotate(std::string_view key, std::string value) {
-  if (api::find(body, {"metadata", "annotations", key}) && annotation(key) == value) return;
-  api::set_at(body, {"metadata", "annotations", key}, json::value(value));
+  if (api::object_view(body).annotations().find(key) == value) return;
+  edit_metadata(body).set_in_annotations(key, value);
   changed = true;
 }
 
@@ -100,27 +96,21 @@ std::int64_t deployment_state::total_available() const {
 }
 
 std::optional<std::int64_t> deployment_state::progress_deadline_seconds() const {
-  auto* value = find(deployment->spec(), {"progressDeadlineSeconds"});
-  if (!value || !value->is_number()) return std::nullopt;
-  auto seconds = int_at(deployment->spec(), {"progressDeadlineSeconds"});
-  if (seconds >= std::numeric_limits<std::int32_t>::max()) return std::nullopt;
-  return seconds;
+  const auto seconds = spec().progress_deadline_seconds();
+  return seconds && *seconds < std::numeric_limits<std::int32_t>::max() ? seconds : std::nullopt;
 }
 
 deployment_state read_deployment(api::object_ptr deployment, std::vector<api::object_ptr> replica_sets,
                                  api::time_point now) {
   deployment_state out;
   out.now = now;
-  out.replicas = int_at(deployment->spec(), {"replicas"}, 1);
-  out.paused = api::bool_at(deployment->spec(), {"paused"});
   out.status = json::object(deployment->status(), json::storage_ptr());
-  out.revision = string_at(deployment->annotations(), {revision_annotation});
+  out.revision = annotation_of(*deployment, revision_annotation);
   out.deployment = std::move(deployment);
-  std::ranges::stable_sort(replica_sets, [](auto& a, auto& b) {
-    auto created = [](auto& o) { return string_at(o->metadata(), {"creationTimestamp"}); };
-    // RFC 3339 in UTC sorts as text.
-    return created(a) != created(b) ? created(a) < created(b) : a->name() < b->name();
-  });
+  out.replicas = out.spec().replicas().value_or(1);
+  out.paused = out.spec().paused();
+  std::ranges::stable_sort(replica_sets, {},
+                           [](auto& set) { return std::pair(metadata_of(*set).creation_timestamp(), set->name()); });
   for (auto& set : replica_sets) out.sets.push_back(read_set(std::move(set)));
   read_strategy(out);
   out.newest = find_newest(out);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <optional>
 #include <string>
@@ -25,9 +26,9 @@ struct rollout_set {
   bool changed = false;        ///< `body` differs from `object`
   bool observed = true;        ///< the status has seen the size
 
-  [[nodiscard]] std::string_view name() const { return api::string_at(body, {"metadata", "name"}); }
+  [[nodiscard]] std::string_view name() const { return api::object_view(body).name(); }
   [[nodiscard]] std::string_view annotation(std::string_view key) const {
-    return api::string_at(body, {"metadata", "annotations", key});
+    return api::object_view(body).annotations()[key];
   }
   [[nodiscard]] std::int64_t revision() const;
   void annotate(std::string_view key, std::string value);
@@ -47,6 +48,7 @@ struct deployment_state {
   std::vector<rollout_set> sets;
   std::optional<std::size_t> newest; ///< index of the set with the present template
 
+  [[nodiscard]] appsv1::deployment_spec spec() const { return deployment->spec(); }
   [[nodiscard]] rollout_set* new_set() { return newest ? &sets[*newest] : nullptr; }
   /// All but the new one, oldest first.
   [[nodiscard]] std::vector<rollout_set*> old_sets();
@@ -64,6 +66,6 @@ struct deployment_state {
 
 /// A number, or a share of `total` ("25%"), which is rounded up or down.
 enum class rounding { up, down };
-[[nodiscard]] std::int64_t number_or_share(const json::value* value, std::int64_t total, rounding how);
+[[nodiscard]] std::int64_t number_or_share(std::optional<api::int_or_string> value, std::int64_t total, rounding how);
 
 } // namespace troupe::policies::controllers

@@ -1,5 +1,9 @@
 #include "policies/controller_manager/disruption/disruption.hpp"
+#include "policies/api/editors/policy_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/framework/controller/condition.hpp"
@@ -9,8 +13,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::int_at, api::object_at, api::string_at;
 
 constexpr auto eviction_lasts = std::chrono::minutes(2); ///< DeletionTimeout of Kubernetes' controller
 constexpr std::string_view allowed_condition = "DisruptionAllowed";
@@ -25,31 +27,33 @@ public:
   }
 
   plan run() {
-    auto& spec = budget_.spec();
-    auto *most = api::find(spec, {"maxUnavailable"}), *least = api::find(spec, {"minAvailable"});
+    const auto spec = policyv1::pod_disruption_budget(budget_).spec();
+    const auto most = spec.max_unavailable(), least = spec.min_available();
     std::int64_t expected = std::ssize(pods_), desired = 0;
-    if (most || (least && !least->is_int64())) {
+    if (most || (least && least->is_string())) {
       auto wanted = wanted_pods();
       if (!wanted) return fail(wanted.error());
       expected = *wanted;
       auto part = number_or_share(most ? most : least, expected, rounding::up);
       desired = most ? std::max<std::int64_t>(0, expected - part) : part;
     } else if (least) {
-      desired = least->get_int64();
+      desired = least->number();
     }
     auto granted = open_grants();
     std::int64_t healthy = 0;
-    for (auto& pod : pods_) healthy += !pod->deleting() && !granted.contains(pod->name()) && is_ready(*pod);
+    for (auto& pod : pods_)
+      healthy += !pod->deleting() && !granted.contains(pod->name()) && api::is_pod_ready(*pod);
     // Without pods nothing is allowed either: the first ones may come before this looks again.
     auto allowed = expected > 0 ? std::max<std::int64_t>(0, healthy - desired) : 0;
-    auto status = budget_.status();
-    status.erase("disruptedPods");
-    if (!granted.empty()) status["disruptedPods"] = std::move(granted);
-    status["currentHealthy"] = healthy;
-    status["desiredHealthy"] = desired;
-    status["expectedPods"] = expected;
-    status["disruptionsAllowed"] = allowed;
-    status["observedGeneration"] = budget_.generation();
+    json::object status(budget_.status(), json::storage_ptr());
+    const policyv1::pod_disruption_budget_status_editor editor(status);
+    editor.clear_disrupted_pods();
+    if (!granted.empty()) editor.set_disrupted_pods(granted);
+    editor.set_current_healthy(healthy)
+        .set_desired_healthy(desired)
+        .set_expected_pods(expected)
+        .set_disruptions_allowed(allowed)
+        .set_observed_generation(budget_.generation());
     set_condition(status, {std::string(allowed_condition), allowed > 0 ? "True" : "False",
                            allowed > 0 ? "SufficientPods" : "InsufficientPods", ""}, now_);
     if (pods_.empty()) out_.events.push_back({nullptr, false, "NoPods", "No matching pods found"});
@@ -61,49 +65,47 @@ private:
   tl::expected<std::int64_t, std::string> wanted_pods() const {
     std::map<std::string_view, std::int64_t> sizes; // By the uid of who tells it.
     for (auto& pod : pods_) {
-      auto* owner = pod->controller_owner();
+      const auto owner = controller_of(*pod);
       if (!owner) continue;
-      auto* sized = sized_owner(*owner);
+      auto* sized = sized_owner(owner);
       if (!sized) return tl::unexpected(fmt::format("found no controllers for pod \"{}\"", pod->name()));
-      sizes[sized->uid()] = int_at(sized->spec(), {"replicas"}, 1);
+      // All four kinds keep their size in the same field.
+      sizes[sized->uid()] = appsv1::replica_set(*sized).spec().replicas().value_or(1);
     }
     std::int64_t all = 0;
     for (auto& [uid, size] : sizes) all += size;
     return all;
   }
 
-  const api::object* sized_owner(const json::object& owner) const {
-    auto kind = string_at(owner, {"kind"});
+  const api::object* sized_owner(metav1::owner_reference owner) const {
+    auto kind = owner.kind();
     auto among = [&](const api::object_table& table) -> const api::object* {
-      auto found = table.find({std::string(budget_.ns()), std::string(string_at(owner, {"name"}))});
-      return found && found->uid() == string_at(owner, {"uid"}) ? found.get() : nullptr;
+      auto found = table.find({std::string(budget_.ns()), std::string(owner.name())});
+      return found && found->uid() == owner.uid() ? found.get() : nullptr;
     };
     if (kind == "ReplicationController") return among(view_.replication_controllers);
     if (kind == "StatefulSet") return among(view_.stateful_sets);
     if (kind == "Deployment") return among(view_.deployments);
     auto* set = kind == "ReplicaSet" ? among(view_.replica_sets) : nullptr;
-    auto* above = set ? set->controller_owner() : nullptr;
-    return above && string_at(*above, {"kind"}) == "Deployment" ? sized_owner(*above) : set;
+    return set && controller_of(*set).kind() == "Deployment" ? sized_owner(controller_of(*set)) : set;
   }
 
   /// Evictions that were granted, and whose pods are still there as if nothing had happened.
   json::object open_grants() {
     json::object still;
-    auto* all = object_at(budget_.status(), {"disruptedPods"});
-    if (!all) return still;
+    const auto all = policyv1::pod_disruption_budget(budget_).status().disrupted_pods();
     for (auto& pod : pods_) {
-      auto* since = pod->deleting() ? nullptr : all->if_contains(pod->name());
-      auto time = since && since->is_string() ? api::parse_time(since->get_string()) : std::nullopt;
-      if (!time || *time + eviction_lasts <= now_) continue;
-      still[pod->name()] = *since;
+      const auto time = all.find(pod->name());
+      if (!time || pod->deleting() || *time + eviction_lasts <= now_) continue;
+      still[pod->name()] = api::format_time(*time);
       out_.look_again_after(*time + eviction_lasts - now_);
     }
     return still;
   }
 
   plan fail(const std::string& why) {
-    auto status = budget_.status();
-    status["disruptionsAllowed"] = 0;
+    json::object status(budget_.status(), json::storage_ptr());
+    policyv1::pod_disruption_budget_status_editor(status).set_disruptions_allowed(0);
     if (set_condition(status, {std::string(allowed_condition), "False", "SyncFailed", why}, now_))
       out_.events.push_back({nullptr, true, "CalculateExpectedPodCountFailed",
                              "Failed to calculate the number of expected pods: " + why});
@@ -115,9 +117,7 @@ private:
       out_.events.clear();
       return std::move(out_);
     }
-    auto body = editable(budget_);
-    body["status"] = std::move(status);
-    out_.then(update(budgets_type, std::move(body), "status"));
+    out_.then(update_status(budgets_type, budget_, std::move(status)));
     return std::move(out_);
   }
 
@@ -131,7 +131,7 @@ private:
 } // namespace
 
 bool protects(const api::object& budget, const api::object& pod) {
-  auto selector = api::label_selector::from_document(object_at(budget.spec(), {"selector"}));
+  auto selector = api::label_selector::from(policyv1::pod_disruption_budget(budget).spec().selector());
   return budget.ns() == pod.ns() && selector && selector->matches(pod.labels());
 }
 

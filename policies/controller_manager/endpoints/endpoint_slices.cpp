@@ -1,4 +1,7 @@
 #include "policies/controller_manager/endpoints/endpoint_slices.hpp"
+#include "policies/api/editors/discovery_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/endpoints/service_backends.hpp"
@@ -9,8 +12,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::array_at, api::find, api::int_at, api::object_at, api::string_at;
 
 const api::group_resource slices_type{"discovery.k8s.io", "endpointslices"};
 constexpr std::string_view managed_by_label = "endpointslice.kubernetes.io/managed-by";
@@ -29,13 +30,12 @@ using endpoints = std::map<std::string, json::object>; ///< by uid of the pod
 std::string_view family_of(std::string_view ip) { return ip.find(':') == ip.npos ? "IPv4" : "IPv6"; }
 
 /// The families that the service has; the pods' own where it does not say.
-std::set<std::string> families(const api::object& service) {
+std::set<std::string> families(corev1::service service) {
   std::set<std::string> out;
-  if (auto* list = array_at(service.spec(), {"ipFamilies"}))
-    for (auto& f : *list)
-      if (auto* text = f.if_string()) out.emplace(*text);
+  for (const auto family : service.spec().ip_families())
+    out.emplace(family);
   if (out.empty()) {
-    auto ip = string_at(service.spec(), {"clusterIP"});
+    auto ip = service.spec().cluster_ip();
     out.emplace(ip.empty() || ip == "None" ? "IPv4" : family_of(ip));
   }
   return out;
@@ -43,18 +43,17 @@ std::set<std::string> families(const api::object& service) {
 
 json::object endpoint(const api::object& service, const backend& b, json::array addresses,
                       const api::object_table& nodes) {
-  json::object out{{"addresses", std::move(addresses)},
-                   {"conditions", json::object{{"ready", b.ready}, {"serving", b.serving},
-                                               {"terminating", b.terminating}}}};
-  auto& spec = b.pod->spec();
-  auto hostname = string_at(spec, {"hostname"});
-  if (!hostname.empty() && string_at(spec, {"subdomain"}) == service.name()) out["hostname"] = hostname;
-  out["targetRef"] = target_reference(*b.pod);
-  if (auto node_name = string_at(spec, {"nodeName"}); !node_name.empty()) {
-    out["nodeName"] = node_name;
+  json::object out{{"addresses", std::move(addresses)}, {"conditions", json::object()}};
+  const discoveryv1::endpoint_editor editor(out);
+  editor.conditions().set_ready(b.ready).set_serving(b.serving).set_terminating(b.terminating);
+  const auto spec = corev1::pod(*b.pod).spec();
+  if (!spec.hostname().empty() && spec.subdomain() == service.name()) editor.set_hostname(spec.hostname());
+  editor.set_target_ref(target_reference(*b.pod));
+  if (const auto node_name = spec.node_name(); !node_name.empty()) {
+    editor.set_node_name(node_name);
     auto node = nodes.find({"", std::string(node_name)});
-    auto zone = node ? string_at(node->labels(), {"topology.kubernetes.io/zone"}) : std::string_view();
-    if (!zone.empty()) out["zone"] = zone;
+    auto zone = node ? label_of(*node, "topology.kubernetes.io/zone") : std::string_view();
+    if (!zone.empty()) editor.set_zone(zone);
   }
   return out;
 }
@@ -89,18 +88,17 @@ json::array port_documents(const std::vector<backend_port>& ports) {
   json::array out;
   for (auto& p : ports) {
     json::object port{{"name", p.name}, {"port", p.port}, {"protocol", p.protocol}};
-    if (!p.app_protocol.empty()) port["appProtocol"] = p.app_protocol;
+    if (!p.app_protocol.empty()) discoveryv1::endpoint_port_editor(port).set_app_protocol(p.app_protocol);
     out.push_back(std::move(port));
   }
   return out;
 }
 
-group_key key_of(const api::object& slice) {
-  group_key out{std::string(string_at(slice.body(), {"addressType"})), {}};
-  if (auto* ports = array_at(slice.body(), {"ports"}))
-    for (auto& p : *ports)
-      out.ports.push_back({std::string(string_at(p, {"name"})), int_at(p, {"port"}),
-                           std::string(string_at(p, {"protocol"})), std::string(string_at(p, {"appProtocol"}))});
+group_key key_of(discoveryv1::endpoint_slice slice) {
+  group_key out{std::string(slice.address_type()), {}};
+  for (const auto p : slice.ports())
+    out.ports.push_back({std::string(p.name().value_or("")), p.port().value_or(0),
+                         std::string(p.protocol().value_or("")), std::string(p.app_protocol().value_or(""))});
   std::ranges::sort(out.ports);
   return out;
 }
@@ -138,8 +136,8 @@ private:
   std::map<group_key, std::vector<api::object_ptr>> current_slices() const {
     std::map<group_key, std::vector<api::object_ptr>> out;
     for_each_in(view_.slices, std::string(service_->ns()), [&](const api::object_ptr& slice) {
-      if (string_at(slice->labels(), {service_name_label}) == service_->name() &&
-          string_at(slice->labels(), {managed_by_label}) == manager && !slice->deleting())
+      if (label_of(*slice, service_name_label) == service_->name() && label_of(*slice, managed_by_label) == manager &&
+          !slice->deleting())
         out[key_of(*slice)].push_back(slice);
     });
     return out;
@@ -168,23 +166,17 @@ private:
   }
 
   /// The endpoints of a slice that are still wanted, in their present form; they leave `wanted`.
-  static json::array keep(const api::object& slice, endpoints& wanted) {
+  static json::array keep(discoveryv1::endpoint_slice slice, endpoints& wanted) {
     json::array out;
-    if (auto* list = array_at(slice.body(), {"endpoints"}))
-      for (auto& e : *list) {
-        auto found = wanted.find(std::string(string_at(e, {"targetRef", "uid"})));
-        if (found == wanted.end()) continue;
-        out.push_back(std::move(found->second));
-        wanted.erase(found);
-      }
+    for (const auto each : slice.endpoints())
+      if (auto found = wanted.extract(std::string(each.target_ref().uid()))) out.push_back(std::move(found.mapped()));
     return out;
   }
 
   void rewrite(const api::object& slice, json::array list) {
     auto body = editable(slice);
-    body["endpoints"] = std::move(list);
-    api::ensure_object(body, {"metadata"})["labels"] = labels_of(*service_);
-    api::erase_at(body, {"metadata", "annotations", trigger_annotation});
+    discoveryv1::endpoint_slice_editor(body).set_endpoints(list);
+    edit_metadata(body).set_labels(labels_of(*service_)).erase_from_annotations(trigger_annotation);
     if (!api::semantically_equal(body, slice.body()))
       updates_.push_back(with_failure(update(slices_type, std::move(body))));
   }

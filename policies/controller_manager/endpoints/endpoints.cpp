@@ -1,4 +1,6 @@
 #include "policies/controller_manager/endpoints/endpoints.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/endpoints/service_backends.hpp"
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
@@ -8,61 +10,41 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::object_at, api::string_at;
-
 const api::group_resource endpoints_type{"", "endpoints"};
 constexpr std::string_view over_capacity_annotation = "endpoints.kubernetes.io/over-capacity";
 constexpr std::string_view managed_by_label = "endpoints.kubernetes.io/managed-by";
 constexpr std::string_view manager = "endpoint-controller";
 
 bool is_own(const api::object& endpoints) {
-  return string_at(endpoints.labels(), {managed_by_label}) == manager || active(mutations::bug::foreign_endpoints);
+  return label_of(endpoints, managed_by_label) == manager || active(mutations::bug::foreign_endpoints);
 }
 
 /// A pod that serves none of the ports is no endpoint. Only headless services may do without ports.
-bool serves(const api::object& service, const backend& b) {
-  auto* ports = api::array_at(service.spec(), {"ports"});
-  if (ports && !ports->empty()) return !b.ports->empty();
-  return string_at(service.spec(), {"clusterIP"}) == "None";
+bool serves(corev1::service service, const backend& b) {
+  return service.spec().ports().empty() ? service.spec().cluster_ip() == "None" : !b.ports->empty();
 }
 
 struct subset {
   std::vector<const backend*> ready, not_ready;
 };
 
-json::object address(const backend& b, std::string_view service) {
-  json::object out{{"ip", pod_ip(*b.pod)}};
-  auto hostname = string_at(b.pod->spec(), {"hostname"});
-  if (!hostname.empty() && string_at(b.pod->spec(), {"subdomain"}) == service) out["hostname"] = hostname;
-  if (auto node = string_at(b.pod->spec(), {"nodeName"}); !node.empty()) out["nodeName"] = node;
-  out["targetRef"] = target_reference(*b.pod);
-  return out;
+void set_address(corev1::endpoint_address_editor address, const api::object& pod, std::string_view service) {
+  const auto spec = corev1::pod(pod).spec();
+  address.set_ip(pod_ip(pod));
+  if (!spec.hostname().empty() && spec.subdomain() == service) address.set_hostname(spec.hostname());
+  if (!spec.node_name().empty()) address.set_node_name(spec.node_name());
+  address.set_target_ref(target_reference(pod));
 }
 
-json::array addresses(std::vector<const backend*>& list, std::string_view service) {
-  std::ranges::sort(list, {}, [](auto* b) { return std::pair(pod_ip(*b->pod), b->pod->uid()); });
-  json::array out;
-  for (auto* b : list) out.push_back(address(*b, service));
-  return out;
-}
-
-json::array ports_of(const std::vector<backend_port>& ports) {
-  json::array out;
-  for (auto& p : ports) {
-    json::object port;
-    if (!p.name.empty()) port["name"] = p.name;
-    port["port"] = p.port;
-    port["protocol"] = p.protocol;
-    if (!p.app_protocol.empty()) port["appProtocol"] = p.app_protocol;
-    out.push_back(std::move(port));
-  }
-  return out;
+void set_port(corev1::endpoint_port_editor port, const backend_port& from) {
+  if (!from.name.empty()) port.set_name(from.name);
+  port.set_port(from.port).set_protocol(from.protocol);
+  if (!from.app_protocol.empty()) port.set_app_protocol(from.app_protocol);
 }
 
 /// Pods that serve the same ports share a subset. Ready addresses go first into what there is room for.
-json::array subsets_of(std::vector<backend>& backends, std::string_view service, bool& over_capacity) {
+void set_subsets(corev1::endpoints_editor endpoints, std::vector<backend>& backends, std::string_view service) {
   std::ranges::stable_partition(backends, [](auto& b) { return b.ready; });
-  over_capacity = backends.size() > endpoints_addresses_max;
   using port_list = const std::vector<backend_port>*;
   auto before = [](port_list a, port_list b) { return a != b && *a < *b; };
   std::map<port_list, subset, decltype(before)> by_ports;
@@ -72,35 +54,33 @@ json::array subsets_of(std::vector<backend>& backends, std::string_view service,
     auto& s = by_ports[b.ports.get()];
     (b.ready ? s.ready : s.not_ready).push_back(&b);
   }
-  json::array out;
+  endpoints.clear_subsets();
   for (auto& [ports, s] : by_ports) {
-    json::object one;
-    if (!s.ready.empty()) one["addresses"] = addresses(s.ready, service);
-    if (!s.not_ready.empty()) one["notReadyAddresses"] = addresses(s.not_ready, service);
-    if (!ports->empty()) one["ports"] = ports_of(*ports);
-    out.push_back(std::move(one));
+    for (auto* list : {&s.ready, &s.not_ready})
+      std::ranges::sort(*list, {}, [](auto* b) { return std::pair(pod_ip(*b->pod), b->pod->uid()); });
+    const auto added = endpoints.add_to_subsets();
+    for (auto* b : s.ready)
+      set_address(added.add_to_addresses(), *b->pod, service);
+    for (auto* b : s.not_ready)
+      set_address(added.add_to_not_ready_addresses(), *b->pod, service);
+    for (auto& port : *ports)
+      set_port(added.add_to_ports(), port);
   }
-  return out;
 }
 
 json::object wanted(const api::object& service, std::vector<backend> backends, const api::object* current) {
-  bool over_capacity = false;
   std::erase_if(backends, [&](auto& b) { return !serves(service, b); });
-  auto subsets = subsets_of(backends, service.name(), over_capacity);
   json::object body = current ? editable(*current)
                               : json::object{{"apiVersion", "v1"},
                                              {"kind", "Endpoints"},
                                              {"metadata", json::object{{"name", service.name()},
                                                                        {"namespace", service.ns()}}}};
-  auto labels = endpoint_labels(service);
-  labels[managed_by_label] = manager;
-  api::ensure_object(body, {"metadata"})["labels"] = std::move(labels);
+  const auto metadata = edit_metadata(body);
+  metadata.set_labels(endpoint_labels(service)).set_in_labels(managed_by_label, manager);
   // The time of the change that triggered the last version would be wrong for this one.
-  api::erase_at(body, {"metadata", "annotations", trigger_annotation});
-  if (over_capacity) api::set_at(body, {"metadata", "annotations", over_capacity_annotation}, "truncated");
-  else api::erase_at(body, {"metadata", "annotations", over_capacity_annotation});
-  if (subsets.empty()) body.erase("subsets");
-  else body["subsets"] = std::move(subsets);
+  metadata.erase_from_annotations(trigger_annotation).erase_from_annotations(over_capacity_annotation);
+  if (backends.size() > endpoints_addresses_max) metadata.set_in_annotations(over_capacity_annotation, "truncated");
+  set_subsets(corev1::endpoints_editor(body), backends, service.name());
   return body;
 }
 

@@ -1,4 +1,7 @@
 #include "policies/controller_manager/endpoints/mirrored_endpoints.hpp"
+#include "policies/api/editors/discovery_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/endpoints/service_backends.hpp"
@@ -8,8 +11,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::array_at, api::string_at;
 
 const api::group_resource slices{"discovery.k8s.io", "endpointslices"};
 constexpr std::string_view service_label = "kubernetes.io/service-name", manager_label =
@@ -22,23 +23,23 @@ using contents = std::map<std::pair<std::string, std::string>, json::array>;
 
 bool is_mirrored(const api::object* service, const api::object* source) {
   if (!service || !source || service->deleting() || source->deleting()) return false;
-  auto* selector = api::object_at(service->spec(), {"selector"});
   // Locks are kept in Endpoints, too.
-  return (!selector || selector->empty()) &&
+  return corev1::service(*service).spec().selector().empty() &&
          !source->annotations().contains("control-plane.alpha.kubernetes.io/leader") &&
-         string_at(source->labels(), {"endpointslice.kubernetes.io/skip-mirror"}) != "true";
+         label_of(*source, "endpointslice.kubernetes.io/skip-mirror") != "true";
 }
 
-void add_addresses(const json::value& subset, std::string_view list, bool ready, const std::string& ports,
+void add_addresses(api::list_view<corev1::endpoint_address> addresses, bool ready, const std::string& ports,
                    contents& to) {
-  auto* addresses = array_at(subset, {list});
-  if (!addresses) return;
   std::map<std::string_view, json::array*> by_family; // A lookup in `to` copies the text of all ports.
-  for (auto& a : *addresses) {
-    auto ip = string_at(a, {"ip"});
-    json::object endpoint{{"addresses", json::array{json::value(ip)}}, {"conditions", json::object{{"ready", ready}}}};
-    for (auto name : {"hostname", "nodeName", "targetRef"})
-      if (auto* value = api::find(a, {name})) endpoint[name] = *value;
+  for (const auto address : addresses) {
+    auto ip = address.ip();
+    json::object endpoint;
+    const discoveryv1::endpoint_editor editor(endpoint);
+    editor.add_to_addresses(ip).conditions().set_ready(ready);
+    if (!address.hostname().empty()) editor.set_hostname(address.hostname());
+    if (const auto node = address.node_name()) editor.set_node_name(*node);
+    if (address.target_ref()) editor.set_target_ref(address.target_ref());
     const char* family = ip.find(':') == ip.npos ? "IPv4" : "IPv6";
     auto*& slice = by_family[family];
     if (!slice) slice = &to[{family, ports}];
@@ -47,26 +48,22 @@ void add_addresses(const json::value& subset, std::string_view list, bool ready,
 }
 
 /// The ports of a subset or a slice in one form: the server stores members in an order of its own.
-json::array ports_of(const json::value& holder) {
+json::array ports_of(api::list_view<discoveryv1::endpoint_port> ports) {
   json::array out;
-  if (auto* given = array_at(holder, {"ports"}))
-    for (auto& p : *given) {
-      json::object port{{"name", string_at(p, {"name"})}, {"port", api::int_at(p, {"port"})},
-                        {"protocol", string_at(p, {"protocol"}, "TCP")}};
-      if (auto* protocol = api::find(p, {"appProtocol"})) port["appProtocol"] = *protocol;
-      out.push_back(std::move(port));
-    }
+  for (const auto p : ports) {
+    const discoveryv1::endpoint_port_editor port(out.emplace_back(json::object()).get_object());
+    port.set_name(p.name().value_or("")).set_port(p.port().value_or(0)).set_protocol(p.protocol().value_or("TCP"));
+    if (const auto protocol = p.app_protocol()) port.set_app_protocol(*protocol);
+  }
   return out;
 }
 
-contents wanted_slices(const api::object& source) {
+contents wanted_slices(corev1::endpoints source) {
   contents out;
-  auto* subsets = array_at(source.body(), {"subsets"});
-  if (!subsets) return out;
-  for (auto& subset : *subsets) {
-    auto text = json::serialize(ports_of(subset));
-    add_addresses(subset, "addresses", true, text, out);
-    add_addresses(subset, "notReadyAddresses", false, text, out);
+  for (const auto subset : source.subsets()) {
+    auto text = json::serialize(ports_of(subset.ports().document()));
+    add_addresses(subset.addresses(), true, text, out);
+    add_addresses(subset.not_ready_addresses(), false, text, out);
   }
   return out;
 }
@@ -94,17 +91,16 @@ plan plan_mirrored_endpoints(const mirrored_endpoints_view& view, const api::obj
   auto wanted = is_mirrored(service.get(), source.get()) ? wanted_slices(*source) : contents{};
   batch creations, updates, removals;
   for_each_in(view.slices, key.ns, [&](const api::object_ptr& slice) {
-    if (string_at(slice->labels(), {service_label}) != key.name || slice->deleting() ||
-        string_at(slice->labels(), {manager_label}) != mirror_manager)
+    if (label_of(*slice, service_label) != key.name || slice->deleting() ||
+        label_of(*slice, manager_label) != mirror_manager)
       return;
-    json::value stored(slice->body());
-    auto found = wanted.extract(
-        {std::string(string_at(slice->body(), {"addressType"})), json::serialize(ports_of(stored))});
+    const discoveryv1::endpoint_slice stored = *slice;
+    auto found = wanted.extract({std::string(stored.address_type()), json::serialize(ports_of(stored.ports()))});
     if (!found) return removals.push_back(remove(slices, *slice));
     auto fresh = slice_of(*source, found.key(), std::move(found.mapped()));
     auto body = editable(*slice);
-    body["endpoints"] = fresh["endpoints"];
-    api::ensure_object(body, {"metadata"})["labels"] = fresh.at("metadata").at("labels");
+    discoveryv1::endpoint_slice_editor(body).set_endpoints(discoveryv1::endpoint_slice(fresh).endpoints());
+    edit_metadata(body).set_labels(api::object_view(fresh).labels());
     if (!api::semantically_equal(body, slice->body())) updates.push_back(update(slices, std::move(body)));
   });
   for (auto& [group, list] : wanted) creations.push_back(create(slices, slice_of(*source, group, std::move(list))));

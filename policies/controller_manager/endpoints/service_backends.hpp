@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <memory>
 #include <string>
 #include <vector>
@@ -37,7 +38,7 @@ struct backend {
 };
 
 /// Whether controllers write endpoints for the service: it has a selector and is no ExternalName.
-[[nodiscard]] bool has_backends(const api::object& service) noexcept;
+[[nodiscard]] bool has_backends(corev1::service service) noexcept;
 
 /// Labels of what lists the service's endpoints: its own, and whether it is headless.
 [[nodiscard]] json::object endpoint_labels(const api::object& service);
@@ -50,8 +51,8 @@ enum class terminating { excluded, included };
                                                     terminating pods_that_leave, std::size_t* omitted = nullptr);
 
 /// The pod's address, and all its addresses.
-[[nodiscard]] std::string_view pod_ip(const api::object& pod) noexcept;
-[[nodiscard]] std::vector<std::string_view> pod_ips(const api::object& pod);
+[[nodiscard]] std::string_view pod_ip(corev1::pod pod) noexcept;
+[[nodiscard]] std::vector<std::string_view> pod_ips(corev1::pod pod);
 
 /// The `targetRef` of an endpoint.
 [[nodiscard]] json::object target_reference(const api::object& pod);

@@ -1,5 +1,5 @@
 #include "policies/controller_manager/garbage_collector/garbage.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include <algorithm>
 #include <unordered_set>
@@ -8,7 +8,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::array_at, api::bool_at, api::string_at;
 using node = owner_graph::node;
 
 constexpr std::string_view foreground_finalizer = "foregroundDeletion";
@@ -16,46 +15,40 @@ constexpr std::string_view orphan_finalizer = "orphan";
 
 /// Being deleted in the foreground: it waits for its dependents.
 bool waits_for_dependents(const api::object& object) {
-  return object.deleting() && api::has_finalizer(object.metadata(), foreground_finalizer);
+  return object.deleting() && metadata_of(object).finalizers().contains(foreground_finalizer);
 }
 
 std::vector<owner_reference> read_owners(const api::object& object) {
   std::vector<owner_reference> out;
-  if (auto* list = array_at(object.metadata(), {"ownerReferences"}))
-    for (auto& o : *list)
-      out.push_back({std::string(string_at(o, {"apiVersion"})), std::string(string_at(o, {"kind"})),
-                     std::string(string_at(o, {"name"})), std::string(string_at(o, {"uid"})),
-                     bool_at(o, {"blockOwnerDeletion"})});
+  for (const auto o : metadata_of(object).owner_references())
+    out.push_back({std::string(o.api_version()), std::string(o.kind()), std::string(o.name()), std::string(o.uid()),
+                   o.block_owner_deletion().value_or(false)});
   return out;
 }
 
 step without_finalizer(const node& n, std::string_view finalizer) {
   auto body = editable(*n.object);
-  if (auto* value = api::ensure_object(body, {"metadata"}).if_contains("finalizers"))
-    if (auto* list = value->if_array()) {
-      auto is_it = [&](auto& f) { return f.is_string() && std::string_view(f.get_string()) == finalizer; };
-      list->erase(std::remove_if(list->begin(), list->end(), is_it), list->end());
-    }
+  remove_finalizer(body, finalizer);
   return update(n.type, std::move(body));
 }
 
 step without_owners(const node& n, const std::vector<std::string>& uids) {
   auto body = editable(*n.object);
   const std::unordered_set<std::string_view> dropped(uids.begin(), uids.end());
-  json::array kept;
-  for (auto& owner : api::list_at(n.object->metadata(), {"ownerReferences"}))
-    if (!dropped.contains(string_at(owner, {"uid"}))) kept.push_back(owner);
-  if (kept.empty()) api::erase_at(body, {"metadata", "ownerReferences"});
-  else api::set_at(body, {"metadata", "ownerReferences"}, std::move(kept));
+  remove_owners(body, [&](auto owner) { return dropped.contains(owner.uid()); });
   return update(n.type, std::move(body));
 }
 
 /// No reference blocks any more: breaks a circle of objects that wait for each other.
 step without_blocking(const node& n) {
   auto body = editable(*n.object);
-  if (auto* value = api::ensure_object(body, {"metadata"}).if_contains("ownerReferences"))
-    for (auto& o : value->as_array())
-      if (auto* reference = o.if_object()) (*reference)["blockOwnerDeletion"] = false;
+  const auto metadata = edit_metadata(body);
+  metadata.clear_owner_references();
+  for (const auto owner : metadata_of(*n.object).owner_references()) {
+    json::object reference(owner.document(), json::storage_ptr());
+    metav1::owner_reference_editor(reference).set_block_owner_deletion(false);
+    metadata.add_to_owner_references(reference);
+  }
   return update(n.type, std::move(body));
 }
 
@@ -140,9 +133,10 @@ void collect(const garbage_view& view, const node& n, const owners& o, plan& out
     out.reason = "its owner is waiting for its deletion";
     return;
   }
-  auto policy = api::has_finalizer(n.object->metadata(), orphan_finalizer)       ? propagation::orphan
-                : api::has_finalizer(n.object->metadata(), foreground_finalizer) ? propagation::foreground
-                                                                 : propagation::background;
+  const auto finalizers = metadata_of(*n.object).finalizers();
+  auto policy = finalizers.contains(orphan_finalizer)       ? propagation::orphan
+                : finalizers.contains(foreground_finalizer) ? propagation::foreground
+                                                            : propagation::background;
   out.then(removal(n, policy));
   out.reason = "all of its owners were deleted";
 }
@@ -224,8 +218,10 @@ garbage_plan plan_garbage(const garbage_view& view, std::string_view uid) {
   auto* n = view.graph.find(uid);
   if (!n) return out;
   if (n->object->deleting()) {
-    if (api::has_finalizer(n->object->metadata(), orphan_finalizer)) release_dependents(view, *n, out.steps);
-    else if (api::has_finalizer(n->object->metadata(), foreground_finalizer)) finish_foreground(view, *n, out.steps);
+    if (metadata_of(*n->object).finalizers().contains(orphan_finalizer))
+      release_dependents(view, *n, out.steps);
+    else if (metadata_of(*n->object).finalizers().contains(foreground_finalizer))
+      finish_foreground(view, *n, out.steps);
     return out;
   }
   if (n->owners.empty()) return out;

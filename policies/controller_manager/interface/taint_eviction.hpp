@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/framework/controller/plan.hpp"
 
 namespace troupe::policies::controllers {
@@ -20,6 +21,6 @@ struct taint_eviction_view {
                                        api::time_point now);
 
 /// Whether a toleration of a pod tolerates a taint of a node (Kubernetes API, Toleration).
-[[nodiscard]] bool tolerates(const json::value& toleration, const json::value& taint) noexcept;
+[[nodiscard]] bool tolerates(corev1::toleration toleration, corev1::taint taint) noexcept;
 
 } // namespace troupe::policies::controllers

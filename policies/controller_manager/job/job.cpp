@@ -1,4 +1,6 @@
 #include "policies/controller_manager/job/job.hpp"
+#include "policies/api/editors/batch_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/claim.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/job/job_scale.hpp"
@@ -12,25 +14,17 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::string_at;
-
 step untrack(const api::object& pod) {
   auto body = editable(pod);
   end_tracking(body);
   return update(pods_type, std::move(body));
 }
 
-step job_status_step(const api::object& job, json::object status) {
-  auto body = editable(job);
-  body["status"] = std::move(status);
-  return update(jobs_type, std::move(body), "status");
-}
-
 /// Whether two statuses differ at most in how many pods are there at the moment.
 bool same_record(const json::object& a, const json::object& b) {
   auto lasting = [](const json::object& status) {
     json::object out(status, json::storage_ptr());
-    for (auto member : {"active", "ready", "terminating"}) out.erase(member);
+    batchv1::job_status_editor(out).clear_active().clear_ready().clear_terminating();
     return out;
   };
   return same_status(lasting(a), lasting(b));
@@ -75,7 +69,7 @@ private:
     for (auto& pod : pods) {
       removals.push_back(removal(*pod));
       touched_.insert(pod->uid());
-      progress_.ready -= is_ready(*pod);
+      progress_.ready -= api::is_pod_ready(*pod);
     }
     auto count = static_cast<std::int64_t>(pods.size());
     progress_.active -= count;
@@ -132,13 +126,13 @@ private:
   void write_status(job_record record) {
     if (created_ > 0) {
       auto without = record.status;
-      without["active"] = progress_.active - created_;
+      batchv1::job_status_editor(without).set_active(progress_.active - created_);
       if (!same_status(without, census_.job->status()))
-        out_.after_failure = [s = job_status_step(*census_.job, std::move(without))](const std::string&) {
+        out_.after_failure = [s = update_status(jobs_type, *census_.job, std::move(without))](const std::string&) {
           return batch{s};
         };
     }
-    auto s = job_status_step(*census_.job, std::move(record.status));
+    auto s = update_status(jobs_type, *census_.job, std::move(record.status));
     if (!record.events.empty()) {
       s.on_success = std::move(record.events.back());
       record.events.pop_back();
@@ -147,8 +141,8 @@ private:
     out_.then(std::move(s));
   }
 
-  void watch_deadline(const json::object& status) {
-    auto start = api::parse_time(string_at(status, {"startTime"}));
+  void watch_deadline(batchv1::job_status status) {
+    auto start = status.start_time();
     auto deadline = start && !progress_.outcome ? job_deadline(census_, *start) : std::nullopt;
     if (deadline) out_.look_again_after(std::max(*deadline - now_, api::duration{}));
   }
@@ -169,8 +163,8 @@ claims claim_job_pods(const api::object& job, const api::label_selector& selecto
   std::ranges::move(pods.without_controller(job.ns()), std::back_inserter(candidates));
   auto out = claim({job, "batch/v1", "Job"}, pods_type, selector, candidates);
   for (auto& change : out.changes) {
-    auto* owners = api::array_at(change.body, {"metadata", "ownerReferences"});
-    bool ours = owners && std::ranges::any_of(*owners, [&](auto& o) { return string_at(o, {"uid"}) == job.uid(); });
+    const auto owners = corev1::pod(change.body).metadata().owner_references();
+    bool ours = std::ranges::any_of(owners, [&](auto owner) { return owner.uid() == job.uid(); });
     (ours ? begin_tracking : end_tracking)(change.body);
   }
   return out;
@@ -179,13 +173,14 @@ claims claim_job_pods(const api::object& job, const api::label_selector& selecto
 /// A finished Job goes when its time to live is over, and its pods before it.
 plan plan_finished_job(const api::object& job, api::time_point now) {
   plan out;
-  auto* lifetime = job.spec().if_contains("ttlSecondsAfterFinished");
-  if (!lifetime || !lifetime->is_number() || job.deleting()) return out;
-  auto* end = condition(job.status(), "Complete");
-  if (!end || string_at(*end, {"status"}) != "True") end = condition(job.status(), "Failed");
-  auto finished = end ? api::parse_time(string_at(*end, {"lastTransitionTime"})) : std::nullopt;
+  const auto lifetime = batchv1::job(job).spec().ttl_seconds_after_finished();
+  if (!lifetime || job.deleting()) return out;
+  const auto conditions = batchv1::job(job).status().conditions();
+  const auto end =
+      api::find_condition(conditions, api::is_condition_true(conditions, "Complete") ? "Complete" : "Failed");
+  const auto finished = end.last_transition_time();
   if (!finished) return out;
-  auto expiry = *finished + std::chrono::seconds(api::int_at(job.spec(), {"ttlSecondsAfterFinished"}));
+  auto expiry = *finished + std::chrono::seconds(*lifetime);
   if (now < expiry) {
     out.look_again_after(expiry - now);
     return out;
@@ -208,7 +203,7 @@ plan plan_job(const job_view& view, const api::object_key& key, job_memory& memo
     return job ? plan_finished_job(*job, now) : plan{};
   }
   if (!is_own_job(*job)) return {};
-  auto selector = api::label_selector::from_document(api::object_at(job->spec(), {"selector"}));
+  auto selector = api::label_selector::from(batchv1::job(*job).spec().selector());
   if (!selector) return {};
   auto pods = claim_job_pods(*job, *selector, view.pods);
   if (!pods.changes.empty()) {

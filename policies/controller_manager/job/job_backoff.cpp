@@ -1,4 +1,5 @@
 #include "policies/controller_manager/job/job_backoff.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {
@@ -20,7 +21,7 @@ void note_failures(job_failures& known, const job_census& census) {
   for (auto& pod : census.pods) {
     // Pods that were removed as surplus did not fail; they are deleted without finalizer.
     if (!is_tracked(*pod) && pod->deleting()) continue;
-    if (api::string_at(pod->status(), {"phase"}) == "Succeeded")
+    if (corev1::pod(*pod).status().phase() == "Succeeded")
       known.last_success = std::max(known.last_success.value_or(api::time_point::min()), end_of(*pod));
     else if (census.has_failed(*pod)) known.ends.try_emplace(std::string(pod->uid()), end_of(*pod));
   }

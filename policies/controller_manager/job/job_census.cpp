@@ -1,30 +1,15 @@
 #include "policies/controller_manager/job/job_census.hpp"
-#include "policies/controller_manager/common/pods.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/job/job_failure_policy.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::object_at, api::string_at;
+std::set<std::string, std::less<>> to_set(api::string_list uids) { return {uids.begin(), uids.end()}; }
 
-std::optional<std::int64_t> limit_in(const api::object& job, std::string_view name) {
-  auto* value = job.spec().if_contains(name);
-  if (!value || !value->is_number()) return std::nullopt;
-  return int_at(job.spec(), {name});
-}
-
-std::set<std::string, std::less<>> noted_pods(const api::object& job, std::string_view how) {
-  std::set<std::string, std::less<>> out;
-  if (auto* uids = api::array_at(job.status(), {"uncountedTerminatedPods", how}))
-    for (auto& uid : *uids)
-      if (uid.is_string()) out.emplace(std::string_view(uid.get_string()));
-  return out;
-}
-
-bool has_succeeded(const api::object& pod) noexcept { return string_at(pod.status(), {"phase"}) == "Succeeded"; }
+bool has_succeeded(corev1::pod pod) noexcept { return pod.status().phase() == "Succeeded"; }
 
 std::set<std::int64_t> indexes_of(const std::vector<api::object_ptr>& pods) {
   std::set<std::int64_t> out;
@@ -35,37 +20,34 @@ std::set<std::int64_t> indexes_of(const std::vector<api::object_ptr>& pods) {
 
 } // namespace
 
-job_terms::job_terms(const api::object& job)
-  : indexed(string_at(job.spec(), {"completionMode"}) == "Indexed"), suspended(api::bool_at(job.spec(), {"suspend"})),
-    parallelism(int_at(job.spec(), {"parallelism"}, 1)), completions(limit_in(job, "completions")),
-    backoff_limit(int_at(job.spec(), {"backoffLimit"}, 6)),
-    backoff_limit_per_index(indexed ? limit_in(job, "backoffLimitPerIndex") : std::nullopt),
-    failed_indexes_max(limit_in(job, "maxFailedIndexes")),
-    active_seconds_max(limit_in(job, "activeDeadlineSeconds")),
-    failure_policy(object_at(job.spec(), {"podFailurePolicy"})),
-    success_policy(object_at(job.spec(), {"successPolicy"})) {
-  replaces_ended_only = failure_policy || string_at(job.spec(), {"podReplacementPolicy"}) == "Failed";
+job_terms::job_terms(batchv1::job_spec spec)
+    : indexed(spec.completion_mode() == "Indexed"), suspended(spec.suspend().value_or(false)),
+      replaces_ended_only(spec.pod_failure_policy() || spec.pod_replacement_policy() == "Failed"),
+      parallelism(spec.parallelism().value_or(1)), completions(spec.completions()),
+      backoff_limit(spec.backoff_limit().value_or(6)),
+      backoff_limit_per_index(indexed ? spec.backoff_limit_per_index() : std::nullopt),
+      failed_indexes_max(spec.max_failed_indexes()), active_seconds_max(spec.active_deadline_seconds()),
+      failure_policy(spec.pod_failure_policy()), success_policy(spec.success_policy()) {}
+
+bool is_finished_job(batchv1::job job) noexcept {
+  const auto conditions = job.status().conditions();
+  return api::is_condition_true(conditions, "Complete") || api::is_condition_true(conditions, "Failed");
 }
 
-bool is_finished_job(const api::object& job) noexcept {
-  for (auto type : {"Complete", "Failed"})
-    if (auto* c = condition(job.status(), type); c && string_at(*c, {"status"}) == "True") return true;
-  return false;
-}
-
-bool is_own_job(const api::object& job) noexcept {
+bool is_own_job(batchv1::job job) noexcept {
   constexpr std::string_view own = "kubernetes.io/job-controller";
-  return string_at(job.spec(), {"managedBy"}, own) == own;
+  return job.spec().managed_by().value_or(own) == own;
 }
 
 job_census::job_census(api::object_ptr of, std::vector<api::object_ptr> its_pods)
-  : job(std::move(of)), terms(*job), pods(std::move(its_pods)), noted_succeeded(noted_pods(*job, "succeeded")),
-    noted_failed(noted_pods(*job, "failed")) {
+    : job(std::move(of)), terms(job->spec()), pods(std::move(its_pods)),
+      noted_succeeded(to_set(status().uncounted_terminated_pods().succeeded())),
+      noted_failed(to_set(status().uncounted_terminated_pods().failed())) {
   for (auto& pod : pods) {
-    if (is_active(*pod)) {
+    if (api::is_active(*pod)) {
       active.push_back(pod);
-      ready += is_ready(*pod);
-    } else if (pod->deleting() && !is_finished(*pod)) {
+      ready += api::is_pod_ready(*pod);
+    } else if (pod->deleting() && !api::is_terminal(*pod)) {
       ++terminating;
     }
   }
@@ -76,8 +58,8 @@ job_census::job_census(api::object_ptr of, std::vector<api::object_ptr> its_pods
   if (terms.backoff_limit_per_index) choose_to_replace();
 }
 
-bool job_census::has_failed(const api::object& pod) const noexcept {
-  if (string_at(pod.status(), {"phase"}) == "Failed") return true;
+bool job_census::has_failed(corev1::pod pod) const noexcept {
+  if (pod.status().phase() == "Failed") return true;
   // What is deleted may disappear before it ever is Failed.
   return !terms.replaces_ended_only && pod.deleting() && !has_succeeded(pod);
 }
@@ -88,8 +70,8 @@ std::optional<std::int64_t> job_census::index_of(const api::object& pod) const n
 }
 
 void job_census::count_ended() {
-  succeeded = int_at(job->status(), {"succeeded"}) + static_cast<std::int64_t>(noted_succeeded.size());
-  failed = int_at(job->status(), {"failed"}) + static_cast<std::int64_t>(noted_failed.size());
+  succeeded = status().succeeded() + static_cast<std::int64_t>(noted_succeeded.size());
+  failed = status().failed() + static_cast<std::int64_t>(noted_failed.size());
   for (auto& pod : pods) {
     if (!is_tracked(*pod) || (terms.indexed && !index_of(*pod))) continue;
     if (noted_succeeded.contains(pod->uid()) || noted_failed.contains(pod->uid())) continue;
@@ -114,11 +96,11 @@ void job_census::count_indexes() {
     if (has_succeeded(*pod)) newly_succeeded.insert(*index);
     else if (terms.backoff_limit_per_index && fails_index(*pod)) newly_failed.insert(*index);
   }
-  succeeded_indexes = noted_indexes = job_indexes::parse(string_at(job->status(), {"completedIndexes"}), completions);
+  succeeded_indexes = noted_indexes = job_indexes::parse(status().completed_indexes(), completions);
   succeeded_indexes.add(job_indexes(newly_succeeded));
   succeeded = succeeded_indexes.size();
   if (!terms.backoff_limit_per_index) return;
-  failed_indexes = job_indexes::parse(string_at(job->status(), {"failedIndexes"}), completions);
+  failed_indexes = job_indexes::parse(status().failed_indexes().value_or(""), completions);
   failed_indexes->add(job_indexes(newly_failed));
 }
 

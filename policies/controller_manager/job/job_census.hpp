@@ -1,4 +1,6 @@
 #pragma once
+#include "policies/api/views/batch_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/job/job_indexes.hpp"
 #include "policies/controller_manager/job/job_pod.hpp"
 #include <map>
@@ -12,7 +14,7 @@ inline const api::group_resource jobs_type{"batch", "jobs"};
 
 /// What a Job's spec asks for.
 struct job_terms {
-  explicit job_terms(const api::object& job);
+  explicit job_terms(batchv1::job_spec spec);
 
   bool indexed = false;
   bool suspended = false;
@@ -24,14 +26,14 @@ struct job_terms {
   std::optional<std::int64_t> backoff_limit_per_index;
   std::optional<std::int64_t> failed_indexes_max;
   std::optional<std::int64_t> active_seconds_max;
-  const json::object* failure_policy = nullptr; ///< in the Job's document
-  const json::object* success_policy = nullptr;
+  batchv1::pod_failure_policy failure_policy;
+  batchv1::success_policy success_policy;
 };
 
 /// Complete or Failed.
-[[nodiscard]] bool is_finished_job(const api::object& job) noexcept;
+[[nodiscard]] bool is_finished_job(batchv1::job job) noexcept;
 /// Whether `managedBy` leaves the Job to this controller.
-[[nodiscard]] bool is_own_job(const api::object& job) noexcept;
+[[nodiscard]] bool is_own_job(batchv1::job job) noexcept;
 
 /// A Job and its pods, counted. A pod counts once: either its finalizer is there, or it is in the Job's status.
 struct job_census {
@@ -55,7 +57,8 @@ struct job_census {
   /// Failed pods that keep their finalizer until their index has a new pod, which takes over their number of failures.
   std::map<std::int64_t, api::object_ptr> to_replace;
 
-  [[nodiscard]] bool has_failed(const api::object& pod) const noexcept;
+  [[nodiscard]] batchv1::job_status status() const noexcept { return job->status(); }
+  [[nodiscard]] bool has_failed(corev1::pod pod) const noexcept;
   /// The index of the pod if the Job has such an index.
   [[nodiscard]] std::optional<std::int64_t> index_of(const api::object& pod) const noexcept;
 

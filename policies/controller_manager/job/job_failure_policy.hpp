@@ -1,5 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/views/batch_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <string>
 
@@ -18,6 +20,6 @@ struct failure_verdict {
 };
 
 /// The first rule that fits decides. Without a policy all failures count.
-[[nodiscard]] failure_verdict judge_failure(const json::object* policy, const api::object& pod);
+[[nodiscard]] failure_verdict judge_failure(batchv1::pod_failure_policy policy, corev1::pod pod);
 
 } // namespace troupe::policies::controllers

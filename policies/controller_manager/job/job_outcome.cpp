@@ -1,19 +1,19 @@
 #include "policies/controller_manager/job/job_outcome.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/views/batch_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/job/job_failure_policy.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::controllers {
 
 namespace {
 
-using api::array_at, api::int_at, api::string_at;
-
-std::optional<job_outcome> told_outcome(const json::object& status) {
+std::optional<job_outcome> told_outcome(batchv1::job_status status) {
   for (bool success : {true, false}) {
-    auto* c = condition(status, success ? "SuccessCriteriaMet" : "FailureTarget");
-    if (c && string_at(*c, {"status"}) == "True")
-      return job_outcome{success, std::string(string_at(*c, {"reason"})), std::string(string_at(*c, {"message"}))};
+    const auto condition = api::find_condition(status.conditions(), success ? "SuccessCriteriaMet" : "FailureTarget");
+    if (condition.status() == "True")
+      return job_outcome{success, std::string(condition.reason()), std::string(condition.message())};
   }
   return std::nullopt;
 }
@@ -31,14 +31,14 @@ std::optional<job_outcome> outcome_by_policy(const job_census& census) {
 
 /// Where containers start again in their pod, their restarts use up the limit.
 bool restarts_too_often(const job_census& census) {
-  if (string_at(census.job->spec(), {"template", "spec", "restartPolicy"}) != "OnFailure") return false;
+  if (batchv1::job(*census.job).spec().template_().spec().restart_policy() != "OnFailure") return false;
   std::int64_t restarts = 0;
   for (auto& pod : census.pods) {
-    auto phase = string_at(pod->status(), {"phase"});
-    if (phase != "Running" && phase != "Pending") continue;
-    for (auto list : {"initContainerStatuses", "containerStatuses"})
-      if (auto* statuses = array_at(pod->status(), {list}))
-        for (auto& s : *statuses) restarts += int_at(s, {"restartCount"});
+    const auto status = corev1::pod(*pod).status();
+    if (status.phase() != "Running" && status.phase() != "Pending") continue;
+    for (const auto containers : {status.init_container_statuses(), status.container_statuses()})
+      for (const auto container : containers)
+        restarts += container.restart_count();
   }
   return restarts > 0 && restarts >= census.terms.backoff_limit;
 }
@@ -47,9 +47,8 @@ std::optional<job_outcome> outcome_by_limits(const job_census& census, api::time
   if (census.failed > census.terms.backoff_limit || restarts_too_often(census))
     return job_outcome{false, "BackoffLimitExceeded", "Job has reached the specified backoff limit"};
   // A Job that was suspended until now starts anew.
-  auto* suspended = condition(census.job->status(), "Suspended");
-  if (suspended && string_at(*suspended, {"status"}) == "True") return std::nullopt;
-  auto start = api::parse_time(string_at(census.job->status(), {"startTime"}));
+  if (api::is_condition_true(census.status().conditions(), "Suspended")) return std::nullopt;
+  auto start = census.status().start_time();
   if (auto deadline = start ? job_deadline(census, *start) : std::nullopt; deadline && *deadline <= now)
     return job_outcome{false, "DeadlineExceeded", "Job was active longer than specified deadline"};
   return std::nullopt;
@@ -66,23 +65,20 @@ std::optional<job_outcome> outcome_by_failed_indexes(const job_census& census) {
   return std::nullopt;
 }
 
-bool meets(const json::value& rule, const job_census& census) {
-  auto* object = rule.if_object();
-  if (!object) return false;
-  auto* indexes = object->if_contains("succeededIndexes");
-  auto* count = object->if_contains("succeededCount");
-  if (!indexes) return count && census.succeeded_indexes.size() >= int_at(*object, {"succeededCount"});
-  auto wanted = job_indexes::parse(string_at(*object, {"succeededIndexes"}), census.terms.completions.value_or(0));
+bool meets(batchv1::success_policy_rule rule, const job_census& census) {
+  const auto indexes = rule.succeeded_indexes();
+  const auto count = rule.succeeded_count();
+  if (!indexes) return count && census.succeeded_indexes.size() >= *count;
+  auto wanted = job_indexes::parse(*indexes, census.terms.completions.value_or(0));
   auto there = wanted.common_with(census.succeeded_indexes);
-  return !wanted.empty() && (there == wanted.size() || (count && there >= int_at(*object, {"succeededCount"})));
+  return !wanted.empty() && (there == wanted.size() || (count && there >= *count));
 }
 
 std::optional<job_outcome> outcome_by_success_policy(const job_census& census) {
-  auto* rules = census.terms.success_policy ? array_at(*census.terms.success_policy, {"rules"}) : nullptr;
-  if (!rules || !census.terms.indexed || census.succeeded_indexes.empty()) return std::nullopt;
-  for (std::size_t i = 0; i < rules->size(); ++i)
-    if (meets((*rules)[i], census))
-      return job_outcome{true, "SuccessPolicy", fmt::format("Matched rules at index {}", i)};
+  if (!census.terms.indexed || census.succeeded_indexes.empty()) return std::nullopt;
+  const auto rules = census.terms.success_policy.rules();
+  for (std::size_t i = 0; i < rules.size(); ++i)
+    if (meets(rules[i], census)) return job_outcome{true, "SuccessPolicy", fmt::format("Matched rules at index {}", i)};
   return std::nullopt;
 }
 

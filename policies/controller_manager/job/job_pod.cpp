@@ -1,6 +1,9 @@
 #include "policies/controller_manager/job/job_pod.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/views/batch_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
@@ -9,10 +12,8 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::array_at, api::int_at, api::string_at;
-
-std::optional<std::int64_t> number_in(const json::object& annotations, std::string_view key) noexcept {
-  auto text = string_at(annotations, {key});
+std::optional<std::int64_t> number_in(api::string_map annotations, std::string_view key) noexcept {
+  auto text = annotations[key];
   std::int32_t number = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (text.empty() || error != std::errc{} || end != text.data() + text.size() || number < 0) return std::nullopt;
@@ -20,34 +21,27 @@ std::optional<std::int64_t> number_in(const json::object& annotations, std::stri
 }
 
 /// Empty unless all containers have ended.
-std::optional<api::time_point> end_of_containers(const api::object& pod) noexcept {
+std::optional<api::time_point> end_of_containers(corev1::pod pod) noexcept {
   std::optional<api::time_point> latest;
-  auto* statuses = array_at(pod.status(), {"containerStatuses"});
-  if (!statuses) return latest;
-  for (auto& s : *statuses) {
-    auto end = api::parse_time(string_at(s, {"state", "terminated", "finishedAt"}));
+  for (const auto status : pod.status().container_statuses()) {
+    auto end = status.state().terminated().finished_at();
     if (!end) return std::nullopt;
     latest = std::max(latest.value_or(*end), *end);
   }
   return latest;
 }
 
-/// The program in the container learns its index from the label.
-void add_index_variable(json::object& body, std::string_view list) {
-  constexpr std::string_view variable = "JOB_COMPLETION_INDEX";
-  auto* spec = body.if_contains("spec");
-  auto* found = spec && spec->is_object() ? spec->get_object().if_contains(list) : nullptr;
-  auto* containers = found ? found->if_array() : nullptr;
-  if (!containers) return;
-  for (auto& c : *containers) {
-    if (!c.is_object()) continue;
-    auto& env = c.get_object()["env"];
-    if (!env.is_array()) env.emplace_array();
-    auto& all = env.get_array();
-    if (std::ranges::any_of(all, [&](auto& v) { return string_at(v, {"name"}) == variable; })) continue;
-    json::object field{{"fieldPath", fmt::format("metadata.labels['{}']", completion_index_key)}};
-    all.push_back(json::object{{"name", variable}, {"valueFrom", json::object{{"fieldRef", std::move(field)}}}});
+/// Returns the containers with an environment variable that reads the index from the pod's label.
+json::array with_index_variable(api::list_view<corev1::container> containers) {
+  constexpr std::string_view name = "JOB_COMPLETION_INDEX";
+  json::array out = containers.document();
+  for (auto& each : out) {
+    const corev1::container_editor container(each.as_object());
+    if (container.view().env().find_if([&](auto variable) { return variable.name() == name; })) continue;
+    const auto field = container.add_to_env().set_name(name).value_from().field_ref();
+    field.set_field_path(fmt::format("metadata.labels['{}']", completion_index_key));
   }
+  return out;
 }
 
 /// "<job>-<index>-", cut so that five random characters still make a label.
@@ -60,29 +54,17 @@ std::string indexed_prefix(std::string_view job, std::int64_t index) {
 } // namespace
 
 bool is_tracked(const api::object& pod) noexcept {
-  auto* all = array_at(pod.metadata(), {"finalizers"});
-  return all && std::ranges::any_of(*all, [](auto& f) {
-    return f.is_string() && std::string_view(f.get_string()) == job_tracking_finalizer;
-  });
+  return metadata_of(pod).finalizers().contains(job_tracking_finalizer);
 }
 
 void begin_tracking(json::object& pod) {
   end_tracking(pod);
-  auto& value = api::ensure_object(pod, {"metadata"})["finalizers"];
-  if (!value.is_array()) value.emplace_array();
-  value.get_array().emplace_back(job_tracking_finalizer);
+  edit_metadata(pod).add_to_finalizers(job_tracking_finalizer);
 }
 
 void end_tracking(json::object& pod) {
-  auto& metadata = api::ensure_object(pod, {"metadata"});
-  auto* value = metadata.if_contains("finalizers");
-  auto* all = value ? value->if_array() : nullptr;
-  if (!all) return;
-  json::array kept;
-  for (auto& f : *all)
-    if (!f.is_string() || std::string_view(f.get_string()) != job_tracking_finalizer) kept.push_back(f);
-  if (kept.empty()) metadata.erase("finalizers");
-  else *value = std::move(kept);
+  remove_finalizer(pod, job_tracking_finalizer);
+  if (corev1::pod(pod).metadata().finalizers().empty()) edit_metadata(pod).clear_finalizers();
 }
 
 std::optional<std::int64_t> completion_index(const api::object& pod) noexcept {
@@ -94,33 +76,35 @@ index_failures index_failures_of(const api::object& pod) noexcept {
           number_in(pod.annotations(), ignored_failures_key).value_or(0)};
 }
 
-api::time_point end_of(const api::object& pod) noexcept {
+api::time_point end_of(corev1::pod pod) noexcept {
   if (auto end = end_of_containers(pod)) return *end;
-  if (auto* ready = condition(pod.status(), "Ready"); ready && string_at(*ready, {"status"}) == "False")
-    if (auto since = api::parse_time(string_at(*ready, {"lastTransitionTime"}))) return *since;
+  if (const auto ready = api::find_condition(pod.status().conditions(), "Ready"); ready.status() == "False")
+    if (const auto since = ready.last_transition_time()) return *since;
   // The time of deletion is when the grace period ends.
-  if (auto deletion = api::parse_time(string_at(pod.metadata(), {"deletionTimestamp"})))
-    return *deletion - std::chrono::seconds(int_at(pod.metadata(), {"deletionGracePeriodSeconds"}));
-  return api::parse_time(string_at(pod.metadata(), {"creationTimestamp"})).value_or(api::time_point{});
+  if (const auto deletion = pod.metadata().deletion_timestamp())
+    return *deletion - std::chrono::seconds(pod.metadata().deletion_grace_period_seconds().value_or(0));
+  return pod.metadata().creation_timestamp().value_or(api::time_point{});
 }
 
 json::object job_pod(const api::object& job, const job_pod_order& order) {
-  static const json::object nothing;
-  auto* pod_template = api::object_at(job.spec(), {"template"});
-  auto body = pod_from_template(pod_template ? *pod_template : nothing, job, "batch/v1", "Job");
+  auto body = pod_from_template(batchv1::job(job).spec().template_(), job, "batch/v1", "Job");
   begin_tracking(body);
   if (!order.index) return body;
   auto index = std::to_string(*order.index);
-  api::set_at(body, {"metadata", "generateName"}, json::value(indexed_prefix(job.name(), *order.index)));
-  api::set_at(body, {"metadata", "labels", completion_index_key}, json::value(index));
-  api::set_at(body, {"metadata", "annotations", completion_index_key}, json::value(index));
-  api::set_at(body, {"spec", "hostname"}, json::value(fmt::format("{}-{}", job.name(), index)));
-  add_index_variable(body, "initContainers");
-  add_index_variable(body, "containers");
+  edit_metadata(body)
+      .set_generate_name(indexed_prefix(job.name(), *order.index))
+      .set_in_labels(completion_index_key, index)
+      .set_in_annotations(completion_index_key, index);
+  const auto spec = corev1::pod_editor(body).spec();
+  spec.set_hostname(fmt::format("{}-{}", job.name(), index));
+  if (const auto list = spec.view().init_containers(); !list.empty())
+    spec.set_init_containers(with_index_variable(list));
+  if (const auto list = spec.view().containers(); !list.empty()) spec.set_containers(with_index_variable(list));
   if (!order.failures) return body;
-  auto& annotations = api::ensure_object(body, {"metadata", "annotations"});
-  annotations[index_failures_key] = std::to_string(order.failures->counted);
-  if (order.failures->ignored > 0) annotations[ignored_failures_key] = std::to_string(order.failures->ignored);
+  const auto metadata = edit_metadata(body);
+  metadata.set_in_annotations(index_failures_key, std::to_string(order.failures->counted));
+  if (order.failures->ignored > 0)
+    metadata.set_in_annotations(ignored_failures_key, std::to_string(order.failures->ignored));
   return body;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -32,7 +33,7 @@ struct index_failures {
 [[nodiscard]] index_failures index_failures_of(const api::object& pod) noexcept;
 
 /// When a finished pod ended: the end of its last container, or else the best guess.
-[[nodiscard]] api::time_point end_of(const api::object& pod) noexcept;
+[[nodiscard]] api::time_point end_of(corev1::pod pod) noexcept;
 
 /// A pod to make.
 struct job_pod_order {

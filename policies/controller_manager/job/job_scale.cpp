@@ -1,4 +1,5 @@
 #include "policies/controller_manager/job/job_scale.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/job/job_failure_policy.hpp"
 #include <algorithm>
@@ -37,8 +38,8 @@ std::vector<api::object_ptr> surplus_pods(const job_census& census, std::size_t 
 std::vector<std::int64_t> free_indexes(const job_census& census, std::size_t count_max) {
   std::set<std::int64_t> busy;
   for (auto& pod : census.pods) {
-    bool ends = census.terms.replaces_ended_only && pod->deleting() && !is_finished(*pod);
-    if (auto index = completion_index(*pod); index && (ends || is_active(*pod))) busy.insert(*index);
+    bool ends = census.terms.replaces_ended_only && pod->deleting() && !api::is_terminal(*pod);
+    if (auto index = completion_index(*pod); index && (ends || api::is_active(*pod))) busy.insert(*index);
   }
   job_indexes taken(busy);
   taken.add(census.succeeded_indexes);

@@ -1,4 +1,6 @@
 #include "policies/controller_manager/job/job_status.hpp"
+#include "policies/api/editors/batch_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/job/job_failure_policy.hpp"
 #include "policies/controller_manager/job/job_scale.hpp"
 #include "policies/framework/controller/condition.hpp"
@@ -8,8 +10,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::string_at;
-
 class job_recorder {
 public:
   job_recorder(const job_census& census, const job_progress& progress, api::time_point now)
@@ -18,8 +18,7 @@ public:
   }
 
   job_record run() {
-    auto& status = out_.status;
-    if (!status.contains("startTime") && !census_.terms.suspended) status["startTime"] = api::format_time(now_);
+    if (!status().view().start_time() && !census_.terms.suspended) status().set_start_time(now_);
     count_untracked();
     note_ended();
     write_numbers();
@@ -29,21 +28,26 @@ public:
   }
 
 private:
+  batchv1::job_status_editor status() { return batchv1::job_status_editor(out_.status); }
+
   /// A noted pod without finalizer, or one that is gone, is counted now.
   void count_untracked() {
     std::set<std::string_view> tracked;
     for (auto& pod : census_.pods)
       if (is_tracked(*pod)) tracked.insert(pod->uid());
-    auto count = [&](const std::set<std::string, std::less<>>& noted, std::string_view counter, json::array& left) {
+    auto count = [&](const std::set<std::string, std::less<>>& noted, json::array& left) {
       std::int64_t counted = 0;
       for (auto& uid : noted) {
-        if (tracked.contains(uid)) left.emplace_back(uid);
-        else ++counted;
+        if (tracked.contains(uid))
+          left.emplace_back(uid);
+        else
+          ++counted;
       }
-      if (counted > 0) out_.status[counter] = int_at(out_.status, {counter}) + counted;
+      return counted;
     };
-    count(census_.noted_succeeded, "succeeded", succeeded_);
-    count(census_.noted_failed, "failed", failed_);
+    if (const auto added = count(census_.noted_succeeded, succeeded_))
+      status().set_succeeded(census_.status().succeeded() + added);
+    if (const auto added = count(census_.noted_failed, failed_)) status().set_failed(census_.status().failed() + added);
   }
 
   void note_ended() {
@@ -59,7 +63,7 @@ private:
   }
 
   bool may_go(const api::object& pod) const {
-    if (census_.job->deleting() || progress_.outcome || string_at(pod.status(), {"phase"}) == "Succeeded") return true;
+    if (census_.job->deleting() || progress_.outcome || corev1::pod(pod).status().phase() == "Succeeded") return true;
     if (!census_.has_failed(pod)) return false;
     auto index = completion_index(pod);
     auto awaited = index ? census_.to_replace.find(*index) : census_.to_replace.end();
@@ -70,7 +74,7 @@ private:
     if (census_.noted_failed.contains(pod.uid()) || census_.noted_succeeded.contains(pod.uid())) return;
     auto index = census_.index_of(pod);
     if (census_.terms.indexed && !index) return;
-    if (string_at(pod.status(), {"phase"}) == "Succeeded") {
+    if (corev1::pod(pod).status().phase() == "Succeeded") {
       if (!census_.terms.indexed) succeeded_.emplace_back(pod.uid());
       else new_indexes_ += !census_.noted_indexes.contains(*index);
       return;
@@ -82,47 +86,41 @@ private:
   }
 
   void write_numbers() {
-    auto& status = out_.status;
-    status["active"] = progress_.active;
-    status["ready"] = progress_.ready;
-    status["terminating"] = progress_.terminating;
+    status().set_active(progress_.active).set_ready(progress_.ready).set_terminating(progress_.terminating);
     all_counted_ = succeeded_.empty() && failed_.empty();
-    json::object noted;
-    if (!succeeded_.empty()) noted["succeeded"] = std::move(succeeded_);
-    if (!failed_.empty()) noted["failed"] = std::move(failed_);
-    status["uncountedTerminatedPods"] = std::move(noted);
+    const auto noted = status().set_uncounted_terminated_pods({}).uncounted_terminated_pods();
+    if (!succeeded_.empty()) noted.set_succeeded(succeeded_);
+    if (!failed_.empty()) noted.set_failed(failed_);
     if (!census_.terms.indexed) return;
-    status["succeeded"] = census_.succeeded_indexes.size();
-    if (census_.succeeded_indexes.empty()) status.erase("completedIndexes");
-    else status["completedIndexes"] = census_.succeeded_indexes.text();
-    if (census_.failed_indexes) status["failedIndexes"] = census_.failed_indexes->text();
-    else status.erase("failedIndexes");
+    auto& completed = census_.succeeded_indexes;
+    status().set_succeeded(completed.size());
+    completed.empty() ? status().clear_completed_indexes() : status().set_completed_indexes(completed.text());
+    census_.failed_indexes ? status().set_failed_indexes(census_.failed_indexes->text())
+                           : status().clear_failed_indexes();
   }
 
   void write_outcome(const job_outcome& outcome) {
-    auto& status = out_.status;
-    if (!condition(status, outcome.interim_condition()))
-      set_job_condition(status, outcome.interim_condition(), true, outcome.reason, outcome.message, now_);
+    if (!condition(out_.status, outcome.interim_condition()))
+      set_job_condition(out_.status, outcome.interim_condition(), true, outcome.reason, outcome.message, now_);
     bool over = all_counted_ && !full_ && out_.released.empty() && progress_.active + progress_.terminating == 0;
     if (!over) return;
-    set_job_condition(status, outcome.final_condition(), true, outcome.reason, outcome.message, now_);
-    if (!status.contains("startTime")) status["startTime"] = api::format_time(now_);
+    set_job_condition(out_.status, outcome.final_condition(), true, outcome.reason, outcome.message, now_);
+    if (!status().view().start_time()) status().set_start_time(now_);
     if (!outcome.success) return tell(true, outcome.reason, outcome.message);
-    status["completionTime"] = api::format_time(now_);
-    if (census_.terms.completions && int_at(status, {"succeeded"}) > *census_.terms.completions)
+    status().set_completion_time(now_);
+    if (census_.terms.completions && status().view().succeeded() > *census_.terms.completions)
       tell(true, "TooManySucceededPods", "Too many succeeded pods running after completion count reached");
     tell(false, "Completed", "Job completed");
   }
 
   void write_suspension() {
-    auto& status = out_.status;
     if (census_.terms.suspended) {
-      status.erase("startTime"); // It starts anew when it goes on.
-      if (set_job_condition(status, "Suspended", true, "JobSuspended", "Job suspended", now_))
+      status().clear_start_time();
+      if (set_job_condition(out_.status, "Suspended", true, "JobSuspended", "Job suspended", now_))
         tell(false, "Suspended", "Job suspended");
-    } else if (set_job_condition(status, "Suspended", false, "JobResumed", "Job resumed", now_)) {
+    } else if (set_job_condition(out_.status, "Suspended", false, "JobResumed", "Job resumed", now_)) {
       // The deadline is for the time since then.
-      status["startTime"] = api::format_time(now_);
+      status().set_start_time(now_);
       tell(false, "Resumed", "Job resumed");
     }
   }
@@ -145,24 +143,26 @@ private:
 
 bool set_job_condition(json::object& status, std::string_view type, bool holds, std::string_view reason,
                        std::string_view message, api::time_point now) {
-  auto time = api::format_time(now);
-  json::object fresh{{"type", type},   {"status", holds ? "True" : "False"}, {"lastProbeTime", time},
-                     {"lastTransitionTime", time}, {"reason", reason},       {"message", message}};
-  auto& value = status["conditions"];
-  if (!value.is_array()) value.emplace_array();
-  auto& all = value.get_array();
-  auto found = std::ranges::find_if(all, [&](auto& c) { return string_at(c, {"type"}) == type; });
+  const batchv1::job_status_editor editor(status);
+  json::array all = editor.view().conditions().document();
+  const std::string_view value = holds ? "True" : "False";
+  auto found = std::ranges::find(all, type, [](batchv1::job_condition each) { return each.type(); });
   if (found == all.end()) {
-    if (holds) all.push_back(std::move(fresh));
-    else if (all.empty()) status.erase("conditions");
-    return holds;
+    if (!holds) return false;
+    found = all.insert(all.end(), nullptr);
+  } else if (const batchv1::job_condition old = *found;
+             old.status() == value && old.reason() == reason && old.message() == message) {
+    return false;
   }
-  for (auto member : {"status", "reason", "message"})
-    if (string_at(*found, {member}) != string_at(fresh, {member})) {
-      *found = std::move(fresh);
-      return true;
-    }
-  return false;
+  batchv1::job_condition_editor(found->emplace_object())
+      .set_type(type)
+      .set_status(value)
+      .set_last_probe_time(now)
+      .set_last_transition_time(now)
+      .set_reason(reason)
+      .set_message(message);
+  editor.set_conditions(all);
+  return true;
 }
 
 job_record record_job(const job_census& census, const job_progress& progress, api::time_point now) {

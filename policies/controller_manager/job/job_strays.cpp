@@ -1,4 +1,5 @@
 #include "policies/controller_manager/job/job_strays.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 
 namespace troupe::policies::controllers {
@@ -19,12 +20,11 @@ bool is_stray_pod_key(const api::object_key& key) noexcept { return key.name.sta
 
 bool is_stray_pod(const job_view& view, const api::object& pod) {
   if (!is_tracked(pod)) return false;
-  auto* owner = pod.controller_owner();
+  const auto owner = controller_of(pod);
   if (!owner) return true;
-  if (api::string_at(*owner, {"kind"}) != "Job" || !api::string_at(*owner, {"apiVersion"}).starts_with("batch/"))
-    return false;
-  auto job = view.jobs.find({std::string(pod.ns()), std::string(api::string_at(*owner, {"name"}))});
-  if (!job || job->uid() != api::string_at(*owner, {"uid"})) return true;
+  if (owner.kind() != "Job" || !owner.api_version().starts_with("batch/")) return false;
+  auto job = view.jobs.find({std::string(pod.ns()), std::string(owner.name())});
+  if (!job || job->uid() != owner.uid()) return true;
   return is_own_job(*job) && is_finished_job(*job);
 }
 
@@ -32,7 +32,7 @@ plan plan_stray_pod(const job_view& view, const api::object_key& key, api::time_
   plan out;
   auto pod = view.pods.find({key.ns, key.name.substr(stray_mark.size())});
   if (!pod || !is_stray_pod(view, *pod)) return out;
-  auto created = api::parse_time(api::string_at(pod->metadata(), {"creationTimestamp"}));
+  auto created = metadata_of(*pod).creation_timestamp();
   if (created && now < *created + informers_differ_max) {
     out.look_again_after(*created + informers_differ_max - now);
     return out;

@@ -1,4 +1,6 @@
 #include "policies/controller_manager/namespace/namespace_deletion.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
@@ -8,8 +10,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::array_at, api::string_at;
 
 const api::group_resource namespaces_type{"", "namespaces"};
 constexpr auto look_again = std::chrono::milliseconds(500);
@@ -51,9 +51,8 @@ remains look(const namespace_deletion_view& view, const std::string& ns) {
     for_each_in(*t.objects, ns, [&](const api::object_ptr& object) {
       ++count;
       alive |= !object->deleting();
-      if (auto* finalizers = array_at(object->metadata(), {"finalizers"}))
-        for (auto& f : *finalizers)
-          if (auto* text = f.if_string()) ++out.by_finalizer[std::string(*text)];
+      for (const auto finalizer : metadata_of(*object).finalizers())
+        ++out.by_finalizer[std::string(finalizer)];
     });
     if (count > 0) out.by_type[fmt::format("{}.{}", t.type.resource, t.type.group)] = count;
     if (alive) out.removals.push_back(remove_all(t.type, ns));
@@ -73,21 +72,15 @@ std::string listed(const std::map<std::string, int>& counts, std::string_view be
 
 /// A new message counts here: it says how much is left.
 void set_with_message(json::object& status, const condition_change& change, api::time_point now) {
-  auto* old = condition(status, change.type);
-  if (!old || string_at(*old, {"message"}) == change.message || string_at(*old, {"reason"}) != change.reason)
-    return void(set_condition(status, change, now));
-  auto since = std::string(string_at(*old, {"lastTransitionTime"}));
-  remove_condition(status, change.type);
+  const corev1::namespace_condition old = condition(status, change.type);
+  if (old.message() != change.message) return replace_condition(status, change, now);
   set_condition(status, change, now);
-  status["conditions"].as_array().back().as_object()["lastTransitionTime"] = since;
 }
 
 /// Nothing if the namespace has that status already.
 batch write_status(const api::object& ns, json::object status) {
   if (same_status(status, ns.status())) return {};
-  auto body = editable(ns);
-  body["status"] = std::move(status);
-  return {update(namespaces_type, std::move(body), "status")};
+  return {update_status(namespaces_type, ns, std::move(status))};
 }
 
 batch tell_failure(const api::object& ns, const std::string& error, api::time_point now) {
@@ -103,7 +96,7 @@ void describe(json::object& status, const remains& left, const remote_content& r
   auto set = [&](std::string type, bool bad, std::string reason, std::string message) {
     set_with_message(status, {std::move(type), bad ? "True" : "False", std::move(reason), std::move(message)}, now);
   };
-  status["phase"] = "Terminating";
+  corev1::namespace_status_editor(status).set_phase("Terminating");
   if (remote.unanswered.empty())
     set("NamespaceDeletionDiscoveryFailure", false, "ResourcesDiscovered", "All resources successfully discovered");
   else
@@ -129,9 +122,10 @@ void describe(json::object& status, const remains& left, const remote_content& r
 
 step finalize(const api::object& ns) {
   auto body = editable(ns);
-  auto* value = api::ensure_object(body, {"spec"}).if_contains("finalizers");
-  if (auto* list = value ? value->if_array() : nullptr)
-    list->erase(std::remove_if(list->begin(), list->end(), [](auto& f) { return f == "kubernetes"; }), list->end());
+  json::array kept;
+  for (const auto finalizer : corev1::namespace_(ns).spec().finalizers())
+    if (finalizer != "kubernetes") kept.emplace_back(finalizer);
+  corev1::namespace_editor(body).spec().set_finalizers(kept);
   return update(namespaces_type, std::move(body), "finalize");
 }
 
@@ -140,8 +134,7 @@ step finalize(const api::object& ns) {
 plan plan_namespace_deletion(const namespace_deletion_view& view, const api::object_key& key, api::time_point now) {
   plan out;
   auto ns = view.namespaces.find(key);
-  auto* finalizers = ns && ns->deleting() ? array_at(ns->spec(), {"finalizers"}) : nullptr;
-  if (!finalizers || std::ranges::none_of(*finalizers, [](auto& f) { return f == "kubernetes"; })) return out;
+  if (!ns || !ns->deleting() || !corev1::namespace_(*ns).spec().finalizers().contains("kubernetes")) return out;
   auto left = look(view, key.name);
   bool empty = left.by_type.empty();
   const bool swept = empty && condition_reason(ns->status(), "NamespaceContentRemaining") == "ContentRemoved";

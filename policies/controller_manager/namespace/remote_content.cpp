@@ -1,5 +1,5 @@
 #include "policies/controller_manager/namespace/remote_content.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -14,10 +14,10 @@ remote_content remote_content_of(const schema::registry& types) {
       out.unanswered.push_back(fmt::format("{}/{}", group, version));
       continue;
     }
-    for (auto& each : api::list_at(*remote->resources, {"resources"})) {
-      api::group_resource name{std::string(group), std::string(api::string_at(each, {"name"}))};
-      if (api::bool_at(each, {"namespaced"}) && name.resource.find('/') == std::string::npos &&
-          api::has_text(each, {"verbs"}, "list") && api::has_text(each, {"verbs"}, "delete") &&
+    for (const auto each : metav1::api_resource_list(*remote->resources).resources()) {
+      api::group_resource name{std::string(group), std::string(each.name())};
+      if (each.namespaced() && name.resource.find('/') == std::string::npos && each.verbs().contains("list") &&
+          each.verbs().contains("delete") &&
           std::ranges::find(out.types, name, &remote_content::type::name) == out.types.end())
         out.types.push_back({std::move(name), std::string(version)});
     }

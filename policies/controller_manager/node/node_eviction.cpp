@@ -1,5 +1,6 @@
 #include "policies/controller_manager/node/node_eviction.hpp"
-#include "policies/framework/controller/condition.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <vector>
@@ -7,8 +8,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::array_at, api::string_at;
 
 const api::group_resource nodes_type{"", "nodes"};
 constexpr std::string_view exclusion_label = "node.kubernetes.io/exclude-disruption";
@@ -44,8 +43,7 @@ private:
   /// Nodes that lose the network at the same time are found silent one after the other, as their last signs of life
   /// were. Who is overdue counts, so that the first one is not given up before the others are missed.
   bool is_healthy(const api::object& node) const {
-    auto* ready = condition(node.status(), "Ready");
-    return ready && string_at(*ready, {"status"}) == "True" && silence(node) < view_.config.grace / 2;
+    return api::is_node_ready(node) && silence(node) < view_.config.grace / 2;
   }
 
   void count() {
@@ -79,9 +77,10 @@ private:
     for (auto& node : view_.nodes) {
       if (!is_given_up(*node) || node->deleting()) continue;
       auto body = editable(*node);
-      auto& taints = body["spec"].as_object()["taints"].as_array();
-      auto end = std::remove_if(taints.begin(), taints.end(), [](auto& t) { return is_loss_taint(t); });
-      taints.erase(end, taints.end());
+      json::array kept;
+      for (auto& taint : corev1::node(*node).spec().taints().document())
+        if (!is_loss_taint(taint)) kept.push_back(taint);
+      corev1::node_editor(body).spec().set_taints(kept);
       steps.push_back(update(nodes_type, std::move(body)));
     }
     if (!steps.empty()) out_.reason = "no node is ready: nothing is evicted";
@@ -121,22 +120,19 @@ private:
 
   step given_up(const api::object& node) const {
     auto body = editable(node);
-    json::object taint{{"key", loss_taint(node.status())}, {"effect", "NoExecute"}};
-    taint["timeAdded"] = api::format_time(now_);
-    body["spec"].as_object()["taints"].as_array().push_back(std::move(taint));
+    const auto taint = corev1::node_editor(body).spec().add_to_taints();
+    taint.set_key(loss_taint(node.status())).set_effect("NoExecute").set_time_added(now_);
     return update(nodes_type, std::move(body));
   }
 
   /// Whether the node's own turn has found it lost, too; two writers at once would be in each other's way.
-  static bool is_marked(const api::object& node, std::string_view taint) {
-    auto* list = array_at(node.spec(), {"taints"});
-    return list && std::ranges::any_of(*list, [&](auto& t) {
-             return string_at(t, {"key"}) == taint && string_at(t, {"effect"}) == "NoSchedule";
-           });
+  static bool is_marked(corev1::node node, std::string_view taint) {
+    return std::ranges::any_of(node.spec().taints(),
+                               [&](auto t) { return t.key() == taint && t.effect() == "NoSchedule"; });
   }
 
-  static bool is_silent(const api::object& node) {
-    return string_at(*condition(node.status(), "Ready"), {"status"}) == "Unknown";
+  static bool is_silent(corev1::node node) {
+    return api::find_condition(node.status().conditions(), "Ready").status() == "Unknown";
   }
 
   const node_lifecycle_view& view_;

@@ -1,4 +1,7 @@
 #include "policies/controller_manager/node/node_lifecycle.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/views/coordination_v1.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
@@ -8,8 +11,6 @@
 namespace troupe::policies::controllers {
 
 namespace {
-
-using api::array_at, api::bool_at, api::string_at;
 
 const api::group_resource nodes_type{"", "nodes"};
 
@@ -42,75 +43,66 @@ bool is_managed(std::string_view key, std::string_view effect) {
          (effect == "NoSchedule" && std::ranges::any_of(taint_rules, [&](auto& r) { return r.taint == key; }));
 }
 
-std::set<taint_key> wanted_taints(const api::object& node, const json::object& status) {
+std::set<taint_key> wanted_taints(corev1::node node, corev1::node_status status) {
   std::set<taint_key> out;
-  for (auto& rule : taint_rules) {
-    auto* c = condition(status, rule.condition);
-    if (c && string_at(*c, {"status"}) == rule.status) out.emplace(rule.taint, "NoSchedule");
-  }
+  for (auto& rule : taint_rules)
+    if (api::find_condition(status.conditions(), rule.condition).status() == rule.status)
+      out.emplace(rule.taint, "NoSchedule");
   // A node that was given up stays so until it is ready; why may change.
   if (auto taint = loss_taint(status); !taint.empty() && is_given_up(node)) out.emplace(taint, "NoExecute");
-  if (bool_at(node.spec(), {"unschedulable"})) out.emplace(unschedulable_taint, "NoSchedule");
+  if (node.spec().unschedulable()) out.emplace(unschedulable_taint, "NoSchedule");
   return out;
 }
 
 /// The node's taints as they should be: others' stay, ours follow the conditions. `timeAdded` starts when a taint
 /// comes; the eviction of pods does not start again with another reason.
-json::array taints_of(const api::object& node, std::set<taint_key> wanted, api::time_point now) {
-  json::array out;
-  auto given_up = api::format_time(now);
-  if (auto* list = array_at(node.spec(), {"taints"}))
-    for (auto& t : *list) {
-      taint_key key{string_at(t, {"key"}), string_at(t, {"effect"})};
-      if (auto added = string_at(t, {"timeAdded"}); evicts(key.first, key.second) && !added.empty()) given_up = added;
-      if (wanted.erase(key) != 0 || !is_managed(key.first, key.second)) out.push_back(t);
-    }
-  for (auto& [key, effect] : wanted) {
-    json::object taint{{"key", key}, {"effect", effect}};
-    taint["timeAdded"] = evicts(key, effect) ? given_up : api::format_time(now);
-    out.push_back(std::move(taint));
+void set_taints(corev1::node_spec_editor spec, corev1::node node, std::set<taint_key> wanted, api::time_point now) {
+  auto given_up = now;
+  spec.clear_taints();
+  for (const auto taint : node.spec().taints()) {
+    const taint_key key{taint.key(), taint.effect()};
+    if (is_loss_taint(taint)) given_up = taint.time_added().value_or(given_up);
+    if (wanted.erase(key) != 0 || !is_managed(key.first, key.second)) spec.add_to_taints(taint);
   }
-  return out;
+  for (auto& [key, effect] : wanted)
+    spec.add_to_taints().set_key(key).set_effect(effect).set_time_added(evicts(key, effect) ? given_up : now);
 }
 
 /// Marks what nobody reports any more. Heartbeat times stay as the node wrote them.
-void make_unknown(const api::object& node, json::object& status, api::time_point now) {
-  auto time = api::format_time(now);
+void make_unknown(corev1::node node, json::object& status, api::time_point now) {
   for (auto type : watched_conditions) {
-    auto* old = condition(status, type);
-    if (old && string_at(*old, {"status"}) == "Unknown") continue;
-    json::object c{{"type", type}, {"status", "Unknown"}};
-    c["lastHeartbeatTime"] = old ? string_at(*old, {"lastHeartbeatTime"})
-                                 : string_at(node.metadata(), {"creationTimestamp"});
-    c["lastTransitionTime"] = time;
-    c["reason"] = old ? "NodeStatusUnknown" : "NodeStatusNeverUpdated";
-    c["message"] = old ? "Kubelet stopped posting node status." : "Kubelet never posted node status.";
+    const auto old = api::find_condition(node.status().conditions(), type);
+    if (old.status() == "Unknown") continue;
     remove_condition(status, type);
-    auto& list = status["conditions"];
-    if (!list.is_array()) list.emplace_array();
-    list.get_array().push_back(std::move(c));
+    const auto added = corev1::node_status_editor(status).add_to_conditions();
+    added.set_type(type).set_status("Unknown");
+    if (const auto heartbeat = old ? old.last_heartbeat_time() : node.metadata().creation_timestamp())
+      added.set_last_heartbeat_time(*heartbeat);
+    added.set_last_transition_time(now)
+        .set_reason(old ? "NodeStatusUnknown" : "NodeStatusNeverUpdated")
+        .set_message(old ? "Kubelet stopped posting node status." : "Kubelet never posted node status.");
   }
 }
 
 batch mark_pods(const node_lifecycle_view& view, const api::object& node, api::time_point now, plan& out) {
   batch steps;
   for (auto& pod : view.pods) {
-    if (string_at(pod->spec(), {"nodeName"}) != node.name() || !is_ready(*pod)) continue;
+    if (corev1::pod(*pod).spec().node_name() != node.name() || !api::is_pod_ready(*pod)) continue;
     auto body = editable(*pod);
-    for (auto& c : body["status"].at("conditions").as_array()) {
-      if (string_at(c, {"type"}) != "Ready") continue;
-      c.as_object()["status"] = "False";
-      c.as_object()["lastTransitionTime"] = api::format_time(now);
-    }
+    const auto status = corev1::pod_editor(body).status();
+    json::array conditions = status.view().conditions().document();
+    for (auto& each : conditions)
+      if (corev1::pod_condition(each).type() == "Ready")
+        corev1::pod_condition_editor(each.as_object()).set_status("False").set_last_transition_time(now);
+    status.set_conditions(conditions);
     steps.push_back(update(pods_type, std::move(body), "status"));
     out.events.push_back({pod, true, "NodeNotReady", "Node is not ready"});
   }
   return steps;
 }
 
-std::string_view ready_status(const json::object& status) {
-  auto* c = condition(status, "Ready");
-  return c ? string_at(*c, {"status"}) : std::string_view("Unknown");
+corev1::node_condition ready_condition(corev1::node_status status) {
+  return api::find_condition(status.conditions(), "Ready");
 }
 
 } // namespace
@@ -124,29 +116,22 @@ event removing_event(const api::object_ptr& node) {
   return {node, false, "RemovingNode", fmt::format("Node {0} event: Removing Node {0} from Controller", node->name())};
 }
 
-std::string_view loss_taint(const json::object& node_status) noexcept {
-  auto* ready = condition(node_status, "Ready");
-  auto status = ready ? string_at(*ready, {"status"}) : std::string_view();
-  return status == "False" ? not_ready : status == "Unknown" ? unreachable : std::string_view();
+std::string_view loss_taint(corev1::node_status status) noexcept {
+  const auto ready = ready_condition(status).status();
+  return ready == "False" ? not_ready : ready == "Unknown" ? unreachable : std::string_view();
 }
 
-bool is_loss_taint(const json::value& taint) noexcept {
-  return evicts(string_at(taint, {"key"}), string_at(taint, {"effect"}));
-}
+bool is_loss_taint(corev1::taint taint) noexcept { return evicts(taint.key(), taint.effect()); }
 
-bool is_given_up(const api::object& node) noexcept {
-  auto* list = array_at(node.spec(), {"taints"});
-  return list && std::ranges::any_of(*list, is_loss_taint);
-}
+bool is_given_up(corev1::node node) noexcept { return std::ranges::any_of(node.spec().taints(), is_loss_taint); }
 
 node_health observe(const node_lifecycle_view& view, const api::object_key& key, const node_health* before,
                     api::time_point now) {
   node_health out;
   auto node = view.nodes.find(key);
   auto lease = view.leases.find({"kube-node-lease", key.name});
-  if (lease) out.renewed = string_at(lease->spec(), {"renewTime"});
-  auto* ready = node ? condition(node->status(), "Ready") : nullptr;
-  if (ready) out.heartbeat = string_at(*ready, {"lastHeartbeatTime"});
+  if (lease) out.renewed = coordinationv1::lease(*lease).spec().renew_time();
+  if (node) out.heartbeat = ready_condition(node->status()).last_heartbeat_time();
   bool same = before && before->renewed == out.renewed && before->heartbeat == out.heartbeat;
   out.seen = same ? before->seen : now;
   return out;
@@ -158,27 +143,23 @@ plan plan_node_lifecycle(const node_lifecycle_view& view, const api::object_key&
   auto node = view.nodes.find(key);
   if (!node || node->deleting()) return out;
   json::object status(node->status(), json::storage_ptr());
-  auto grace = condition(status, "Ready") ? view.config.grace : view.config.startup_grace;
+  auto grace = ready_condition(status) ? view.config.grace : view.config.startup_grace;
   bool silent = health.seen + grace <= now;
-  std::string before(ready_status(status));
   if (silent) make_unknown(*node, status, now);
   else out.look_again_after(health.seen + grace - now);
   if (!same_status(status, node->status())) {
-    auto body = editable(*node);
-    body["status"] = status;
-    out.then(update(nodes_type, std::move(body), "status"));
-    if (before == "True")
+    out.then(update_status(nodes_type, *node, status));
+    if (api::is_node_ready(*node))
       out.events.push_back({node, false, "NodeNotReady", fmt::format("Node {} status is now: NodeNotReady", key.name)});
     out.reason = "the node is unresponsive";
   } else {
     // A node's taints are written in a turn of their own: the status has a newer version now.
-    auto taints = taints_of(*node, wanted_taints(*node, status), now);
     auto body = editable(*node);
-    if (taints.empty()) api::erase_at(body, {"spec", "taints"});
-    else api::set_at(body, {"spec", "taints"}, std::move(taints));
+    set_taints(corev1::node_editor(body).spec(), *node, wanted_taints(*node, status), now);
     if (!api::semantically_equal(body, node->body())) out.then(update(nodes_type, std::move(body)));
   }
-  if (ready_status(status) != "True" && condition(status, "Ready")) out.then(mark_pods(view, *node, now, out));
+  if (const auto ready = ready_condition(status); ready && ready.status() != "True")
+    out.then(mark_pods(view, *node, now, out));
   return out;
 }
 

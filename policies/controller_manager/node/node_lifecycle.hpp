@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <string>
 #include <string_view>
@@ -13,8 +14,8 @@ struct node_lifecycle_config {
 
 /// When the controller last saw a sign of life, by its own clock: clocks of nodes may differ.
 struct node_health {
-  std::string renewed;     ///< `spec.renewTime` of the lease as seen last
-  std::string heartbeat;   ///< `lastHeartbeatTime` of the Ready condition as seen last
+  std::optional<api::time_point> renewed;   ///< `spec.renewTime` of the lease as seen last
+  std::optional<api::time_point> heartbeat; ///< `lastHeartbeatTime` of the Ready condition as seen last
   api::time_point seen;    ///< when one of them changed
 };
 
@@ -31,11 +32,11 @@ struct node_lifecycle_view {
 
 /// The taint that tells how a node is not ready: "node.kubernetes.io/not-ready" or "…/unreachable"; empty if it is, or
 /// if nobody knows yet.
-[[nodiscard]] std::string_view loss_taint(const json::object& node_status) noexcept;
+[[nodiscard]] std::string_view loss_taint(corev1::node_status status) noexcept;
 /// Whether a taint is one of the two and evicts pods.
-[[nodiscard]] bool is_loss_taint(const json::value& taint) noexcept;
+[[nodiscard]] bool is_loss_taint(corev1::taint taint) noexcept;
 /// Whether the node has such a taint.
-[[nodiscard]] bool is_given_up(const api::object& node) noexcept;
+[[nodiscard]] bool is_given_up(corev1::node node) noexcept;
 
 /// Events of a node that comes or goes: RegisteredNode, RemovingNode.
 [[nodiscard]] event registered_event(const api::object_ptr& node);

@@ -1,4 +1,5 @@
 #include "policies/controller_manager/node/node_ttl.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include <cstdint>
 
 namespace troupe::policies::controllers {
@@ -25,9 +26,9 @@ plan plan_node_ttl(const api::object_table& nodes, const api::object_key& key, c
   plan out;
   auto node = nodes.find(key);
   auto wanted = std::to_string(time.seconds(nodes.size()));
-  if (!node || node->deleting() || api::string_at(node->annotations(), {ttl_annotation}) == wanted) return out;
+  if (!node || node->deleting() || annotation_of(*node, ttl_annotation) == wanted) return out;
   auto body = editable(*node);
-  api::set_at(body, {"metadata", "annotations", ttl_annotation}, json::value(wanted));
+  edit_metadata(body).set_in_annotations(ttl_annotation, wanted);
   out.then(update({"", "nodes"}, std::move(body)));
   return out;
 }

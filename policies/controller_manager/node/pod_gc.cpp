@@ -1,4 +1,7 @@
 #include "policies/controller_manager/node/pod_gc.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
@@ -8,9 +11,7 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::string_at;
-
-std::string_view node_of(const api::object& pod) { return string_at(pod.spec(), {"nodeName"}); }
+std::string_view node_of(corev1::pod pod) { return pod.spec().node_name(); }
 
 step at_once(const api::object& pod) {
   auto s = remove(pods_type, pod);
@@ -18,28 +19,22 @@ step at_once(const api::object& pod) {
   return s;
 }
 
-/// Whether somebody vouches, by a taint, that a node which is not ready is off: nothing runs there any more.
-bool is_out_of_service(const api::object* node) {
-  auto* taints = node ? api::array_at(node->spec(), {"taints"}) : nullptr;
-  if (!taints) return false;
-  auto* ready = condition(node->status(), "Ready");
-  return (!ready || string_at(*ready, {"status"}) != "True") && std::ranges::any_of(*taints, [](auto& t) {
-    return string_at(t, {"key"}) == "node.kubernetes.io/out-of-service";
-  });
-}
+/// Whether the node is not ready and an administrator has confirmed that it is shut down.
+bool is_shut_down(const api::object* node) { return node && is_out_of_service(*node) && !api::is_node_ready(*node); }
 
 step failed_status(const api::object& pod) {
   auto body = editable(pod);
-  api::ensure_object(body, {"status"})["phase"] = "Failed";
+  corev1::pod_editor(body).status().set_phase("Failed");
   return update(pods_type, std::move(body), "status");
 }
 
 /// A lost pod is Failed before it goes, so that its owners and its watchers learn what happened.
 step lost_status(const api::object& pod, api::time_point now) {
   auto body = editable(pod);
-  auto& status = api::ensure_object(body, {"status"});
-  if (!is_finished(pod)) status["phase"] = "Failed";
-  set_condition(status, {"DisruptionTarget", "True", "DeletionByPodGC", "PodGC: node no longer exists"}, now);
+  const auto status = corev1::pod_editor(body).status();
+  if (!api::is_terminal(pod)) status.set_phase("Failed");
+  set_condition(status.document(), {"DisruptionTarget", "True", "DeletionByPodGC", "PodGC: node no longer exists"},
+                now);
   return update(pods_type, std::move(body), "status");
 }
 
@@ -47,10 +42,10 @@ batch surplus(const pod_gc_view& view) {
   batch out;
   std::vector<api::object_ptr> finished;
   for (auto& pod : view.pods)
-    if (is_finished(*pod)) finished.push_back(pod);
+    if (api::is_terminal(*pod)) finished.push_back(pod);
   auto most = view.config.terminated_pods_max;
   if (most == 0 || finished.size() <= most) return out;
-  std::ranges::stable_sort(finished, {}, [](auto& p) { return string_at(p->metadata(), {"creationTimestamp"}); });
+  std::ranges::stable_sort(finished, {}, [](auto& p) { return metadata_of(*p).creation_timestamp(); });
   finished.resize(finished.size() - most);
   for (auto& pod : finished) out.push_back(at_once(*pod));
   return out;
@@ -82,9 +77,9 @@ plan plan_pod_gc(const pod_gc_view& view, const missing_nodes& missing, api::tim
     bool never_bound = pod->deleting() && node.empty();
     if (lost && condition_reason(pod->status(), "DisruptionTarget") != "DeletionByPodGC")
       statuses.push_back(lost_status(*pod, now));
-    bool stranded = !lost && pod->deleting() && !never_bound &&
-                    is_out_of_service(view.nodes.find({"", std::string(node)}).get());
-    if (stranded && !is_finished(*pod)) statuses.push_back(failed_status(*pod));
+    bool stranded =
+        !lost && pod->deleting() && !never_bound && is_shut_down(view.nodes.find({"", std::string(node)}).get());
+    if (stranded && !api::is_terminal(*pod)) statuses.push_back(failed_status(*pod));
     if (lost || never_bound || stranded) removals.push_back(at_once(*pod));
   }
   out.then(std::move(statuses));

@@ -1,8 +1,7 @@
 #include "policies/controller_manager/node/zone_state.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 
 namespace troupe::policies::controllers {
-
-using api::string_at;
 
 std::string_view text(zone_state s) noexcept {
   switch (s) {
@@ -18,8 +17,8 @@ std::string_view text(zone_state s) noexcept {
 
 std::string zone_of(const api::object& node) {
   auto label = [&](std::string_view name, std::string_view old) {
-    auto value = string_at(node.labels(), {name});
-    return value.empty() ? string_at(node.labels(), {old}) : value;
+    auto value = label_of(node, name);
+    return value.empty() ? label_of(node, old) : value;
   };
   auto region = label("topology.kubernetes.io/region", "failure-domain.beta.kubernetes.io/region");
   auto zone = label("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone");

@@ -1,5 +1,8 @@
 #include "policies/controller_manager/replica_set/replica_set.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/framework/controller/condition.hpp"
@@ -12,7 +15,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::object_at, api::string_at;
 using mutations::bug;
 
 struct flavor {
@@ -29,9 +31,8 @@ class turn {
 public:
   turn(const flavor& f, const api::object_table& owners, const api::object_table& pods, api::object_ptr owner,
        api::time_point now)
-    : flavor_(f), owners_(owners), pods_(pods), owner_(std::move(owner)), now_(now),
-      wanted_(int_at(owner_->spec(), {"replicas"}, 1)),
-      min_ready_seconds_(int_at(owner_->spec(), {"minReadySeconds"})) {}
+      : flavor_(f), owners_(owners), pods_(pods), owner_(std::move(owner)), spec_(owner_->spec()), now_(now),
+        wanted_(spec_.replicas().value_or(1)), min_ready_seconds_(spec_.min_ready_seconds()) {}
 
   plan run(const api::label_selector& selector) {
     auto claimed = claim({*owner_, flavor_.api_version, flavor_.kind}, pods_type, selector, candidates());
@@ -49,7 +50,7 @@ private:
     auto out = pods_.controlled_by(owner_->ns(), owner_->uid());
     std::ranges::move(pods_.without_controller(owner_->ns()), std::back_inserter(out));
     if (active(bug::foreign_adoption)) out = pods_.in_namespace(owner_->ns());
-    std::erase_if(out, [](auto& pod) { return !is_active(*pod); });
+    std::erase_if(out, [](auto& pod) { return !api::is_active(*pod); });
     return out;
   }
 
@@ -61,9 +62,7 @@ private:
 
   void create_pods(std::size_t count) {
     count = std::min(count, burst_replicas_max);
-    static const json::object nothing;
-    auto* pod_template = object_at(owner_->spec(), {"template"});
-    auto body = pod_from_template(pod_template ? *pod_template : nothing, *owner_, flavor_.api_version, flavor_.kind);
+    auto body = pod_from_template(spec_.template_(), *owner_, flavor_.api_version, flavor_.kind);
     std::vector<step> steps;
     for (std::size_t i = 0; i < count; ++i) {
       auto s = create(pods_type, body);
@@ -95,53 +94,45 @@ private:
   /// Pods of the replica sets of the same deployment count as related, so that a rollout thins out crowded nodes.
   std::map<std::string, int> related_per_node() const {
     auto related = pods_.controlled_by(owner_->ns(), owner_->uid());
-    if (auto* parent = owner_->controller_owner())
-      for (auto& sibling : owners_.controlled_by(owner_->ns(), string_at(*parent, {"uid"})))
+    if (const auto parent = controller_of(*owner_))
+      for (auto& sibling : owners_.controlled_by(owner_->ns(), parent.uid()))
         if (sibling->uid() != owner_->uid())
           std::ranges::move(pods_.controlled_by(owner_->ns(), sibling->uid()), std::back_inserter(related));
     std::map<std::string, int> out;
     for (auto& pod : related)
-      if (is_active(*pod)) ++out[std::string(string_at(pod->spec(), {"nodeName"}))];
+      if (api::is_active(*pod)) ++out[std::string(corev1::pod(*pod).spec().node_name())];
     return out;
   }
 
   json::object counted() const {
-    auto* labels = object_at(owner_->spec(), {"template", "metadata", "labels"});
-    auto full = labels ? api::label_selector::from_map(*labels) : api::label_selector();
+    auto full = api::label_selector::from_labels(spec_.template_().metadata().labels());
     std::int64_t labeled = 0, ready = 0, available = 0;
     for (auto& pod : active_) {
       labeled += full.matches(pod->labels());
-      ready += is_ready(*pod);
+      ready += api::is_pod_ready(*pod);
       available += is_available(*pod, min_ready_seconds_, now_);
     }
     json::object status(owner_->status(), json::storage_ptr());
-    status["replicas"] = static_cast<std::int64_t>(active_.size());
-    status["fullyLabeledReplicas"] = labeled;
-    status["readyReplicas"] = ready;
-    status["availableReplicas"] = available;
-    if (&flavor_ == &replica_set_flavor) status["terminatingReplicas"] = terminating();
-    status["observedGeneration"] = owner_->generation();
+    const appsv1::replica_set_status_editor editor(status);
+    editor.set_replicas(std::ssize(active_))
+        .set_fully_labeled_replicas(labeled)
+        .set_ready_replicas(ready)
+        .set_available_replicas(available);
+    if (&flavor_ == &replica_set_flavor) editor.set_terminating_replicas(terminating());
+    editor.set_observed_generation(owner_->generation());
     return status;
   }
 
   /// Own pods that were told to end and have not yet.
   std::int64_t terminating() const {
-    return std::ranges::count_if(pods_.controlled_by(owner_->ns(), owner_->uid()), [](auto& pod) {
-      auto phase = string_at(pod->status(), {"phase"});
-      return pod->deleting() && phase != "Succeeded" && phase != "Failed";
-    });
-  }
-
-  step status_step(json::object status) const {
-    auto body = editable(*owner_);
-    body["status"] = std::move(status);
-    return update(flavor_.type, std::move(body), "status");
+    return std::ranges::count_if(pods_.controlled_by(owner_->ns(), owner_->uid()),
+                                 [](auto& pod) { return pod->deleting() && !api::is_terminal(*pod); });
   }
 
   void write_status() {
     auto status = counted();
     remove_condition(status, "ReplicaFailure");
-    if (!same_status(status, owner_->status())) out_.then(status_step(std::move(status)));
+    if (!same_status(status, owner_->status())) out_.then(update_status(flavor_.type, *owner_, std::move(status)));
   }
 
   /// After a failure the status says so; a failure that it already tells is not written again.
@@ -149,12 +140,7 @@ private:
     out_.after_failure = [owner = owner_, type = flavor_.type, now = now_, status = counted(),
                           reason = std::move(reason)](const std::string& error) mutable {
       if (!condition(status, "ReplicaFailure")) set_condition(status, {"ReplicaFailure", "True", reason, error}, now);
-      batch out;
-      if (same_status(status, owner->status())) return out;
-      auto body = editable(*owner);
-      body["status"] = status;
-      out.push_back(update(type, std::move(body), "status"));
-      return out;
+      return same_status(status, owner->status()) ? batch{} : batch{update_status(type, *owner, status)};
     };
   }
 
@@ -162,7 +148,7 @@ private:
   void look_again() {
     if (min_ready_seconds_ == 0) return;
     for (auto& pod : active_) {
-      auto since = is_ready(*pod) ? ready_since(*pod) : std::nullopt;
+      auto since = api::is_pod_ready(*pod) ? ready_since(*pod) : std::nullopt;
       if (!since || is_available(*pod, min_ready_seconds_, now_)) continue;
       out_.look_again_after(*since + std::chrono::seconds(min_ready_seconds_) - now_);
     }
@@ -172,6 +158,7 @@ private:
   const api::object_table& owners_;
   const api::object_table& pods_;
   api::object_ptr owner_;
+  appsv1::replica_set_spec spec_; ///< A ReplicationController's spec differs only in its selector.
   api::time_point now_;
   std::int64_t wanted_;
   std::int64_t min_ready_seconds_;
@@ -184,7 +171,7 @@ private:
 plan plan_replica_set(const replica_set_view& view, const api::object_key& key, api::time_point now) {
   auto owner = view.replica_sets.find(key);
   if (!owner) return {};
-  auto selector = api::label_selector::from_document(object_at(owner->spec(), {"selector"}));
+  auto selector = api::label_selector::from(appsv1::replica_set(*owner).spec().selector());
   if (!selector) return {};
   return turn(replica_set_flavor, view.replica_sets, view.pods, owner, now).run(*selector);
 }
@@ -193,8 +180,8 @@ plan plan_replication_controller(const replication_controller_view& view, const 
                                  api::time_point now) {
   auto owner = view.controllers.find(key);
   if (!owner) return {};
-  auto* map = object_at(owner->spec(), {"selector"});
-  auto selector = map ? api::label_selector::from_map(*map) : api::label_selector::nothing();
+  const auto labels = corev1::replication_controller(*owner).spec().selector();
+  auto selector = labels ? api::label_selector::from_labels(labels) : api::label_selector::nothing();
   return turn(controller_flavor, view.controllers, view.pods, owner, now).run(selector);
 }
 

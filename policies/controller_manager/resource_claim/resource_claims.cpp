@@ -1,8 +1,10 @@
 #include "policies/controller_manager/resource_claim/resource_claims.hpp"
 #include "policies/api/devices/claim.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/editors/resource_v1.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
-#include "policies/controller_manager/common/pods.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -13,8 +15,8 @@ namespace {
 constexpr std::string_view entry_annotation = "resource.kubernetes.io/pod-claim-name";
 
 /// Whether the pod will never run again.
-bool needs_no_devices(const api::object& pod) {
-  return is_finished(pod) || (pod.deleting() && api::string_at(pod.spec(), {"nodeName"}).empty());
+bool needs_no_devices(corev1::pod pod) {
+  return api::is_terminal(pod) || (pod.deleting() && pod.spec().node_name().empty());
 }
 
 /// Both names are shortened alike where the server would cut the second one off.
@@ -27,51 +29,50 @@ std::string claim_name_prefix(std::string_view pod, std::string_view entry) {
 }
 
 json::object claim_from_template(const api::object& pod, const dra::pod_claim& entry, const api::object& pattern) {
-  json::object body{{"apiVersion", "resource.k8s.io/v1"}, {"kind", "ResourceClaim"}};
-  auto& metadata = api::ensure_object(body, {"metadata"});
-  metadata["generateName"] = claim_name_prefix(pod.name(), entry.name);
-  metadata["namespace"] = pod.ns();
-  for (std::string_view member : {"labels", "annotations"})
-    if (auto* value = api::find(pattern.spec(), {"metadata", member})) metadata[member] = *value;
-  api::ensure_object(metadata, {"annotations"})[entry_annotation] = entry.name;
-  if (auto* spec = api::find(pattern.spec(), {"spec"})) body["spec"] = *spec;
+  const auto from = resourcev1::resource_claim_template(pattern).spec();
+  json::object body;
+  const resourcev1::resource_claim_editor claim(body);
+  claim.set_api_version("resource.k8s.io/v1").set_kind("ResourceClaim");
+  claim.metadata().set_generate_name(claim_name_prefix(pod.name(), entry.name)).set_namespace(pod.ns());
+  copy_labels_and_annotations(from.metadata(), body);
+  claim.metadata().set_in_annotations(entry_annotation, entry.name);
+  if (from.spec()) claim.set_spec(from.spec());
   add_owner(body, controller_reference(pod, "v1", "Pod"));
   return body;
 }
 
 api::object_ptr claim_made_for(const api::object& pod, std::string_view entry, const api::object_table& claims) {
   for (auto& claim : claims.controlled_by(pod.ns(), pod.uid()))
-    if (api::string_at(claim->annotations(), {entry_annotation}) == entry) return claim;
+    if (annotation_of(*claim, entry_annotation) == entry) return claim;
   return nullptr;
 }
 
 void name_claim_in_status(json::object& pod, std::string_view entry, std::string_view claim) {
   json::array statuses;
-  for (auto& each : dra::list_at(pod, {"status", "resourceClaimStatuses"}))
-    if (api::string_at(each, {"name"}) != entry) statuses.push_back(each);
-  statuses.push_back(json::object{{"name", entry}, {"resourceClaimName", claim}});
-  api::set_at(pod, {"status", "resourceClaimStatuses"}, std::move(statuses));
+  const auto status = corev1::pod_editor(pod).status();
+  for (const auto each : status.view().resource_claim_statuses())
+    if (each.name() != entry) statuses.push_back(each.document());
+  status.set_resource_claim_statuses(statuses).add_to_resource_claim_statuses().set_name(entry).set_resource_claim_name(
+      claim);
 }
 
 void reserve_for_bound_pod(batch& out, const api::object& pod, const dra::pod_claim& entry, const api::object& claim) {
-  if (api::string_at(pod.spec(), {"nodeName"}).empty() || !dra::allocation_of(claim) || claim.deleting() ||
+  if (corev1::pod(pod).spec().node_name().empty() || !dra::allocation_of(claim) || claim.deleting() ||
       dra::is_reserved_for(claim, pod.uid()) || !dra::foreign_claim(pod, entry, claim).empty())
     return;
-  json::array users(dra::users_of(claim), json::storage_ptr());
-  users.push_back(dra::user_reference(pod));
   auto body = editable(claim);
-  api::set_at(body, {"status", "reservedFor"}, std::move(users));
+  resourcev1::resource_claim_editor(body).status().add_to_reserved_for(dra::user_reference(pod));
   out.push_back(update(dra::claims_type, std::move(body), "status"));
 }
 
 /// Whether the pod that a reference names is done. Of one that is not seen the API is asked first, by a step in `ask`.
-bool is_done_with_claim(const api::object_table& pods, const std::string& ns, const json::object& reference,
-                        batch& ask) {
+bool is_done_with_claim(const api::object_table& pods, const std::string& ns, std::string_view name,
+                        std::string_view uid, batch& ask) {
   step question;
   question.what = action::confirm_gone;
   question.type = {"", "pods"};
-  question.key = {ns, std::string(api::string_at(reference, {"name"}))};
-  question.uid = api::string_at(reference, {"uid"});
+  question.key = {ns, std::string(name)};
+  question.uid = uid;
   if (auto pod = pods.find(question.key); pod && pod->uid() == question.uid) return needs_no_devices(*pod);
   ask.push_back(std::move(question));
   return true;
@@ -82,7 +83,7 @@ bool is_done_with_claim(const api::object_table& pods, const std::string& ns, co
 plan plan_pod_resource_claims(const resource_claims_view& view, const api::object_key& key) {
   plan out;
   auto pod = view.pods.find(key);
-  if (!pod || pod->deleting() || is_finished(*pod)) return out;
+  if (!pod || pod->deleting() || api::is_terminal(*pod)) return out;
   batch writes;
   std::optional<json::object> named;
   for (auto& entry : dra::claims_of(pod->body())) {
@@ -120,30 +121,31 @@ plan plan_resource_claim(const resource_claims_view& view, const api::object_key
   if (!claim) return out;
   batch ask;
   json::array users;
-  for (auto& user : dra::users_of(*claim)) {
-    bool pod = api::string_at(user, {"apiGroup"}).empty() && api::string_at(user, {"resource"}) == "pods";
-    if (!pod || !is_done_with_claim(view.pods, key.ns, user.get_object(), ask)) users.push_back(user);
+  const auto reserved = resourcev1::resource_claim(*claim).status().reserved_for();
+  for (auto& each : reserved.document()) {
+    const resourcev1::resource_claim_consumer_reference user = each;
+    const bool pod = user.api_group().empty() && user.resource() == "pods";
+    if (!pod || !is_done_with_claim(view.pods, key.ns, user.name(), user.uid(), ask)) users.push_back(each);
   }
   // What somebody else has allocated is for that one to give back.
-  const bool ours = api::has_finalizer(claim->metadata(), dra::finalizer), unused = users.empty();
+  const bool ours = metadata_of(*claim).finalizers().contains(dra::finalizer), unused = users.empty();
   const bool ends = ours && unused && claim->deleting();
-  auto* owner = claim->controller_owner();
-  if (users.size() < dra::users_of(*claim).size() || (ends && dra::allocation_of(*claim))) {
+  const auto owner = controller_of(*claim);
+  if (users.size() < reserved.size() || (ends && dra::allocation_of(*claim))) {
     auto body = editable(*claim);
-    api::set_at(body, {"status", "reservedFor"}, std::move(users));
-    if (unused) api::erase_at(body, {"status", "reservedFor"});
-    if (unused && ours) api::erase_at(body, {"status", "allocation"});
+    const auto status = resourcev1::resource_claim_editor(body).status();
+    unused ? status.clear_reserved_for() : status.set_reserved_for(users);
+    if (unused && ours) status.clear_allocation();
     out.then(std::move(ask));
     out.then(update(dra::claims_type, std::move(body), "status"));
   } else if (ends) {
     auto body = editable(*claim);
-    auto& names = api::ensure_object(body, {"metadata"})["finalizers"].as_array();
-    names.erase(std::find(names.begin(), names.end(), json::value(dra::finalizer)));
+    remove_finalizer(body, dra::finalizer);
     out.then(update(dra::claims_type, std::move(body)));
-  } else if (unused && !claim->deleting() && owner && api::string_at(*owner, {"kind"}) == "Pod" &&
-             claim->annotations().contains(entry_annotation)) {
+  } else if (unused && !claim->deleting() && owner.kind() == "Pod" && claim->annotations().contains(entry_annotation)) {
     // That of a pod that is gone is the garbage collector's.
-    if (is_done_with_claim(view.pods, key.ns, *owner, ask) && ask.empty()) out.then(remove(dra::claims_type, *claim));
+    if (is_done_with_claim(view.pods, key.ns, owner.name(), owner.uid(), ask) && ask.empty())
+      out.then(remove(dra::claims_type, *claim));
   }
   return out;
 }

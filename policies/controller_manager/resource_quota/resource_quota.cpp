@@ -1,4 +1,6 @@
 #include "policies/controller_manager/resource_quota/resource_quota.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/apiserver/interface/resource_quota.hpp"
 #include <algorithm>
 
@@ -11,11 +13,7 @@ const api::group_resource quota_type{"", "resourcequotas"};
 constexpr auto period = std::chrono::minutes(5);
 constexpr auto doubt = std::chrono::seconds(1);
 
-const json::object& hard_of(const api::object& quota) {
-  static const json::object none;
-  auto* found = api::object_at(quota.spec(), {"hard"});
-  return found ? *found : none;
-}
+const json::object& hard_of(corev1::resource_quota quota) { return quota.spec().hard().document(); }
 
 bool needed(const json::object& hard, const api::group_resource& type) {
   return std::any_of(hard.begin(), hard.end(), [&](auto& limit) { return admission::counts_for(type, limit.key()); });
@@ -37,18 +35,18 @@ admission::resource_amounts count(const api::object& quota, const resource_quota
   return used;
 }
 
-bool lowers(const json::object* before, const admission::resource_amounts& used) {
-  if (!before) return false;
+bool lowers(api::resource_list before, const admission::resource_amounts& used) {
   return std::any_of(used.begin(), used.end(), [&](auto& entry) {
-    auto had = api::quantity::parse(api::string_at(*before, {entry.first}));
+    auto had = before.find(entry.first);
     return had && entry.second < *had;
   });
 }
 
 /// True if the pod has left the NotTerminating scope, or if a resize has lowered its usage.
 bool pod_update_frees(const api::object& before, const api::object& after) {
-  if (api::int_at(after.body(), {"metadata", "generation"}) <= 1) return false;
-  if (before.spec().contains("activeDeadlineSeconds") != after.spec().contains("activeDeadlineSeconds")) return true;
+  if (after.generation() <= 1) return false;
+  const auto has_deadline = [](corev1::pod pod) { return pod.spec().active_deadline_seconds().has_value(); };
+  if (has_deadline(before) != has_deadline(after)) return true;
   const api::group_resource pod_type{"", "pods"};
   auto left = admission::usage_of(pod_type, after.body(), {});
   return std::ranges::any_of(admission::usage_of(pod_type, before.body(), {}),
@@ -56,9 +54,9 @@ bool pod_update_frees(const api::object& before, const api::object& after) {
 }
 
 /// The VolumeAttributesClasses in a PVC's status, which decide its quota scopes together with the spec.
-std::pair<std::string_view, std::string_view> attributes_classes(const api::object& claim) {
-  return {api::string_at(claim.status(), {"currentVolumeAttributesClassName"}),
-          api::string_at(claim.status(), {"modifyVolumeStatus", "targetVolumeAttributesClassName"})};
+std::pair<std::string_view, std::string_view> attributes_classes(corev1::persistent_volume_claim claim) {
+  return {claim.status().current_volume_attributes_class_name().value_or(""),
+          claim.status().modify_volume_status().target_volume_attributes_class_name()};
 }
 
 } // namespace
@@ -67,11 +65,8 @@ bool frees_quota(const api::group_resource& type, const api::object* before, con
   if (!before) return false;
   if (!after) return true;
   if (!type.group.empty()) return false;
-  auto ended = [](const api::object& pod) {
-    auto phase = api::string_at(pod.status(), {"phase"});
-    return phase == "Succeeded" || phase == "Failed";
-  };
-  if (type.resource == "pods") return (ended(*after) && !ended(*before)) || pod_update_frees(*before, *after);
+  if (type.resource == "pods")
+    return (api::is_terminal(*after) && !api::is_terminal(*before)) || pod_update_frees(*before, *after);
   if (type.resource != "services" && type.resource != "persistentvolumeclaims") return false;
   return !api::semantically_equal(before->spec(), after->spec()) ||
          attributes_classes(*before) != attributes_classes(*after);
@@ -84,13 +79,13 @@ plan plan_resource_quota(const resource_quota_view& view, const api::object_key&
   auto amounts = count(*quota, view, now);
   json::object used;
   for (auto& [name, amount] : amounts) used[name] = amount.text();
-  auto *had_hard = api::object_at(quota->status(), {"hard"}), *had_used = api::object_at(quota->status(), {"used"});
+  const auto had = corev1::resource_quota(*quota).status();
   out.look_again_after(period);
-  if (had_hard && had_used && *had_hard == hard_of(*quota) && *had_used == used) return out;
-  if (lowers(had_used, amounts)) out.look_again_after(doubt);
-  auto body = editable(*quota);
-  body["status"] = json::object{{"hard", hard_of(*quota)}, {"used", std::move(used)}};
-  out.then(update(quota_type, std::move(body), "status"));
+  if (had.hard() && had.used() && had.hard().document() == hard_of(*quota) && had.used().document() == used) return out;
+  if (lowers(had.used(), amounts)) out.look_again_after(doubt);
+  json::object status;
+  corev1::resource_quota_status_editor(status).set_hard(hard_of(*quota)).set_used(used);
+  out.then(update_status(quota_type, *quota, std::move(status)));
   out.reason = "the count differs from the status";
   return out;
 }

@@ -1,29 +1,27 @@
 #include "policies/controller_manager/service_account/account_token.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/text/base64.hpp"
 
 namespace troupe::policies::controllers {
 
 namespace {
 
-using api::string_at;
-
 /// An account that was made before its Secret may be seen after it.
 constexpr auto account_may_come = std::chrono::seconds(10);
 
-std::string_view token_data(const api::object& secret, std::string_view member) {
-  return string_at(secret.body(), {"data", member});
-}
+std::string_view token_data(corev1::secret secret, std::string_view key) { return secret.data()[key]; }
 
 plan without_account(const api::object& secret, api::time_point now) {
   plan out;
-  auto made = api::parse_time(string_at(secret.metadata(), {"creationTimestamp"}));
-  bool had_one = !string_at(secret.annotations(), {account_uid_annotation}).empty();
+  auto made = metadata_of(secret).creation_timestamp();
+  bool had_one = !annotation_of(secret, account_uid_annotation).empty();
   if (!had_one && made && *made <= now && now < *made + account_may_come) {
     out.look_again_after(*made + account_may_come - now);
     return out;
   }
   auto s = remove(secrets_type, secret);
-  s.resource_version = string_at(secret.metadata(), {"resourceVersion"});
+  s.resource_version = metadata_of(secret).resource_version();
   out.then(std::move(s));
   out.reason = "the service account was deleted";
   return out;
@@ -32,11 +30,11 @@ plan without_account(const api::object& secret, api::time_point now) {
 } // namespace
 
 bool is_account_token(const api::object& secret) noexcept {
-  return string_at(secret.body(), {"type"}) == account_token_type;
+  return corev1::secret(secret).type() == account_token_type;
 }
 
 api::object_key account_of_token(const api::object& secret) {
-  return {std::string(secret.ns()), std::string(string_at(secret.annotations(), {account_name_annotation}))};
+  return {std::string(secret.ns()), std::string(annotation_of(secret, account_name_annotation))};
 }
 
 plan plan_account_token(const account_token_view& view, const api::object_key& key, api::time_point now) {
@@ -44,7 +42,7 @@ plan plan_account_token(const account_token_view& view, const api::object_key& k
   auto secret = view.secrets.find(key);
   if (!secret || !is_account_token(*secret) || secret->deleting()) return out;
   auto account = view.accounts.find(account_of_token(*secret));
-  auto uid = string_at(secret->annotations(), {account_uid_annotation});
+  auto uid = annotation_of(*secret, account_uid_annotation);
   if (!account || (!uid.empty() && uid != account->uid())) return without_account(*secret, now);
   auto certificate = defaulting::encode_base64(view.certificate);
   bool has_token = !token_data(*secret, "token").empty();
@@ -52,15 +50,16 @@ plan plan_account_token(const account_token_view& view, const api::object_key& k
       !token_data(*secret, "namespace").empty())
     return out;
   auto body = editable(*secret);
-  auto& data = api::ensure_object(body, {"data"});
+  const corev1::secret_editor editor(body);
   if (!has_token) {
     auto token = view.make_token(*account, secret->name());
     if (token.empty()) return out;
-    data["token"] = defaulting::encode_base64(token);
+    editor.set_in_data("token", defaulting::encode_base64(token));
   }
-  data["ca.crt"] = std::move(certificate);
-  if (token_data(*secret, "namespace").empty()) data["namespace"] = defaulting::encode_base64(secret->ns());
-  api::set_at(body, {"metadata", "annotations", account_uid_annotation}, json::value(account->uid()));
+  editor.set_in_data("ca.crt", certificate);
+  if (token_data(*secret, "namespace").empty())
+    editor.set_in_data("namespace", defaulting::encode_base64(secret->ns()));
+  edit_metadata(body).set_in_annotations(account_uid_annotation, account->uid());
   out.then(update(secrets_type, std::move(body)));
   out.reason = "populates the token";
   return out;

@@ -1,9 +1,10 @@
 #include "policies/controller_manager/service_account/service_account.hpp"
+#include "policies/api/views/core_v1.hpp"
 
 namespace troupe::policies::controllers {
 
 bool is_alive(const api::object* ns) noexcept {
-  return ns && !ns->deleting() && api::string_at(ns->status(), {"phase"}) != "Terminating";
+  return ns && !ns->deleting() && corev1::namespace_(*ns).status().phase() != "Terminating";
 }
 
 plan plan_service_account(const service_account_view& view, const api::object_key& key, api::time_point) {

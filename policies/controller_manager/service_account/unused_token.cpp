@@ -1,27 +1,24 @@
 #include "policies/controller_manager/service_account/unused_token.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {
 
 namespace {
 
-using api::string_at;
-
 /// Made by the cluster, and not by somebody who wants it.
-bool is_generated(const api::object& account, std::string_view secret) {
-  auto* listed = api::array_at(account.body(), {"secrets"});
-  return listed && std::ranges::any_of(*listed, [&](auto& s) { return string_at(s, {"name"}) == secret; });
+bool is_generated(corev1::service_account account, std::string_view secret) {
+  return std::ranges::any_of(account.secrets(), [&](auto each) { return each.name() == secret; });
 }
 
-bool mounts(const api::object& pod, std::string_view secret) {
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  return volumes && std::ranges::any_of(*volumes, [&](auto& v) {
-           return string_at(v, {"secret", "secretName"}) == secret;
-         });
+bool mounts(corev1::pod pod, std::string_view secret) {
+  return std::ranges::any_of(pod.spec().volumes(),
+                             [&](auto volume) { return volume.secret().secret_name() == secret; });
 }
 
 std::optional<api::time_point> labeled_date(const api::object& secret, std::string_view label) {
-  auto date = string_at(secret.labels(), {label});
+  auto date = label_of(secret, label);
   return date.empty() ? std::nullopt : api::parse_time(std::string(date) + "T00:00:00Z");
 }
 
@@ -36,7 +33,7 @@ plan plan_unused_token(const unused_token_view& view, const api::object_key& key
   auto account = view.accounts.find(account_of_token(*secret));
   if (!account || !is_generated(*account, secret->name())) return out;
   auto used = labeled_date(*secret, last_used_label), invalid = labeled_date(*secret, invalid_since_label);
-  auto made = api::parse_time(string_at(secret->metadata(), {"creationTimestamp"}));
+  auto made = metadata_of(*secret).creation_timestamp();
   if (!made) return out;
   auto since = std::max(*made, used.value_or(*made));
   if (invalid) since = std::max(since, *invalid);
@@ -55,7 +52,7 @@ plan plan_unused_token(const unused_token_view& view, const api::object_key& key
     return out;
   }
   auto body = editable(*secret);
-  api::set_at(body, {"metadata", "labels", invalid_since_label}, json::value(date_of(now)));
+  edit_metadata(body).set_in_labels(invalid_since_label, date_of(now));
   out.then(update(secrets_type, std::move(body)));
   out.reason = "the token is unused";
   return out;

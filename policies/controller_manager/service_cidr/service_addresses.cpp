@@ -1,5 +1,8 @@
 #include "policies/controller_manager/service_cidr/service_addresses.hpp"
+#include "policies/api/editors/networking_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include "policies/text/address_span.hpp"
 #include <algorithm>
@@ -11,7 +14,7 @@ namespace {
 constexpr std::string_view range_finalizer = "networking.k8s.io/service-cidr-finalizer";
 constexpr api::duration range_grace = std::chrono::seconds(10);
 
-std::string_view cluster_ip_of(const api::object& service) { return api::string_at(service.spec(), {"clusterIP"}); }
+std::string_view cluster_ip_of(corev1::service service) { return service.spec().cluster_ip(); }
 
 bool is_left_behind(const api::object& address, const api::object_table& all_services) {
   if (!strategy::is_of_service(address.body())) return false;
@@ -19,10 +22,9 @@ bool is_left_behind(const api::object& address, const api::object_table& all_ser
   return !parent || cluster_ip_of(*parent) != address.name();
 }
 
-void add_spans(std::vector<services::address_span>& out, const api::object& range) {
-  if (auto* cidrs = api::array_at(range.spec(), {"cidrs"}))
-    for (auto& each : *cidrs)
-      if (auto span = each.is_string() ? services::parse_span(each.get_string()) : std::nullopt) out.push_back(*span);
+void add_spans(std::vector<services::address_span>& out, networkingv1::service_cidr range) {
+  for (const auto cidr : range.spec().cidrs())
+    if (auto span = services::parse_span(cidr)) out.push_back(*span);
 }
 
 bool is_range_needed(const service_addresses_view& view, const api::object& range) {
@@ -69,28 +71,23 @@ plan plan_service_range(const service_addresses_view& view, const api::object_ke
   auto range = view.ranges.find(key);
   if (!range) return out;
   auto body = editable(*range);
-  auto& listed = api::ensure_object(body, {"metadata"})["finalizers"];
-  auto& finalizers = listed.is_array() ? listed.get_array() : listed.emplace_array();
-  auto ours = std::find(finalizers.begin(), finalizers.end(), json::value(range_finalizer));
   auto tell = [&](const condition_change& change) {
-    if (set_condition(api::ensure_object(body, {"status"}), change, now))
+    if (set_condition(networkingv1::service_cidr_editor(body).status().document(), change, now))
       out.then(update(strategy::ranges_type, body, "status"));
   };
-  if (ours == finalizers.end()) {
+  if (!metadata_of(*range).finalizers().contains(range_finalizer)) {
     if (range->deleting()) return out;
-    finalizers.emplace_back(range_finalizer);
+    edit_metadata(body).add_to_finalizers(range_finalizer);
     out.then(update(strategy::ranges_type, body));
   } else if (!range->deleting()) {
     tell({"Ready", "True", "", "Kubernetes Service CIDR is ready"});
   } else if (is_range_needed(view, *range)) {
     tell({"Ready", "False", "Terminating",
           "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR"});
-  } else if (auto due =
-                 api::parse_time(api::string_at(range->metadata(), {"deletionTimestamp"})).value_or(now) + range_grace;
-             due > now) {
+  } else if (auto due = metadata_of(*range).deletion_timestamp().value_or(now) + range_grace; due > now) {
     out.look_again_after(due - now);
   } else {
-    finalizers.erase(ours);
+    remove_finalizer(body, range_finalizer);
     out.then(update(strategy::ranges_type, body));
   }
   return out;

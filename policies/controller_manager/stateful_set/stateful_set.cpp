@@ -1,4 +1,6 @@
 #include "policies/controller_manager/stateful_set/stateful_set.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/claim.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
@@ -17,15 +19,7 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::object_at, api::string_at;
-
 const api::group_resource stateful_sets_type{"apps", "statefulsets"};
-
-step stateful_status_step(const api::object& set, json::object status) {
-  auto body = editable(set);
-  body["status"] = std::move(status);
-  return update(stateful_sets_type, std::move(body), "status");
-}
 
 void append(batch& to, batch from) { std::ranges::move(from, std::back_inserter(to)); }
 
@@ -34,8 +28,8 @@ class stateful_turn {
 public:
   stateful_turn(const stateful_set_view& view, api::object_ptr set, revision_choice revisions,
                 std::vector<api::object_ptr> pods, api::time_point now)
-    : view_(view), set_(std::move(set)), revisions_(std::move(revisions)), owned_(std::move(pods)), now_(now),
-      range_(ordinals_of(*set_)), ordered_(string_at(set_->spec(), {"podManagementPolicy"}) != "Parallel") {
+      : view_(view), set_(std::move(set)), revisions_(std::move(revisions)), owned_(std::move(pods)), now_(now),
+        range_(ordinals_of(*set_)), ordered_(spec().pod_management_policy() != "Parallel") {
     for (auto& pod : owned_)
       if (auto identity = stateful_identity_of(pod->name())) pods_[identity->ordinal] = pod;
   }
@@ -53,6 +47,8 @@ public:
 
 private:
   enum class progress { waits, goes_on };
+
+  [[nodiscard]] appsv1::stateful_set_spec spec() const { return set_->spec(); }
 
   /// A pod to make, after the claims that it needs.
   struct creation {
@@ -102,17 +98,14 @@ private:
   /// Below the partition pods keep the current revision, whatever happens to them; without one, those that the rollout
   /// has not reached.
   json::object new_pod(std::int64_t ordinal) const {
-    static const json::object nothing;
-    auto* strategy = object_at(set_->spec(), {"updateStrategy"});
-    auto* rolling = strategy ? object_at(*strategy, {"rollingUpdate"}) : nullptr;
-    auto old = rolling ? int_at(*rolling, {"partition"}) : std::ranges::count_if(owned_, [&](auto& pod) {
+    const auto strategy = spec().update_strategy();
+    const auto rolling = strategy.rolling_update();
+    auto old = rolling ? rolling.partition().value_or(0) : std::ranges::count_if(owned_, [&](auto& pod) {
       return !pod->deleting() && revision_of_pod(*pod) == revisions_.current;
     });
-    bool rolls = !strategy || string_at(*strategy, {"type"}) != "OnDelete";
-    if (rolls && ordinal < range_.first + old)
+    if (strategy.type() != "OnDelete" && ordinal < range_.first + old)
       return stateful_pod(*set_, revisions_.current_template, revisions_.current, ordinal);
-    auto* pod_template = object_at(set_->spec(), {"template"});
-    return stateful_pod(*set_, pod_template ? *pod_template : nothing, revisions_.update, ordinal);
+    return stateful_pod(*set_, spec().template_(), revisions_.update, ordinal);
   }
 
   /// Grows like `slow_start`; what stands before a pod that cannot be made is made all the same.
@@ -133,11 +126,11 @@ private:
   progress keep(std::int64_t ordinal, const api::object_ptr& pod, batch& repairs) {
     claim_user user{set_, ordinal, pod};
     // Evicted pods may end as Succeeded: whatever the containers said, the pod is to run.
-    if (is_finished(*pod)) {
+    if (api::is_terminal(*pod)) {
       if (!pod->deleting()) repairs.push_back(removal(*pod, "replaces a finished pod"));
       return progress::waits;
     }
-    bool pending = string_at(pod->status(), {"phase"}) == "Pending";
+    bool pending = corev1::pod(*pod).status().phase() == "Pending";
     bool waits = ordered_ && (pod->deleting() || !is_settled(*pod));
     // Without its claims a pod stays pending for ever.
     if (pending || !has_stateful_volumes(*set_, *pod)) append(repairs, missing_claims(user, view_.claims));
@@ -183,12 +176,12 @@ private:
 
   /// Replaces the last pod that has not the update revision, when all after it work.
   void roll() {
-    auto& spec = set_->spec();
-    if (string_at(spec, {"updateStrategy", "type"}) == "OnDelete") return;
-    auto least = range_.first + int_at(spec, {"updateStrategy", "rollingUpdate", "partition"});
+    const auto strategy = spec().update_strategy();
+    if (strategy.type() == "OnDelete") return;
+    auto least = range_.first + strategy.rolling_update().partition().value_or(0);
     for (auto i = range_.first + range_.count - 1; i >= least; --i) {
       auto found = pods_.find(i);
-      if (found == pods_.end() || is_finished(*found->second)) return;
+      if (found == pods_.end() || api::is_terminal(*found->second)) return;
       auto& pod = *found->second;
       if (revision_of_pod(pod) != revisions_.update && !pod.deleting())
         return out_.then(removal(pod, "replaces a pod of an old revision"));
@@ -197,7 +190,7 @@ private:
   }
 
   [[nodiscard]] bool is_settled(const api::object& pod) const {
-    return runs_and_is_ready(pod) && is_available(pod, int_at(set_->spec(), {"minReadySeconds"}), now_);
+    return runs_and_is_ready(pod) && is_available(pod, spec().min_ready_seconds(), now_);
   }
   static bool is_healthy(const api::object& pod) { return runs_and_is_ready(pod) && !pod.deleting(); }
 
@@ -228,14 +221,14 @@ private:
   void write_status() {
     auto status = stateful_status(*set_, revisions_, owned_, now_);
     if (same_status(status, set_->status())) return;
-    auto s = stateful_status_step(*set_, std::move(status));
+    auto s = update_status(stateful_sets_type, *set_, std::move(status));
     if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
     out_.then(std::move(s));
   }
 
   /// Pods become available by time alone.
   void look_again() {
-    auto seconds = int_at(set_->spec(), {"minReadySeconds"});
+    auto seconds = spec().min_ready_seconds();
     for (auto& pod : owned_) {
       auto since = seconds > 0 && runs_and_is_ready(*pod) ? ready_since(*pod) : std::nullopt;
       if (since && !is_available(*pod, seconds, now_))
@@ -275,7 +268,7 @@ claims claim_pods(const api::object& set, const api::label_selector& selector, c
 plan plan_stateful_set(const stateful_set_view& view, const api::object_key& key, api::time_point now) {
   auto set = view.stateful_sets.find(key);
   if (!set) return {};
-  auto selector = api::label_selector::from_document(object_at(set->spec(), {"selector"}));
+  auto selector = api::label_selector::from(appsv1::stateful_set(*set).spec().selector());
   if (!selector || selector->selects_everything()) return {};
   plan out;
   auto revisions = revisions_of({*set, "apps/v1", "StatefulSet"}, *selector, view.revisions);
@@ -292,10 +285,10 @@ plan plan_stateful_set(const stateful_set_view& view, const api::object_key& key
     return stateful_turn(view, set, std::move(choice), std::move(pods.owned), now).run(revisions.all);
   // Pods are made when their revision is there. The status must not name one that is not.
   out.then(std::move(choice.changes));
-  if (choice.collisions != int_at(set->status(), {"collisionCount"})) {
+  if (choice.collisions != appsv1::stateful_set(*set).status().collision_count().value_or(0)) {
     json::object status(set->status(), json::storage_ptr());
-    status["collisionCount"] = choice.collisions;
-    out.then(stateful_status_step(*set, std::move(status)));
+    appsv1::stateful_set_status_editor(status).set_collision_count(choice.collisions);
+    out.then(update_status(stateful_sets_type, *set, std::move(status)));
   }
   out.reason = "writes a revision";
   return out;

@@ -1,4 +1,7 @@
 #include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 #include <algorithm>
@@ -8,65 +11,65 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::array_at, api::bool_at, api::object_at, api::string_at;
-
 /// `persistentVolumeClaimRetentionPolicy`.
 struct claim_retention {
   bool goes_with_set = false;
   bool goes_when_scaled = false;
-  explicit claim_retention(const api::object& set) {
-    auto* policy = object_at(set.spec(), {"persistentVolumeClaimRetentionPolicy"});
-    if (!policy) return;
-    goes_with_set = string_at(*policy, {"whenDeleted"}) == "Delete";
-    goes_when_scaled = string_at(*policy, {"whenScaled"}) == "Delete";
+  explicit claim_retention(appsv1::stateful_set set) {
+    const auto policy = set.spec().persistent_volume_claim_retention_policy();
+    goes_with_set = policy.when_deleted() == "Delete";
+    goes_when_scaled = policy.when_scaled() == "Delete";
   }
 };
 
 template <class Visit> void for_each_claim(const claim_user& user, Visit visit) {
-  if (auto* templates = array_at(user.set->spec(), {"volumeClaimTemplates"}))
-    for (auto& t : *templates)
-      if (auto* claim_template = t.if_object())
-        visit(*claim_template, stateful_claim_name(*user.set, string_at(t, {"metadata", "name"}), user.ordinal));
+  for (const auto claim : appsv1::stateful_set(*user.set).spec().volume_claim_templates())
+    visit(claim.document(), stateful_claim_name(*user.set, claim.name(), user.ordinal));
 }
 
 /// The owner references of one claim, seen from one pod of a set.
 class references {
 public:
   references(const claim_user& user, const api::object& claim)
-    : set_{"apps/v1", "StatefulSet", std::string(user.set->name()), std::string(user.set->uid())},
-      pod_{"v1", "Pod", stateful_pod_name(*user.set, user.ordinal), user.pod ? std::string(user.pod->uid()) : ""},
-      list_(array_at(claim.metadata(), {"ownerReferences"})) {}
+      : set_{"apps/v1", "StatefulSet", std::string(user.set->name()), std::string(user.set->uid())},
+        pod_{"v1", "Pod", stateful_pod_name(*user.set, user.ordinal), user.pod ? std::string(user.pod->uid()) : ""},
+        list_(metadata_of(claim).owner_references()) {}
 
-  [[nodiscard]] bool to_set() const { return any([&](auto& r) { return string_at(r, {"uid"}) == set_.uid; }); }
+  [[nodiscard]] bool to_set() const {
+    return any([&](auto r) { return r.uid() == set_.uid; });
+  }
   [[nodiscard]] bool to_pod() const {
-    return !pod_.uid.empty() && any([&](auto& r) { return string_at(r, {"uid"}) == pod_.uid; });
+    return !pod_.uid.empty() && any([&](auto r) { return r.uid() == pod_.uid; });
   }
   /// To a set or pod of the same name that was there before.
   [[nodiscard]] bool stale() const { return stale_set() || stale_pod(); }
-  [[nodiscard]] bool stale_pod() const { return any([&](auto& r) { return pod_.is_namesake(r); }); }
+  [[nodiscard]] bool stale_pod() const {
+    return any([&](auto r) { return pod_.is_namesake(r); });
+  }
   [[nodiscard]] bool to_other_controller() const {
-    return stale() || any([&](auto& r) { return !own(r) && bool_at(r, {"controller"}); });
+    return stale() || any([&](auto r) { return !own(r) && r.controller().value_or(false); });
   }
   /// To the set or the pod, which do not control the claim though.
   [[nodiscard]] bool without_control() const {
-    return any([&](auto& r) { return own(r) && !bool_at(r, {"controller"}); });
+    return any([&](auto r) { return own(r) && !r.controller().value_or(false); });
   }
-  [[nodiscard]] bool own(const json::value& r) const { return set_.is_named(r) || pod_.is_named(r); }
+  [[nodiscard]] bool own(metav1::owner_reference r) const { return set_.is_named(r) || pod_.is_named(r); }
 
 private:
   struct owner {
     std::string api_version, kind, name, uid;
-    bool is_named(const json::value& r) const {
-      return string_at(r, {"apiVersion"}) == api_version && string_at(r, {"kind"}) == kind &&
-             string_at(r, {"name"}) == name;
+    bool is_named(metav1::owner_reference r) const {
+      return r.api_version() == api_version && r.kind() == kind && r.name() == name;
     }
-    bool is_namesake(const json::value& r) const { return is_named(r) && string_at(r, {"uid"}) != uid; }
+    bool is_namesake(metav1::owner_reference r) const { return is_named(r) && r.uid() != uid; }
   };
-  template <class Test> bool any(Test test) const { return list_ && std::ranges::any_of(*list_, test); }
-  [[nodiscard]] bool stale_set() const { return any([&](auto& r) { return set_.is_namesake(r); }); }
+  template <class Test> bool any(Test test) const { return std::ranges::any_of(list_, test); }
+  [[nodiscard]] bool stale_set() const {
+    return any([&](auto r) { return set_.is_namesake(r); });
+  }
 
   owner set_, pod_;
-  const json::array* list_;
+  api::list_view<metav1::owner_reference> list_;
 };
 
 enum class claim_owner { nobody, set, pod };
@@ -99,24 +102,13 @@ void add_wanted_owner(const claim_user& user, json::object& claim) {
   if (wanted == claim_owner::pod && user.pod) add_owner(claim, controller_reference(*user.pod, "v1", "Pod"));
 }
 
-void drop_own(json::object& claim, const references& has) {
-  auto& metadata = api::ensure_object(claim, {"metadata"});
-  auto* value = metadata.if_contains("ownerReferences");
-  auto* list = value ? value->if_array() : nullptr;
-  if (!list) return;
-  list->erase(std::remove_if(list->begin(), list->end(), [&](auto& r) { return has.own(r); }), list->end());
-  if (list->empty()) metadata.erase("ownerReferences");
-}
-
 json::object new_claim(const claim_user& user, const json::object& claim_template, const std::string& name) {
   json::object body(claim_template, json::storage_ptr());
-  body["apiVersion"] = "v1";
-  body["kind"] = "PersistentVolumeClaim";
-  body.erase("status");
-  api::set_at(body, {"metadata", "name"}, json::value(name));
-  api::set_at(body, {"metadata", "namespace"}, json::value(user.set->ns()));
-  if (auto* selected = object_at(user.set->spec(), {"selector", "matchLabels"}))
-    for (auto& label : *selected) api::set_at(body, {"metadata", "labels", label.key()}, label.value());
+  const corev1::persistent_volume_claim_editor claim(body);
+  const auto metadata = claim.set_api_version("v1").set_kind("PersistentVolumeClaim").clear_status().metadata();
+  metadata.set_name(name).set_namespace(user.set->ns());
+  for (const auto [key, value] : appsv1::stateful_set(*user.set).spec().selector().match_labels())
+    metadata.set_in_labels(key, value);
   add_wanted_owner(user, body);
   return body;
 }
@@ -125,10 +117,9 @@ json::object new_claim(const claim_user& user, const json::object& claim_templat
 
 bool is_claim_of(const api::object& set, std::string_view claim_name) {
   auto identity = stateful_identity_of(claim_name);
-  auto* templates = array_at(set.spec(), {"volumeClaimTemplates"});
-  return identity && templates && std::ranges::any_of(*templates, [&](auto& t) {
-    return stateful_claim_name(set, string_at(t, {"metadata", "name"}), identity->ordinal) == claim_name;
-  });
+  return identity && std::ranges::any_of(appsv1::stateful_set(set).spec().volume_claim_templates(), [&](auto claim) {
+           return stateful_claim_name(set, claim.name(), identity->ordinal) == claim_name;
+         });
 }
 
 batch missing_claims(const claim_user& user, const api::object_table& claims) {
@@ -169,14 +160,14 @@ claim_ownership own_claims(const claim_user& user, const api::object_table& clai
     references has(user, *claim);
     bool contested = is_contested(user, has), as_wanted = is_owned_as_wanted(user, has);
     // Of a pod that runs, this was said when it began.
-    bool begins = !user.pod || string_at(user.pod->status(), {"phase"}) == "Pending";
+    bool begins = !user.pod || corev1::pod(*user.pod).status().phase() == "Pending";
     if (contested && (begins || !as_wanted))
       out.events.push_back({user.set, true, "ConflictingController",
                             fmt::format("PersistentVolumeClaim {} has a conflicting OwnerReference that acts as a "
                                         "managing controller, the retention policy is ignored for this claim", name)});
     if (as_wanted) return;
     auto body = editable(*claim);
-    drop_own(body, has);
+    remove_owners(body, [&](auto owner) { return has.own(owner); });
     if (!contested) add_wanted_owner(user, body);
     auto s = update(claims_type, std::move(body));
     s.on_failure = event{user.set, true, "FailedUpdate",

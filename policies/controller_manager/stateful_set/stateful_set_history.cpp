@@ -1,4 +1,5 @@
 #include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
+#include "policies/api/editors/apps_v1.hpp"
 #include <algorithm>
 #include <iterator>
 
@@ -6,14 +7,10 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-using api::int_at, api::object_at, api::string_at;
-
 constexpr std::string_view content_hash_label = "controller.kubernetes.io/hash";
 
 json::object template_in(const api::object& revision) {
-  auto* found = object_at(data_of_revision(revision), {"spec", "template"});
-  json::object out;
-  if (found) out = json::object(*found, json::storage_ptr());
+  json::object out(appsv1::stateful_set(data_of_revision(revision)).spec().template_().document(), json::storage_ptr());
   out.erase("$patch");
   return out;
 }
@@ -22,30 +19,29 @@ json::object template_in(const api::object& revision) {
 
 revision_choice choose_revisions(const api::object& set, const std::vector<api::object_ptr>& own,
                                  const api::object_table& revisions) {
-  static const json::object nothing;
-  auto* wanted = object_at(set.spec(), {"template"});
-  auto& pod_template = wanted ? *wanted : nothing;
+  auto& pod_template = appsv1::stateful_set(set).spec().template_().document();
+  const auto status = appsv1::stateful_set(set).status();
   auto next = own.empty() ? 1 : number_of_revision(*own.back()) + 1;
   revision_choice out;
-  out.collisions = int_at(set.status(), {"collisionCount"});
+  out.collisions = status.collision_count().value_or(0);
   auto data = revision_data(pod_template);
   auto newest_first = std::ranges::find_if(
       own.rbegin(), own.rend(), [&](auto& r) { return api::semantically_equal(data_of_revision(*r), data); });
   if (newest_first == own.rend()) {
     auto draft = draft_revision({set, "apps/v1", "StatefulSet"}, pod_template, content_hash_label, next, out.collisions,
                                 revisions);
-    out.update = string_at(draft.body, {"metadata", "name"});
+    out.update = api::object_view(draft.body).name();
     out.collisions = draft.collisions;
     if (!draft.is_there) out.changes.push_back(create(revisions_type, std::move(draft.body)));
   } else {
     out.update = (*newest_first)->name();
     if (newest_first != own.rbegin()) {
       auto body = editable(**newest_first);
-      body["revision"] = next;
+      appsv1::controller_revision_editor(body).set_revision(next);
       out.changes.push_back(update(revisions_type, std::move(body)));
     }
   }
-  auto before = string_at(set.status(), {"currentRevision"});
+  auto before = status.current_revision();
   auto current = std::ranges::find_if(own, [&](auto& r) { return r->name() == before; });
   out.current = current == own.end() ? out.update : std::string(before);
   out.current_template =
@@ -57,7 +53,8 @@ batch remove_old_revisions(const api::object& set, const std::vector<api::object
                            const std::set<std::string, std::less<>>& in_use) {
   auto old = own;
   std::erase_if(old, [&](auto& r) { return in_use.contains(r->name()); });
-  auto excess = static_cast<std::int64_t>(old.size()) - int_at(set.spec(), {"revisionHistoryLimit"}, 10);
+  auto excess =
+      static_cast<std::int64_t>(old.size()) - appsv1::stateful_set(set).spec().revision_history_limit().value_or(10);
   batch out;
   for (std::int64_t i = 0; i < excess; ++i) out.push_back(remove(revisions_type, *old[static_cast<std::size_t>(i)]));
   return out;

@@ -1,45 +1,37 @@
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
-#include "policies/api/list_index.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
+#include <unordered_map>
+#include <unordered_set>
 
 namespace troupe::policies::controllers {
 
 namespace {
 
-const json::array& claim_templates_of(const api::object& set) {
-  static const json::array none;
-  auto* found = api::array_at(set.spec(), {"volumeClaimTemplates"});
-  return found ? *found : none;
-}
-
-std::string_view template_name(const json::value& claim_template) {
-  return api::string_at(claim_template, {"metadata", "name"});
-}
-
 void set_stateful_labels(json::object& pod, const std::string& name, std::int64_t ordinal) {
-  auto& labels = api::ensure_object(pod, {"metadata", "labels"});
-  labels[pod_name_label] = name;
-  labels[pod_index_label] = std::to_string(ordinal);
+  edit_metadata(pod).set_in_labels(pod_name_label, name).set_in_labels(pod_index_label, std::to_string(ordinal));
 }
 
 /// The claims take the place of volumes that the template calls the same.
 void set_stateful_volumes(const api::object& set, json::object& pod, std::int64_t ordinal) {
-  auto& claims = claim_templates_of(set);
+  const auto claims = appsv1::stateful_set(set).spec().volume_claim_templates();
   if (claims.empty()) return;
-  json::array volumes;
-  for (auto& c : claims)
-    volumes.push_back(json::object{
-        {"name", template_name(c)},
-        {"persistentVolumeClaim", json::object{{"claimName", stateful_claim_name(set, template_name(c), ordinal)}}}});
-  const api::list_index templates(&claims, {"metadata", "name"});
-  if (auto* others = api::array_at(pod, {"spec", "volumes"}))
-    for (auto& v : *others)
-      if (!templates.find(api::string_at(v, {"name"}))) volumes.push_back(v);
-  api::set_at(pod, {"spec", "volumes"}, std::move(volumes));
+  const auto spec = corev1::pod_editor(pod).spec();
+  const json::array before = spec.view().volumes().document();
+  spec.clear_volumes();
+  std::unordered_set<std::string_view> replaced;
+  for (const auto claim : claims) {
+    replaced.insert(claim.name());
+    const auto source = spec.add_to_volumes().set_name(claim.name()).persistent_volume_claim();
+    source.set_claim_name(stateful_claim_name(set, claim.name(), ordinal));
+  }
+  for (const corev1::volume volume : before)
+    if (!replaced.contains(volume.name())) spec.add_to_volumes(volume);
 }
 
 } // namespace
@@ -63,35 +55,32 @@ std::string stateful_claim_name(const api::object& set, std::string_view claim_t
   return fmt::format("{}-{}-{}", claim_template, set.name(), ordinal);
 }
 
-ordinal_range ordinals_of(const api::object& set) noexcept {
-  return {api::int_at(set.spec(), {"ordinals", "start"}), api::int_at(set.spec(), {"replicas"}, 1)};
+ordinal_range ordinals_of(appsv1::stateful_set set) noexcept {
+  return {set.spec().ordinals().start(), set.spec().replicas().value_or(1)};
 }
 
-json::object stateful_pod(const api::object& set, const json::object& pod_template, std::string_view revision,
+json::object stateful_pod(const api::object& set, corev1::pod_template_spec pod_template, std::string_view revision,
                           std::int64_t ordinal) {
   auto name = stateful_pod_name(set, ordinal);
   auto body = pod_from_template(pod_template, set, "apps/v1", "StatefulSet");
-  api::set_at(body, {"metadata", "name"}, json::value(name));
+  edit_metadata(body).set_name(name);
   set_stateful_labels(body, name, ordinal);
-  api::set_at(body, {"metadata", "labels", revision_hash_label}, json::value(revision));
-  api::set_at(body, {"spec", "hostname"}, json::value(name));
-  api::set_at(body, {"spec", "subdomain"}, json::value(api::string_at(set.spec(), {"serviceName"})));
+  edit_metadata(body).set_in_labels(revision_hash_label, revision);
+  corev1::pod_editor(body).spec().set_hostname(name).set_subdomain(appsv1::stateful_set(set).spec().service_name());
   set_stateful_volumes(set, body, ordinal);
   return body;
 }
 
-bool has_stateful_labels(const api::object& pod) noexcept {
-  return api::string_at(pod.labels(), {pod_name_label}) == pod.name();
-}
+bool has_stateful_labels(const api::object& pod) noexcept { return label_of(pod, pod_name_label) == pod.name(); }
 
 bool has_stateful_volumes(const api::object& set, const api::object& pod) {
   auto identity = stateful_identity_of(pod.name());
-  const api::list_index volumes(api::array_at(pod.spec(), {"volumes"}), {"name"});
-  return identity && std::ranges::all_of(claim_templates_of(set), [&](auto& c) {
-    auto claim = stateful_claim_name(set, template_name(c), identity->ordinal);
-    auto* volume = volumes.find(template_name(c));
-    return volume && api::string_at(*volume, {"persistentVolumeClaim", "claimName"}) == claim;
-  });
+  std::unordered_map<std::string_view, std::string_view> claim_by_volume;
+  for (const auto volume : corev1::pod(pod).spec().volumes())
+    claim_by_volume.emplace(volume.name(), volume.persistent_volume_claim().claim_name());
+  return identity && std::ranges::all_of(appsv1::stateful_set(set).spec().volume_claim_templates(), [&](auto claim) {
+           return claim_by_volume[claim.name()] == stateful_claim_name(set, claim.name(), identity->ordinal);
+         });
 }
 
 json::object corrected_stateful_pod(const api::object& set, const api::object& pod) {

@@ -1,4 +1,6 @@
 #pragma once
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include <cstdint>
 #include <optional>
@@ -32,10 +34,10 @@ struct ordinal_range {
     return ordinal >= first && ordinal < first + count;
   }
 };
-[[nodiscard]] ordinal_range ordinals_of(const api::object& set) noexcept;
+[[nodiscard]] ordinal_range ordinals_of(appsv1::stateful_set set) noexcept;
 
 /// The document of a pod with name, host name, labels and volumes of its ordinal.
-[[nodiscard]] json::object stateful_pod(const api::object& set, const json::object& pod_template,
+[[nodiscard]] json::object stateful_pod(const api::object& set, corev1::pod_template_spec pod_template,
                                         std::string_view revision, std::int64_t ordinal);
 
 /// Whether the labels tell the pod's name, and its volumes are the claims of the set.

@@ -1,20 +1,22 @@
 #include "policies/controller_manager/stateful_set/stateful_set_status.hpp"
+#include "policies/api/editors/apps_v1.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 
 namespace troupe::policies::controllers {
 
 bool runs_and_is_ready(const api::object& pod) noexcept {
-  return api::string_at(pod.status(), {"phase"}) == "Running" && is_ready(pod);
+  return corev1::pod(pod).status().phase() == "Running" && api::is_pod_ready(pod);
 }
 
-std::string_view revision_of_pod(const api::object& pod) noexcept {
-  return api::string_at(pod.labels(), {revision_hash_label});
-}
+std::string_view revision_of_pod(const api::object& pod) noexcept { return label_of(pod, revision_hash_label); }
 
 json::object stateful_status(const api::object& set, const revision_choice& revisions,
                              const std::vector<api::object_ptr>& pods, api::time_point now) {
-  auto min_ready_seconds = api::int_at(set.spec(), {"minReadySeconds"});
+  const auto spec = appsv1::stateful_set(set).spec();
+  auto min_ready_seconds = spec.min_ready_seconds();
   auto replicas = static_cast<std::int64_t>(pods.size());
   std::int64_t ready = 0, available = 0, current = 0, updated = 0;
   for (auto& pod : pods) {
@@ -27,22 +29,24 @@ json::object stateful_status(const api::object& set, const revision_choice& revi
     updated += revision_of_pod(*pod) == revisions.update;
   }
   auto current_revision = revisions.current;
-  auto wanted = api::int_at(set.spec(), {"replicas"}, 1);
-  bool rolling = api::string_at(set.spec(), {"updateStrategy", "type"}, "RollingUpdate") == "RollingUpdate";
+  auto wanted = spec.replicas().value_or(1);
+  const auto strategy = spec.update_strategy().type();
+  bool rolling = strategy.empty() || strategy == "RollingUpdate";
   if (rolling && updated == wanted && ready == wanted && replicas == wanted) {
     current = updated;
     current_revision = revisions.update;
   }
   json::object status(set.status(), json::storage_ptr());
-  status["observedGeneration"] = set.generation();
-  status["replicas"] = replicas;
-  status["readyReplicas"] = ready;
-  status["currentReplicas"] = current;
-  status["updatedReplicas"] = updated;
-  status["currentRevision"] = current_revision;
-  status["updateRevision"] = revisions.update;
-  status["collisionCount"] = revisions.collisions;
-  status["availableReplicas"] = available;
+  appsv1::stateful_set_status_editor(status)
+      .set_observed_generation(set.generation())
+      .set_replicas(replicas)
+      .set_ready_replicas(ready)
+      .set_current_replicas(current)
+      .set_updated_replicas(updated)
+      .set_current_revision(current_revision)
+      .set_update_revision(revisions.update)
+      .set_collision_count(revisions.collisions)
+      .set_available_replicas(available);
   return status;
 }
 

@@ -1,26 +1,26 @@
 #include "policies/controller_manager/volume/ephemeral_claims.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
-#include "policies/controller_manager/common/pods.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::controllers {
 
 bool has_ephemeral_volumes(const api::object& pod) noexcept {
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  return volumes && std::ranges::any_of(*volumes, [](auto& v) { return api::find(v, {"ephemeral"}) != nullptr; });
+  return std::ranges::any_of(corev1::pod(pod).spec().volumes(), [](auto volume) { return bool(volume.ephemeral()); });
 }
 
 plan plan_ephemeral_claims(const api::object_table& pods, const api::object_table& claims, const api::object_key& key) {
   plan out;
   auto pod = pods.find(key);
-  auto* volumes = pod ? api::array_at(pod->spec(), {"volumes"}) : nullptr;
-  if (!volumes || pod->deleting() || is_finished(*pod)) return out;
-  for (auto& volume : *volumes) {
-    auto* wanted = api::object_at(volume, {"ephemeral", "volumeClaimTemplate"});
+  if (!pod || !api::is_active(*pod)) return out;
+  for (const auto volume : corev1::pod(*pod).spec().volumes()) {
+    const auto wanted = volume.ephemeral().volume_claim_template();
     if (!wanted) continue;
-    auto volume_name = api::string_at(volume, {"name"});
+    auto volume_name = volume.name();
     auto name = fmt::format("{}-{}", pod->name(), volume_name);
     auto failed = [&](std::string why) {
       return event{pod, true, "FailedBinding", fmt::format("ephemeral volume {}: {}", volume_name, why)};
@@ -31,14 +31,11 @@ plan plan_ephemeral_claims(const api::object_table& pods, const api::object_tabl
             fmt::format("PVC {}/{} was not created for pod {}/{} (pod is not owner)", key.ns, name, key.ns, key.name)));
       continue;
     }
-    json::object metadata{{"name", name}, {"namespace", key.ns}};
-    for (auto member : {"labels", "annotations"})
-      if (auto* value = api::find(*wanted, {"metadata", member})) metadata[member] = *value;
-    auto* spec = api::object_at(*wanted, {"spec"});
-    json::object body{{"apiVersion", "v1"},
-                      {"kind", "PersistentVolumeClaim"},
-                      {"metadata", std::move(metadata)},
-                      {"spec", spec ? *spec : json::object()}};
+    json::object body;
+    const corev1::persistent_volume_claim_editor claim(body);
+    claim.set_api_version("v1").set_kind("PersistentVolumeClaim").metadata().set_name(name).set_namespace(key.ns);
+    copy_labels_and_annotations(wanted.metadata(), body);
+    claim.set_spec(wanted.spec());
     add_owner(body, controller_reference(*pod, "v1", "Pod"));
     auto s = create(volumes::claims_type, std::move(body));
     s.on_failure = failed("{error}");

@@ -1,5 +1,7 @@
 #include "policies/controller_manager/volume/persistent_claim.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/match.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/volume/claim_growth.hpp"
 #include "policies/controller_manager/volume/provisioning.hpp"
 #include <fmt/format.h>
@@ -9,37 +11,40 @@ namespace troupe::policies::controllers {
 namespace {
 
 using volumes::claims_type, volumes::volumes_type;
+using claim_view = corev1::persistent_volume_claim;
+
+corev1::object_reference claim_ref_of(corev1::persistent_volume volume) { return volume.spec().claim_ref(); }
 
 /// Brings the status to the phase; a volume gives the claim its size and access modes.
 void say_phase(plan& out, const api::object& claim, std::string_view phase, const api::object* volume,
                std::optional<event> told = {}) {
   auto body = editable(claim);
-  auto& status = api::ensure_object(body, {"status"});
-  bool entered = api::string_at(status, {"phase"}) != phase;
-  status["phase"] = phase;
+  const auto status = corev1::persistent_volume_claim_editor(body).status();
+  const corev1::persistent_volume_spec spec = volume ? &volume->spec() : nullptr;
+  bool entered = status.view().phase() != phase;
+  status.set_phase(phase);
   // Whoever else grows a volume says when the claim has the new size: its file system may still wait for a node.
   if (volume && (entered || volumes::is_local(*volume))) {
-    for (auto member : {"accessModes", "capacity"})
-      if (auto* value = volume->spec().if_contains(member)) status[member] = *value;
-    settle_growth(status, *volume);
+    if (!spec.access_modes().empty()) status.set_access_modes(spec.access_modes());
+    if (spec.capacity()) status.set_capacity(spec.capacity());
+    settle_growth(status.document(), *volume);
   } else if (phase == "Pending") {
-    status.erase("accessModes");
-    status.erase("capacity");
+    status.clear_access_modes().clear_capacity();
   }
   // It was made like this. Later changes are told by whoever makes them.
   if (entered && phase != "Lost") {
-    auto made = volume ? api::string_at(volume->spec(), {"volumeAttributesClassName"}) : std::string_view();
-    status.erase("currentVolumeAttributesClassName");
-    if (!made.empty()) status["currentVolumeAttributesClassName"] = made;
+    const auto made = spec.volume_attributes_class_name().value_or("");
+    status.clear_current_volume_attributes_class_name();
+    if (!made.empty()) status.set_current_volume_attributes_class_name(made);
   }
-  if (api::semantically_equal(status, claim.status())) return;
+  if (api::semantically_equal(status.document(), claim.status())) return;
   auto s = update(claims_type, std::move(body), "status");
   s.on_success = std::move(told);
   out.then(std::move(s));
 }
 
 void lose(plan& out, const api::object_ptr& claim, std::string_view reason, std::string_view why) {
-  if (api::string_at(claim->status(), {"phase"}) == "Lost") return;
+  if (claim_view(*claim).status().phase() == "Lost") return;
   say_phase(out, *claim, "Lost", nullptr, event{claim, true, std::string(reason), std::string(why)});
   out.reason = why;
 }
@@ -47,19 +52,19 @@ void lose(plan& out, const api::object_ptr& claim, std::string_view reason, std:
 /// Reserves the volume, then names it in the claim. What is done already is left out; the phases follow when both are
 /// seen like this.
 void bind_both(plan& out, const api::object& claim, const api::object& volume) {
-  if (api::string_at(volume.spec(), {"claimRef", "uid"}) != claim.uid()) {
+  if (claim_ref_of(volume).uid() != claim.uid()) {
     auto body = editable(volume);
-    bool chosen = !api::find(volume.spec(), {"claimRef"});
-    api::set_at(body, {"spec", "claimRef"}, volumes::reference_to(claim));
-    if (chosen) api::set_at(body, {"metadata", "annotations", volumes::bound_by_controller}, "yes");
+    bool chosen = !claim_ref_of(volume);
+    corev1::persistent_volume_editor(body).spec().set_claim_ref(volumes::reference_to(claim));
+    if (chosen) edit_metadata(body).set_in_annotations(volumes::bound_by_controller, "yes");
     out.then(update(volumes_type, std::move(body)));
   }
-  bool named = api::string_at(claim.spec(), {"volumeName"}) == volume.name();
+  bool named = claim_view(claim).spec().volume_name() == volume.name();
   if (!named || !claim.annotations().contains(volumes::bind_completed)) {
     auto body = editable(claim);
-    if (!named) api::set_at(body, {"metadata", "annotations", volumes::bound_by_controller}, "yes");
-    api::set_at(body, {"metadata", "annotations", volumes::bind_completed}, "yes");
-    api::set_at(body, {"spec", "volumeName"}, json::value(volume.name()));
+    if (!named) edit_metadata(body).set_in_annotations(volumes::bound_by_controller, "yes");
+    edit_metadata(body).set_in_annotations(volumes::bind_completed, "yes");
+    corev1::persistent_volume_claim_editor(body).spec().set_volume_name(volume.name());
     out.then(update(claims_type, std::move(body)));
   }
   if (!out.batches.empty()) out.reason = fmt::format("binds it to {}", volume.name());
@@ -67,12 +72,13 @@ void bind_both(plan& out, const api::object& claim, const api::object& volume) {
 
 /// Its node makes the directory before anybody gets it.
 bool not_made_yet(const api::object& volume) {
-  return volumes::is_local(volume) && api::string_at(volume.status(), {"phase"}, "Pending") == "Pending";
+  const auto phase = corev1::persistent_volume(volume).status().phase();
+  return volumes::is_local(volume) && (phase.empty() || phase == "Pending");
 }
 
 /// A claim that names its volume itself.
 void take_named(plan& out, const storage_view& view, const api::object_ptr& claim) {
-  std::string name(api::string_at(claim->spec(), {"volumeName"}));
+  std::string name(claim_view(*claim).spec().volume_name());
   auto volume = view.volumes.find({"", name});
   auto refuse = [&](std::string_view reason, std::string why) {
     out.events.push_back({claim, true, std::string(reason), std::move(why)});
@@ -81,7 +87,7 @@ void take_named(plan& out, const storage_view& view, const api::object_ptr& clai
   if (!volume) return say_phase(out, *claim, "Pending", nullptr);
   if (not_made_yet(*volume)) return say_phase(out, *claim, "Pending", nullptr);
   if (volumes::belongs_to(*volume, *claim)) return bind_both(out, *claim, *volume);
-  if (api::find(volume->spec(), {"claimRef"}))
+  if (claim_ref_of(*volume))
     return refuse("FailedBinding", fmt::format("volume \"{}\" already bound to a different claim.", name));
   if (auto why = volumes::mismatch(*claim, *volume); !why.empty())
     return refuse("VolumeMismatch", fmt::format("Cannot bind to requested volume \"{}\": {}", name, why));
@@ -97,7 +103,7 @@ void find_volume(plan& out, const storage_view& view, const api::object_ptr& cla
   if (volumes::leaves_class_open(*claim))
     if (auto chosen = volumes::default_class(view.classes)) {
       auto body = editable(*claim);
-      api::set_at(body, {"spec", "storageClassName"}, json::value(chosen->name()));
+      corev1::persistent_volume_claim_editor(body).spec().set_storage_class_name(chosen->name());
       out.then(update(claims_type, std::move(body)));
       out.reason = "assigns the default StorageClass";
       return;
@@ -116,7 +122,7 @@ void find_volume(plan& out, const storage_view& view, const api::object_ptr& cla
 
 /// A claim that was bound once never gets another volume.
 void keep_bound(plan& out, const storage_view& view, const api::object_ptr& claim, api::time_point now) {
-  std::string name(api::string_at(claim->spec(), {"volumeName"}));
+  std::string name(claim_view(*claim).spec().volume_name());
   if (name.empty())
     return lose(out, claim, "ClaimLost",
                 "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!");
@@ -126,11 +132,11 @@ void keep_bound(plan& out, const storage_view& view, const api::object_ptr& clai
     proof.what = action::confirm_gone;
     proof.type = volumes_type;
     proof.key.name = name;
-    if (api::string_at(claim->status(), {"phase"}) != "Lost") out.then(std::move(proof));
+    if (claim_view(*claim).status().phase() != "Lost") out.then(std::move(proof));
     return lose(out, claim, "ClaimLost", "Bound claim has lost its PersistentVolume. Data on the volume is lost!");
   }
-  auto* reference = api::object_at(volume->spec(), {"claimRef"});
-  if (reference && api::string_at(*reference, {"uid"}) != claim->uid() && !volumes::belongs_to(*volume, *claim))
+  const auto reference = claim_ref_of(*volume);
+  if (reference && reference.uid() != claim->uid() && !volumes::belongs_to(*volume, *claim))
     return lose(out, claim, "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly");
   bind_both(out, *claim, *volume);
   if (!out.batches.empty()) return;
@@ -146,7 +152,7 @@ plan plan_persistent_claim(const storage_view& view, const api::object_key& key,
   if (!claim) return out;
   if (claim->annotations().contains(volumes::bind_completed))
     keep_bound(out, view, claim, now);
-  else if (!api::string_at(claim->spec(), {"volumeName"}).empty())
+  else if (!claim_view(*claim).spec().volume_name().empty())
     take_named(out, view, claim);
   else if (!claim->deleting()) // Nobody will use what it got now.
     find_volume(out, view, claim);

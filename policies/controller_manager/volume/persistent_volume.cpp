@@ -1,7 +1,9 @@
 #include "policies/controller_manager/volume/persistent_volume.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/storage/match.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/volume/provisioning.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -11,17 +13,20 @@ namespace {
 
 using volumes::volumes_type;
 
-std::string_view phase_of(const api::object& volume) { return api::string_at(volume.status(), {"phase"}, "Pending"); }
-std::string_view reclaim_policy_of(const api::object& volume) {
-  return api::string_at(volume.spec(), {"persistentVolumeReclaimPolicy"}, "Retain");
+std::string_view phase_of(corev1::persistent_volume volume) {
+  const auto phase = volume.status().phase();
+  return phase.empty() ? "Pending" : phase;
+}
+
+std::string_view reclaim_policy_of(corev1::persistent_volume volume) {
+  return volume.spec().persistent_volume_reclaim_policy();
 }
 
 step phase_step(const api::object& volume, std::string_view phase, std::string_view why = {}) {
   auto body = editable(volume);
-  auto& status = api::ensure_object(body, {"status"});
-  status["phase"] = phase;
-  status.erase("message");
-  if (!why.empty()) status["message"] = why;
+  const auto status = corev1::persistent_volume_editor(body).status();
+  status.set_phase(phase).clear_message();
+  if (!why.empty()) status.set_message(why);
   return update(volumes_type, std::move(body), "status");
 }
 
@@ -31,26 +36,22 @@ void enter(plan& out, const api::object& volume, std::string_view phase) {
 
 /// A failure that waits for an administrator.
 void give_up(plan& out, const api::object_ptr& volume, std::string reason, std::string why) {
-  if (phase_of(*volume) == "Failed" && api::string_at(volume->status(), {"message"}) == why) return;
+  if (phase_of(*volume) == "Failed" && corev1::persistent_volume(*volume).status().message() == why) return;
   auto s = phase_step(*volume, "Failed", why);
   s.on_success = event{volume, true, std::move(reason), std::move(why)};
   out.then(std::move(s));
 }
 
 bool holds_directory(const api::object& volume) {
-  auto* all = api::array_at(volume.metadata(), {"finalizers"});
-  return all && std::ranges::find(*all, json::value(directory_finalizer)) != all->end();
+  return metadata_of(volume).finalizers().contains(directory_finalizer);
 }
 
 step directory_held(const api::object& volume, bool held) {
   auto body = editable(volume);
-  auto& all = api::ensure_object(body, {"metadata"})["finalizers"];
-  if (!all.is_array()) all = json::array();
-  auto& names = all.get_array();
   if (held)
-    names.emplace_back(directory_finalizer);
-  else if (auto at = std::ranges::find(names, json::value(directory_finalizer)); at != names.end())
-    names.erase(at);
+    edit_metadata(body).add_to_finalizers(directory_finalizer);
+  else
+    remove_finalizer(body, directory_finalizer);
   return update(volumes_type, std::move(body));
 }
 
@@ -105,10 +106,9 @@ void release(plan& out, const storage_view& view, const api::object_ptr& volume,
 }
 
 /// The claim of a volume; null if there is none of that uid.
-api::object_ptr claim_behind(const storage_view& view, const json::object& reference) {
-  auto claim = view.claims.find(
-      {std::string(api::string_at(reference, {"namespace"})), std::string(api::string_at(reference, {"name"}))});
-  return claim && claim->uid() == api::string_at(reference, {"uid"}) ? claim : nullptr;
+api::object_ptr claim_behind(const storage_view& view, corev1::object_reference reference) {
+  auto claim = view.claims.find({std::string(reference.ns()), std::string(reference.name())});
+  return claim && claim->uid() == reference.uid() ? claim : nullptr;
 }
 
 /// A new volume of the own provisioner: until its node has made it nobody may use it. Where the node is lost before it
@@ -135,10 +135,10 @@ void make_directory(plan& out, const storage_view& view, const api::object_ptr& 
 void unbind(plan& out, const api::object& volume) {
   auto body = editable(volume);
   if (volume.annotations().contains(volumes::bound_by_controller)) {
-    api::erase_at(body, {"spec", "claimRef"});
-    api::erase_at(body, {"metadata", "annotations", volumes::bound_by_controller});
+    corev1::persistent_volume_editor(body).spec().clear_claim_ref();
+    edit_metadata(body).erase_from_annotations(volumes::bound_by_controller);
   } else {
-    api::erase_at(body, {"spec", "claimRef", "uid"});
+    corev1::persistent_volume_editor(body).spec().claim_ref().clear_uid();
   }
   out.then(update(volumes_type, std::move(body)));
   out.reason = "its claim is bound to another volume";
@@ -146,20 +146,17 @@ void unbind(plan& out, const api::object& volume) {
 
 } // namespace
 
-bool is_node_ready(const api::object_ptr& node) noexcept {
-  auto* ready = node ? condition(node->status(), "Ready") : nullptr;
-  return ready && api::string_at(*ready, {"status"}) == "True";
-}
+bool is_node_ready(const api::object_ptr& node) noexcept { return node && api::is_node_ready(*node); }
 
 plan plan_persistent_volume(const storage_view& view, const api::object_key& key) {
   plan out;
   auto volume = view.volumes.find(key);
   if (!volume) return out;
   bool local = volumes::is_local(*volume), fresh = local && phase_of(*volume) == "Pending";
-  auto* reference = api::object_at(volume->spec(), {"claimRef"});
-  bool claimed = reference && !api::string_at(*reference, {"uid"}).empty();
-  auto claim = claimed ? claim_behind(view, *reference) : nullptr;
-  auto chosen = claim ? api::string_at(claim->spec(), {"volumeName"}) : std::string_view();
+  const auto reference = corev1::persistent_volume(*volume).spec().claim_ref();
+  bool claimed = !reference.uid().empty();
+  auto claim = claimed ? claim_behind(view, reference) : nullptr;
+  auto chosen = claim ? corev1::persistent_volume_claim(*claim).spec().volume_name() : std::string_view();
   if (bool held = reclaim_policy_of(*volume) == "Delete";
       local && held != holds_directory(*volume) && !(held && volume->deleting())) {
     out.then(directory_held(*volume, held)); // The policy may change at any time.
@@ -169,9 +166,8 @@ plan plan_persistent_volume(const storage_view& view, const api::object_key& key
     step proof;
     proof.what = action::confirm_gone;
     proof.type = volumes::claims_type;
-    proof.key = {std::string(api::string_at(*reference, {"namespace"})),
-                 std::string(api::string_at(*reference, {"name"}))};
-    proof.uid = api::string_at(*reference, {"uid"});
+    proof.key = {std::string(reference.ns()), std::string(reference.name())};
+    proof.uid = reference.uid();
     release(out, view, volume, std::move(proof));
   } else if (!chosen.empty() && chosen == volume->name()) {
     enter(out, *volume, "Bound");

@@ -1,6 +1,8 @@
 #include "policies/controller_manager/volume/storage_protection.hpp"
 #include "policies/api/pod_references.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/storage_protection.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include <algorithm>
 
@@ -11,33 +13,28 @@ namespace {
 /// Sees to it that the object has the finalizer until it may go.
 plan protect(const api::group_resource& type, const api::object& object, std::string_view finalizer, bool used) {
   plan out;
-  auto* list = api::array_at(object.metadata(), {"finalizers"});
-  bool has = list && std::ranges::find(*list, json::value(finalizer)) != list->end();
+  bool has = metadata_of(object).finalizers().contains(finalizer);
   if (object.deleting() ? !has || used : has) return out;
   auto body = editable(object);
-  auto& finalizers = api::ensure_object(body, {"metadata"})["finalizers"];
-  if (!finalizers.is_array()) finalizers = json::array();
-  auto& names = finalizers.get_array();
   if (has)
-    names.erase(std::ranges::find(names, json::value(finalizer)));
+    remove_finalizer(body, finalizer);
   else
-    names.emplace_back(finalizer);
+    edit_metadata(body).add_to_finalizers(finalizer);
   out.then(update(type, std::move(body)));
   out.reason = has ? "it is no longer in use" : "it has no protection finalizer yet";
   return out;
 }
 
 /// A pod that has ended for good no longer holds the claims that go with it.
-bool uses(const api::object& pod, const api::object& claim) {
-  auto* volumes = api::array_at(pod.spec(), {"volumes"});
-  if (api::string_at(pod.spec(), {"nodeName"}).empty() || !volumes) return false;
-  auto* owner = claim.controller_owner();
-  bool own = owner && api::string_at(*owner, {"uid"}) == pod.uid();
-  bool shut_down = pod.deleting() && api::int_at(pod.metadata(), {"deletionGracePeriodSeconds"}, -1) == 0;
-  return std::ranges::any_of(*volumes, [&](const json::value& volume) {
-    if (api::string_at(volume, {"persistentVolumeClaim", "claimName"}) == claim.name()) return true;
-    return own && !shut_down && api::find(volume, {"ephemeral"}) &&
-           std::string(pod.name()) + "-" + std::string(api::string_at(volume, {"name"})) == claim.name();
+bool uses(corev1::pod pod, const api::object& claim) {
+  if (pod.spec().node_name().empty()) return false;
+  const auto owner = controller_of(claim);
+  bool own = owner && owner.uid() == pod.uid();
+  bool shut_down = pod.deleting() && pod.metadata().deletion_grace_period_seconds() == 0;
+  return std::ranges::any_of(pod.spec().volumes(), [&](auto volume) {
+    if (volume.persistent_volume_claim().claim_name() == claim.name()) return true;
+    return own && !shut_down && volume.ephemeral() &&
+           std::string(pod.name()) + "-" + std::string(volume.name()) == claim.name();
   });
 }
 
@@ -56,7 +53,7 @@ plan plan_volume_protection(const api::object_table& volumes, const api::object_
   static const api::group_resource type{"", "persistentvolumes"};
   auto volume = volumes.find(key);
   if (!volume) return {};
-  bool bound = api::string_at(volume->status(), {"phase"}) == "Bound";
+  bool bound = corev1::persistent_volume(*volume).status().phase() == "Bound";
   return protect(type, *volume, admission::volume_finalizer, bound);
 }
 

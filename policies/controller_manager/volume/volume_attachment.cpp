@@ -1,9 +1,11 @@
 #include "policies/controller_manager/volume/volume_attachment.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/storage/driver_volume.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -15,19 +17,19 @@ namespace {
 
 constexpr api::duration unmount_limit = std::chrono::minutes(6); // As kube-controller-manager waits.
 
-std::string_view node_of_attachment(const api::object& a) { return api::string_at(a.spec(), {"nodeName"}); }
+storagev1::volume_attachment_spec spec_of(storagev1::volume_attachment attachment) { return attachment.spec(); }
+api::string_list volumes_in_use(corev1::node node) { return node.status().volumes_in_use(); }
 
 /// The nodes with pods that use the claim, each with one of them.
 std::map<std::string, api::object_ptr, std::less<>> users_of(const attachment_view& view, const api::object& volume) {
   std::map<std::string, api::object_ptr, std::less<>> out;
-  api::object_key claim{std::string(api::string_at(volume.spec(), {"claimRef", "namespace"})),
-                        std::string(api::string_at(volume.spec(), {"claimRef", "name"}))};
+  const auto reference = corev1::persistent_volume(volume).spec().claim_ref();
+  api::object_key claim{std::string(reference.ns()), std::string(reference.name())};
   auto known = view.claims.find(claim);
-  if (!known || api::string_at(known->spec(), {"volumeName"}) != volume.name()) return out;
+  if (!known || corev1::persistent_volume_claim(*known).spec().volume_name() != volume.name()) return out;
   for_each_in(view.pods, claim.ns, [&](const api::object_ptr& pod) {
-    auto node = api::string_at(pod->spec(), {"nodeName"});
-    auto phase = api::string_at(pod->status(), {"phase"});
-    if (node.empty() || phase == "Succeeded" || phase == "Failed" || out.contains(node)) return;
+    auto node = corev1::pod(*pod).spec().node_name();
+    if (node.empty() || api::is_terminal(*pod) || out.contains(node)) return;
     auto used = claims_of(*pod);
     if (std::ranges::find(used, claim) != used.end() && view.nodes.find({"", std::string(node)}))
       out.emplace(node, pod);
@@ -35,27 +37,18 @@ std::map<std::string, api::object_ptr, std::less<>> users_of(const attachment_vi
   return out;
 }
 
-bool out_of_service(const api::object& node) {
-  auto* taints = api::array_at(node.spec(), {"taints"});
-  return taints && std::ranges::any_of(*taints, [](auto& each) {
-           return api::string_at(each, {"key"}) == "node.kubernetes.io/out-of-service";
-         });
-}
-
 /// By what name nodes know the volume. Of one whose object is gone only the hash in the attachment's name is left.
 std::string name_on_nodes(const attachment_view& view, const api::object* volume, const api::object_key& key) {
   if (volume) return volumes::unique_name(*volume);
   for (auto& each : view.attachments) {
-    if (api::string_at(each->spec(), {"source", "persistentVolumeName"}) != key.name) continue;
-    auto driver = api::string_at(each->spec(), {"attacher"}), at = node_of_attachment(*each);
+    if (spec_of(*each).source().persistent_volume_name() != key.name) continue;
+    auto driver = spec_of(*each).attacher(), at = spec_of(*each).node_name();
     auto node = view.nodes.find({"", std::string(at)});
-    auto* used = node ? api::array_at(node->status(), {"volumesInUse"}) : nullptr;
+    if (!node) continue;
     auto prefix = volumes::unique_name(driver, "");
-    for (auto& name : used ? *used : json::array()) {
-      if (!name.is_string() || !name.get_string().starts_with(prefix)) continue;
-      auto handle = std::string_view(name.get_string()).substr(prefix.size());
-      if (volumes::attachment_name(handle, driver, at) == each->name()) return std::string(name.get_string());
-    }
+    for (const auto name : volumes_in_use(*node))
+      if (name.starts_with(prefix) && volumes::attachment_name(name.substr(prefix.size()), driver, at) == each->name())
+        return std::string(name);
   }
   return {};
 }
@@ -67,15 +60,11 @@ batch tell_nodes(const api::object_table& nodes, const std::string& name, const 
     bool wanted = attached.contains(node->name());
     if (name.empty() || volumes::lists_attached(*node, name) == wanted) continue;
     auto body = editable(*node);
-    auto& status = api::ensure_object(body, {"status"});
-    auto& list = status["volumesAttached"];
-    if (!list.is_array()) list = json::array();
-    auto& all = list.get_array();
-    if (wanted)
-      all.push_back(json::object{{"name", name}, {"devicePath", ""}});
-    else
-      all.erase(std::ranges::find_if(all, [&](auto& each) { return api::string_at(each, {"name"}) == name; }));
-    if (all.empty()) status.erase("volumesAttached");
+    const auto status = corev1::node_editor(body).status();
+    status.clear_volumes_attached();
+    for (const auto each : corev1::node(*node).status().volumes_attached())
+      if (each.name() != name) status.add_to_volumes_attached(each);
+    if (wanted) status.add_to_volumes_attached().set_name(name).set_device_path("");
     out.push_back(update({"", "nodes"}, std::move(body), "status"));
   }
   return out;
@@ -84,24 +73,21 @@ batch tell_nodes(const api::object_table& nodes, const std::string& name, const 
 /// How long the volume must stay with the node, which may have it mounted; none: it may go. Its own word would change
 /// the answer where there is no limit.
 std::optional<api::duration> must_stay(const api::object_ptr& node, const std::string& volume, api::time_point now) {
-  if (!node || out_of_service(*node)) return {};
-  auto* used = api::array_at(node->status(), {"volumesInUse"});
-  if (!used || std::ranges::find(*used, json::value(volume)) == used->end()) return {};
+  if (!node || is_out_of_service(*node) || !volumes_in_use(*node).contains(volume)) return {};
   if (is_node_ready(node)) return api::duration::max();
-  auto* ready = condition(node->status(), "Ready");
-  auto since = ready ? api::parse_time(api::string_at(*ready, {"lastTransitionTime"})) : std::nullopt;
+  auto since = api::find_condition(corev1::node(*node).status().conditions(), "Ready").last_transition_time();
   auto left = since ? *since + unmount_limit - now : api::duration{};
   return left > api::duration{} ? std::optional(left) : std::nullopt;
 }
 
-bool for_one_node(const api::object& volume) {
-  auto* modes = api::array_at(volume.spec(), {"accessModes"});
-  return modes && std::ranges::none_of(*modes, [](auto& m) { return m == "ReadWriteMany" || m == "ReadOnlyMany"; });
+bool for_one_node(corev1::persistent_volume volume) {
+  const auto modes = volume.spec().access_modes();
+  return !modes.empty() && !modes.contains("ReadWriteMany") && !modes.contains("ReadOnlyMany");
 }
 
 step attach(const api::object& volume, std::string_view node) {
   auto driver = volumes::driver_of(volume);
-  auto name = volumes::attachment_name(api::string_at(volume.spec(), {"csi", "volumeHandle"}), driver, node);
+  auto name = volumes::attachment_name(corev1::persistent_volume(volume).spec().csi().volume_handle(), driver, node);
   json::object spec{{"attacher", driver}, {"nodeName", node}, {"source", {{"persistentVolumeName", volume.name()}}}};
   auto s = create(volumes::attachments_type, {{"apiVersion", "storage.k8s.io/v1"},
                                               {"kind", "VolumeAttachment"},
@@ -126,10 +112,10 @@ plan plan_volume_attachments(const attachment_view& view, const api::object_key&
   auto name = !volume || volumes::has_driver(*volume) ? name_on_nodes(view, volume.get(), key) : std::string();
   std::set<std::string_view> attached;
   for (auto& each : view.attachments) {
-    if (api::string_at(each->spec(), {"source", "persistentVolumeName"}) != key.name) continue;
+    if (spec_of(*each).source().persistent_volume_name() != key.name) continue;
     if (!volumes::is_attachment_name(each->name())) continue; // What others have made is theirs to remove.
     elsewhere = true;
-    auto at = node_of_attachment(*each);
+    auto at = spec_of(*each).node_name();
     bool stays = wanted.erase(std::string(at)) > 0; // One on its way out is made anew when it is gone.
     if (each->deleting()) continue;
     if (auto limit = stays ? std::nullopt : must_stay(view.nodes.find({"", std::string(at)}), name, now)) {
@@ -139,7 +125,7 @@ plan plan_volume_attachments(const attachment_view& view, const api::object_key&
     if (!stays) {
       steps.push_back(remove(volumes::attachments_type, *each));
       out.reason = fmt::format("no pod uses it on {}", at);
-    } else if (api::bool_at(each->status(), {"attached"})) {
+    } else if (storagev1::volume_attachment(*each).status().attached()) {
       attached.insert(at);
     }
   }
@@ -164,10 +150,8 @@ plan plan_volume_attachments(const attachment_view& view, const api::object_key&
 
 bool frees_volumes(const api::object_ptr& before, const api::object_ptr& after) {
   if (!before || !after) return true;
-  auto used = [](const api::object& node) { return api::find(node.status(), {"volumesInUse"}); };
-  auto *was = used(*before), *is = used(*after);
-  bool same = was == is || (was && is && *was == *is);
-  return !same || is_node_ready(before) != is_node_ready(after) || out_of_service(*before) != out_of_service(*after);
+  return volumes_in_use(*before).document() != volumes_in_use(*after).document() ||
+         is_node_ready(before) != is_node_ready(after) || is_out_of_service(*before) != is_out_of_service(*after);
 }
 
 } // namespace troupe::policies::controllers

@@ -1,4 +1,5 @@
 #include "policies/framework/controller/condition.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {
@@ -42,14 +43,19 @@ const json::object* condition(const json::object& status, std::string_view type)
 }
 
 std::string_view condition_reason(const json::object& status, std::string_view type) noexcept {
-  auto* c = condition(status, type);
-  return c ? api::string_at(*c, {"reason"}) : std::string_view();
+  return metav1::condition(condition(status, type)).reason();
 }
 
 bool set_condition(json::object& status, const condition_change& change, api::time_point now, update_time with) {
+  const metav1::condition old = condition(status, change.type);
+  if (old && old.status() == change.status && old.reason() == change.reason) return false;
+  replace_condition(status, change, now, with);
+  return true;
+}
+
+void replace_condition(json::object& status, const condition_change& change, api::time_point now, update_time with) {
   auto* old = condition(status, change.type);
-  bool same_state = old && api::string_at(*old, {"status"}) == change.status;
-  if (same_state && api::string_at(*old, {"reason"}) == change.reason) return false;
+  bool same_state = old && metav1::condition(old).status() == change.status;
   auto time = api::format_time(now);
   json::object fresh{{"type", change.type}, {"status", change.status}};
   if (with == update_time::present) fresh["lastUpdateTime"] = time;
@@ -58,7 +64,6 @@ bool set_condition(json::object& status, const condition_change& change, api::ti
   fresh["message"] = change.message;
   remove_condition(status, change.type);
   conditions_of(status).push_back(std::move(fresh));
-  return true;
 }
 
 bool remove_condition(json::object& status, std::string_view type) {

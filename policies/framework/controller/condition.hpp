@@ -29,6 +29,9 @@ enum class update_time { absent, present };
 /// either.
 bool set_condition(json::object& status, const condition_change& change, api::time_point now,
                    update_time with = update_time::absent);
+/// Like `set_condition`, but always writes the message and the update time.
+void replace_condition(json::object& status, const condition_change& change, api::time_point now,
+                       update_time with = update_time::absent);
 /// True if it was there.
 bool remove_condition(json::object& status, std::string_view type);
 

@@ -1,4 +1,5 @@
 #include "policies/framework/controller/plan.hpp"
+#include "policies/api/view.hpp"
 #include <algorithm>
 #include <iterator>
 
@@ -24,8 +25,7 @@ step create(api::group_resource type, json::object body) {
   step s;
   s.what = action::create;
   s.type = std::move(type);
-  s.key = {std::string(api::string_at(body, {"metadata", "namespace"})),
-           std::string(api::string_at(body, {"metadata", "name"}))};
+  s.key = api::object_view(body).key();
   s.body = std::move(body);
   return s;
 }
@@ -35,6 +35,12 @@ step update(api::group_resource type, json::object body, std::string subresource
   s.what = action::update;
   s.subresource = std::move(subresource);
   return s;
+}
+
+step update_status(api::group_resource type, const api::object& object, json::object status) {
+  auto body = editable(object);
+  body["status"] = std::move(status);
+  return update(std::move(type), std::move(body), "status");
 }
 
 step remove(api::group_resource type, const api::object& object) {

@@ -86,6 +86,8 @@ struct plan {
 [[nodiscard]] step create(api::group_resource type, json::object body);
 /// An update of the object or one of its subresources.
 [[nodiscard]] step update(api::group_resource type, json::object body, std::string subresource = {});
+/// An update that replaces the object's status.
+[[nodiscard]] step update_status(api::group_resource type, const api::object& object, json::object status);
 /// A removal with the object's uid as precondition.
 [[nodiscard]] step remove(api::group_resource type, const api::object& object);
 

@@ -1,4 +1,5 @@
 #include "policies/controller_manager/common/pods.hpp"
+#include "policies/api/pod.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -55,10 +56,10 @@ TEST(pods, are_available_after_being_ready_for_a_while) {
 }
 
 TEST(pods, are_active_until_they_finish_or_go) {
-  EXPECT_TRUE(is_active(*object("{'status':{'phase':'Pending'}}")));
-  EXPECT_FALSE(is_active(*object("{'status':{'phase':'Failed'}}")));
-  EXPECT_FALSE(is_active(*object("{'metadata':{'deletionTimestamp':'x'}}")));
-  EXPECT_TRUE(is_finished(*object("{'status':{'phase':'Succeeded'}}")));
+  EXPECT_TRUE(api::is_active(*object("{'status':{'phase':'Pending'}}")));
+  EXPECT_FALSE(api::is_active(*object("{'status':{'phase':'Failed'}}")));
+  EXPECT_FALSE(api::is_active(*object("{'metadata':{'deletionTimestamp':'x'}}")));
+  EXPECT_TRUE(api::is_terminal(*object("{'status':{'phase':'Succeeded'}}")));
 }
 
 } // namespace

@@ -8,11 +8,11 @@ namespace {
 
 TEST(deployment_state, shares_round_to_the_safe_side) {
   json::value number(3), share("25%"), none("x");
-  EXPECT_EQ(number_or_share(&number, 10, rounding::up), 3);
-  EXPECT_EQ(number_or_share(&share, 10, rounding::up), 3);
-  EXPECT_EQ(number_or_share(&share, 10, rounding::down), 2);
-  EXPECT_EQ(number_or_share(&none, 10, rounding::up), 0);
-  EXPECT_EQ(number_or_share(nullptr, 10, rounding::up), 0);
+  EXPECT_EQ(number_or_share(api::int_or_string(&number), 10, rounding::up), 3);
+  EXPECT_EQ(number_or_share(api::int_or_string(&share), 10, rounding::up), 3);
+  EXPECT_EQ(number_or_share(api::int_or_string(&share), 10, rounding::down), 2);
+  EXPECT_EQ(number_or_share(api::int_or_string(&none), 10, rounding::up), 0);
+  EXPECT_EQ(number_or_share(std::nullopt, 10, rounding::up), 0);
 }
 
 TEST(deployment_state, a_rollout_can_always_move) {

@@ -44,7 +44,7 @@ TEST(job_failure_policy, first_rule_that_fits_decides) {
     EXPECT_EQ(found.what, c.what) << c.name;
     EXPECT_EQ(found.message, c.message) << c.name;
     EXPECT_EQ(found.counts(), c.what != verdict::ignore) << c.name;
-    EXPECT_EQ(judge_failure(nullptr, *pod).what, verdict::none);
+    EXPECT_EQ(judge_failure({}, *pod).what, verdict::none);
   }
 }
 
