@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/controller_manager/cron_job/cron_expression.hpp"
+#include "policies/text/cron.hpp"
 
 namespace troupe::policies::controllers {
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/cron_job/cron_expression.hpp"
+#include "policies/text/cron.hpp"
 #include "policies/api/time.hpp"
 #include <gtest/gtest.h>
 
