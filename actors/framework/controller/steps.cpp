@@ -5,6 +5,7 @@
 #include "actors/framework/node/kubelet.hpp"
 #include "policies/api/editors/meta_v1.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
@@ -71,11 +72,6 @@ std::string told_by_node(const caf::error& e) {
   if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
     return context.get_as<std::string>(0);
   return text_of(e);
-}
-
-void replace_all(std::string& text, std::string_view what, std::string_view by) {
-  for (auto at = text.find(what); at != std::string::npos; at = text.find(what, at + by.size()))
-    text.replace(at, what.size(), by);
 }
 
 } // namespace
@@ -145,9 +141,8 @@ bool is_success(const controllers::step& s, const apiserver::reply& r) {
 
 void controller_state::record(const controllers::event& e, std::string_view object_name, std::string_view error) const {
   if (!recorder || !e.about) return;
-  auto message = e.message;
-  replace_all(message, "{name}", object_name);
-  replace_all(message, "{error}", error);
+  auto message =
+      troupe::text::replace_all(troupe::text::replace_all(e.message, "{name}", object_name), "{error}", error);
   auto types = env->types();
   if (auto* type = types->find(api::group_version_kind::parse(e.about->api_version(), e.about->kind())))
     env->note(type->storage, e.about->key(), policies::inspection::stage::reported, what.name + "-controller",

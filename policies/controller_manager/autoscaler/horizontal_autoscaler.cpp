@@ -13,7 +13,7 @@ namespace {
 using autoscaler_view = autoscalingv2::horizontal_pod_autoscaler;
 using status_editor = autoscalingv2::horizontal_pod_autoscaler_status_editor;
 
-constexpr std::string_view able = "AbleToScale", active = "ScalingActive", limited = "ScalingLimited";
+constexpr std::string_view able = "AbleToScale", scaling_active = "ScalingActive", limited = "ScalingLimited";
 
 /// Unlike other controllers, this one also writes a condition if only its message has changed.
 void set_autoscaler_condition(json::object& status, std::string_view type, bool is, std::string_view reason,
@@ -112,7 +112,7 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   auto refuse = [&](std::string_view event_reason, std::string_view reason, std::string_view condition_text,
                     const std::string& text) {
     out.events.push_back(note(autoscaler, true, event_reason, text));
-    set_autoscaler_condition(out.status, active, false, reason, condition_text, now);
+    set_autoscaler_condition(out.status, scaling_active, false, reason, condition_text, now);
     out.events.push_back(note(autoscaler, true, "FailedComputeMetricsReplicas", text));
     return judgement{};
   };
@@ -149,7 +149,7 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
   status_editor(out.status).set_current_metrics(statuses);
   // With a metric missing, nobody knows whether fewer would do.
   if (failures > 0 && (failures >= count || *best.replicas < target.replicas)) {
-    set_autoscaler_condition(out.status, active, false, first_failure->failed_reason,
+    set_autoscaler_condition(out.status, scaling_active, false, first_failure->failed_reason,
                              "the HPA was unable to compute the replica count: " + first_failure->why, now);
     out.events.push_back(note(autoscaler, true, "FailedComputeMetricsReplicas",
                               fmt::format("invalid metrics ({} invalid out of {}), first error is: {}", failures, count,
@@ -157,7 +157,7 @@ judgement judge_metrics(autoscaler_plan& out, const api::object_ptr& autoscaler,
     return {};
   }
   if (!best.replicas) return {};
-  set_autoscaler_condition(out.status, active, true, "ValidMetricFound",
+  set_autoscaler_condition(out.status, scaling_active, true, "ValidMetricFound",
                            "the HPA was able to successfully calculate a replica count from " + best.metric, now);
   return best;
 }
@@ -185,7 +185,7 @@ autoscaler_plan plan_autoscaler(const api::object_ptr& autoscaler, const json::o
   if (memory.recommendations.empty()) memory.recommendations.push_back({when.steady, current});
   status_editor(out.status).clear_current_metrics();
   if (current == 0 && fewest != 0) {
-    set_autoscaler_condition(out.status, active, false, "ScalingDisabled",
+    set_autoscaler_condition(out.status, scaling_active, false, "ScalingDisabled",
                              "scaling is disabled since the replica count of the target is zero", now);
     set_replicas(out.status, current, current);
     return out;

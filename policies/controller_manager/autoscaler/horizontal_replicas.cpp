@@ -3,8 +3,8 @@
 #include "policies/api/quantity.hpp"
 #include "policies/api/resource_amounts.hpp"
 #include "policies/api/views/metrics_v1beta1.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <fmt/format.h>
 #include <map>
@@ -25,23 +25,6 @@ struct measured_pod {
 };
 using measured_pods = std::map<std::string, measured_pod, std::less<>>;
 
-/// Go's text of a duration ("1m0.5s") as far as PodMetrics have it.
-api::duration window_of(std::string_view text) {
-  double seconds = 0;
-  while (!text.empty()) {
-    double number = 0;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end == text.data() + text.size()) break;
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    seconds += text.starts_with("ms") ? number / 1000
-               : text[0] == 'h'       ? number * 3600
-               : text[0] == 'm'       ? number * 60
-                                      : number;
-    text.remove_prefix(text.starts_with("ms") ? 2 : 1);
-  }
-  return std::chrono::duration_cast<api::duration>(std::chrono::duration<double>(seconds));
-}
-
 tl::expected<measured_pods, std::string> measure(const resource_target& target, const scaled_pods& of) {
   auto failed = [&](std::string_view why) {
     return text_error(fmt::format("unable to get metrics for resource {}: {}", target.resource, why));
@@ -51,7 +34,9 @@ tl::expected<measured_pods, std::string> measure(const resource_target& target, 
   measured_pods out;
   for (auto& m : *of.metrics) {
     const metricsv1beta1::pod_metrics metrics = *m;
-    measured_pod pod{.at = metrics.timestamp().value_or(api::time_point{}), .window = window_of(metrics.window())};
+    const auto window = troupe::text::parse_duration(metrics.window()).value_or(std::chrono::nanoseconds());
+    measured_pod pod{.at = metrics.timestamp().value_or(api::time_point{}),
+                     .window = std::chrono::floor<api::duration>(window)};
     // A pod is left out if the usage of one of its containers is unknown.
     bool found = false, whole = true;
     for (const auto container : metrics.containers()) {

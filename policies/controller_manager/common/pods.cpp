@@ -1,8 +1,8 @@
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 
 namespace troupe::policies::controllers {
@@ -24,9 +24,7 @@ struct candidate {
 
 std::int64_t deletion_cost(const api::object& pod) {
   auto text = annotation_of(pod, "controller.kubernetes.io/pod-deletion-cost");
-  std::int32_t cost = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), cost);
-  return error == std::errc{} && end == text.data() + text.size() ? cost : 0;
+  return troupe::text::parse_integer<std::int32_t>(text).value_or(0);
 }
 
 std::int64_t most_restarts(corev1::pod pod) {

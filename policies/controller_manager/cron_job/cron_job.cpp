@@ -16,8 +16,8 @@ namespace {
 using namespace std::chrono;
 
 /// RFC 3339 with the zone's distance to UTC, as Go writes it.
-std::string time_on_clock(sys_seconds t, const cron_zone& zone) {
-  auto offset = zone.offset_at(t);
+std::string time_on_clock(sys_seconds t, absl::TimeZone zone) {
+  auto offset = troupe::text::utc_offset(zone, t);
   auto text = api::format_time(t + offset);
   if (offset == seconds(0)) return text;
   text.pop_back();
@@ -26,7 +26,7 @@ std::string time_on_clock(sys_seconds t, const cron_zone& zone) {
                      distance.minutes().count());
 }
 
-json::object scheduled_job(const api::object& cron_job, sys_seconds start, const cron_zone& zone) {
+json::object scheduled_job(const api::object& cron_job, sys_seconds start, absl::TimeZone zone) {
   const auto job_template = batchv1::cron_job(cron_job).spec().job_template();
   json::object body;
   const batchv1::job_editor job(body);
@@ -60,7 +60,7 @@ private:
     auto zone = this->zone();
     if (!zone) return;
     auto text = spec_.schedule();
-    auto schedule = cron_expression::parse(text);
+    auto schedule = troupe::text::cron_expression::parse(text);
     if (!schedule) return tell(true, "UnparseableSchedule", fmt::format("unparseable schedule: \"{}\"", text));
     auto starts = starts_since(*schedule, *zone, earliest_start(), floor<seconds>(now_));
     // Timers may be a little early.
@@ -72,11 +72,10 @@ private:
     if (may_start()) start(*starts.due, *zone);
   }
 
-  const cron_zone* zone() {
-    static const cron_zone utc;
+  std::optional<absl::TimeZone> zone() {
     auto name = std::string(spec_.time_zone().value_or(""));
-    if (name.empty()) return &utc;
-    auto* found = view_.zone(name);
+    if (name.empty()) return absl::UTCTimeZone();
+    auto found = view_.zone(name);
     if (!found) tell(true, "UnknownTimeZone", fmt::format("invalid timeZone: \"{0}\": unknown time zone {0}", name));
     return found;
   }
@@ -104,7 +103,7 @@ private:
     return true;
   }
 
-  void start(sys_seconds time, const cron_zone& zone) {
+  void start(sys_seconds time, absl::TimeZone zone) {
     // The new job is listed as active when it is seen: its uid is not known yet.
     batchv1::cron_job_status_editor(history_.status).set_last_schedule_time(time);
     auto s = create(jobs_type, scheduled_job(*cron_job_, time, zone));

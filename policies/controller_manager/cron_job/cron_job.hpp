@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/object_table.hpp"
-#include "policies/controller_manager/cron_job/cron_zone.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include <absl/time/time.h>
 
 namespace troupe::policies::controllers {
 
@@ -12,8 +12,8 @@ inline constexpr std::string_view scheduled_time_key = "batch.kubernetes.io/cron
 struct cron_job_view {
   const api::object_table& cron_jobs;
   const api::object_table& jobs;
-  /// The zone of a name in the time zone database; null if it has none.
-  std::function<const cron_zone*(const std::string& name)> zone;
+  /// Looks up a zone in the time zone database.
+  std::function<std::optional<absl::TimeZone>(const std::string& name)> zone;
 };
 
 /// Starts a Job when its time has come, as far as the concurrency policy permits, and removes old finished ones.

@@ -18,7 +18,8 @@ cron_starts starts_of_interval(seconds interval, sys_seconds since, sys_seconds 
 
 } // namespace
 
-cron_starts starts_since(const cron_expression& schedule, const cron_zone& zone, sys_seconds since, sys_seconds now) {
+cron_starts starts_since(const troupe::text::cron_expression& schedule, absl::TimeZone zone, sys_seconds since,
+                         sys_seconds now) {
   if (schedule.interval() > seconds(0)) return starts_of_interval(schedule.interval(), since, now);
   cron_starts out;
   out.next = schedule.next(std::max(since, now), zone);

@@ -11,7 +11,7 @@ struct cron_starts {
 };
 
 /// `since`: the last start that was made, or the beginning of the schedule.
-[[nodiscard]] cron_starts starts_since(const cron_expression& schedule, const cron_zone& zone,
+[[nodiscard]] cron_starts starts_since(const troupe::text::cron_expression& schedule, absl::TimeZone zone,
                                        std::chrono::sys_seconds since, std::chrono::sys_seconds now);
 
 } // namespace troupe::policies::controllers

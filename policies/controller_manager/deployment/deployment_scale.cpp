@@ -1,7 +1,7 @@
 #include "policies/controller_manager/deployment/deployment_scale.hpp"
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 
@@ -9,12 +9,7 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-std::optional<std::int64_t> number(std::string_view text) {
-  std::int64_t out = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
+std::optional<std::int64_t> number(std::string_view text) { return troupe::text::parse_integer<std::int64_t>(text); }
 
 /// The set that alone decides: the only active one, or the newest of sets that are all empty.
 rollout_set* only_active_or_latest(deployment_state& s) {

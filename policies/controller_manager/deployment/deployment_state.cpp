@@ -2,19 +2,15 @@
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 namespace troupe::policies::controllers {
 
 namespace {
 
-std::int64_t integer(std::string_view text) {
-  std::int64_t out = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc{} && end == text.data() + text.size() ? out : 0;
-}
+std::int64_t integer(std::string_view text) { return troupe::text::parse_integer<std::int64_t>(text).value_or(0); }
 
 rollout_set read_set(api::object_ptr object) {
   rollout_set out;

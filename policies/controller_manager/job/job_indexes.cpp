@@ -1,6 +1,6 @@
 #include "policies/controller_manager/job/job_indexes.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <optional>
 
@@ -9,10 +9,8 @@ namespace troupe::policies::controllers {
 namespace {
 
 std::optional<std::int64_t> read_index(std::string_view text) {
-  std::int32_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size() || number < 0) return std::nullopt;
-  return number;
+  const auto number = troupe::text::parse_integer<std::int32_t>(text);
+  return number >= 0 ? number : std::nullopt;
 }
 
 } // namespace
@@ -23,10 +21,7 @@ job_indexes::job_indexes(const std::set<std::int64_t>& indexes) {
 
 job_indexes job_indexes::parse(std::string_view text, std::int64_t completions) {
   job_indexes out;
-  while (!text.empty()) {
-    auto comma = std::min(text.find(','), text.size());
-    auto part = text.substr(0, comma);
-    text.remove_prefix(std::min(comma + 1, text.size()));
+  for (const auto part : troupe::text::split(text, ',')) {
     auto dash = part.find('-');
     auto first = read_index(part.substr(0, dash));
     auto last = dash == part.npos ? first : read_index(part.substr(dash + 1));

@@ -4,8 +4,8 @@
 #include "policies/api/views/batch_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::controllers {
@@ -13,11 +13,8 @@ namespace troupe::policies::controllers {
 namespace {
 
 std::optional<std::int64_t> number_in(api::string_map annotations, std::string_view key) noexcept {
-  auto text = annotations[key];
-  std::int32_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size() || number < 0) return std::nullopt;
-  return number;
+  const auto number = troupe::text::parse_integer<std::int32_t>(annotations[key]);
+  return number >= 0 ? number : std::nullopt;
 }
 
 /// Empty unless all containers have ended.

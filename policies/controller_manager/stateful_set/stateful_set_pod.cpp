@@ -3,8 +3,8 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <unordered_map>
 #include <unordered_set>
@@ -40,11 +40,9 @@ std::optional<stateful_identity> stateful_identity_of(std::string_view pod_name)
   auto dash = pod_name.rfind('-');
   if (dash == pod_name.npos) return std::nullopt;
   auto digits = pod_name.substr(dash + 1);
-  if (digits.empty() || (digits.size() > 1 && digits.front() == '0')) return std::nullopt;
-  std::int32_t ordinal = 0;
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), ordinal);
-  if (error != std::errc{} || end != digits.data() + digits.size()) return std::nullopt;
-  return stateful_identity{pod_name.substr(0, dash), ordinal};
+  const auto ordinal = troupe::text::parse_integer<std::int32_t>(digits);
+  if (!ordinal || (digits.size() > 1 && digits.front() == '0')) return std::nullopt;
+  return stateful_identity{pod_name.substr(0, dash), *ordinal};
 }
 
 std::string stateful_pod_name(const api::object& set, std::int64_t ordinal) {

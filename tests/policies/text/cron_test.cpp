@@ -2,14 +2,14 @@
 #include "policies/api/time.hpp"
 #include <gtest/gtest.h>
 
-namespace troupe::policies::controllers {
+namespace troupe::text {
 
 namespace {
 
 using namespace std::chrono;
 
 /// The next starts after a time, as "11-22 12:05".
-std::string next_starts(std::string_view schedule, std::string_view after, const cron_zone& zone = {}, int count = 1) {
+std::string next_starts(std::string_view schedule, std::string_view after, absl::TimeZone zone = {}, int count = 1) {
   auto parsed = cron_expression::parse(schedule);
   if (!parsed) return "invalid";
   std::string out;
@@ -65,16 +65,45 @@ TEST(cron_expression, finds_the_next_start) {
   EXPECT_EQ(next_starts("* * * * *", "2026-11-22T12:00:59Z"), "11-22T12:01");
 }
 
-/// Reads the footer of a file without changes.
-cron_zone zone_with_rule(std::string_view rule) {
-  std::string header = "TZif2" + std::string(15 + 24, '\0'), file = header;
-  header[39] = 1;
-  return *cron_zone::parse(file + header + std::string(6, '\0') + "\n" + std::string(rule) + "\n");
+absl::TimeZone named_zone(const std::string& name) {
+  absl::TimeZone zone;
+  EXPECT_TRUE(absl::LoadTimeZone(name, &zone)) << name << " is missing; install tzdata";
+  return zone;
+}
+
+TEST(cron_expression, utc_offset_follows_daylight_saving_time) {
+  struct {
+    std::string zone, time;
+    int minutes;
+  } cases[] = {
+      {"UTC", "2026-07-01T00:00:00Z", 0},
+      {"Asia/Kolkata", "2026-07-01T00:00:00Z", 330},
+      {"Europe/Berlin", "2026-03-29T00:59:59Z", 60},
+      {"Europe/Berlin", "2026-03-29T01:00:00Z", 120},
+      {"Europe/Berlin", "2026-10-25T00:59:59Z", 120},
+      {"Europe/Berlin", "2026-10-25T01:00:00Z", 60},
+      {"Europe/Berlin", "2060-07-01T00:00:00Z", 120},
+      {"America/New_York", "2026-03-08T06:59:59Z", -300},
+      {"America/New_York", "2026-03-08T07:00:00Z", -240},
+      {"America/New_York", "2026-11-01T06:00:00Z", -300},
+      {"Australia/Sydney", "2026-01-01T00:00:00Z", 660},
+      {"Australia/Sydney", "2026-07-01T00:00:00Z", 600},
+      {"America/Nuuk", "2026-03-29T00:59:59Z", -120},
+      {"America/Nuuk", "2026-03-29T01:00:00Z", -60},
+  };
+  for (auto& c : cases)
+    EXPECT_EQ(utc_offset(named_zone(c.zone), floor<seconds>(*api::parse_time(c.time))), minutes(c.minutes))
+        << c.zone << " " << c.time;
+}
+
+TEST(cron_expression, an_interval_is_at_least_one_second) {
+  for (const auto* schedule : {"@every 0", "@every 0s", "@every 10ms", "@every -5m"})
+    EXPECT_EQ(cron_expression::parse(schedule).value().interval(), seconds(1)) << schedule;
 }
 
 TEST(cron_expression, follows_the_clocks_of_its_zone) {
-  auto berlin = zone_with_rule("CET-1CEST,M3.5.0,M10.5.0/3");
-  auto havana = zone_with_rule("CST5CDT,M3.2.0/0,M11.1.0/1");
+  auto berlin = named_zone("Europe/Berlin");
+  auto havana = named_zone("America/Havana");
   EXPECT_EQ(next_starts("0 9 * * *", "2026-03-27T12:00:00Z", berlin, 3), "03-28T08:00, 03-29T07:00, 03-30T07:00");
   EXPECT_EQ(next_starts("30 2 * * *", "2026-03-27T12:00:00Z", berlin, 2), "03-28T01:30, 03-30T00:30")
     << "on the 29th there is no half past two";
@@ -87,4 +116,4 @@ TEST(cron_expression, follows_the_clocks_of_its_zone) {
 
 } // namespace
 
-} // namespace troupe::policies::controllers
+} // namespace troupe::text

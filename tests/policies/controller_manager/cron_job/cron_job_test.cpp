@@ -24,11 +24,9 @@ struct cron_job : testing::Test {
     w.put(all_cron_jobs, std::move(body));
   }
   plan next() {
-    std::string header = "TZif2" + std::string(15 + 24, '\0'), file = header;
-    header[39] = 1;
-    auto zone = *cron_zone::parse(file + header + std::string(6, '\0') + "\n<+0530>-5:30\n");
+    const auto zone = std::optional(absl::FixedTimeZone(330 * 60));
     return plan_cron_job({w.table(all_cron_jobs), w.table(started_jobs),
-                          [&](const std::string& name) { return name == "Asia/Kolkata" ? &zone : nullptr; }},
+                          [&](const std::string& name) { return name == "Asia/Kolkata" ? zone : std::nullopt; }},
                          tick, w.now);
   }
   void settle() {

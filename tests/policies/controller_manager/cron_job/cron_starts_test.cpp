@@ -29,7 +29,8 @@ TEST(cron_starts, only_the_last_missed_one_is_due) {
   auto now = floor<seconds>(*api::parse_time("2026-11-22T12:00:00Z"));
   auto text = [](std::optional<sys_seconds> t) { return t ? api::format_time(*t).substr(5, 11) : std::string(); };
   for (auto& c : cases) {
-    auto starts = starts_since(*cron_expression::parse(c.schedule), {}, floor<seconds>(*api::parse_time(c.since)), now);
+    auto starts = starts_since(*troupe::text::cron_expression::parse(c.schedule), {},
+                               floor<seconds>(*api::parse_time(c.since)), now);
     EXPECT_EQ(text(starts.due), c.due) << c.schedule << " since " << c.since;
     EXPECT_EQ(text(starts.next), c.next) << c.schedule << " since " << c.since;
     EXPECT_EQ(starts.many_missed, c.many) << c.schedule << " since " << c.since;

@@ -25,9 +25,9 @@ struct node_lifecycle : testing::Test {
                          "{'type':'Ready','status':'True'}]}}"));
     renew("1");
   }
-  void renew(std::string_view time) {
+  void renew(std::string_view fraction) {
     auto lease = document("{'metadata':{'name':'k','namespace':'kube-node-lease'}}");
-    lease["spec"] = json::object{{"renewTime", time}};
+    lease["spec"] = json::object{{"renewTime", "2026-11-22T12:00:00." + std::string(fraction) + "1Z"}};
     w.put(leases, lease);
   }
   plan next() {
@@ -91,7 +91,8 @@ TEST_F(node_lifecycle, taints_go_when_the_node_comes_back) {
   give_up();
   renew("2");
   w.edit(nodes, key, [](json::object& body) {
-    body["status"] = document("{'conditions':[{'type':'Ready','status':'True','lastHeartbeatTime':'later'}]}");
+    body["status"] =
+        document("{'conditions':[{'type':'Ready','status':'True','lastHeartbeatTime':'2026-11-22T12:01:00Z'}]}");
   });
   settle();
   EXPECT_EQ(taints(), "mine:NoSchedule ");
@@ -116,7 +117,8 @@ TEST_F(node_lifecycle, the_eviction_goes_on_when_the_reason_changes) {
   give_up();
   renew("2");
   w.edit(nodes, key, [](json::object& body) {
-    body["status"] = document("{'conditions':[{'type':'Ready','status':'False','lastHeartbeatTime':'later'}]}");
+    body["status"] =
+        document("{'conditions':[{'type':'Ready','status':'False','lastHeartbeatTime':'2026-11-22T12:01:00Z'}]}");
   });
   settle();
   EXPECT_EQ(taints(),
