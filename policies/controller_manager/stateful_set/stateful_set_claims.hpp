@@ -1,12 +1,13 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/storage/storage.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <string>
 #include <vector>
 
 namespace troupe::policies::controllers {
 
-inline const api::group_resource claims_type{"", "persistentvolumeclaims"};
+using volumes::claims_type;
 
 /// One pod of a StatefulSet as its claims see it.
 struct claim_user {
