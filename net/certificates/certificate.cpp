@@ -1,5 +1,6 @@
 #include "net/certificates/certificate.hpp"
 #include "net/certificates/issuing.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <openssl/pem.h>
 #include <openssl/sha.h>
@@ -176,9 +177,7 @@ result<std::string> public_key_hash(std::string_view certificate_pem) {
   unsigned char digest[SHA256_DIGEST_LENGTH];
   SHA256(der, static_cast<std::size_t>(size), digest);
   OPENSSL_free(der);
-  std::string text;
-  for (const auto byte : digest) text += fmt::format("{:02x}", byte);
-  return text;
+  return text::to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
 }
 
 } // namespace troupe::net::certificates

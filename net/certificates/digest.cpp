@@ -1,5 +1,5 @@
 #include "net/certificates/digest.hpp"
-#include <fmt/format.h>
+#include "policies/text/strings.hpp"
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
@@ -8,9 +8,7 @@ namespace troupe::net::certificates {
 std::string sha256(std::string_view bytes) {
   unsigned char digest[SHA256_DIGEST_LENGTH];
   SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest);
-  std::string text;
-  for (const auto byte : digest) text += fmt::format("{:02x}", byte);
-  return text;
+  return text::to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
 }
 
 bool equal_secrets(std::string_view a, std::string_view b) noexcept {

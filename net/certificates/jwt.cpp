@@ -1,6 +1,7 @@
 #include "net/certificates/jwt.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/openssl.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <boost/json.hpp>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
@@ -57,11 +58,11 @@ std::string number(const key& of, const char* which) {
   const auto size = of.type() == key::kind::ec_p256 ? half : BN_num_bytes(value);
   std::string bytes(static_cast<std::size_t>(size), '\0');
   BN_bn2binpad(value, reinterpret_cast<unsigned char*>(bytes.data()), size);
-  return base64url(bytes);
+  return text::encode_base64url(bytes);
 }
 
 std::optional<json::object> parse_part(std::string_view part) {
-  const auto text = base64url_decode(part);
+  const auto text = text::decode_base64url_strict(part);
   if (!text) return {};
   boost::system::error_code error;
   auto value = json::parse(*text, error);
@@ -87,7 +88,7 @@ result<token_parts> split_token(std::string_view token) {
   if (first == std::string_view::npos || first == last || token.find('.', first + 1) != last)
     return bad_token("the token does not have three parts");
   auto header = parse_part(token.substr(0, first));
-  auto signature = base64url_decode(token.substr(last + 1));
+  auto signature = text::decode_base64url_strict(token.substr(last + 1));
   if (!header || !signature) return bad_token("the token's header or signature cannot be read");
   return token_parts{std::move(*header), token.substr(0, last), std::move(*signature)};
 }
@@ -112,7 +113,7 @@ bool is_signed_by(const token_parts& token, evp_pkey_st* key) {
 
 result<std::string> sign_token(const json::object& claims, const key& signer) {
   const json::object header{{"alg", algorithm(signer)}, {"kid", signer.id()}};
-  auto token = base64url(json::serialize(header)) + "." + base64url(json::serialize(claims));
+  auto token = text::encode_base64url(json::serialize(header)) + "." + text::encode_base64url(json::serialize(claims));
   const digest_ptr digest(EVP_MD_CTX_new());
   std::size_t size = 0;
   if (EVP_DigestSignInit(digest.get(), nullptr, EVP_sha256(), nullptr, signer.native()) != 1 ||
@@ -124,7 +125,7 @@ result<std::string> sign_token(const json::object& claims, const key& signer) {
     return crypto_failure("sign a token");
   signature.resize(size);
   if (signer.type() == key::kind::ec_p256) signature = to_fixed(signature);
-  return token + "." + base64url(signature);
+  return token + "." + text::encode_base64url(signature);
 }
 
 key_set::key_set(std::vector<key> keys) {
@@ -183,8 +184,7 @@ result<void> check_times(const json::object& claims, std::chrono::system_clock::
 bool looks_like_token(std::string_view text) noexcept {
   int dots = 0;
   for (const char c : text) {
-    const bool allowed =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+    const bool allowed = text::is_alnum(c) || c == '-' || c == '_';
     if (c == '.') ++dots;
     else if (!allowed) return false;
   }

@@ -1,6 +1,6 @@
 #include "net/certificates/key.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/openssl.hpp"
+#include "policies/text/base64.hpp"
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
 #include <openssl/hmac.h>
@@ -96,7 +96,7 @@ std::string key::id() const {
   const auto der = public_der();
   unsigned char digest[SHA256_DIGEST_LENGTH];
   SHA256(reinterpret_cast<const unsigned char*>(der.data()), der.size(), digest);
-  return base64url({reinterpret_cast<char*>(digest), sizeof digest});
+  return text::encode_base64url({reinterpret_cast<char*>(digest), sizeof digest});
 }
 
 } // namespace troupe::net::certificates

@@ -1,6 +1,6 @@
 #include "net/certificates/published_keys.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/openssl.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <openssl/core_names.h>
 #include <openssl/param_build.h>
@@ -12,7 +12,7 @@ namespace {
 using jwk_number = std::unique_ptr<BIGNUM, releaser<BN_free>>;
 
 std::string jwk_bytes(const boost::json::object& jwk, std::string_view name) {
-  return base64url_decode(string_member(jwk, name)).value_or("");
+  return text::decode_base64url_strict(string_member(jwk, name)).value_or("");
 }
 
 jwk_number number_of(const std::string& bytes) {

@@ -1,5 +1,7 @@
 #include "net/cni/config.hpp"
-#include <charconv>
+#include "policies/api/plain_text.hpp"
+#include "policies/text/address.hpp"
+#include "policies/text/ip.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::cni {
@@ -9,46 +11,28 @@ namespace json = api::json;
 namespace {
 constexpr std::string_view spec_version = "1.0.0";
 constexpr std::size_t interface_name_limit = 15; // IFNAMSIZ without the zero.
-
-std::string dotted(std::uint32_t a) {
-  return fmt::format("{}.{}.{}.{}", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255);
-}
 } // namespace
 
-std::string subnet::gateway() const { return dotted(base + 1); }
+std::string subnet::gateway() const { return policies::services::to_text(base + 1); }
 
 tl::expected<subnet, std::string> parse_subnet(std::string_view text) {
-  auto bad = [&] { return tl::unexpected(fmt::format("\"{}\" is not an IPv4 subnet for pods", text)); };
-  subnet out;
-  auto rest = text;
-  for (int i = 0; i < 4; ++i) {
-    unsigned part = 0;
-    auto [end, ec] = std::from_chars(rest.data(), rest.data() + rest.size(), part);
-    if (ec != std::errc{} || part > 255) return bad();
-    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
-    out.base = out.base << 8 | part;
-    if (rest.empty() || rest[0] != (i < 3 ? '.' : '/')) return bad();
-    rest.remove_prefix(1);
-  }
-  auto [end, ec] = std::from_chars(rest.data(), rest.data() + rest.size(), out.bits);
-  if (ec != std::errc{} || end != rest.data() + rest.size() || out.bits < 8 || out.bits > 29) return bad();
-  if ((out.base & ((1u << (32 - out.bits)) - 1)) != 0) return bad();
-  return out;
+  const auto cidr = text::parse_cidr(text);
+  if (!cidr || cidr->base.v6 || cidr->prefix < 8 || cidr->prefix > 29 || cidr->network() != cidr->base)
+    return tl::unexpected(fmt::format("\"{}\" is not an IPv4 subnet for pods", text));
+  return subnet{cidr->base.v4(), cidr->prefix};
 }
 
 std::string bridge_name(std::string_view instance) {
   auto plain = fmt::format("tr-{}", instance);
   if (plain.size() <= interface_name_limit) return plain;
-  std::uint32_t hash = 2166136261u; // FNV-1a
-  for (unsigned char c : instance) hash = (hash ^ c) * 16777619u;
-  return fmt::format("{}-{:05x}", plain.substr(0, interface_name_limit - 6), hash & 0xfffff);
+  return fmt::format("{}-{:05x}", plain.substr(0, interface_name_limit - 6), api::fnv1a(instance) & 0xfffff);
 }
 
 json::object bridge_config(const bridge_network& n) {
   json::object range{{"subnet", n.subnet}};
   if (auto s = parse_subnet(n.subnet)) {
     range["gateway"] = s->gateway();
-    range["rangeStart"] = dotted(s->base + 2);
+    range["rangeStart"] = policies::services::to_text(s->base + 2);
   }
   return {{"cniVersion", spec_version},
           {"name", n.name},

@@ -1,21 +1,15 @@
 #include "net/curl/proxy.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/network_v4.hpp>
 #include <boost/asio/ip/network_v6.hpp>
-#include <cctype>
 
 namespace troupe::net::curl {
 
 namespace {
 
 namespace ip = boost::asio::ip;
-
-std::string lower_case(std::string text) {
-  for (auto& c : text)
-    c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
 
 std::optional<ip::address> address_in(const std::string& text) {
   boost::system::error_code malformed;
@@ -58,9 +52,9 @@ std::string proxy_for(const http::url& server, const std::function<std::string(c
   };
   auto proxy = server.tls ? either("HTTPS_PROXY", "https_proxy") : either("HTTP_PROXY", "http_proxy");
   if (proxy.empty()) return {};
-  const auto host = lower_case(server.host);
+  const auto host = text::lower(server.host);
   if (const auto address = address_in(host); host == "localhost" || (address && address->is_loopback())) return {};
-  const auto excluded = lower_case(either("NO_PROXY", "no_proxy"));
+  const auto excluded = text::lower(either("NO_PROXY", "no_proxy"));
   for (std::size_t end = 0; end < excluded.size();) {
     const auto begin = excluded.find_first_not_of(", \t", end);
     if (begin == std::string::npos) break;

@@ -2,7 +2,7 @@
 #include "net/curl/proxy.hpp"
 #include "net/curl/url.hpp"
 #include "net/http/message.hpp"
-#include <cctype>
+#include "policies/text/strings.hpp"
 #include <cstdio>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -35,15 +35,10 @@ CURLcode apply_trust(CURL*, void* target, void* source) noexcept {
   return used ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
 }
 
-std::string_view trimmed(std::string_view text) {
-  text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
-  return text.substr(text.empty() ? 0 : text.find_first_not_of(" \t\r\n"));
-}
-
 /// Go begins the text of a system error with a lower-case letter.
 std::string system_error_text(long number) {
   auto out = std::generic_category().message(static_cast<int>(number));
-  if (!out.empty()) out[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(out[0])));
+  if (!out.empty()) out[0] = text::to_lower(out[0]);
   return out;
 }
 
@@ -156,9 +151,9 @@ std::size_t transfer::on_header(char* line, std::size_t, std::size_t size, void*
   auto& t = *static_cast<transfer*>(self);
   if ((t.head_bytes_ += size) > head_bytes_max) return CURL_WRITEFUNC_ERROR;
   if (t.head) return size; // Trailers are ignored.
-  const auto text = trimmed({line, size});
+  const auto text = text::trim({line, size});
   if (const auto colon = text.find(':'); colon != std::string_view::npos && !text.starts_with("HTTP/"))
-    t.received_.add(text.substr(0, colon), trimmed(text.substr(colon + 1)));
+    t.received_.add(text.substr(0, colon), text::trim(text.substr(colon + 1)));
   if (!text.empty()) return size;
   response_head complete{static_cast<int>(t.info(CURLINFO_RESPONSE_CODE)), std::exchange(t.received_, {})};
   if (complete.status >= 200) t.head = std::move(complete);

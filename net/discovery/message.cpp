@@ -1,8 +1,8 @@
 #include "net/discovery/message.hpp"
 #include "net/certificates/digest.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cstdlib>
-#include <fmt/format.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
@@ -79,7 +79,7 @@ tl::expected<answer, fault> read_body(std::string_view rest) {
   auto bad = tl::make_unexpected(fault::malformed);
   if (rest.size() < hash_size) return bad;
   answer out;
-  for (unsigned char b : rest.substr(0, hash_size)) out.ca += fmt::format("{:02x}", b);
+  out.ca = text::to_hex(rest.substr(0, hash_size));
   rest.remove_prefix(hash_size);
   out.cluster = take_text(rest, cluster_max);
   if (out.cluster.empty() || rest.empty()) return bad;

@@ -1,6 +1,7 @@
 #include "net/discovery/secret.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/digest.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <array>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -29,13 +30,6 @@ std::string sum_of(std::string_view bytes) {
   return out;
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view space = " \t\r\n";
-  auto from = text.find_first_not_of(space);
-  if (from == std::string_view::npos) return {};
-  return text.substr(from, text.find_last_not_of(space) - from + 1);
-}
-
 tl::unexpected<std::string> unusable(std::string_view what) {
   return tl::make_unexpected(fmt::format(
       "{}; create one with 'troupe token discovery-secret' and give it to both the cluster and this host", what));
@@ -59,26 +53,20 @@ std::string derived(std::string_view secret, std::string_view label, std::size_t
   return out;
 }
 
-std::string hexadecimal(std::string_view bytes) {
-  std::string out;
-  for (unsigned char b : bytes) out += fmt::format("{:02x}", b);
-  return out;
-}
-
 } // namespace
 
 std::string make_secret(const certificates::random_source& random) {
   std::array<std::uint8_t, secret_bytes> bytes{};
   random(bytes);
   std::string secret(bytes.begin(), bytes.end());
-  return std::string(mark) + certificates::base64url(secret + sum_of(secret));
+  return std::string(mark) + text::encode_base64url(secret + sum_of(secret));
 }
 
 tl::expected<keys, std::string> parse_secret(std::string_view text) {
-  text = trimmed(text);
+  text = text::trim(text);
   if (text.size() > text_max || !text.starts_with(mark))
     return unusable("this is not a discovery secret, which starts with \"troupelan1.\" and has 256 random bits");
-  auto bytes = certificates::base64url_decode(text.substr(mark.size()));
+  auto bytes = text::decode_base64url_strict(text.substr(mark.size()));
   if (!bytes || bytes->size() < secret_bytes + sum_bytes)
     return unusable("the discovery secret is too short or damaged: a part of it is missing");
   auto secret = bytes->substr(0, secret_bytes);
@@ -86,8 +74,8 @@ tl::expected<keys, std::string> parse_secret(std::string_view text) {
     return unusable("the discovery secret is damaged: its checksum does not match");
   if (std::set<char>(secret.begin(), secret.end()).size() < distinct_min)
     return unusable("the discovery secret is too weak: it is not random");
-  return keys{derived(secret, "query", 32), derived(secret, "answer", 32), hexadecimal(derived(secret, "token id", 8)),
-              certificates::base64url(derived(secret, "token secret", 16))};
+  return keys{derived(secret, "query", 32), derived(secret, "answer", 32), text::to_hex(derived(secret, "token id", 8)),
+              text::encode_base64url(derived(secret, "token secret", 16))};
 }
 
 } // namespace troupe::net::discovery

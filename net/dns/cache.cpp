@@ -1,4 +1,5 @@
 #include "net/dns/cache.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -9,7 +10,7 @@ namespace {
 constexpr std::uint32_t ttl_min = 5, ttl_max = 30;
 
 std::string key_of(const question& q) {
-  return fmt::format("{}/{}/{}", lower(q.name), static_cast<unsigned>(q.kind), q.klass);
+  return fmt::format("{}/{}/{}", text::lower(q.name), static_cast<unsigned>(q.kind), q.klass);
 }
 
 bool is_denial(const message& m) { return m.code != rcode::no_error || m.answers.empty(); }

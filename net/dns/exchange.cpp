@@ -1,4 +1,5 @@
 #include "net/dns/exchange.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/tcp.hpp>
@@ -35,7 +36,7 @@ bool responds_to(const message& response, const message& query) {
   // A server that rejects a query does not always repeat the question.
   if (response.questions.empty()) return response.code != rcode::no_error && response.code != rcode::name_error;
   const auto &is = response.questions[0], &was = query.questions[0];
-  return response.questions.size() == 1 && lower(is.name) == lower(was.name) && is.kind == was.kind &&
+  return response.questions.size() == 1 && text::lower(is.name) == text::lower(was.name) && is.kind == was.kind &&
          is.klass == was.klass;
 }
 

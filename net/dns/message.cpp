@@ -261,11 +261,4 @@ message reply_to(const message& asked, rcode code) {
   return out;
 }
 
-std::string lower(std::string_view name) {
-  std::string out(name);
-  for (auto& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
-
 } // namespace troupe::net::dns

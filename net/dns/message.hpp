@@ -76,7 +76,5 @@ struct message {
 
 /// The answer's beginning: id, question and flags of what was asked.
 [[nodiscard]] message reply_to(const message& asked, rcode code = rcode::no_error);
-/// ASCII lower case: names compare without case.
-[[nodiscard]] std::string lower(std::string_view name);
 
 } // namespace troupe::net::dns

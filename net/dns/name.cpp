@@ -1,5 +1,6 @@
 #include "net/dns/name.hpp"
 #include "net/dns/message.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::dns {
@@ -76,7 +77,7 @@ bool write_name(std::vector<std::uint8_t>& out, std::string_view name, name_offs
   std::size_t total = 1;
   while (!name.empty()) {
     if (offsets) {
-      auto key = lower(name);
+      auto key = text::lower(name);
       if (auto known = offsets->find(key); known != offsets->end()) {
         out.push_back(static_cast<std::uint8_t>(0xc0 | known->second >> 8));
         out.push_back(static_cast<std::uint8_t>(known->second & 255));

@@ -1,5 +1,6 @@
 #include "net/haproxy/frontends.hpp"
 #include "net/haproxy/configuration.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -149,13 +150,7 @@ std::string cors_lines(const model::cross_origin& cors) {
 
 } // namespace
 
-std::string hexadecimal(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  for (char c : bytes)
-    out.append({digits[static_cast<unsigned char>(c) >> 4], digits[c & 15]});
-  return out;
-}
+std::string hexadecimal(std::string_view bytes) { return text::upper(text::to_hex(bytes)); }
 
 std::string choice_lines(const model::frontend& frontend) {
   using model::protocol;

@@ -1,4 +1,5 @@
 #include "net/http/h1_body.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::net::http::h1 {
@@ -10,13 +11,6 @@ using failure = tl::unexpected<refusal>;
 constexpr unsigned overhead_max = 4096;
 /// 15 hexadecimal digits cannot overflow, and no chunk is longer.
 constexpr unsigned digits_max = 15;
-
-int hex(char c) noexcept {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 } // namespace
 
@@ -68,7 +62,7 @@ tl::expected<void, refusal> body_reader::framing_byte(char c) {
   const auto control = static_cast<unsigned char>(c) < 0x20 && c != '\t';
   switch (step_) {
     case step::size:
-      if (const auto digit = hex(c); digit >= 0) {
+      if (const auto digit = text::hex_value(c); digit >= 0) {
         if (++digits_ > digits_max) return failure({400, "chunk too large"});
         left_ = left_ * 16 + static_cast<unsigned>(digit);
         return {};

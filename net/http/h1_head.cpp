@@ -1,6 +1,6 @@
 #include "net/http/h1_head.hpp"
+#include "policies/text/strings.hpp"
 #include <array>
-#include <charconv>
 #include <optional>
 
 namespace troupe::net::http::h1 {
@@ -43,12 +43,6 @@ std::string_view take_line(std::string_view& text) noexcept {
   return line;
 }
 
-std::string_view trim(std::string_view text) noexcept {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
-
 tl::expected<headers, refusal> parse_fields(std::string_view text) {
   headers fields;
   while (!text.empty()) {
@@ -59,7 +53,7 @@ tl::expected<headers, refusal> parse_fields(std::string_view text) {
     if (colon == std::string_view::npos) return failure({400, "a header line has no colon"});
     const auto name = line.substr(0, colon);
     if (!is_token(name)) return failure({400, "invalid header field name"});
-    const auto value = trim(line.substr(colon + 1));
+    const auto value = text::trim_blanks(line.substr(colon + 1));
     if (!is_field_value(value)) return failure({400, "invalid header field value"});
     fields.add(name, value);
   }
@@ -84,11 +78,9 @@ tl::expected<std::optional<body_framing>, refusal> parse_framing(const headers& 
   }
   if (lengths > 1) return failure({400, "Content-Length is given more than once"});
   const auto text = fields.find("content-length");
-  body_framing result{framing::length};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), result.length);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || text.size() > 18)
-    return failure({400, "invalid Content-Length"});
-  return result;
+  const auto length = text::parse_integer<std::uint64_t>(text);
+  if (!length || text.size() > 18) return failure({400, "invalid Content-Length"});
+  return body_framing{framing::length, *length};
 }
 
 tl::expected<version, refusal> parse_version(std::string_view text) {
@@ -209,9 +201,8 @@ tl::expected<response_head, refusal> parse_response(std::string_view text, bool 
   const auto version = parse_version(line.substr(0, line.find(' ')));
   if (!version) return failure(version.error());
   const auto code = line.size() >= 12 ? line.substr(9, 3) : std::string_view();
-  const auto [end, error] = std::from_chars(code.data(), code.data() + code.size(), head.status);
-  if (code.empty() || error != std::errc() || end != code.data() + 3 || head.status < 100 ||
-      (line.size() > 12 && line[12] != ' '))
+  head.status = text::parse_integer<int>(code).value_or(0);
+  if (head.status < 100 || (line.size() > 12 && line[12] != ' '))
     return failure({502, "malformed status line"});
   auto fields = parse_fields(text);
   if (!fields) return failure(fields.error());

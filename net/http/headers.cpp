@@ -2,25 +2,6 @@
 
 namespace troupe::net::http {
 
-namespace {
-
-constexpr char lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
-
-std::string_view trim(std::string_view text) noexcept {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
-
-} // namespace
-
-bool iequals(std::string_view a, std::string_view b) noexcept {
-  if (a.size() != b.size()) return false;
-  for (std::size_t i = 0; i < a.size(); ++i)
-    if (lower(a[i]) != lower(b[i])) return false;
-  return true;
-}
-
 headers::headers(std::initializer_list<std::pair<std::string_view, std::string_view>> fields) {
   for (const auto& [name, value] : fields) add(name, value);
 }
@@ -65,7 +46,7 @@ bool headers::has_token(std::string_view name, std::string_view token) const noe
     while (!value.empty()) {
       const auto comma = value.find(',');
       const auto element = value.substr(0, comma);
-      if (iequals(trim(element.substr(0, element.find(';'))), token)) return true;
+      if (iequals(text::trim_blanks(element.substr(0, element.find(';'))), token)) return true;
       if (comma == std::string_view::npos) break;
       value.remove_prefix(comma + 1);
     }

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/strings.hpp"
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
@@ -9,8 +10,8 @@
 
 namespace troupe::net::http {
 
-/// ASCII case-insensitive equality, as header names and tokens are compared (RFC 9110 section 5.1).
-[[nodiscard]] bool iequals(std::string_view a, std::string_view b) noexcept;
+/// Header names and tokens are case-insensitive (RFC 9110 section 5.1).
+using text::iequals;
 
 /// Header fields in the order they came, names compared without case. One buffer holds all bytes, so that a request
 /// costs two allocations whatever its number of fields. Views are valid until the next change.

@@ -1,21 +1,11 @@
 #include "net/http/target.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 
 namespace troupe::net::http {
 
 namespace {
 
-int hex(char c) noexcept {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-bool unreserved(char c) noexcept {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
-         c == '_' || c == '~';
-}
+bool unreserved(char c) noexcept { return text::is_alnum(c) || c == '-' || c == '.' || c == '_' || c == '~'; }
 
 } // namespace
 
@@ -28,7 +18,7 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
       continue;
     }
     if (i + 2 >= text.size()) return {};
-    const auto high = hex(text[i + 1]), low = hex(text[i + 2]);
+    const auto high = text::hex_value(text[i + 1]), low = text::hex_value(text[i + 2]);
     if (high < 0 || low < 0 || (high == 0 && low == 0)) return {};
     out += static_cast<char>(high * 16 + low);
     i += 2;
@@ -99,11 +89,9 @@ std::optional<url> parse_url(std::string_view text) {
     parts.host = authority.substr(0, colon);
     if (colon != std::string_view::npos) port = authority.substr(colon + 1);
   }
-  parts.port = parts.tls ? 443 : 80;
-  if (!port.empty()) {
-    const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), parts.port);
-    if (error != std::errc() || end != port.data() + port.size()) return {};
-  }
+  const auto number = text::parse_integer<std::uint16_t>(!port.empty() ? port : parts.tls ? "443" : "80");
+  if (!number) return {};
+  parts.port = *number;
   if (parts.host.empty() || parts.target.find_first_of(" \r\n\t") != std::string::npos) return {};
   return parts;
 }

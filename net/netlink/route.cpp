@@ -1,5 +1,6 @@
 #include "net/netlink/route.hpp"
 #include "net/netlink/request.hpp"
+#include "policies/text/address.hpp"
 #include <arpa/inet.h>
 #include <cerrno>
 #include <fmt/format.h>
@@ -9,9 +10,7 @@ namespace troupe::net::netlink {
 
 namespace {
 
-std::string text(const route& r) {
-  return fmt::format("{}.{}.{}.{}/{}", r.to >> 24, r.to >> 16 & 255, r.to >> 8 & 255, r.to & 255, r.bits);
-}
+std::string text(const route& r) { return fmt::format("{}/{}", policies::services::to_text(r.to), r.bits); }
 
 void describe(request<rtmsg>& m, const route& r) {
   m.body->rtm_family = AF_INET;

@@ -1,7 +1,7 @@
 #include "net/nftables/affinity.hpp"
+#include "policies/text/address.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <arpa/inet.h>
-#include <charconv>
 #include <fmt/format.h>
 #include <optional>
 #include <sstream>
@@ -10,19 +10,6 @@
 namespace troupe::net::nftables {
 
 namespace {
-
-std::optional<std::uint32_t> address(const std::string& text) {
-  in_addr out{};
-  if (::inet_pton(AF_INET, text.c_str(), &out) != 1) return std::nullopt;
-  return ntohl(out.s_addr);
-}
-
-std::optional<std::uint16_t> port(const std::string& text) {
-  std::uint16_t out = 0;
-  auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (ec != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
 
 struct entry {
   std::string key;
@@ -36,8 +23,8 @@ std::optional<entry> read_entry(const std::string& text) {
   for (std::string w; in >> w;) words.push_back(w);
   auto colon = std::find(words.begin(), words.end(), ":");
   if (words.size() < 5 || words.end() - colon != 4) return std::nullopt;
-  auto to = address(words[2]), was = address(colon[1]);
-  auto to_port = port(words[4]), was_port = port(colon[3]);
+  auto to = policies::services::parse_ipv4(words[2]), was = policies::services::parse_ipv4(colon[1]);
+  auto to_port = text::parse_integer<std::uint16_t>(words[4]), was_port = text::parse_integer<std::uint16_t>(colon[3]);
   if (!to || !was || !to_port || !was_port) return std::nullopt;
   return entry{fmt::format("{} . {} . {}", words[0], words[2], words[4]), {false, *to, *to_port, {*was, *was_port}}};
 }

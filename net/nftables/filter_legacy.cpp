@@ -1,5 +1,6 @@
 #include "net/nftables/filter_legacy.hpp"
 #include "net/nftables/filter_words.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -57,9 +58,7 @@ filter_chains parse_legacy_filter(std::string_view listing, std::string_view com
     if (words.size() < 2) continue;
     auto& chain = out[words[1]];
     if (words[0] == "-P") {
-      chain.hook = words[1];
-      std::transform(chain.hook.begin(), chain.hook.end(), chain.hook.begin(),
-                     [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+      chain.hook = text::lower(words[1]);
       chain.drops = words.back() == "DROP";
     } else if (words[0] == "-A") {
       chain.rules.push_back(parse_options({words.begin() + 2, words.end()}, comment));

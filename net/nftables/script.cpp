@@ -1,11 +1,12 @@
 #include "net/nftables/script.hpp"
+#include "policies/text/address.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::nftables {
 
 namespace {
 
-std::string text(std::uint32_t a) { return fmt::format("{}.{}.{}.{}", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255); }
+using policies::services::to_text;
 
 /// (map, key) → value; the value of a set's element is empty.
 using elements = std::map<std::pair<std::string, std::string>, std::string>;
@@ -13,7 +14,7 @@ using elements = std::map<std::pair<std::string, std::string>, std::string>;
 void add_elements(elements& out, const frontend& f, const balance& b) {
   std::string_view proto = f.udp ? "udp" : "tcp";
   auto node_port = f.address == 0;
-  auto key = node_port ? fmt::format("{}", f.port) : fmt::format("{} . {}", text(f.address), f.port);
+  auto key = node_port ? fmt::format("{}", f.port) : fmt::format("{} . {}", to_text(f.address), f.port);
   // The rule for clients inside shares the address with one for all: that one has the entry.
   if (b.sticky_seconds > 0 && !f.inside)
     out[{fmt::format("{}_{}", node_port ? "nst" : "st", proto), key}] =
@@ -22,7 +23,7 @@ void add_elements(elements& out, const frontend& f, const balance& b) {
     out[{fmt::format("guarded_{}", proto), key}] = "";
     for (auto [first, last] : *b.sources)
       out[{fmt::format("allowed_{}", proto),
-           fmt::format("{} . {}", key, first == last ? text(first) : text(first) + "-" + text(last))}] = "";
+           fmt::format("{} . {}", key, first == last ? to_text(first) : to_text(first) + "-" + to_text(last))}] = "";
   }
   if (b.endpoints.empty()) {
     if (!f.inside)
@@ -34,16 +35,16 @@ void add_elements(elements& out, const frontend& f, const balance& b) {
   auto slot = f.inside ? 32768u : 0u;
   for (auto& e : b.endpoints)
     out[{fmt::format("{}_{}", node_port ? "npep" : "ep", proto), fmt::format("{} . {}", key, slot++)}] =
-        fmt::format("{} . {}", text(e.address), e.port);
+        fmt::format("{} . {}", to_text(e.address), e.port);
 }
 
-std::string hairpin(std::uint32_t a) { return fmt::format("{0} . {0}", text(a)); }
+std::string hairpin(std::uint32_t a) { return fmt::format("{0} . {0}", to_text(a)); }
 
 elements elements_of(const std::map<frontend, balance>& fronts, const std::vector<std::uint32_t>& hairpins,
                      const std::vector<std::uint32_t>& outlying) {
   elements out;
   for (auto a : outlying)
-    out[{"vips", text(a)}] = "";
+    out[{"vips", to_text(a)}] = "";
   for (auto& [f, b] : fronts)
     add_elements(out, f, b);
   for (auto a : hairpins)

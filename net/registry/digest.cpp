@@ -1,5 +1,5 @@
 #include "net/registry/digest.hpp"
-#include <fmt/format.h>
+#include "policies/text/strings.hpp"
 #include <openssl/evp.h>
 
 namespace troupe::net::registry {
@@ -14,10 +14,7 @@ std::string digester::text() {
   unsigned char raw[EVP_MAX_MD_SIZE];
   unsigned size = 0;
   EVP_DigestFinal_ex(context_.get(), raw, &size);
-  std::string out = "sha256:";
-  for (unsigned i = 0; i < size; ++i)
-    fmt::format_to(std::back_inserter(out), "{:02x}", raw[i]);
-  return out;
+  return "sha256:" + text::to_hex({reinterpret_cast<const char*>(raw), size});
 }
 
 std::string digest_of(std::string_view bytes) {

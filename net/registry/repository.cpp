@@ -1,9 +1,9 @@
 #include "net/registry/repository.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/curl/url.hpp"
 #include "net/http/message.hpp"
 #include "net/registry/digest.hpp"
 #include "policies/runtime/interface/registry_response.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -28,7 +28,7 @@ constexpr std::string_view manifest_types =
 tl::unexpected<failure> refuse(kind what, std::string text) { return tl::unexpected(failure{what, std::move(text)}); }
 
 std::string basic_authorization(const login& who) {
-  return "Basic " + certificates::base64(who.user + ":" + who.password);
+  return "Basic " + text::encode_base64(who.user + ":" + who.password);
 }
 
 /// Whether credentials that are meant for `owner` may be sent to `to`: the same origin, or its upgrade to HTTPS.

@@ -1,6 +1,6 @@
 #include "net/streams/long_answer.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/websocket/handshake.hpp"
+#include "policies/text/base64.hpp"
 
 namespace troupe::net::streams {
 
@@ -54,7 +54,7 @@ tl::expected<long_answer, refusal> long_answer::bytes(const http::request& what,
 
 std::optional<std::size_t> long_answer::write(std::shared_ptr<const std::string> piece) const {
   if (!socket_) return stream_.write(std::move(piece));
-  if (form_ == form::base64) return socket_->send(websocket::opcode::text, certificates::base64(*piece));
+  if (form_ == form::base64) return socket_->send(websocket::opcode::text, text::encode_base64(*piece));
   return socket_->send(form_ == form::text ? websocket::opcode::text : websocket::opcode::binary, *piece);
 }
 

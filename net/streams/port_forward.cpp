@@ -5,7 +5,7 @@
 #include "net/streams/tunnel.hpp"
 #include "net/streams/upgrade.hpp"
 #include "net/websocket/handshake.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::streams {
@@ -21,17 +21,11 @@ tl::expected<std::vector<std::uint16_t>, refusal> ports_of(std::string_view quer
   std::vector<std::uint16_t> out;
   for (const auto& [name, value] : http::parse_query(query)) {
     if (name != "ports") continue;
-    for (std::string_view rest = value;;) {
-      const auto comma = rest.find(',');
-      const auto text = rest.substr(0, comma);
-      std::uint16_t port = 0;
-      const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-      if (error != std::errc() || end != text.data() + text.size())
-        return tl::unexpected(refusal{400, fmt::format("unable to parse \"{}\" as a port", text)});
-      if (port == 0) return tl::unexpected(refusal{400, fmt::format("port \"{}\" must be > 0", text)});
-      out.push_back(port);
-      if (comma == std::string_view::npos) break;
-      rest.remove_prefix(comma + 1);
+    for (const auto item : text::split(value, ',')) {
+      const auto port = text::parse_integer<std::uint16_t>(item);
+      if (!port) return tl::unexpected(refusal{400, fmt::format("unable to parse \"{}\" as a port", item)});
+      if (*port == 0) return tl::unexpected(refusal{400, fmt::format("port \"{}\" must be > 0", item)});
+      out.push_back(*port);
     }
   }
   if (out.empty()) return tl::unexpected(refusal{400, "query parameter \"port\" is required"});

@@ -1,7 +1,7 @@
 #include "net/tls/channel.hpp"
 #include "net/tls/errors.hpp"
 #include "net/tls/socket_bio.hpp"
-#include <arpa/inet.h>
+#include "policies/text/ip.hpp"
 #include <cerrno>
 #include <cstring>
 #include <memory>
@@ -14,11 +14,6 @@
 namespace troupe::net::tls {
 
 namespace {
-
-bool is_address(const std::string& name) {
-  unsigned char scratch[16];
-  return ::inet_pton(AF_INET, name.c_str(), scratch) == 1 || ::inet_pton(AF_INET6, name.c_str(), scratch) == 1;
-}
 
 std::vector<std::string> entries(X509_NAME* name, int kind) {
   std::vector<std::string> values;
@@ -62,7 +57,7 @@ channel::channel(int descriptor, const context& settings, role side, const std::
   }
   SSL_set_connect_state(ssl_);
   if (peer_name.empty()) return;
-  const bool address = is_address(peer_name);
+  const bool address = text::parse_strict_ip(peer_name).has_value();
   if (!address) SSL_set_tlsext_host_name(ssl_, peer_name.c_str());
   if (!settings.verifies_name()) return;
   if (address) X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), peer_name.c_str());

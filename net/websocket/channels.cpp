@@ -1,5 +1,5 @@
 #include "net/websocket/channels.hpp"
-#include "net/certificates/base64.hpp"
+#include "policies/text/base64.hpp"
 
 namespace troupe::net::websocket {
 
@@ -23,7 +23,7 @@ std::optional<channel_protocol> parse_channel_protocol(std::string_view name) no
 }
 
 std::string encode_channel(channel_protocol protocol, std::uint8_t channel, std::string_view data) {
-  if (is_text(protocol)) return static_cast<char>('0' + channel) + certificates::base64(data);
+  if (is_text(protocol)) return static_cast<char>('0' + channel) + text::encode_base64(data);
   std::string out;
   out.reserve(data.size() + 1);
   out += static_cast<char>(channel);
@@ -39,7 +39,7 @@ std::optional<channel_message> decode_channel(channel_protocol protocol, std::st
   const auto first = static_cast<std::uint8_t>(payload.front());
   payload.remove_prefix(1);
   if (is_text(protocol)) {
-    auto data = certificates::base64_decode(payload);
+    auto data = text::decode_base64_strict(payload);
     if (first < '0' || !data) return {};
     return channel_message{static_cast<std::uint8_t>(first - '0'), false, std::move(*data)};
   }

@@ -1,5 +1,5 @@
 #include "net/websocket/handshake.hpp"
-#include "net/certificates/base64.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <openssl/sha.h>
@@ -36,7 +36,7 @@ std::string accept_key(std::string_view key) {
   const auto text = std::string(key).append(fixed_id);
   unsigned char digest[SHA_DIGEST_LENGTH];
   SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest);
-  return certificates::base64({reinterpret_cast<char*>(digest), sizeof digest});
+  return text::encode_base64({reinterpret_cast<char*>(digest), sizeof digest});
 }
 
 tl::expected<handshake, handshake_refusal> accept(const http::request& what,
@@ -47,7 +47,7 @@ tl::expected<handshake, handshake_refusal> accept(const http::request& what,
   if (what.fields.find("sec-websocket-version") != "13")
     return failure({426, "unsupported websocket version: 13 is supported"});
   const auto key = what.fields.find("sec-websocket-key");
-  const auto nonce = certificates::base64_decode(key);
+  const auto nonce = text::decode_base64_strict(key);
   if (!nonce || nonce->size() != 16) return failure({400, "invalid Sec-WebSocket-Key"});
   handshake done;
   const auto offered = offered_protocols(what.fields);
@@ -66,14 +66,14 @@ tl::expected<handshake, handshake_refusal> accept(const http::request& what,
 
 http::headers request_fields(std::string_view nonce, const std::vector<std::string_view>& protocols) {
   http::headers fields{{"Upgrade", "websocket"}, {"Connection", "Upgrade"}, {"Sec-WebSocket-Version", "13"},
-                       {"Sec-WebSocket-Key", certificates::base64(nonce)}};
+                       {"Sec-WebSocket-Key", text::encode_base64(nonce)}};
   if (!protocols.empty()) fields.add("Sec-WebSocket-Protocol", fmt::format("{}", fmt::join(protocols, ", ")));
   return fields;
 }
 
 bool accepted(std::string_view nonce, const http::headers& answer) {
   return answer.has_token("upgrade", "websocket") && answer.has_token("connection", "upgrade") &&
-         answer.find("sec-websocket-accept") == accept_key(certificates::base64(nonce));
+         answer.find("sec-websocket-accept") == accept_key(text::encode_base64(nonce));
 }
 
 } // namespace troupe::net::websocket

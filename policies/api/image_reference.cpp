@@ -1,24 +1,23 @@
 #include "policies/api/image_reference.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 
 namespace troupe::policies::oci {
 
 namespace {
 
-bool lower_alnum(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
-bool alnum(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; }
+using text::is_alnum, text::is_lower_alnum;
 
 /// path-component: [a-z0-9]+ joined by one of "." "_" "__" or any number of "-".
 bool valid_component(std::string_view s) {
   std::size_t i = 0;
   while (i < s.size()) {
     auto word = i;
-    while (i < s.size() && lower_alnum(s[i])) ++i;
+    while (i < s.size() && is_lower_alnum(s[i])) ++i;
     if (i == word) return false;
     if (i == s.size()) return true;
     auto joint = i;
-    while (i < s.size() && !lower_alnum(s[i])) ++i;
+    while (i < s.size() && !is_lower_alnum(s[i])) ++i;
     auto between = s.substr(joint, i - joint);
     bool dashes = std::all_of(between.begin(), between.end(), [](char c) { return c == '-'; });
     if (!dashes && between != "." && between != "_" && between != "__") return false;
@@ -37,7 +36,7 @@ bool valid_repository(std::string_view s) {
 
 bool valid_tag(std::string_view s) {
   return !s.empty() && s.size() <= 128 && s[0] != '.' && s[0] != '-' &&
-         std::all_of(s.begin(), s.end(), [](char c) { return alnum(c) || c == '_' || c == '.' || c == '-'; });
+         std::all_of(s.begin(), s.end(), [](char c) { return is_alnum(c) || c == '_' || c == '.' || c == '-'; });
 }
 
 bool valid_domain(std::string_view s) {
@@ -50,21 +49,18 @@ bool valid_domain(std::string_view s) {
     colon = end + 1;
   }
   if (colon != std::string_view::npos) {
-    auto port = s.substr(colon + 1);
-    if (port.empty() || !std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; }))
-      return false;
+    if (!text::all_digits(s.substr(colon + 1))) return false;
     s = s.substr(0, colon);
   }
   if (s.empty()) return false;
   if (s[0] == '[') return true;
-  return alnum(s.front()) && alnum(s.back()) &&
-         std::all_of(s.begin(), s.end(), [](char c) { return alnum(c) || c == '.' || c == '-'; });
+  return is_alnum(s.front()) && is_alnum(s.back()) &&
+         std::all_of(s.begin(), s.end(), [](char c) { return is_alnum(c) || c == '.' || c == '-'; });
 }
 
 /// The first part is a registry only if it looks like a host; "library/x" is a path on docker.io.
 bool looks_like_domain(std::string_view s) {
-  return s == "localhost" || s.find_first_of(".:") != std::string_view::npos ||
-         std::any_of(s.begin(), s.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
+  return s == "localhost" || s.find_first_of(".:") != std::string_view::npos || std::ranges::any_of(s, text::is_upper);
 }
 
 } // namespace
@@ -118,8 +114,7 @@ tl::expected<reference, std::string> parse_reference(std::string_view text) {
     out.repository = "library/" + out.repository;
   if (!valid_domain(out.domain) || out.name().size() > 255) return bad;
   if (!valid_repository(out.repository)) {
-    auto lower = out.repository;
-    std::transform(lower.begin(), lower.end(), lower.begin(), [](unsigned char c) { return std::tolower(c); });
+    const auto lower = text::lower(out.repository);
     if (lower != out.repository && valid_repository(lower))
       return tl::unexpected("invalid reference format: repository name (" + out.repository + ") must be lowercase");
     return bad;

@@ -1,8 +1,8 @@
 #include "policies/api/object.hpp"
 #include "policies/api/document_memory.hpp"
 #include "policies/api/document_text.hpp"
+#include "policies/text/strings.hpp"
 #include <array>
-#include <charconv>
 
 namespace troupe::api {
 
@@ -39,11 +39,7 @@ std::size_t memory_of(std::string_view text) {
   return (rest < mostly_long_strings ? rest * 25 / 8 + 64 : rest + 2 * mostly_long_strings) + folded;
 }
 
-std::int64_t parse_revision(std::string_view text) {
-  std::int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? number : 0;
-}
+std::int64_t parse_revision(std::string_view text) { return text::parse_integer<std::int64_t>(text).value_or(0); }
 
 } // namespace
 

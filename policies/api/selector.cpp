@@ -1,7 +1,8 @@
 #include "policies/api/selector.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <optional>
 
@@ -14,10 +15,7 @@ using requirement = label_selector::requirement;
 
 std::optional<std::int64_t> integer(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  std::int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return number;
+  return text::parse_integer<std::int64_t>(text);
 }
 
 std::string value_list(const std::vector<std::string>& values) {
@@ -32,7 +30,7 @@ std::string complaints(const requirement& r) {
   auto invalid = [&](std::string_view field, const std::string& value, std::string_view why) {
     errors.push_back(fmt::format("{}: Invalid value: {}: {}", field, value, why));
   };
-  if (auto key = label_key_errors(r.key); !key.empty())
+  if (auto key = policies::validation::is_qualified_name(r.key); !key.empty())
     invalid("key", quoted(r.key), fmt::format("{}", fmt::join(key, "; ")));
   switch (r.operation) {
     case op::in:
@@ -60,7 +58,7 @@ std::string complaints(const requirement& r) {
                   "for 'Gt', 'Lt' operators, the value must be an integer");
   }
   for (std::size_t i = 0; i < r.values.size(); ++i)
-    if (auto value = label_value_errors(r.values[i]); !value.empty())
+    if (auto value = policies::validation::is_label_value(r.values[i]); !value.empty())
       invalid(fmt::format("values[{}][{}]", i, r.key), quoted(r.values[i]), fmt::format("{}", fmt::join(value, "; ")));
   if (errors.empty()) return {};
   return errors.size() == 1 ? errors.front() : fmt::format("[{}]", fmt::join(errors, ", "));
@@ -152,7 +150,7 @@ private:
     if (negated) take();
     auto& key = take();
     if (!word(key)) return found(key, "identifier");
-    if (auto errors = label_key_errors(key.text); !errors.empty())
+    if (auto errors = policies::validation::is_qualified_name(key.text); !errors.empty())
       return tl::unexpected(
         fmt::format("<nil>: Invalid value: {}: {}", quoted(key.text), fmt::join(errors, "; ")));
     requirement out{key.text, negated ? op::does_not_exist : op::exists, {}};

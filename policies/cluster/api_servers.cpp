@@ -1,4 +1,5 @@
 #include "policies/cluster/api_servers.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -65,9 +66,7 @@ std::vector<json::object> api_endpoint_slices(std::vector<api_server> servers) {
 
 bool is_api_endpoint_slice(std::string_view name) noexcept {
   constexpr std::string_view prefix = "kubernetes-";
-  if (name == "kubernetes") return true;
-  if (!name.starts_with(prefix) || name.size() == prefix.size()) return false;
-  return std::all_of(name.begin() + prefix.size(), name.end(), [](char c) { return c >= '0' && c <= '9'; });
+  return name == "kubernetes" || (name.starts_with(prefix) && text::all_digits(name.substr(prefix.size())));
 }
 
 } // namespace troupe::policies::cluster

@@ -1,6 +1,6 @@
 #include "policies/runtime/capabilities.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 #include <set>
 
 namespace troupe::policies::oci {
@@ -34,8 +34,7 @@ std::vector<std::string> capabilities_of_mask(std::uint64_t mask) {
 
 namespace {
 std::string full_name(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), [](unsigned char c) { return std::toupper(c); });
+  auto out = text::upper(text);
   if (out != "ALL" && !out.starts_with("CAP_")) out.insert(0, "CAP_");
   return out;
 }

@@ -1,28 +1,11 @@
 #include "policies/runtime/identity.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 namespace troupe::policies::oci {
 
 namespace {
-
-std::optional<std::uint32_t> number(std::string_view text) {
-  std::uint32_t out = 0;
-  auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (ec != std::errc{} || end != text.data() + text.size() || text.empty()) return std::nullopt;
-  return out;
-}
-
-std::vector<std::string_view> split(std::string_view text, char by) {
-  std::vector<std::string_view> out;
-  while (true) {
-    auto at = text.find(by);
-    out.push_back(text.substr(0, at));
-    if (at == std::string_view::npos) return out;
-    text.remove_prefix(at + 1);
-  }
-}
 
 struct account {
   std::string_view name;
@@ -31,10 +14,10 @@ struct account {
 
 /// passwd(5): name:password:uid:gid:…
 std::optional<account> find_account(std::string_view passwd, std::string_view name, std::optional<std::uint32_t> uid) {
-  for (auto line : split(passwd, '\n')) {
-    auto parts = split(line, ':');
+  for (auto line : text::split(passwd, '\n')) {
+    auto parts = text::split(line, ':');
     if (parts.size() < 4) continue;
-    auto u = number(parts[2]), g = number(parts[3]);
+    auto u = text::parse_integer<std::uint32_t>(parts[2]), g = text::parse_integer<std::uint32_t>(parts[3]);
     if (!u || !g) continue;
     if (parts[0] == name || (uid && *u == *uid)) return account{parts[0], *u, *g};
   }
@@ -43,10 +26,10 @@ std::optional<account> find_account(std::string_view passwd, std::string_view na
 
 /// group(5): name:password:gid:member,member
 std::optional<std::uint32_t> find_group(std::string_view groups, std::string_view name) {
-  for (auto line : split(groups, '\n')) {
-    auto parts = split(line, ':');
+  for (auto line : text::split(groups, '\n')) {
+    auto parts = text::split(line, ':');
     if (parts.size() >= 3 && parts[0] == name)
-      if (auto g = number(parts[2])) return g;
+      if (auto g = text::parse_integer<std::uint32_t>(parts[2])) return g;
   }
   return std::nullopt;
 }
@@ -54,11 +37,11 @@ std::optional<std::uint32_t> find_group(std::string_view groups, std::string_vie
 std::vector<std::uint32_t> groups_of(std::string_view groups, std::string_view user) {
   std::vector<std::uint32_t> out;
   if (user.empty()) return out;
-  for (auto line : split(groups, '\n')) {
-    auto parts = split(line, ':');
+  for (auto line : text::split(groups, '\n')) {
+    auto parts = text::split(line, ':');
     if (parts.size() < 4) continue;
-    auto members = split(parts[3], ',');
-    auto g = number(parts[2]);
+    auto members = text::split(parts[3], ',');
+    auto g = text::parse_integer<std::uint32_t>(parts[2]);
     if (g && std::find(members.begin(), members.end(), user) != members.end()) out.push_back(*g);
   }
   return out;
@@ -79,7 +62,7 @@ tl::expected<identity, std::string> resolve_identity(std::string_view image_user
     out.uid = static_cast<std::uint32_t>(secure.run_as_user);
     found = find_account(passwd, {}, out.uid);
     group_text = {};
-  } else if (auto uid = user_text.empty() ? 0 : number(user_text)) {
+  } else if (auto uid = user_text.empty() ? 0 : text::parse_integer<std::uint32_t>(user_text)) {
     out.uid = *uid;
     found = find_account(passwd, {}, out.uid);
   } else {
@@ -91,7 +74,7 @@ tl::expected<identity, std::string> resolve_identity(std::string_view image_user
   if (secure.run_as_group >= 0) {
     out.gid = static_cast<std::uint32_t>(secure.run_as_group);
   } else if (!group_text.empty()) {
-    auto gid = number(group_text);
+    auto gid = text::parse_integer<std::uint32_t>(group_text);
     if (!gid) gid = find_group(group, group_text);
     if (!gid)
       return tl::unexpected("unable to find group " + std::string(group_text) + ": no matching entries in group file");

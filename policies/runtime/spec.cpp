@@ -1,6 +1,7 @@
 #include "policies/runtime/spec.hpp"
 #include "policies/runtime/capabilities.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -230,9 +231,8 @@ int signal_number(std::string_view text) noexcept {
     "",     "HUP",  "INT",  "QUIT", "ILL",    "TRAP", "ABRT", "BUS",  "FPE",  "KILL",   "USR1",
     "SEGV", "USR2", "PIPE", "ALRM", "TERM",   "STKFLT", "CHLD", "CONT", "STOP", "TSTP",   "TTIN",
     "TTOU", "URG",  "XCPU", "XFSZ", "VTALRM", "PROF", "WINCH", "IO",  "PWR",  "SYS"};
-  int number = 0;
-  auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (ec == std::errc{} && end == text.data() + text.size() && number > 0 && number <= 64) return number;
+  int number = text::parse_integer<int>(text).value_or(0);
+  if (number > 0 && number <= 64) return number;
   if (text.starts_with("SIG")) text.remove_prefix(3);
   if (text.starts_with("RTMIN")) {
     auto rest = text.substr(5);

@@ -22,6 +22,4 @@ private:
   std::unique_ptr<context> context_;
 };
 
-[[nodiscard]] std::string hex(std::string_view bytes);
-
 } // namespace troupe::storage::backup

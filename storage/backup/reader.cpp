@@ -1,4 +1,5 @@
 #include "storage/backup/reader.hpp"
+#include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
 #include "storage/snapshot/chunk.hpp"
@@ -147,7 +148,7 @@ result<void> reader::finish(std::string_view payload) {
   if (!sum) return tl::unexpected(sum.error());
   if (sum->size() < digest::bytes) return fail(errc::cut);
   if (*sum != digest_.finish()) return fail(errc::damaged, "the SHA-256 checksum at its end does not match");
-  found_.sha256 = hex(*sum);
+  found_.sha256 = text::to_hex(*sum);
   auto behind = take(1);
   if (!behind) return tl::unexpected(behind.error());
   if (!behind->empty()) return fail(errc::damaged, "there is data after its end");

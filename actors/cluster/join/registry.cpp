@@ -1,12 +1,12 @@
 #include "actors/cluster/join/registry.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/digest.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/shard_map.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::join {
@@ -22,11 +22,7 @@ constexpr std::size_t addresses_max = 16, secret_bytes = 16;
 
 constexpr std::string_view prefix = "/troupe/", joined_prefix = "/troupe/joined/";
 
-std::uint64_t number_in(std::string_view text) {
-  std::uint64_t out = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc() && end == text.data() + text.size() ? out : 0;
-}
+std::uint64_t number_in(std::string_view text) { return text::parse_integer<std::uint64_t>(text).value_or(0); }
 
 void require(mvcc::txn_request& txn, const std::string& key, mvcc::revision seen) {
   txn.compares.push_back({{key, {}}, mvcc::compare_target::mod_revision, mvcc::compare_operator::equal, seen, {}});
@@ -107,7 +103,7 @@ std::vector<joining::address> api_addresses(const std::vector<cluster::node_reco
 std::string random_secret(const certificates::random_source& random) {
   std::array<std::uint8_t, secret_bytes> bytes{};
   random(bytes);
-  return certificates::base64url({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+  return text::encode_base64url({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 joining::token_record new_token(const std::string& id, const std::string& secret,

@@ -1,6 +1,6 @@
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "actors/cluster/join/registrar.hpp"
-#include "net/certificates/base64.hpp"
+#include "policies/text/base64.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
@@ -82,7 +82,7 @@ certificates::key key_of(std::uint64_t number) {
   for (int shift = 56; shift >= 0; shift -= 8)
     der.push_back(static_cast<char>(number >> shift));
   der.append("\xa0\x0a\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", 12);
-  auto text = certificates::base64(der);
+  auto text = text::encode_base64(der);
   return certificates::key::from_pem("-----BEGIN EC PRIVATE KEY-----\n" + text.substr(0, 64) + "\n" + text.substr(64) +
                                      "\n-----END EC PRIVATE KEY-----\n")
       .value();

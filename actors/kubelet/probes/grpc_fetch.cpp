@@ -1,8 +1,10 @@
 #include "actors/kubelet/probes/grpc_fetch.hpp"
 #include "actors/kubelet/probes/check_connection.hpp"
 #include "net/asio/guard.hpp"
+#include "net/rpc/wire.hpp"
 #include "policies/api/release.hpp"
-#include "policies/kubelet/pod/back_off.hpp"
+#include "policies/text/duration.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -14,7 +16,7 @@ namespace troupe::actors::kubelet {
 
 namespace {
 
-constexpr std::size_t message_prefix = 5, message_max = 64 * 1024;
+constexpr std::size_t message_max = 64 * 1024;
 constexpr std::string_view health_method = "/grpc.health.v1.Health/Check";
 
 /// HealthCheckRequest{service = 1} behind the prefix of a gRPC message.
@@ -28,15 +30,14 @@ std::string health_request(std::string_view service) {
     message += static_cast<char>(size);
     message += service;
   }
-  std::string out(1, '\0');
-  for (int shift = 24; shift >= 0; shift -= 8)
-    out += static_cast<char>(message.size() >> static_cast<unsigned>(shift));
-  return out + message;
+  std::string prefix(net::rpc::prefix_bytes, '\0');
+  net::rpc::write_prefix(prefix.data(), static_cast<std::uint32_t>(message.size()));
+  return prefix + message;
 }
 
 /// The status in a HealthCheckResponse, which has one small number: 1 is SERVING.
 int health_status(std::string_view body) {
-  body.remove_prefix(std::min(body.size(), message_prefix));
+  body.remove_prefix(std::min(body.size(), net::rpc::prefix_bytes));
   return body.size() >= 2 && body[0] == '\x08' ? body[1] : 0;
 }
 
@@ -135,8 +136,8 @@ struct health_call {
 } // namespace
 
 check_result ask_health(const network_check& check, std::chrono::steady_clock::time_point deadline) {
-  auto where = join_host_port(check.host, check.port);
-  auto limit = policies::node::go_duration(std::chrono::microseconds(check.timeout_us));
+  auto where = text::join_host_port(check.host, check.port);
+  auto limit = text::format_duration(std::chrono::microseconds(check.timeout_us));
   check_connection wire(deadline);
   if (wire.open(check.host, check.port) != 0)
     return {false, fmt::format("timeout: failed to connect service \"{}\" within {}: context deadline exceeded", where,

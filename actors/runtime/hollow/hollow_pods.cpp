@@ -6,6 +6,7 @@
 #include "actors/runtime/description.hpp"
 #include "net/cni/config.hpp"
 #include "policies/api/quantity.hpp"
+#include "policies/text/address.hpp"
 #include <charconv>
 #include <csignal>
 #include <fmt/format.h>
@@ -92,7 +93,7 @@ caf::result<shared<sandbox_status>> hollow_state::run_sandbox(const shared<sandb
       next = next + 2 >= hosts ? 2 : next + 1;
     } while (!taken.insert(e.address).second);
     auto a = base + e.address;
-    e.status.ips = {fmt::format("{}.{}.{}.{}", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255)};
+    e.status.ips = {policies::services::to_text(a)};
   }
   auto answer = self->make_promise<shared<sandbox_status>>();
   e.making.push_back(answer);

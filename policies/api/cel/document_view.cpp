@@ -3,6 +3,7 @@
 #include "policies/api/cel/network_address.hpp"
 #include "policies/api/cel/text.hpp"
 #include "policies/api/cel/time_text.hpp"
+#include "policies/text/base64.hpp"
 #include <cmath>
 #include <fmt/format.h>
 
@@ -65,7 +66,7 @@ boost::json::value written(context& run, const value& v, int depth, std::uint64_
   case kind::float64:
     return v.real;
   case kind::bytes:
-    return boost::json::string(to_base64(v.text()));
+    return boost::json::string(text::encode_base64(v.text()));
   case kind::optional:
     return v.size == 0 ? boost::json::value() : written(run, *v.items, depth + 1, bytes);
   case kind::opaque:

@@ -3,7 +3,7 @@
 #include "policies/api/cel/functions.hpp"
 #include "policies/api/cel/network_address.hpp"
 #include "policies/api/cel/text.hpp"
-#include "policies/api/label_syntax.hpp"
+#include "policies/text/formats.hpp"
 #include <algorithm>
 
 namespace troupe::policies::cel {
@@ -26,31 +26,13 @@ constexpr std::string_view format_names[] = {"dns1123Label",
                                              "date",
                                              "datetime"};
 
-complaints label_complaints(std::string_view text, bool letter_first) {
-  complaints out;
-  if (text.size() > 63) out.emplace_back("must be no more than 63 characters");
-  const auto as_subdomain = api::subdomain_errors(text);
-  const bool shaped = as_subdomain.size() == std::size_t(text.size() > 253), dotted = text.find('.') != text.npos;
-  if (letter_first && (!shaped || dotted || !is_letter(text[0])))
-    out.emplace_back("a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an "
-                     "alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', "
-                     "regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')");
-  else if (!shaped)
-    out.emplace_back("a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must "
-                     "start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for "
-                     "validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')");
-  else if (dotted)
-    out.emplace_back("must not contain dots");
-  return out;
-}
-
 complaints format_complaints(std::string_view name, std::string text) {
-  // More will follow a prefix, so it may end with a dash.
-  if (name.ends_with("Prefix") && text.size() > 1 && text.back() == '-') text.replace(text.size() - 2, 2, "a");
-  if (name.starts_with("dns1123Subdomain")) return api::subdomain_errors(text);
-  if (name.starts_with("dns")) return label_complaints(text, name.starts_with("dns1035"));
-  if (name == "qualifiedName") return api::label_key_errors(text);
-  if (name == "labelValue") return api::label_value_errors(text);
+  if (name.ends_with("Prefix")) text = validation::masked_trailing_dash(text);
+  if (name.starts_with("dns1123Subdomain")) return validation::is_dns_subdomain(text);
+  if (name.starts_with("dns1035")) return validation::is_dns_1035_label(text);
+  if (name.starts_with("dns")) return validation::is_dns_label(text);
+  if (name == "qualifiedName") return validation::is_qualified_name(text);
+  if (name == "labelValue") return validation::is_label_value(text);
   if (has_format(name, text)) return {};
   if (name == "uri") return {parse_url(text).error()};
   return {name == "uuid"   ? "does not match the UUID format"

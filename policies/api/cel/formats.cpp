@@ -3,7 +3,7 @@
 #include "policies/api/cel/pattern.hpp"
 #include "policies/api/cel/text.hpp"
 #include "policies/api/cel/time_text.hpp"
-#include "policies/api/label_syntax.hpp"
+#include "policies/text/formats.hpp"
 #include <algorithm>
 
 namespace troupe::policies::cel {
@@ -40,7 +40,7 @@ bool is_hostname(std::string_view text) {
     return letter(c) || is_digit(c) || c == '-' || std::string_view("$+<=>^`|~").find(c) != text.npos;
   };
   if (text.size() > 255) return false;
-  const auto labels = split_at(text, '.');
+  const auto labels = split(text, '.');
   for (const auto label : labels)
     if (label.empty() || label.size() > 63 || label[0] == '-' || !std::all_of(label.begin(), label.end(), inner) ||
         (labels.size() > 1 && label.back() == '-'))
@@ -64,7 +64,7 @@ bool is_email(std::string_view text) {
 bool is_mac_address(std::string_view text) {
   if (text.size() < 14 || text.size() > 59) return false;
   const bool pairs = text[2] == ':' || text[2] == '-';
-  const auto groups = split_at(text, pairs ? text[2] : '.');
+  const auto groups = split(text, pairs ? text[2] : '.');
   const auto bytes = groups.size() * (pairs ? 1 : 2);
   return (bytes == 6 || bytes == 8 || bytes == 20) &&
          std::all_of(groups.begin(), groups.end(),
@@ -153,10 +153,10 @@ constexpr string_format string_formats[] = {
     {"isbn", [](std::string_view text) { return is_isbn10(text) || is_isbn13(text); }},
     {"isbn10", is_isbn10},
     {"isbn13", is_isbn13},
-    {"k8slongname", [](std::string_view text) { return api::subdomain_errors(text).empty(); }},
+    {"k8slongname", [](std::string_view text) { return validation::is_dns_subdomain(text).empty(); }},
     {"k8sshortname",
      [](std::string_view text) {
-       return text.size() <= 63 && !has_any_of(text, ".") && api::subdomain_errors(text).empty();
+       return text.size() <= 63 && !has_any_of(text, ".") && validation::is_dns_subdomain(text).empty();
      }},
     {"mac", is_mac_address},
     {"password", [](std::string_view) { return true; }},

@@ -59,7 +59,7 @@ function_table all_functions() {
                        semver_functions(), format_functions(), authorizer_functions()})
     for (const auto& line : library) {
       const auto choices = line.signature.find(" for ");
-      for (auto each : split_at(choices == line.signature.npos ? "" : line.signature.substr(choices + 5), ' '))
+      for (auto each : split(choices == line.signature.npos ? "" : line.signature.substr(choices + 5), ' '))
         declare(table, line, each);
     }
   return table;

@@ -1,6 +1,7 @@
 #include "policies/api/cel/network_address.hpp"
 #include "policies/api/cel/text.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -10,29 +11,6 @@ namespace {
 
 std::optional<std::uint8_t> parse_octet(std::string_view text, bool lenient) {
   return !lenient && text.size() > 1 && text[0] == '0' ? std::nullopt : parse_integer<std::uint8_t>(text);
-}
-
-bool append_dotted(std::string& out, std::string_view text, bool lenient) {
-  const auto parts = split_at(text, '.');
-  for (const auto part : parts) {
-    const auto octet = parse_octet(part, lenient);
-    if (!octet) return false;
-    out += char(*octet);
-  }
-  return parts.size() == 4;
-}
-
-/// Groups of IPv6 on one side of "::".
-bool append_groups(std::string& out, std::string_view text, bool at_end, bool lenient) {
-  if (text.empty()) return true;
-  const auto parts = split_at(text, ':');
-  for (const auto& part : parts) {
-    if (at_end && &part == &parts.back() && part.find('.') != part.npos) return append_dotted(out, part, lenient);
-    const auto group = parse_integer<std::uint16_t>(part, 16);
-    if (!group || (part.size() > 4 && !lenient)) return false;
-    out += {char(*group >> 8), char(*group & 255)};
-  }
-  return true;
 }
 
 bool only_letters_digits_or(std::string_view text, std::string_view others) {
@@ -89,15 +67,10 @@ std::string read_url(std::string_view text, url& out) {
 
 std::optional<std::string> parse_address(std::string_view text, bool lenient) {
   constexpr std::size_t address_text_max = 128;
-  std::string head, tail;
   if (text.size() > address_text_max) return std::nullopt;
-  if (text.find(':') == text.npos) return append_dotted(head, text, lenient) ? std::optional(head) : std::nullopt;
-  const auto gap = text.find("::");
-  if (!append_groups(head, text.substr(0, gap), gap == text.npos, lenient)) return std::nullopt;
-  if (gap == text.npos) return head.size() == 16 ? std::optional(head) : std::nullopt;
-  if (!append_groups(tail, text.substr(gap + 2), true, lenient) || head.size() + tail.size() >= 16) return std::nullopt;
-  head.resize(16 - tail.size());
-  return head + tail;
+  const auto ip = lenient ? text::parse_strict_ip(text::without_leading_zeros(text)) : text::parse_strict_ip(text);
+  if (!ip) return std::nullopt;
+  return std::string(ip->bytes.begin(), ip->bytes.begin() + ip->size());
 }
 
 std::optional<std::string> parse_prefix(std::string_view text, bool lenient) {

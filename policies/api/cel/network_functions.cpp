@@ -129,7 +129,7 @@ value url_query(const call& c) {
   std::string query(parts_of_url(c).query);
   std::replace(query.begin(), query.end(), '+', ' ');
   std::map<std::string, std::vector<value>> found;
-  for (const auto pair : split_at(query, '&')) {
+  for (const auto pair : split(query, '&')) {
     const auto sign = std::min(pair.find('='), pair.size());
     const auto key = percent_decoded(pair.substr(0, sign)),
                content = percent_decoded(pair.substr(std::min(sign + 1, pair.size())));

@@ -16,8 +16,8 @@ struct version_parts {
 
 version_parts parts_of_version(std::string_view text) {
   const auto dash = text.find('-');
-  version_parts parts{split_at(text.substr(0, dash), '.')};
-  if (dash != text.npos) parts.prerelease = split_at(text.substr(dash + 1), '.');
+  version_parts parts{split(text.substr(0, dash), '.')};
+  if (dash != text.npos) parts.prerelease = split(text.substr(dash + 1), '.');
   return parts;
 }
 
@@ -47,7 +47,7 @@ std::string version_complaint(std::string_view text) {
       return "Numeric PreRelease version must not contain leading zeroes " + api::quoted(word);
   }
   if (build != text.npos)
-    for (const auto word : split_at(text.substr(build + 1), '.'))
+    for (const auto word : split(text.substr(build + 1), '.'))
       if (!is_version_word(word)) return "Invalid character(s) found in build meta data " + api::quoted(word);
   return "";
 }
@@ -56,7 +56,7 @@ std::string version_complaint(std::string_view text) {
 std::string normalized_version(std::string_view text) {
   text.remove_prefix(text.starts_with('v'));
   const auto suffix = std::min(text.find_first_of("+-"), text.size());
-  auto numbers = split_at(text.substr(0, suffix), '.');
+  auto numbers = split(text.substr(0, suffix), '.');
   if (suffix == text.size() && numbers.size() < 3) numbers.resize(3, "0");
   std::string out;
   for (auto number : numbers) {

@@ -3,6 +3,7 @@
 #include "policies/api/cel/text.hpp"
 #include "policies/api/label_syntax.hpp"
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <fmt/format.h>
 
@@ -93,8 +94,7 @@ std::string formatted_integer(const value& v, char clause) {
   } else if (v.kind == kind::boolean && clause == 'b') {
     out = v.boolean ? "1" : "0";
   } else if (v.is_text() && hex) {
-    for (unsigned char byte : v.text())
-      out += {"0123456789abcdef"[byte >> 4], "0123456789abcdef"[byte & 15]};
+    out = text::to_hex(v.text());
   } else {
     refuse_argument(hex             ? "only integers, byte buffers, and strings can be formatted as hex"
                     : clause == 'd' ? "decimal clause can only be used on integers"
@@ -102,10 +102,7 @@ std::string formatted_integer(const value& v, char clause) {
                                     : "only integers and bools can be formatted as binary",
                     v);
   }
-  if (clause == 'X')
-    for (char& digit : out)
-      digit = is_letter(digit) ? char(digit - 32) : digit;
-  return out;
+  return clause == 'X' ? text::upper(out) : out;
 }
 
 /// Takes what follows a percent sign off `rest`.

@@ -46,12 +46,7 @@ value last_index_of(const call& c) {
   return int_value(std::int64_t(count_characters(text.substr(0, text.size() - found - part.size()))));
 }
 
-value with_case(const call& c, bool upper) {
-  std::string out(c[0].text());
-  for (char& letter : out)
-    if (is_letter(letter)) letter = char(to_lower(letter) - (upper ? 32 : 0));
-  return c.run.text(out);
-}
+value with_case(const call& c, bool upper) { return c.run.text((upper ? text::upper : text::lower)(c[0].text())); }
 
 value replaced(const call& c) {
   auto rest = c[0].text();

@@ -1,13 +1,11 @@
 #include "policies/api/cel/text.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <cstring>
 
 namespace troupe::policies::cel {
-
-namespace {
-constexpr std::string_view base64_digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-}
 
 std::optional<double> parse_double(std::string_view text) {
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
@@ -27,20 +25,6 @@ std::string double_text(double number) {
   char digits[40];
   const auto form = plain ? std::chars_format::fixed : std::chars_format::scientific;
   return {digits, std::to_chars(digits, digits + sizeof digits, number, form).ptr};
-}
-
-bool all_digits(std::string_view text) noexcept {
-  return !text.empty() && std::all_of(text.begin(), text.end(), is_digit);
-}
-
-std::vector<std::string_view> split_at(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (auto end = text.find(separator); end != text.npos; end = text.find(separator)) {
-    parts.push_back(text.substr(0, end));
-    text.remove_prefix(end + 1);
-  }
-  parts.push_back(text);
-  return parts;
 }
 
 std::size_t find_text(std::string_view text, std::string_view part, std::size_t from) noexcept {
@@ -92,31 +76,9 @@ void append_utf8(std::string& out, char32_t character) {
     out += char(0x80 | (character >> 6 * more & 0x3F));
 }
 
-std::string to_base64(std::string_view bytes) {
-  std::string out;
-  unsigned bits = 0, count = 0;
-  for (char c : bytes) {
-    bits = bits << 8 | static_cast<unsigned char>(c);
-    for (count += 8; count >= 6; count -= 6)
-      out += base64_digits[bits >> (count - 6) & 63];
-  }
-  if (count > 0) out += base64_digits[bits << (6 - count) & 63];
-  out.append((4 - out.size() % 4) % 4, '=');
-  return out;
-}
-
 std::optional<std::string> from_base64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  text.remove_suffix(text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0);
-  std::string out;
-  unsigned bits = 0, count = 0;
-  for (char c : text) {
-    const auto digit = base64_digits.find(c == '-' ? '+' : c == '_' ? '/' : c);
-    if (digit == text.npos) return std::nullopt;
-    bits = bits << 6 | unsigned(digit);
-    if ((count += 6) >= 8) out += char(bits >> (count -= 8));
-  }
-  return out;
+  if (text.find_first_of("\r\n") != text.npos) return std::nullopt;
+  return text::decode_base64(text::replace_all(text::replace_all(text, "-", "+"), "_", "/"));
 }
 
 } // namespace troupe::policies::cel

@@ -23,7 +23,7 @@ value time_between(const call& c) {
 std::optional<std::int64_t> zone_offset(std::string_view zone) {
   if (zone.empty() || zone == "UTC" || zone == "Etc/UTC" || zone == "GMT") return 0;
   const int sign = zone[0] == '-' ? -1 : 1;
-  const auto parts = split_at(zone.substr(zone[0] == '-' || zone[0] == '+', 8), ':');
+  const auto parts = split(zone.substr(zone[0] == '-' || zone[0] == '+', 8), ':');
   const auto hours = parse_integer<std::uint8_t>(parts[0]), minutes = parse_integer<std::uint8_t>(parts.back());
   if (parts.size() != 2 || !hours || !minutes) return std::nullopt;
   return sign * (*hours * 3600 + *minutes * 60);

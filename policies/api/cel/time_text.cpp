@@ -1,5 +1,6 @@
 #include "policies/api/cel/time_text.hpp"
 #include "policies/api/cel/text.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
@@ -8,6 +9,8 @@ namespace troupe::policies::cel {
 
 namespace {
 
+using text::take_while;
+
 /// Whether the text has digits where the layout has zeros, and is the same elsewhere.
 bool has_layout(std::string_view text, std::string_view layout) {
   return std::equal(text.begin(), text.end(), layout.begin(), layout.end(),
@@ -15,12 +18,6 @@ bool has_layout(std::string_view text, std::string_view layout) {
 }
 
 int two_digits(std::string_view text, std::size_t at) { return (text[at] - '0') * 10 + (text[at + 1] - '0'); }
-
-std::string_view take_while(std::string_view& text, bool (*wanted)(char)) {
-  const auto taken = text.substr(0, std::size_t(std::find_if_not(text.begin(), text.end(), wanted) - text.begin()));
-  text.remove_prefix(taken.size());
-  return taken;
-}
 
 /// That part of `unit` which the digits behind a point stand for.
 std::int64_t fraction_of(std::string_view digits, std::int64_t unit) {
@@ -109,24 +106,8 @@ std::string timestamp_text(instant time) {
 }
 
 std::optional<std::int64_t> parse_duration(std::string_view text) {
-  const bool negative = text.starts_with('-');
-  if (negative || text.starts_with('+')) text.remove_prefix(1);
-  if (text == "0") return 0;
-  std::uint64_t sum = 0;
-  do {
-    const auto whole = take_while(text, is_digit);
-    std::string_view fraction;
-    if (text.starts_with('.')) text.remove_prefix(1), fraction = take_while(text, is_digit);
-    const auto symbol = take_while(text, is_unit_letter);
-    const auto* unit = std::find_if(std::begin(time_units), std::end(time_units), [&](const time_unit& u) {
-      return u.symbol == symbol && u.nanos <= nanos_per_hour;
-    });
-    if ((whole.empty() && fraction.empty()) || unit == std::end(time_units)) return std::nullopt;
-    if (!add_units(sum, whole, unit->nanos) || __builtin_add_overflow(sum, fraction_of(fraction, unit->nanos), &sum))
-      return std::nullopt;
-  } while (!text.empty());
-  if (sum > std::uint64_t(INT64_MAX) + negative) return std::nullopt;
-  return std::int64_t(negative ? 0 - sum : sum);
+  const auto duration = text::parse_duration(text);
+  return duration ? std::optional(duration->count()) : std::nullopt;
 }
 
 std::optional<std::int64_t> parse_schema_duration(std::string_view text) {
@@ -138,8 +119,7 @@ std::optional<std::int64_t> parse_schema_duration(std::string_view text) {
     take_while(text, [](char c) { return !is_digit(c); });
     const auto count = take_while(text, is_digit);
     take_while(text, [](char c) { return c == ' ' || c == '\t' || c == '\n'; });
-    std::string word(take_while(text, is_unit_letter));
-    std::transform(word.begin(), word.end(), word.begin(), to_lower);
+    const auto word = text::lower(take_while(text, is_unit_letter));
     for (const auto& unit : time_units) {
       if (word != unit.symbol && word != unit.short_word && !word.starts_with(unit.word)) continue;
       if (!add_units(sum, count, unit.nanos)) return std::nullopt;

@@ -1,7 +1,7 @@
 #include "policies/api/cli/text.hpp"
 #include "policies/api/cli/failure.hpp"
-#include "policies/api/schema/scalar.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -120,11 +120,11 @@ std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(negative ? -total : total));
 }
 
-std::string to_base64(std::string_view bytes) { return schema::encode_base64(bytes); }
+std::string to_base64(std::string_view bytes) { return text::encode_base64(bytes); }
 
 std::string from_base64(std::string_view text) {
   std::size_t at = 0;
-  auto bytes = schema::decode_base64(text, at);
+  auto bytes = text::decode_base64(text, &at);
   if (!bytes) fail("illegal base64 data at input byte {}", at);
   return std::move(*bytes);
 }

@@ -1,4 +1,5 @@
 #include "policies/api/documents/words.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -15,7 +16,7 @@ constexpr std::size_t typing_errors_max = 2, listed_max = 20;
 std::string plain(std::string_view word) {
   std::string out;
   for (char c : word)
-    if (c != '-' && c != '_') out += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+    if (c != '-' && c != '_') out += text::to_lower(c);
   return out;
 }
 

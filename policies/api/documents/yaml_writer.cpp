@@ -1,5 +1,6 @@
 #include "policies/api/documents/yaml_writer.hpp"
 #include "policies/api/schema/yaml_scalar.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -10,11 +11,9 @@ namespace {
 
 namespace json = api::json;
 
-constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 /// Only digits and signs that numbers, times and dates have: `1:30` is 90 to some readers, and `2024-01-01` a date.
 bool may_be_number(std::string_view text) {
-  if (!is_digit(text[0]) && text.find_first_of("-+.") != 0) return false;
+  if (!text::is_digit(text[0]) && text.find_first_of("-+.") != 0) return false;
   if (text.find('.', std::min(text.find('.'), text.size() - 1) + 1) != text.npos) return false; // An address.
   return text.find_first_not_of("0123456789abcdefABCDEFxXoO_+-.:TZtz ") == text.npos;
 }

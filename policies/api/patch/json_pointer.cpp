@@ -1,6 +1,6 @@
 #include "policies/api/patch/json_pointer.hpp"
+#include "policies/text/strings.hpp"
 #include <boost/json.hpp>
-#include <charconv>
 #include <cstdint>
 
 namespace troupe::policies::patch {
@@ -34,10 +34,9 @@ std::optional<std::vector<std::string>> parse_pointer(std::string_view text) {
 }
 
 std::optional<std::size_t> array_position(std::string_view token, std::size_t bound) noexcept {
-  std::int64_t position = 0;
-  auto [end, error] = std::from_chars(token.data(), token.data() + token.size(), position);
-  if (token.empty() || error != std::errc{} || end != token.data() + token.size()) return std::nullopt;
-  if (token.size() > 1 && token.front() == '0') return std::nullopt;
+  const auto number = text::parse_integer<std::int64_t>(token);
+  if (!number || (token.size() > 1 && token.front() == '0')) return std::nullopt;
+  auto position = *number;
   if (position < 0) position += static_cast<std::int64_t>(bound);
   if (position < 0 || static_cast<std::size_t>(position) >= bound) return std::nullopt;
   return static_cast<std::size_t>(position);

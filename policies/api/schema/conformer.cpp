@@ -2,8 +2,10 @@
 #include "policies/api/schema/go_text.hpp"
 #include "policies/api/schema/scalar.hpp"
 #include "policies/api/schema/zero.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/duration.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <limits>
 #include <memory>
@@ -42,8 +44,9 @@ value_kind kind_of(const node& from) {
 
 /// A number as a whole one within bounds; Go refuses "1.0" and "1e3" for integers.
 bool whole_number(std::string_view text, std::int64_t low, std::int64_t high, std::int64_t& out) {
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc{} && end == text.data() + text.size() && out >= low && out <= high;
+  const auto number = text::parse_integer<std::int64_t>(text);
+  out = number.value_or(0);
+  return number && out >= low && out <= high;
 }
 
 /// Copies made for joined duplicates; past it the later one simply counts, so that no body costs quadratic work.
@@ -210,9 +213,9 @@ bool conformer::convert_whole(const node& from, const value_info& to, json::valu
 bool conformer::convert_bytes(const node& from, const value_info& to, json::value& out) {
   if (from.is != node::shape::string) return mismatch(from, word_of(from), to.go_type, out);
   std::size_t wrong_at = 0;
-  auto bytes = decode_base64(from.text, wrong_at);
+  auto bytes = text::decode_base64(from.text, &wrong_at);
   if (bytes) {
-    out.emplace_string() = encode_base64(*bytes);
+    out.emplace_string() = text::encode_base64(*bytes);
     return true;
   }
   if (mode_ == mode::lenient) return mismatch(from, {}, {}, out);
@@ -247,9 +250,9 @@ bool conformer::convert_text_form(const node& from, const value_info& to, json::
   } else if (!text) {
     return not_text("string");
   } else if (to.kind == value_kind::duration) {
-    auto nanos = parse_go_duration(from.text);
+    auto nanos = text::parse_duration(from.text);
     if (!nanos) return abort(from, "time: invalid duration " + go_quote(from.text), out);
-    normal = format_go_duration(*nanos);
+    normal = text::format_duration(*nanos);
   } else {
     const bool micro = to.kind == value_kind::micro_time;
     auto error = go_time_error(from.text, micro);

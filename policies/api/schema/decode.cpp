@@ -5,6 +5,7 @@
 #include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/yaml_reader.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -236,14 +237,7 @@ api::result<field_validation> parse_field_validation(std::string_view query_valu
 }
 
 api::result<body_format> parse_content_type(std::string_view header) {
-  auto type = header.substr(0, header.find(';'));
-  while (!type.empty() && (type.back() == ' ' || type.back() == '\t'))
-    type.remove_suffix(1);
-  while (!type.empty() && (type.front() == ' ' || type.front() == '\t'))
-    type.remove_prefix(1);
-  std::string lower(type);
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  const auto lower = text::lower(text::trim_blanks(header.substr(0, header.find(';'))));
   if (lower.empty() || lower == "application/json") return body_format::json;
   if (lower == "application/yaml") return body_format::yaml;
   if (lower == protobuf_media_type) return body_format::protobuf;

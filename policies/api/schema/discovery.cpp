@@ -1,5 +1,6 @@
 #include "policies/api/schema/discovery.hpp"
 #include "policies/api/schema/fingerprint.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::schema {
@@ -168,13 +169,7 @@ json::object api_versions(std::string_view server_address) {
 
 enum class form { none, plain, v2, v2beta1 };
 
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && text.front() == ' ')
-    text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ')
-    text.remove_suffix(1);
-  return text;
-}
+std::string_view trim(std::string_view input) { return text::trim(input, " "); }
 
 /// The form that one range of an Accept header asks for.
 form wanted(std::string_view range) {

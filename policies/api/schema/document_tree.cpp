@@ -1,5 +1,6 @@
 #include "policies/api/schema/document_tree.hpp"
 #include "policies/api/schema/go_text.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -106,13 +107,10 @@ void read_object(const json::object& from, document_tree& into) {
 }
 
 json::value number_to_json(std::string_view text) {
-  const char *first = text.data(), *last = first + text.size();
-  std::int64_t whole = 0;
-  if (auto [end, error] = std::from_chars(first, last, whole); error == std::errc{} && end == last) return whole;
-  std::uint64_t large = 0;
-  if (auto [end, error] = std::from_chars(first, last, large); error == std::errc{} && end == last) return large;
+  if (const auto whole = text::parse_integer<std::int64_t>(text)) return *whole;
+  if (const auto large = text::parse_integer<std::uint64_t>(text)) return *large;
   double number = 0;
-  auto [end, error] = std::from_chars(first, last, number);
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   // JSON has no infinity: a number that no double holds becomes the largest one.
   if (error == std::errc::result_out_of_range)
     number = text.find("e-") == text.npos && text.find("E-") == text.npos ? 1.7976931348623157e308 : 0.0;

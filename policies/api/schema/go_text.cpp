@@ -1,4 +1,5 @@
 #include "policies/api/schema/go_text.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -8,7 +9,7 @@ namespace troupe::policies::schema {
 
 namespace {
 
-constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
+using text::is_digit;
 
 std::string escaped(std::string_view text, char quote) {
   std::string out;
@@ -152,12 +153,7 @@ std::string summarize_body(std::string_view bytes) {
   constexpr std::size_t most = 30;
   if (bytes.empty()) return "<empty>";
   auto shown = bytes.substr(0, most);
-  std::string out;
-  if (bytes[0] == '{')
-    out = shown;
-  else
-    for (unsigned char c : shown)
-      out += fmt::format("{:02x}", c);
+  const auto out = bytes[0] == '{' ? std::string(shown) : text::to_hex(shown);
   return bytes.size() > most ? out + " ..." : out;
 }
 

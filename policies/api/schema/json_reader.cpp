@@ -1,5 +1,6 @@
 #include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/go_text.hpp"
+#include "policies/text/strings.hpp"
 #include <cstring>
 #include <fmt/format.h>
 
@@ -7,13 +8,7 @@ namespace troupe::policies::schema {
 
 namespace {
 
-constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-int hex_digit(char c) {
-  if (is_digit(c)) return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
+using text::is_digit;
 
 char* append_utf8(char* to, std::uint32_t c) {
   auto put = [&](std::uint32_t byte) { *to++ = static_cast<char>(byte); };
@@ -219,7 +214,7 @@ private:
     ++at_;
     out = 0;
     for (int i = 0; i < 4; ++i, ++at_) {
-      int digit = at_ == end_ ? -1 : hex_digit(*at_);
+      int digit = at_ == end_ ? -1 : text::hex_value(*at_);
       if (digit < 0) return bad("in \\u hexadecimal character escape");
       out = out << 4 | static_cast<std::uint32_t>(digit);
     }

@@ -9,10 +9,7 @@ namespace json = boost::json;
 
 namespace {
 
-std::string_view text_of(const json::object& from, std::string_view name) {
-  auto* value = from.if_contains(name);
-  return value && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
-}
+std::string_view text_of(const json::object& from, std::string_view name) { return api::string_at(from, {name}); }
 
 void put_text(std::string& out, std::uint32_t number, const json::object& from, std::string_view name) {
   if (auto text = text_of(from, name); !text.empty()) wire_writer(out).bytes(number, text);

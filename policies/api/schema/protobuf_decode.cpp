@@ -4,6 +4,8 @@
 #include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/scalar.hpp"
 #include "policies/api/schema/zero.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/duration.hpp"
 #include <bit>
 #include <fmt/format.h>
 #include <vector>
@@ -206,7 +208,7 @@ private:
       out.emplace_string() = text(bytes);
       return true;
     case value_kind::bytes:
-      out.emplace_string() = encode_base64(bytes);
+      out.emplace_string() = text::encode_base64(bytes);
       return true;
     case value_kind::object:
       out = message(bytes, *to.type, depth + 1);
@@ -253,7 +255,7 @@ private:
       return true;
     }
     case value_kind::duration:
-      out.emplace_string() = format_go_duration(static_cast<std::int64_t>(numbers[1]));
+      out.emplace_string() = text::format_duration(std::chrono::nanoseconds(numbers[1]));
       return true;
     default: {
       if (!present) return false;

@@ -1,6 +1,8 @@
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/scalar.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 #include <bit>
 #include <vector>
@@ -35,7 +37,7 @@ std::string scalar_message(const value_info& kind, const json::value* value) {
     }
     break;
   case value_kind::duration:
-    to.number(1, parse_go_duration(text_of(value)).value_or(0));
+    to.number(1, text::parse_duration(text_of(value)).value_or(std::chrono::nanoseconds(0)).count());
     break;
   case value_kind::quantity: {
     auto text = text_of(value);
@@ -81,11 +83,9 @@ void write_value(std::string& out, std::uint32_t number, const value_info& kind,
   case value_kind::string:
     to.bytes(number, text_of(value));
     return;
-  case value_kind::bytes: {
-    std::size_t unused = 0;
-    to.bytes(number, decode_base64(text_of(value), unused).value_or(std::string()));
+  case value_kind::bytes:
+    to.bytes(number, text::decode_base64(text_of(value)).value_or(std::string()));
     return;
-  }
   case value_kind::object: {
     static const json::object none;
     auto* body = value ? value->if_object() : nullptr;

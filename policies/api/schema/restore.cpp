@@ -1,6 +1,8 @@
 #include "policies/api/schema/restore.hpp"
 #include "policies/api/schema/go_text.hpp"
 #include "policies/api/schema/scalar.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/duration.hpp"
 #include <cmath>
 #include <cstdint>
 #include <fmt/format.h>
@@ -87,7 +89,7 @@ std::string text_form_error(const json::value& from, const value_info& to) {
   }
   if (!text) return wrong(json_word(from), "string");
   if (to.kind == value_kind::duration)
-    return parse_go_duration(*text) ? std::string() : "time: invalid duration " + go_quote(*text);
+    return text::parse_duration(*text) ? std::string() : "time: invalid duration " + go_quote(*text);
   return go_time_error(*text, to.kind == value_kind::micro_time);
 }
 
@@ -95,8 +97,8 @@ std::string bytes_error(const json::value& from) {
   auto* text = from.if_string();
   if (!text) return from.is_array() ? std::string() : fmt::format("cannot restore slice from {}", kind_of(from));
   std::size_t at = 0;
-  return decode_base64(*text, at) ? std::string()
-                                  : fmt::format("error decoding from json: illegal base64 data at input byte {}", at);
+  if (text::decode_base64(*text, &at)) return {};
+  return fmt::format("error decoding from json: illegal base64 data at input byte {}", at);
 }
 
 std::string struct_error(const json::value& from, const type_info& type);

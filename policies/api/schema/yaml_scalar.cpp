@@ -1,6 +1,8 @@
 #include "policies/api/schema/yaml_scalar.hpp"
 #include "policies/api/schema/go_text.hpp"
 #include "policies/api/schema/scalar.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -25,7 +27,7 @@ const char* not_finite_name(std::string_view text) {
   return text[0] == '-' ? "-Inf" : "+Inf";
 }
 
-constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
+using text::is_digit;
 
 /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`
 bool looks_like_float(std::string_view t) {
@@ -115,8 +117,7 @@ std::string resolve_yaml_scalar(const std::string& text, std::string_view tag, d
   constexpr std::string_view standard = "tag:yaml.org,2002:";
   const bool plain = tag == "?" || tag.empty();
   if (tag == "tag:yaml.org,2002:binary") {
-    std::size_t at = 0;
-    auto bytes = decode_base64(text, at);
+    auto bytes = text::decode_base64(text);
     if (!bytes) return "yaml: !!binary value contains invalid base64 data";
     set_text(out, *bytes, tree);
     return {};

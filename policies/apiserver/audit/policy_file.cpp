@@ -1,6 +1,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/apiserver/audit/policy.hpp"
+#include "policies/text/formats.hpp"
 #include <array>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -115,7 +116,7 @@ group_resources read_group(const json::value& from, std::string path, api::field
   reader in(from, std::move(path), errors);
   group_resources out{in.string("group"), in.strings("resources"), in.strings("resourceNames")};
   if (!out.group.empty())
-    for (auto& why : api::subdomain_errors(out.group))
+    for (auto& why : validation::is_dns_subdomain(out.group))
       in.fail("group", field_error_type::invalid, api::quoted(out.group), why);
   if (!out.names.empty() && out.resources.empty())
     in.fail("resourceNames", field_error_type::invalid, fmt::format("[{}]", fmt::join(out.names, ", ")),

@@ -1,7 +1,6 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/api/list_index.hpp"
 #include "policies/api/schema/fingerprint.hpp"
-#include "policies/api/schema/scalar.hpp"
 #include "policies/api/schema/version_order.hpp"
 #include "policies/apiserver/custom_resources/constraints.hpp"
 #include "policies/apiserver/custom_resources/field_types.hpp"
@@ -12,6 +11,7 @@
 #include "policies/apiserver/printing/cells.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
+#include "policies/text/base64.hpp"
 #include <fmt/format.h>
 #include <limits>
 
@@ -73,7 +73,7 @@ std::string storage_hash(const api::object& definition) {
   validation::for_each(api::array_at(definition.spec(), {"versions"}), [&](std::size_t, const json::object& declared) {
     if (api::bool_at(declared, {"storage"})) hash = schema::fingerprint(api::string_at(declared, {"name"}), hash);
   });
-  return schema::encode_base64(fmt::format("{:016x}", hash).substr(8));
+  return text::encode_base64(fmt::format("{:016x}", hash).substr(8));
 }
 
 schema::descriptor descriptor_of(const api::object_ptr& definition, const json::object& declared) {

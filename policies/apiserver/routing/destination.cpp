@@ -1,5 +1,5 @@
 #include "policies/apiserver/routing/destination.hpp"
-#include "policies/api/schema/scalar.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -54,8 +54,7 @@ destination destination_of(const json::object* client) {
   out.service = api::string_at(*client, {"service", "name"});
   out.path = api::string_at(*client, {"service", "path"});
   out.port = api::int_at(*client, {"service", "port"}, out.port);
-  std::size_t wrong_at = 0;
-  out.authorities = schema::decode_base64(api::string_at(*client, {"caBundle"}), wrong_at).value_or("");
+  out.authorities = text::decode_base64(api::string_at(*client, {"caBundle"})).value_or("");
   return out;
 }
 

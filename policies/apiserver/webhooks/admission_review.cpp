@@ -1,10 +1,10 @@
 #include "policies/apiserver/webhooks/admission_review.hpp"
 #include "policies/api/patch/json_patch.hpp"
 #include "policies/api/schema/decode.hpp"
-#include "policies/api/schema/scalar.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
 #include "policies/apiserver/webhooks/admission_request.hpp"
 #include "policies/apiserver/webhooks/patch_failure.hpp"
+#include "policies/text/base64.hpp"
 #include <fmt/format.h>
 #include <ranges>
 
@@ -112,9 +112,7 @@ tl::expected<verdict, std::string> admission_review::read(std::string_view answe
                               });
   if (!api::bool_at(*response, {"allowed"})) out.refusal = denial(hook_->name(), *response);
   if (out.refusal || encoded.empty()) return out;
-  std::size_t wrong_at = 0;
-  auto operations =
-      schema::parse_document(schema::body_format::json, schema::decode_base64(encoded, wrong_at).value_or(""));
+  auto operations = schema::parse_document(schema::body_format::json, text::decode_base64(encoded).value_or(""));
   if (!operations || !(operations->is_array() || operations->is_null()))
     return tl::unexpected<std::string>("the patch is not a base64-encoded JSON patch");
   if (operations->is_null() || operations->get_array().empty()) return out;

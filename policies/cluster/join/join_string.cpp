@@ -1,9 +1,9 @@
 #include "policies/cluster/join/join_string.hpp"
 #include "policies/api/json.hpp"
-#include "policies/api/plain_text.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::joining {
@@ -14,24 +14,6 @@ namespace json = api::json;
 
 constexpr std::string_view mark = "troupe1.", family = "troupe";
 constexpr std::size_t addresses_max = 16, text_max = 8192, ca_digits = 64;
-
-std::string base64url(std::string_view bytes) {
-  auto text = defaulting::encode_base64(bytes);
-  while (text.ends_with('='))
-    text.pop_back();
-  std::replace(text.begin(), text.end(), '+', '-');
-  std::replace(text.begin(), text.end(), '/', '_');
-  return text;
-}
-
-std::optional<std::string> from_base64url(std::string_view given) {
-  if (given.find_first_of("+/=\r\n") != std::string_view::npos) return std::nullopt;
-  std::string text(given);
-  std::replace(text.begin(), text.end(), '-', '+');
-  std::replace(text.begin(), text.end(), '_', '/');
-  text.append((4 - text.size() % 4) % 4, '=');
-  return defaulting::decode_base64(text);
-}
 
 tl::unexpected<std::string> unusable(std::string_view what) {
   return tl::make_unexpected(fmt::format(
@@ -44,10 +26,7 @@ bool is_hash(std::string_view text) {
 
 } // namespace
 
-std::string to_text(const address& a) {
-  return a.host.find(':') == std::string::npos ? fmt::format("{}:{}", a.host, a.port)
-                                               : fmt::format("[{}]:{}", a.host, a.port);
-}
+std::string to_text(const address& a) { return text::join_host_port(a.host, a.port); }
 
 tl::expected<address, std::string> parse_address(std::string_view text) {
   auto bad = [&] { return tl::make_unexpected(fmt::format("\"{}\" is not in the form HOST:PORT", text)); };
@@ -61,11 +40,10 @@ tl::expected<address, std::string> parse_address(std::string_view text) {
     return bad();
   }
   // Names and addresses have nothing that means something in a URL or on a terminal.
-  auto plain = [](unsigned char c) { return std::isalnum(c) || c == '.' || c == '-' || c == ':' || c == '%'; };
+  auto plain = [](char c) { return text::is_alnum(c) || c == '.' || c == '-' || c == ':' || c == '%'; };
   if (!std::all_of(host.begin(), host.end(), plain)) return bad();
-  std::uint16_t number = 0;
-  auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
-  if (error != std::errc() || end != port.data() + port.size() || number == 0) return bad();
+  const auto number = text::parse_integer<std::uint16_t>(port).value_or(0);
+  if (number == 0) return bad();
   return address{std::string(host), number};
 }
 
@@ -74,21 +52,20 @@ std::string encode(const join_string& s) {
   for (auto& a : s.addresses)
     addresses.emplace_back(to_text(a));
   json::object document{{"addresses", std::move(addresses)}, {"ca", s.ca}, {"id", s.id}, {"secret", s.secret}};
-  return std::string(mark) + base64url(json::serialize(document));
+  return std::string(mark) + text::encode_base64url(json::serialize(document));
 }
 
 tl::expected<join_string, std::string> parse_join_string(std::string_view text) {
-  text = api::trimmed(text);
+  text = text::trim(text);
   if (text.size() > text_max || !text.starts_with(family)) return unusable("this is not a join string");
   if (!text.starts_with(mark)) {
     auto digits = text.substr(family.size(), text.find('.') - family.size());
-    if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos)
-      return unusable("this is not a join string");
+    if (!text::all_digits(digits)) return unusable("this is not a join string");
     return tl::make_unexpected(fmt::format("the join string has format {}, which this version does not support; "
                                            "install the cluster's version of troupe on this host",
                                            digits));
   }
-  auto bytes = from_base64url(text.substr(mark.size()));
+  auto bytes = text::decode_base64url(text.substr(mark.size()));
   boost::system::error_code error;
   json::parse_options options;
   options.max_depth = 4;

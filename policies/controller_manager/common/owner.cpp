@@ -1,7 +1,7 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/api/editors/core_v1.hpp"
-#include "policies/api/label_syntax.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/text/formats.hpp"
 #include <algorithm>
 
 namespace troupe::policies::controllers {
@@ -28,7 +28,7 @@ json::object pod_from_template(corev1::pod_template_spec pod_template, const api
                                std::string_view api_version, std::string_view kind) {
   std::string prefix(owner.name());
   // The dash must not make the prefix of a long name invalid.
-  if (api::subdomain_errors(prefix + "-0").empty()) prefix += '-';
+  if (validation::is_dns_subdomain(prefix + "-0").empty()) prefix += '-';
   json::object body;
   const corev1::pod_editor pod(body);
   pod.set_api_version("v1").set_kind("Pod").metadata().set_generate_name(prefix).set_namespace(owner.ns());

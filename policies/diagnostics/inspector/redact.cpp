@@ -1,7 +1,7 @@
 #include "policies/diagnostics/inspector/redact.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 namespace troupe::policies::inspection {
 
@@ -13,7 +13,7 @@ constexpr std::string_view hidden = "(redacted)";
 std::string flat(std::string_view name) {
   std::string out;
   for (unsigned char c : name)
-    if (std::isalnum(c)) out += static_cast<char>(std::tolower(c));
+    if (text::is_alnum(c)) out += text::to_lower(c);
   return out;
 }
 

@@ -1,7 +1,7 @@
 #include "policies/diagnostics/inspector/target.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 #include <fmt/format.h>
 
 namespace troupe::policies::inspection {
@@ -10,12 +10,6 @@ namespace {
 
 namespace schema = policies::schema;
 
-std::string small(std::string_view text) {
-  std::string out(text);
-  for (auto& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
-
 /// Accepts NAME, NAME.GROUP and NAME.VERSION.GROUP, as kubectl does.
 bool called(const schema::descriptor& type, std::string_view text) {
   const auto name = text.substr(0, text.find('.'));
@@ -23,14 +17,14 @@ bool called(const schema::descriptor& type, std::string_view text) {
     const auto group = text.substr(name.size() + 1);
     if (group != type.gvk.group && group != type.gvk.version + "." + type.gvk.group) return false;
   }
-  return name == type.resource.resource || name == type.singular || name == small(type.gvk.kind) ||
+  return name == type.resource.resource || name == type.singular || name == text::lower(type.gvk.kind) ||
          std::find(type.short_names.begin(), type.short_names.end(), name) != type.short_names.end();
 }
 
 } // namespace
 
 const schema::descriptor* find_type(std::string_view text) {
-  auto name = small(text);
+  auto name = text::lower(text);
   for (auto& type : schema::registry::builtin().all())
     if (type.stored() && called(type, name)) return &type;
   return nullptr;

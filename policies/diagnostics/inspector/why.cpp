@@ -3,9 +3,9 @@
 #include "policies/apiserver/interface/missing.hpp"
 #include "policies/diagnostics/inspector/taint_trouble.hpp"
 #include "policies/diagnostics/inspector/webhook_trouble.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <fmt/format.h>
 
 namespace troupe::policies::inspection {
@@ -341,11 +341,7 @@ void add(const evidence& e, std::vector<reason>& out) {
 std::string controller_of(std::string_view kind) {
   if (kind == "ReplicationController") return "controller/replication";
   for (std::string_view known : {"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob"})
-    if (kind == known) {
-      std::string out = "controller/";
-      for (char c : kind) out += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-      return out;
-    }
+    if (kind == known) return "controller/" + text::lower(kind);
   return {};
 }
 
@@ -361,8 +357,7 @@ std::string_view home_of(const json::object& volume) noexcept {
 }
 
 std::string name_of(const json::object& object) {
-  std::string kind(api::string_at(object, {"kind"}));
-  for (auto& c : kind) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const auto kind = text::lower(api::string_at(object, {"kind"}));
   return kind + "/" + std::string(api::string_at(object, {"metadata", "name"}));
 }
 

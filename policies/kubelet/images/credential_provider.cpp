@@ -1,5 +1,5 @@
 #include "policies/kubelet/images/credential_provider.hpp"
-#include "policies/api/schema/scalar.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -18,8 +18,8 @@ std::vector<std::string> texts_at(const api::json::value& from, std::string_view
 }
 
 std::int64_t seconds_of(std::string_view duration, std::int64_t otherwise) {
-  auto parsed = duration.empty() ? std::nullopt : schema::parse_go_duration(duration);
-  return parsed ? *parsed / nanoseconds : otherwise;
+  auto parsed = duration.empty() ? std::nullopt : text::parse_duration(duration);
+  return parsed ? parsed->count() / nanoseconds : otherwise;
 }
 
 } // namespace

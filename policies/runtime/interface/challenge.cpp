@@ -1,6 +1,6 @@
 #include "policies/runtime/interface/challenge.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 
 namespace troupe::policies::oci {
 
@@ -19,9 +19,8 @@ public:
   /// In lower case: neither schemes nor names of details have another meaning in capitals.
   std::string word() {
     auto end = std::min(rest_.find_first_of(" \t,=\""), rest_.size());
-    std::string out(rest_.substr(0, end));
+    auto out = text::lower(rest_.substr(0, end));
     rest_.remove_prefix(end);
-    std::transform(out.begin(), out.end(), out.begin(), [](unsigned char c) { return std::tolower(c); });
     return out;
   }
   std::string value() {

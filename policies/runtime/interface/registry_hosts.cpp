@@ -1,8 +1,8 @@
 #include "policies/runtime/interface/registry_hosts.hpp"
 #include "policies/api/image_reference.hpp"
-#include "policies/api/schema/scalar.hpp"
+#include "policies/text/duration.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 #include <fmt/format.h>
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
@@ -43,7 +43,7 @@ outcome read_capabilities(const toml::table& from, registry_host& to) {
   if (found.empty()) return {};
   to.can_pull = to.can_resolve = false;
   for (auto& each : found) {
-    std::transform(each.begin(), each.end(), each.begin(), [](unsigned char c) { return std::tolower(c); });
+    each = text::lower(each);
     if (each == "pull")
       to.can_pull = true;
     else if (each == "resolve")
@@ -78,9 +78,9 @@ outcome read_host(const toml::table& from, std::string_view directory, registry_
       for (auto& text : strings_of(&value))
         to.headers.emplace_back(std::string(name.str()), text);
   if (auto text = from["dial_timeout"].value<std::string>()) {
-    auto parsed = schema::parse_go_duration(*text);
+    auto parsed = text::parse_duration(*text);
     if (!parsed) return tl::unexpected(fmt::format("invalid dial_timeout \"{}\"", *text));
-    to.dial_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::nanoseconds(*parsed));
+    to.dial_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*parsed);
   }
   return {};
 }

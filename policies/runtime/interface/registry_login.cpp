@@ -1,7 +1,7 @@
 #include "policies/runtime/interface/registry_login.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
-#include "policies/api/schema/scalar.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fnmatch.h>
 
@@ -59,8 +59,7 @@ std::vector<registry_login> parse_logins(std::string_view json, login_file form)
     registry_login login{place_of(entry.key()), std::string(api::string_at(entry.value(), {"username"})),
                          std::string(api::string_at(entry.value(), {"password"}))};
     if (auto encoded = api::string_at(entry.value(), {"auth"}); !encoded.empty()) {
-      std::size_t wrong = 0;
-      auto both = schema::decode_base64(encoded, wrong).value_or("");
+      auto both = text::decode_base64(encoded).value_or("");
       auto colon = both.find(':');
       if (colon == std::string::npos) continue;
       login.user = both.substr(0, colon);

@@ -1,7 +1,7 @@
 #include "policies/runtime/interface/registry_response.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 
 namespace troupe::policies::oci {
@@ -31,7 +31,7 @@ std::string server_message(std::string_view body) {
   for (const auto& each : *errors) {
     std::string code(api::string_at(each, {"code"}));
     for (auto& c : code)
-      c = c == '_' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      c = c == '_' ? ' ' : text::to_lower(c);
     const auto message = api::string_at(each, {"message"});
     if (code.empty() && message.empty()) continue;
     out += out.empty() ? " - Server message: " : "; ";

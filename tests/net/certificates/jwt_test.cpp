@@ -1,5 +1,5 @@
-#include "net/certificates/base64.hpp"
 #include "net/certificates/jwt.hpp"
+#include "policies/text/base64.hpp"
 #include <boost/json.hpp>
 #include <gtest/gtest.h>
 #include <random>
@@ -27,7 +27,7 @@ TEST(jwt, both_algorithms_verify_what_they_signed) {
     const auto read = all().both.verify_token(token);
     ASSERT_TRUE(read.has_value()) << read.error().message;
     EXPECT_EQ(*read, claims);
-    const auto header = json::parse(*base64url_decode(token.substr(0, token.find('.'))));
+    const auto header = json::parse(*text::decode_base64url_strict(token.substr(0, token.find('.'))));
     EXPECT_EQ(header.at("kid").as_string(), signer.id());
   }
 }
@@ -38,15 +38,15 @@ TEST(jwt, another_key_is_not_trusted) {
 }
 
 TEST(jwt, the_token_does_not_choose_its_algorithm) {
-  const auto body = base64url(json::serialize(claims));
+  const auto body = text::encode_base64url(json::serialize(claims));
   for (const auto* header : {R"({"alg":"none"})", R"({"alg":"HS256"})", R"({"alg":"RS256"})", R"({})"}) {
-    const auto token = base64url(header) + "." + body + ".";
+    const auto token = text::encode_base64url(header) + "." + body + ".";
     EXPECT_FALSE(all().both.verify_token(token).has_value()) << header;
   }
   // A signature by the right key under the wrong name.
   const auto genuine = sign_token(claims, all().ec).value();
   const std::string_view view(genuine);
-  auto token = base64url(R"({"alg":"RS256","kid":")" + all().ec.id() + "\"}");
+  auto token = text::encode_base64url(R"({"alg":"RS256","kid":")" + all().ec.id() + "\"}");
   token.append(view.substr(view.find('.')));
   EXPECT_FALSE(all().both.verify_token(token).has_value());
 }
@@ -73,10 +73,10 @@ TEST(jwt, the_published_document_has_the_public_parts_only) {
   const auto& published = document.at("keys").as_array();
   ASSERT_EQ(published.size(), 2U);
   EXPECT_EQ(published[0].at("kty"), "EC");
-  EXPECT_EQ(base64url_decode(published[0].at("x").as_string())->size(), 32U);
+  EXPECT_EQ(text::decode_base64url_strict(published[0].at("x").as_string())->size(), 32U);
   EXPECT_EQ(published[1].at("kty"), "RSA");
   EXPECT_EQ(published[1].at("e"), "AQAB");
-  EXPECT_EQ(base64url_decode(published[1].at("n").as_string())->size(), 256U);
+  EXPECT_EQ(text::decode_base64url_strict(published[1].at("n").as_string())->size(), 256U);
   for (const auto& each : published) EXPECT_FALSE(each.as_object().contains("d"));
 }
 

@@ -1,5 +1,5 @@
-#include "net/certificates/base64.hpp"
 #include "net/certificates/published_keys.hpp"
+#include "policies/text/base64.hpp"
 #include <boost/json.hpp>
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "net/certificates/signing_request.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/certificate.hpp"
+#include "policies/text/base64.hpp"
 #include <gtest/gtest.h>
 #include <random>
 
@@ -11,11 +11,11 @@ std::string der_of(const std::string& pem) {
   std::string text;
   for (std::size_t at = pem.find('\n') + 1; pem[at] != '-'; ++at)
     if (pem[at] != '\n') text += pem[at];
-  return base64_decode(text).value();
+  return text::decode_base64_strict(text).value();
 }
 
 std::string pem_of(const std::string& der) {
-  return "-----BEGIN CERTIFICATE REQUEST-----\n" + base64(der) + "\n-----END CERTIFICATE REQUEST-----\n";
+  return "-----BEGIN CERTIFICATE REQUEST-----\n" + text::encode_base64(der) + "\n-----END CERTIFICATE REQUEST-----\n";
 }
 
 TEST(signing_request, gives_the_key_of_who_signed_it) {

@@ -1,6 +1,6 @@
 #include "net/discovery/secret.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/digest.hpp"
+#include "policies/text/base64.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::discovery {
@@ -16,7 +16,7 @@ std::string with_sum(const std::string& secret) {
   auto digits = certificates::sha256(secret);
   std::string sum;
   for (int i = 0; i < 4; ++i) sum += static_cast<char>(std::stoi(digits.substr(2 * i, 2), nullptr, 16));
-  return "troupelan1." + certificates::base64url(secret + sum);
+  return "troupelan1." + text::encode_base64url(secret + sum);
 }
 
 TEST(secret, is_one_word_of_256_random_bits) {

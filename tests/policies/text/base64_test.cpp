@@ -1,6 +1,7 @@
 #include "policies/text/base64.hpp"
 #include <cstdint>
 #include <gtest/gtest.h>
+#include <random>
 #include <vector>
 
 namespace troupe::text {
@@ -32,16 +33,6 @@ TEST(base64, any_bytes_come_back_as_they_were) {
   }
 }
 
-TEST(base64, reports_the_offset_that_go_reports) {
-  const std::vector<std::pair<std::string_view, std::size_t>> cases{
-      {"!!!!", 0}, {"Zm9vZ", 4}, {"Z===", 1}, {"Zg=", 3}, {"Zg=A", 2}, {"Zg==Zg==", 4}};
-  for (const auto& [input, expected] : cases) {
-    std::size_t offset = 99;
-    EXPECT_FALSE(decode_base64(input, &offset)) << input;
-    EXPECT_EQ(offset, expected) << input;
-  }
-}
-
 TEST(base64, url_alphabet_has_no_padding) {
   EXPECT_EQ(encode_base64url("\xfb\xff"), "-_8");
   EXPECT_EQ(decode_base64url("-_8"), "\xfb\xff");
@@ -56,6 +47,61 @@ TEST(base64, strict_decoders_reject_unused_bits_and_line_breaks) {
   EXPECT_FALSE(decode_base64_strict("Zg==\n"));
   EXPECT_EQ(decode_base64url_strict("Zg"), "f");
   EXPECT_FALSE(decode_base64url_strict("Zh"));
+}
+
+TEST(base64, goes_both_ways) {
+  for (std::string_view text : {"", "f", "fo", "foo", "foob", "fooba", "foobar"}) {
+    std::size_t at = 0;
+    EXPECT_EQ(decode_base64(encode_base64(text), &at), text);
+  }
+  EXPECT_EQ(encode_base64("foobar"), "Zm9vYmFy");
+  EXPECT_EQ(encode_base64(std::string_view("\xff\x00", 2)), "/wA=");
+}
+
+TEST(base64, ignores_line_breaks_and_says_where_it_is_wrong) {
+  std::size_t at = 0;
+  EXPECT_EQ(decode_base64("Zm9v\r\nYg==\n", &at), "foob");
+  struct {
+    std::string_view text;
+    std::size_t at;
+  } cases[] = {{"*", 0},   {"Zm9v*", 4}, {"Zg", 0},       {"Zm9vZ", 4}, {"99999999999", 8},
+               {"Zg=", 3}, {"Zg=x", 2},  {"Zg==Zg==", 4}, {"=", 0}, {"Z===", 1}};
+  for (auto& c : cases) {
+    EXPECT_EQ(decode_base64(c.text, &at), std::nullopt) << c.text;
+    EXPECT_EQ(at, c.at) << c.text;
+  }
+}
+
+TEST(base64, matches_rfc_4648) {
+  const std::pair<std::string_view, std::string_view> cases[] = {{"", ""},
+                                                                 {"f", "Zg=="},
+                                                                 {"fo", "Zm8="},
+                                                                 {"foo", "Zm9v"},
+                                                                 {"foob", "Zm9vYg=="},
+                                                                 {"fooba", "Zm9vYmE="},
+                                                                 {"foobar", "Zm9vYmFy"}};
+  for (const auto& [plain, coded] : cases) {
+    EXPECT_EQ(encode_base64(plain), coded);
+    EXPECT_EQ(decode_base64_strict(coded), plain);
+  }
+  EXPECT_EQ(encode_base64("\xfb\xff"), "+/8=");
+  EXPECT_EQ(encode_base64url("\xfb\xff"), "-_8");
+}
+
+TEST(base64, is_strict) {
+  for (const auto* bad : {"Z", "Zg", "Zg=", "Zh==", "Zg==\n", "Z===", "====", "Zm9v=", "Zm-v", "Z g="})
+    EXPECT_FALSE(decode_base64_strict(bad)) << bad;
+  for (const auto* bad : {"Z", "Zh", "Zg==", "Zm+v"}) EXPECT_FALSE(decode_base64url_strict(bad)) << bad;
+}
+
+TEST(base64, returns_what_went_in) {
+  std::mt19937 random(1);
+  for (int i = 0; i < 1000; ++i) {
+    std::string bytes(random() % 50, '\0');
+    for (auto& c : bytes) c = static_cast<char>(random());
+    EXPECT_EQ(decode_base64_strict(encode_base64(bytes)), bytes);
+    EXPECT_EQ(decode_base64url_strict(encode_base64url(bytes)), bytes);
+  }
 }
 
 } // namespace troupe::text

@@ -22,4 +22,27 @@ TEST(text_duration, formats_as_go_does) {
     EXPECT_EQ(format_duration(parse_duration(input).value()), input);
 }
 
+TEST(text_duration, durations_are_gos) {
+  struct {
+    std::string_view text;
+    std::int64_t nanos;
+    std::string_view normal;
+  } cases[] = {
+      {"0", 0, "0s"},
+      {"1h2m3.5s", 3723500000000, "1h2m3.5s"},
+      {"90s", 90000000000, "1m30s"},
+      {"-1.5h", -5400000000000, "-1h30m0s"},
+      {"15ms", 15000000, "15ms"},
+      {"1.5us", 1500, "1.5µs"},
+      {"7ns", 7, "7ns"},
+      {"1h", 3600000000000, "1h0m0s"},
+  };
+  for (auto& c : cases) {
+    EXPECT_EQ(parse_duration(c.text), std::chrono::nanoseconds(c.nanos)) << c.text;
+    EXPECT_EQ(format_duration(std::chrono::nanoseconds(c.nanos)), c.normal) << c.text;
+  }
+  for (auto text : {"", "1", "1d", "h", "1h-2m", "99999999h"})
+    EXPECT_EQ(parse_duration(text), std::nullopt) << text;
+}
+
 } // namespace troupe::text

@@ -1,3 +1,4 @@
+#include "policies/text/strings.hpp"
 #include "storage/engine/checksum.hpp"
 #include "storage/mvcc/codec.hpp"
 #include "storage/snapshot/chunk.hpp"
@@ -41,7 +42,7 @@ TEST(reader, hands_out_what_was_written_whatever_the_size_of_the_reads) {
     EXPECT_EQ(r.found().keys, 3U);
     EXPECT_EQ(r.found().leases, 2U);
     EXPECT_EQ(r.found().file_bytes, bytes.size());
-    EXPECT_EQ(r.found().sha256, hex(bytes.substr(bytes.size() - 32)));
+    EXPECT_EQ(r.found().sha256, text::to_hex(bytes.substr(bytes.size() - 32)));
   }
 }
 

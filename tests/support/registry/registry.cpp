@@ -1,9 +1,9 @@
 #include "tests/support/registry/registry.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/http/h1_encode.hpp"
 #include "net/http/h1_head.hpp"
 #include "net/registry/digest.hpp"
 #include "net/tls/channel.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -155,7 +155,7 @@ bool registry::may(const http::headers& fields, answer& refusal) {
   if (how_.user.empty()) return true;
   auto given = fields.find("authorization");
   if (!how_.tokens) {
-    if (given == "Basic " + net::certificates::base64(how_.user + ":" + how_.password)) return true;
+    if (given == "Basic " + text::encode_base64(how_.user + ":" + how_.password)) return true;
     refusal = {401, "{}", {{"WWW-Authenticate", "Basic realm=\"test\""}}};
     return false;
   }
@@ -192,7 +192,7 @@ registry::answer registry::answer_to(const std::string& method, const std::strin
   asked_.push_back(method + " " + target);
   last_ = fields;
   if (target.starts_with("/token")) {
-    auto wanted = "Basic " + net::certificates::base64(how_.user + ":" + how_.password);
+    auto wanted = "Basic " + text::encode_base64(how_.user + ":" + how_.password);
     if (fields.find("authorization") != wanted) return {401, "{}"};
     token_uses_ = 0;
     return {200, fmt::format(R"({{"token":"t{}"}})", ++token_)};

@@ -1,5 +1,5 @@
 #include "policies/kubelet/images/pull_secret.hpp"
-#include "policies/api/schema/scalar.hpp"
+#include "policies/text/base64.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 api::object_ptr secret_with(std::string_view name, std::string_view config,
                             std::string_view member = ".dockerconfigjson") {
   return api::object::make({{"metadata", {{"name", name}, {"namespace", "n"}, {"uid", fmt::format("u-{}", name)}}},
-                            {"data", {{member, schema::encode_base64(config)}}}});
+                            {"data", {{member, text::encode_base64(config)}}}});
 }
 
 TEST(pull_secret, the_most_exact_place_of_all_secrets_comes_first) {
