@@ -32,6 +32,10 @@ bool ip_address::maps_ipv4() const noexcept {
 }
 
 std::string ip_address::to_string() const {
+  // inet_ntop would print ::1:2 in the deprecated form ::0.1.0.2, which Go does not.
+  const auto group = [this](std::size_t i) { return bytes[2 * i] << 8 | bytes[2 * i + 1]; };
+  if (v6 && group(6) != 0 && std::all_of(bytes.begin(), bytes.begin() + 12, [](auto b) { return b == 0; }))
+    return fmt::format("::{:x}:{:x}", group(6), group(7));
   std::array<char, INET6_ADDRSTRLEN> buffer{};
   return inet_ntop(v6 ? AF_INET6 : AF_INET, bytes.data(), buffer.data(), buffer.size());
 }

@@ -1,4 +1,5 @@
 #include "tools/troupe/machine.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -14,9 +15,7 @@ namespace troupe::tools {
 std::string host_name() {
   char buffer[256] = {};
   gethostname(buffer, sizeof buffer - 1);
-  std::string out(buffer);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const auto out = text::lower(buffer);
   return out.empty() ? "node" : out;
 }
 

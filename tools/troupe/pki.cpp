@@ -5,6 +5,7 @@
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -32,7 +33,7 @@ std::vector<std::string> server_names(const cluster_config& c) {
       "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + c.domain,
       c.node_name};
   for (auto name : policies::node::list_items(c.options.tls_sans.value_or(""))) {
-    std::ranges::transform(name, name.begin(), [](unsigned char letter) { return std::tolower(letter); });
+    name = text::lower(name);
     if (!policies::validation::parse_ip(name) && std::ranges::find(out, name) == out.end()) out.push_back(name);
   }
   return out;

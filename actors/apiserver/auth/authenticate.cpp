@@ -1,6 +1,7 @@
 #include "actors/apiserver/auth/authenticate.hpp"
 #include "net/http/target.hpp"
 #include "policies/apiserver/authorization/impersonation.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {
@@ -58,8 +59,7 @@ policies::authorization::impersonation wish_of(const net::http::request& request
     if (net::http::iequals(what, "uid")) out.uid = value;
     if (net::http::iequals(what, "group")) out.groups.emplace_back(value);
     if (what.size() <= extra.size() || !net::http::iequals(what.substr(0, extra.size()), extra)) continue;
-    std::string key(what.substr(extra.size()));
-    std::ranges::transform(key, key.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c - 'A' + 'a') : c; });
+    const auto key = text::lower(what.substr(extra.size()));
     out.extra[net::http::percent_decode(key).value_or(key)].emplace_back(value);
   }
   return out;

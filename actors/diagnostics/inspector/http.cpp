@@ -2,7 +2,7 @@
 #include "actors/diagnostics/inspector/asked.hpp"
 #include "actors/framework/base/error.hpp"
 #include "policies/apiserver/interface/query.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -14,12 +14,7 @@ namespace {
 namespace json = api::json;
 constexpr std::string_view prefix = "/troupe/v1/inspect/", chaos_prefix = "/troupe/v1/chaos/";
 
-std::optional<std::uint64_t> number(std::string_view text) {
-  std::uint64_t out = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
+std::optional<std::uint64_t> number(std::string_view text) { return text::parse_integer<std::uint64_t>(text); }
 
 bool set(const net::http::query_parameters& query, const char* name) {
   return policies::pipeline::flag({query.begin(), query.end()}, name);

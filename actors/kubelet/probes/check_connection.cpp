@@ -1,17 +1,12 @@
 #include "actors/kubelet/probes/check_connection.hpp"
 #include <algorithm>
 #include <cerrno>
-#include <fmt/format.h>
 #include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 namespace troupe::actors::kubelet {
-
-std::string join_host_port(const std::string& host, std::uint16_t port) {
-  return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
-}
 
 check_connection::~check_connection() {
   ssl_.reset();

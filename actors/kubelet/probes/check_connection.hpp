@@ -8,9 +8,6 @@
 
 namespace troupe::actors::kubelet {
 
-/// "10.0.0.1:80", "[::1]:80"
-[[nodiscard]] std::string join_host_port(const std::string& host, std::uint16_t port);
-
 /// A connection of a probe: non-blocking, with waits that end at a deadline. With TLS, certificates are not verified.
 class check_connection {
 public:

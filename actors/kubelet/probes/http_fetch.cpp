@@ -2,6 +2,8 @@
 #include "actors/kubelet/probes/check_connection.hpp"
 #include "actors/kubelet/probes/grpc_fetch.hpp"
 #include "policies/api/release.hpp"
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
@@ -18,13 +20,7 @@ using connection = check_connection;
 constexpr std::size_t answer_max = 64 * 1024, shown_max = 10 * 1024;
 constexpr int redirects_max = 10;
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (auto& c : out) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-  return out;
-}
-
-std::string errno_text(int code) { return code == ETIMEDOUT ? "i/o timeout" : lower(std::strerror(code)); }
+std::string errno_text(int code) { return code == ETIMEDOUT ? "i/o timeout" : text::lower(std::strerror(code)); }
 
 struct answer {
   int code = 0;
@@ -42,7 +38,7 @@ answer parse(std::string_view text) {
   for (std::size_t at = head.find("\r\n"); at != std::string_view::npos; at = head.find("\r\n", at)) {
     at += 2;
     auto line = head.substr(at, head.find("\r\n", at) - at);
-    if (lower(line.substr(0, 9)) != "location:") continue;
+    if (text::lower(line.substr(0, 9)) != "location:") continue;
     auto value = line.substr(9);
     value.remove_prefix(std::min(value.find_first_not_of(' '), value.size()));
     a.location = value;
@@ -54,13 +50,13 @@ std::string request_text(const network_check& c, const std::string& path) {
   std::string text = fmt::format("GET {} HTTP/1.1\r\n", path);
   bool host = false, agent = false, accept = false;
   for (auto& [name, value] : c.headers) {
-    auto key = lower(name);
+    auto key = text::lower(name);
     host = host || key == "host";
     agent = agent || key == "user-agent";
     accept = accept || key == "accept";
     text += fmt::format("{}: {}\r\n", name, value);
   }
-  if (!host) text += fmt::format("Host: {}\r\n", join_host_port(c.host, c.port));
+  if (!host) text += fmt::format("Host: {}\r\n", text::join_host_port(c.host, c.port));
   if (!agent) text += "User-Agent: kube-probe/" TROUPE_KUBERNETES_RELEASE "\r\n";
   if (!accept) text += "Accept: */*\r\n";
   return text + "Connection: close\r\n\r\n";
@@ -69,7 +65,7 @@ std::string request_text(const network_check& c, const std::string& path) {
 check_result fetch(const network_check& c, steady::time_point deadline) {
   bool tls = c.what == network_check::kind::https;
   auto path = c.path.empty() ? std::string("/") : c.path;
-  auto url = fmt::format("{}://{}", tls ? "https" : "http", join_host_port(c.host, c.port));
+  auto url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
   for (int hop = 0; hop <= redirects_max; ++hop) {
     auto fail = [&](std::string_view why) {
       return check_result{false, fmt::format("Get \"{}{}\": {}", url, path, why)};
@@ -79,7 +75,8 @@ check_result fetch(const network_check& c, steady::time_point deadline) {
     if (int problem = wire.open(c.host, c.port); problem != 0)
       return fail(problem == ETIMEDOUT
                       ? timed_out
-                      : fmt::format("dial tcp {}: connect: {}", join_host_port(c.host, c.port), errno_text(problem)));
+                      : fmt::format("dial tcp {}: connect: {}", text::join_host_port(c.host, c.port),
+                                    errno_text(problem)));
     if (tls && !wire.start_tls(c.host)) return fail("tls: handshake failure");
     if (!wire.write(request_text(c, path))) return fail(timed_out);
     std::string text;
@@ -109,7 +106,7 @@ check_result carry_out(const network_check& check) {
   connection wire(deadline);
   int problem = wire.open(check.host, check.port);
   if (problem == 0) return {true, ""};
-  auto where = join_host_port(check.host, check.port);
+  auto where = text::join_host_port(check.host, check.port);
   if (problem == ETIMEDOUT) return {false, fmt::format("dial tcp {}: i/o timeout", where)};
   return {false, fmt::format("dial tcp {}: connect: {}", where, errno_text(problem))};
 }

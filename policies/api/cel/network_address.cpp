@@ -83,22 +83,9 @@ std::optional<std::string> parse_prefix(std::string_view text, bool lenient) {
 }
 
 std::string address_text(std::string_view bytes) {
-  const auto byte = [&](std::size_t i) { return unsigned(static_cast<unsigned char>(bytes[i])); };
-  if (bytes.size() == 4) return fmt::format("{}.{}.{}.{}", byte(0), byte(1), byte(2), byte(3));
-  const auto group = [&](std::size_t i) { return byte(2 * i) << 8 | byte(2 * i + 1); };
-  std::size_t gap = 8, gap_length = 1;
-  for (std::size_t i = 0, zeros = 0; i < 8; ++i) {
-    zeros = group(i) == 0 ? zeros + 1 : 0;
-    if (zeros > gap_length) gap = i + 1 - zeros, gap_length = zeros;
-  }
-  std::string out;
-  for (std::size_t i = 0; i < 8; ++i) {
-    if (i == gap)
-      out += "::", i += gap_length - 1;
-    else
-      out += fmt::format("{}{:x}", out.empty() || out.back() == ':' ? "" : ":", group(i));
-  }
-  return out;
+  text::ip_address ip{.v6 = bytes.size() == 16};
+  std::ranges::copy(bytes.substr(0, ip.size()), ip.bytes.begin());
+  return ip.to_string();
 }
 
 std::string prefix_text(std::string_view bytes) {

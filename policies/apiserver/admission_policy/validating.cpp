@@ -1,6 +1,6 @@
-#include "policies/api/plain_text.hpp"
 #include "policies/apiserver/admission_policy/evaluation.hpp"
 #include "policies/apiserver/webhooks/admission_request.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::admission_policy {
@@ -42,11 +42,11 @@ private:
   std::string message_of(std::size_t i, webhooks::request_scope& scope) const {
     if (auto& computed = rules_.compiled.messages[i]; !computed.source.empty()) {
       const auto result = scope.evaluate(computed);
-      auto text = api::trimmed(result.text().value_or(""));
+      auto text = text::trim(result.text().value_or(""));
       if (!text.empty() && text.size() <= message_bytes_max && text.find('\n') == text.npos) return std::string(text);
     }
-    auto text = api::trimmed(api::string_at(entry("validations", i), {"message"}));
-    return text.empty() ? fmt::format("failed expression: {}", api::trimmed(rules_.compiled.validations[i].source))
+    auto text = text::trim(api::string_at(entry("validations", i), {"message"}));
+    return text.empty() ? fmt::format("failed expression: {}", text::trim(rules_.compiled.validations[i].source))
                         : std::string(text);
   }
 
@@ -76,7 +76,7 @@ private:
 
   void annotate(std::string_view key, const cel::result& result) {
     if (!result.ok() && !rules_.fails_open()) refuse(result.error, "Invalid");
-    const auto text = api::trimmed(result.text().value_or("")).substr(0, annotation_bytes_max);
+    const auto text = text::trim(result.text().value_or("")).substr(0, annotation_bytes_max);
     if (text.empty()) return;
     auto& all = said.notes.annotations[fmt::format("{}/{}", rules_.object->name(), key)];
     if (all != text) all.append(all.empty() ? "" : ", ").append(text);

@@ -1,7 +1,8 @@
 #include "policies/apiserver/audit/event.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <arpa/inet.h>
 
 namespace troupe::policies::audit {
 
@@ -123,15 +124,8 @@ std::string log_line(const event& e) {
 std::vector<std::string> source_ips(std::string_view forwarded_for, std::string_view real_ip, std::string_view peer) {
   std::vector<std::string> out;
   auto read = [](std::string_view text) {
-    while (text.starts_with(' '))
-      text.remove_prefix(1);
-    while (text.ends_with(' '))
-      text.remove_suffix(1);
-    std::string address(text);
-    unsigned char bytes[sizeof(in6_addr)];
-    const bool good =
-        inet_pton(AF_INET, address.c_str(), bytes) == 1 || inet_pton(AF_INET6, address.c_str(), bytes) == 1;
-    return good ? address : std::string();
+    text = text::trim(text, " ");
+    return std::string(text::parse_strict_ip(text) ? text : "");
   };
   while (!forwarded_for.empty()) {
     auto end = std::min(forwarded_for.find(','), forwarded_for.size());

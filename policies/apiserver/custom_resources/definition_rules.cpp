@@ -4,6 +4,7 @@
 #include "policies/apiserver/custom_resources/schema_rules.hpp"
 #include "policies/apiserver/printing/cells.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -25,10 +26,7 @@ void check_names(report& out, const field_path& at, const json::object& names, b
   for (std::string_view member : {"plural", "singular", "kind", "listKind"}) {
     const auto name = api::string_at(names, {member});
     const bool is_kind = member.ends_with("ind");
-    std::string lower(name);
-    if (is_kind)
-      std::ranges::transform(lower, lower.begin(),
-                             [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    const auto lower = is_kind ? text::lower(name) : std::string(name);
     if (!name.empty())
       invalid_joined(out, at / member, name, validation::is_dns_1035_label(lower),
                      is_kind ? "may have mixed case, but should otherwise match: " : "");

@@ -1,8 +1,8 @@
 #include "policies/apiserver/custom_resources/rule_check.hpp"
-#include "policies/api/plain_text.hpp"
 #include "policies/apiserver/custom_resources/constraints.hpp"
 #include "policies/apiserver/custom_resources/former_values.hpp"
 #include "policies/apiserver/validation/report.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -17,8 +17,8 @@ constexpr std::size_t message_bytes_max = 5 * 1024;
 
 /// How a rule is named where it could not be run.
 std::string_view name_of(const cel_rule& rule) {
-  auto message = api::trimmed(api::string_at(*rule.source, {"message"}));
-  return message.empty() ? api::trimmed(api::string_at(*rule.source, {"rule"})) : message;
+  auto message = text::trim(api::string_at(*rule.source, {"message"}));
+  return message.empty() ? text::trim(api::string_at(*rule.source, {"rule"})) : message;
 }
 
 std::string place_of_failure(const cel_rule& rule, const field_path& at, const structural& of) {
@@ -98,7 +98,7 @@ private:
   std::string message_of(const cel_rule& rule, std::span<const cel::binding> bindings) {
     if (rule.message && *rule.message) {
       const auto result = evaluate(**rule.message, bindings);
-      const auto text = api::trimmed(result.text().value_or(""));
+      const auto text = text::trim(result.text().value_or(""));
       if (!text.empty() && text.size() <= message_bytes_max && text.find('\n') == text.npos) return std::string(text);
     }
     return fmt::format("{}{}", api::string_at(*rule.source, {"message"}).empty() ? "failed rule: " : "", name_of(rule));

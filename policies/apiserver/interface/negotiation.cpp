@@ -1,4 +1,5 @@
 #include "policies/apiserver/interface/negotiation.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -8,16 +9,10 @@ namespace troupe::policies::routing {
 
 namespace {
 
-std::string_view trim(std::string_view s) {
-  while (!s.empty() && (s.front() == ' ' || s.front() == '\t')) s.remove_prefix(1);
-  while (!s.empty() && (s.back() == ' ' || s.back() == '\t')) s.remove_suffix(1);
-  return s;
-}
-
 /// Takes the part before `separator` off the front of `rest`.
 std::string_view take(std::string_view& rest, char separator) {
   auto at = rest.find(separator);
-  auto part = trim(rest.substr(0, at));
+  auto part = text::trim_blanks(rest.substr(0, at));
   rest.remove_prefix(at == std::string_view::npos ? rest.size() : at + 1);
   return part;
 }
@@ -39,7 +34,7 @@ clause parse_clause(std::string_view text) {
   while (!text.empty()) {
     auto parameter = take(text, ';');
     auto name = take(parameter, '=');
-    auto value = trim(parameter);
+    auto value = text::trim_blanks(parameter);
     if (value.size() > 1 && value.front() == '"' && value.back() == '"') value = value.substr(1, value.size() - 2);
     if (name == "as") c.as = value;
     if (name == "g") c.group = value;
@@ -85,7 +80,7 @@ std::string_view representation::content_type() const noexcept {
 }
 
 api::result<representation> negotiate(std::string_view accept, bool has_table) {
-  if (trim(accept).empty()) return representation{};
+  if (text::trim_blanks(accept).empty()) return representation{};
   std::vector<clause> clauses;
   for (auto rest = accept; !rest.empty();) clauses.push_back(parse_clause(take(rest, ',')));
   std::stable_sort(clauses.begin(), clauses.end(), [](auto& a, auto& b) { return a.quality > b.quality; });

@@ -1,5 +1,6 @@
 #include "policies/apiserver/pipeline/paging.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/text/base64.hpp"
 #include <array>
 #include <charconv>
 #include <fmt/format.h>
@@ -10,33 +11,6 @@ namespace troupe::policies::pipeline {
 namespace {
 
 constexpr std::int64_t newest = -1; ///< revision of a token that is for no certain one
-constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-std::string to_base64url(std::string_view in) {
-  std::string out;
-  std::uint32_t bits = 0;
-  int held = 0;
-  for (unsigned char c : in) {
-    bits = (bits << 8) | c;
-    for (held += 8; held >= 6;) out.push_back(alphabet[(bits >> (held -= 6)) & 63]);
-  }
-  if (held > 0) out.push_back(alphabet[(bits << (6 - held)) & 63]);
-  return out;
-}
-
-std::optional<std::string> from_base64url(std::string_view in) {
-  std::string out;
-  std::uint32_t bits = 0;
-  int held = 0;
-  for (char c : in) {
-    if (c == '=') break;
-    auto at = alphabet.find(c);
-    if (at == std::string_view::npos) return std::nullopt;
-    bits = (bits << 6) | static_cast<std::uint32_t>(at);
-    if ((held += 6) >= 8) out.push_back(static_cast<char>((bits >> (held -= 8)) & 255));
-  }
-  return out;
-}
 
 std::string_view value_of(const query_map& query, const std::string& name) {
   auto found = query.find(name);
@@ -70,7 +44,7 @@ api::result<std::int64_t> parse_resource_version(std::string_view text) {
 }
 
 std::string encode_continue_now(std::string_view start) {
-  return to_base64url(
+  return text::encode_base64url(
       api::json::serialize(api::json::object{{"v", "meta.k8s.io/v1"}, {"rv", newest}, {"start", start}}));
 }
 
@@ -78,11 +52,11 @@ std::string encode_continue(const continue_position& position) {
   api::json::object document{
     {"v", "meta.k8s.io/v1"}, {"rv", position.revision}, {"start", position.last.text()}};
   if (position.remaining >= 0) document["remaining"] = position.remaining;
-  return to_base64url(api::json::serialize(document));
+  return text::encode_base64url(api::json::serialize(document));
 }
 
 api::result<continue_position> decode_continue(std::string_view token) {
-  auto text = from_base64url(token);
+  auto text = text::decode_base64url(token.substr(0, token.find('=')));
   if (!text) return refused_token();
   boost::system::error_code error;
   auto document = api::json::parse(*text, error);

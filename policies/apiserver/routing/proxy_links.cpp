@@ -1,4 +1,5 @@
 #include "policies/apiserver/routing/proxy_links.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -20,14 +21,6 @@ constexpr std::pair<std::string_view, std::string_view> link_attributes[] = {
     {"source", "src"},      {"video", "poster"},    {"video", "src"}};
 
 constexpr std::string_view html_blanks = " \t\r\n\f";
-
-bool is_letter_of_tag(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-
-std::string small_letters(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c - 'A' + 'a') : c; });
-  return out;
-}
 
 struct url_parts {
   std::string_view origin; ///< scheme and host with their marks
@@ -63,7 +56,7 @@ public:
       if (tag == in_.npos) break;
       if (in_.substr(at_).starts_with("<!--"))
         copy_behind("-->");
-      else if (at_ + 1 < in_.size() && is_letter_of_tag(in_[at_ + 1]))
+      else if (at_ + 1 < in_.size() && text::is_letter(in_[at_ + 1]))
         open_tag();
       else
         copy_to(at_ + 1);
@@ -87,7 +80,7 @@ private:
 
   void open_tag() {
     copy_to(at_ + 1);
-    const auto tag = small_letters(word(" \t\r\n\f/>"));
+    const auto tag = text::lower(word(" \t\r\n\f/>"));
     copy_to(at_ + tag.size());
     for (;;) {
       copy_while(" \t\r\n\f/");
@@ -102,11 +95,11 @@ private:
         copy_to(std::min(in_.find('<', at_ + 1), in_.size()));
   }
   [[nodiscard]] bool closes(const std::string& tag) const {
-    return in_[at_] == '<' && small_letters(in_.substr(at_, tag.size() + 2)) == "</" + tag;
+    return in_[at_] == '<' && text::lower(in_.substr(at_, tag.size() + 2)) == "</" + tag;
   }
 
   void attribute(const std::string& tag) {
-    const auto name = small_letters(word(" \t\r\n\f/>="));
+    const auto name = text::lower(word(" \t\r\n\f/>="));
     // An equals sign in front belongs to the name.
     copy_to(at_ + std::max<std::size_t>(name.size(), 1));
     const auto value = in_.find_first_not_of(html_blanks, at_);

@@ -1,6 +1,7 @@
 #include "policies/apiserver/routing/proxy_target.hpp"
+#include "policies/text/ip.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 
 namespace troupe::policies::routing {
@@ -9,34 +10,17 @@ namespace {
 
 api::status not_allowed() { return api::bad_request("address not allowed"); }
 
-std::optional<std::uint64_t> number(std::string_view text) {
-  std::uint64_t out = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
-
 /// A proxy leads to pods and nodes, not to the loopback, the link or a group of hosts.
 bool is_global_unicast(std::string_view ip) {
-  unsigned parts[4] = {};
-  for (auto& part : parts) {
-    auto [end, error] = std::from_chars(ip.data(), ip.data() + ip.size(), part);
-    if (error != std::errc{} || part > 255) return false;
-    ip.remove_prefix(static_cast<std::size_t>(end - ip.data()));
-    if (&part != parts + 3) {
-      if (!ip.starts_with('.')) return false;
-      ip.remove_prefix(1);
-    }
-  }
-  if (!ip.empty() || parts[0] == 127 || (parts[0] == 169 && parts[1] == 254)) return false;
-  const bool nobody = parts[0] == 0 && parts[1] == 0 && parts[2] == 0 && parts[3] == 0;
-  const bool everybody = parts[0] == 255 && parts[1] == 255 && parts[2] == 255 && parts[3] == 255;
-  return !nobody && !everybody && (parts[0] & 0xf0) != 0xe0;
+  const auto address = text::parse_ip(ip);
+  if (!address || address->v6 || address->loopback() || address->link_local() || address->unspecified()) return false;
+  const bool broadcast = address->v4() == 0xffffffff, multicast = (address->bytes[0] & 0xf0) == 0xe0;
+  return !broadcast && !multicast;
 }
 
 api::result<std::uint16_t> port_of(const proxy_name& asked, std::uint64_t otherwise) {
   if (asked.port.empty()) return static_cast<std::uint16_t>(otherwise);
-  auto port = number(asked.port);
+  auto port = text::parse_integer<std::uint64_t>(asked.port);
   if (port && *port > 0 && *port <= 0xffff) return static_cast<std::uint16_t>(*port);
   return api::failure(api::service_unavailable(
       fmt::format("error trying to reach service: dial tcp: {}",
@@ -86,7 +70,7 @@ bool has_address(const api::object& pod, std::string_view ip) {
 }
 
 api::result<std::string> port_name_of(const api::object& service, const proxy_name& asked) {
-  auto wanted = number(asked.port);
+  auto wanted = text::parse_integer<std::uint64_t>(asked.port);
   if (!wanted) return asked.port;
   if (auto* ports = api::array_at(service.spec(), {"ports"}))
     for (auto& p : *ports)

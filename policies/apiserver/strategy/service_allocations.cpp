@@ -1,7 +1,7 @@
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/apiserver/strategy/service_allocator.hpp"
-#include <arpa/inet.h>
-#include <charconv>
+#include "policies/text/address.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::strategy {
@@ -16,29 +16,21 @@ template <class Key> void count_one(std::map<Key, int>& holders, Key key, int by
 
 } // namespace
 
-std::optional<std::uint32_t> parse_service_address(std::string_view text) {
-  in_addr out{};
-  if (inet_pton(AF_INET, std::string(text).c_str(), &out) != 1) return {};
-  return ntohl(out.s_addr);
-}
+std::optional<std::uint32_t> parse_service_address(std::string_view text) { return services::parse_ipv4(text); }
 
 std::optional<service_network> service_network::parse(std::string_view cidr) {
   auto slash = cidr.find('/');
   if (slash == std::string_view::npos) return {};
   auto base = parse_service_address(cidr.substr(0, slash));
-  int prefix = 0;
-  auto digits = cidr.substr(slash + 1);
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), prefix);
-  if (!base || error != std::errc{} || end != digits.data() + digits.size() || prefix < 8 || prefix > 30) return {};
+  const int prefix = text::parse_integer<int>(cidr.substr(slash + 1)).value_or(0);
+  if (!base || prefix < 8 || prefix > 30) return {};
   service_network out;
   out.prefix = prefix;
   out.base = *base & ~((std::uint32_t{1} << (32 - prefix)) - 1);
   return out;
 }
 
-std::string service_network::cidr() const {
-  return fmt::format("{}.{}.{}.{}/{}", base >> 24, base >> 16 & 255, base >> 8 & 255, base & 255, prefix);
-}
+std::string service_network::cidr() const { return fmt::format("{}/{}", services::to_text(base), prefix); }
 
 void service_allocations::count(const json::object& service, int by) {
   if (api::string_at(service, {"spec", "type"}) == "ExternalName") return;

@@ -1,6 +1,6 @@
 #include "policies/apiserver/strategy/service_allocator.hpp"
+#include "policies/text/address.hpp"
 #include <algorithm>
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <set>
 
@@ -26,10 +26,6 @@ needs needs_of(const json::object& service) {
                    (type == "LoadBalancer" && api::bool_at(service, {"spec", "allocateLoadBalancerNodePorts"}, true));
   out.health_port = type == "LoadBalancer" && api::string_at(service, {"spec", "externalTrafficPolicy"}) == "Local";
   return out;
-}
-
-std::string dotted(std::uint32_t a) {
-  return fmt::format("{}.{}.{}.{}", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255);
 }
 
 /// A free number in [first, last], from the band that starts at `upper` if it has one.
@@ -190,9 +186,9 @@ private:
     std::uint32_t first = network_.base + 1, last = network_.base + (std::uint32_t{1} << (32 - network_.prefix)) - 2;
     if (!wanted.empty()) {
       if (old_ && wanted == api::string_at(*old_, {"spec", "clusterIP"})) return;
-      in_addr parsed{};
-      if (inet_pton(AF_INET, wanted.c_str(), &parsed) != 1) return; // Validation says what is wrong with it.
-      auto address = ntohl(parsed.s_addr);
+      const auto parsed = services::parse_ipv4(wanted);
+      if (!parsed) return; // Validation reports the error.
+      const auto address = *parsed;
       auto shown = fmt::format("[\"{}\"]", wanted);
       if (address < first || address > last)
         fail("spec.clusterIPs", shown,
@@ -210,7 +206,7 @@ private:
     auto chosen = pick(first, std::max<std::int64_t>(first, upper), last, random_,
                        [&](std::int64_t a) { return held_.holds_address(static_cast<std::uint32_t>(a)); });
     if (!chosen) return static_cast<void>(full_ = "failed to allocate a serviceIP: range is full");
-    auto text = dotted(static_cast<std::uint32_t>(*chosen));
+    auto text = services::to_text(static_cast<std::uint32_t>(*chosen));
     spec_["clusterIP"] = text;
     spec_["clusterIPs"] = json::array{json::value(text)};
   }

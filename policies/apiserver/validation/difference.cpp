@@ -1,4 +1,5 @@
 #include "policies/apiserver/validation/difference.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cstddef>
 #include <fmt/format.h>
@@ -13,15 +14,7 @@ namespace json = api::json;
 
 using lines = std::vector<std::string_view>;
 
-lines split(std::string_view text) {
-  lines out;
-  for (std::size_t from = 0; from <= text.size();) {
-    auto end = std::min(text.find('\n', from), text.size());
-    out.push_back(text.substr(from, end - from));
-    from = end + 1;
-  }
-  return out;
-}
+lines split(std::string_view input) { return text::split(input, '\n'); }
 
 /// Equal lines: `size` of them from line `a` of the one text and line `b` of the other.
 struct block {

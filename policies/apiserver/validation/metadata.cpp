@@ -1,5 +1,6 @@
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/api/list_index.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <vector>
@@ -122,10 +123,7 @@ void check_labels(report& out, const field_path& at, const json::object* labels)
 void check_annotations(report& out, const field_path& at, const json::object* annotations) {
   std::size_t bytes = 0;
   for_each_member(annotations, [&](std::string_view key, std::string_view value) {
-    std::string lower(key);
-    for (char& c : lower)
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + 'a' - 'A');
-    out.invalid(at, key, is_qualified_name(lower));
+    out.invalid(at, key, is_qualified_name(text::lower(key)));
     bytes += key.size() + value.size();
   });
   if (bytes > annotations_bytes_max) out.too_long(at, annotations_bytes_max);

@@ -1,4 +1,5 @@
 #include "policies/proxy/gateway/route_rule.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -7,13 +8,6 @@ namespace troupe::policies::gateway {
 namespace {
 
 using http_routes::header_change, http_routes::request_match, http_routes::treatment;
-
-std::string in_lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
 
 /// Of a text such as "1h30m" or "500ms".
 std::optional<std::int64_t> milliseconds_of(std::string_view text) {
@@ -86,7 +80,7 @@ void rule_reader::read_pairs(const json::array& pairs, bool headers, std::map<st
     if (auto type = api::string_at(each, {"type"}, "Exact"); type != "Exact")
       unsupported("a match of type " + in_quotes(type));
     check_header(name, value);
-    to.try_emplace(headers ? in_lower_case(name) : std::string(name), value);
+    to.try_emplace(headers ? text::lower(name) : std::string(name), value);
   }
 }
 
@@ -119,7 +113,7 @@ void rule_reader::change_headers(const json::object& filter, bool of_response, t
     check_header(name, what == verb::remove ? "none" : value);
     // With these, one route could make the messages of others on the same connection mean something else.
     for (std::string_view framing : {"content-length", "transfer-encoding", "connection", "upgrade"})
-      if (in_lower_case(name) == framing) unsupported("modifying the header " + in_quotes(name));
+      if (text::lower(name) == framing) unsupported("modifying the header " + in_quotes(name));
     to.headers.push_back({what, of_response, std::string(name), std::string(value)});
   };
   for (auto what : {verb::set, verb::add})
@@ -171,7 +165,7 @@ void rule_reader::allow_origins(const json::object& filter, treatment& to) {
   cors.credentials = api::bool_at(filter, {"allowCredentials"});
   cors.max_age = api::int_at(filter, {"maxAge"}, 5);
   for (auto& each : list_at(filter, {"allowOrigins"})) {
-    auto origin = in_lower_case(text_of(each));
+    auto origin = text::lower(text_of(each));
     if (origin.empty() || origin.size() > 253) unsupported("the origin " + in_quotes(origin));
     if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80")) origin.erase(origin.rfind(':'));
     cors.origins.push_back(std::move(origin));

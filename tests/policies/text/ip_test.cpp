@@ -7,6 +7,7 @@ TEST(text_ip, only_the_strict_parser_rejects_leading_zeros) {
   EXPECT_EQ(parse_ip("010.0.00.1").value().v4(), 0x0a000001U);
   EXPECT_FALSE(parse_strict_ip("010.0.0.1"));
   EXPECT_EQ(parse_strict_ip("FD00:0::01").value().to_string(), "fd00::1");
+  EXPECT_EQ(parse_strict_ip("::0.1.0.2").value().to_string(), "::1:2");
 }
 
 TEST(text_ip, rejects_malformed_input) {

@@ -1,6 +1,7 @@
 #include "policies/api/list_index.hpp"
 #include "policies/apiserver/custom_resources/definition_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::policies::kinds {
@@ -12,9 +13,7 @@ void set_definition_defaults(json::object& body) {
   std::string name(api::string_at(names, {"kind"}));
   if (!name.empty()) {
     names.emplace("listKind", name + "List");
-    std::ranges::transform(name, name.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-    names.emplace("singular", name);
+    names.emplace("singular", text::lower(name));
   }
   api::ensure_object(body, {"spec"}).emplace("conversion", json::object{{"strategy", "None"}});
   if (api::object_at(body, {"spec", "conversion", "webhook", "clientConfig", "service"}))

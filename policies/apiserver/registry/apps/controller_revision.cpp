@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -23,8 +24,7 @@ json::value owner(const row& r) {
       if (!api::bool_at(o, {"controller"})) continue;
       auto gvk = api::group_version_kind::parse(string_at(o, {"apiVersion"}), string_at(o, {"kind"}));
       auto type = gvk.group.empty() ? gvk.kind : gvk.kind + "." + gvk.group;
-      std::ranges::transform(type, type.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
-      return json::value(fmt::format("{}/{}", type, string_at(o, {"name"})));
+      return json::value(fmt::format("{}/{}", text::lower(type), string_at(o, {"name"})));
     }
   return "<none>";
 }

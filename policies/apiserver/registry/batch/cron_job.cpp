@@ -2,6 +2,7 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
 #include "policies/apiserver/validation/cron_schedule.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::kinds {
@@ -25,8 +26,7 @@ void set_cron_job(json::object& body) {
 
 bool zone_shaped(std::string_view zone) {
   for (char c : zone) {
-    bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (!letter && c != '/' && c != '_' && c != '-' && c != '+') return false;
+    if (!text::is_alnum(c) && c != '/' && c != '_' && c != '-' && c != '+') return false;
   }
   return true;
 }

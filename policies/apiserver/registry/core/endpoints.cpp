@@ -1,6 +1,6 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
-#include <fmt/format.h>
+#include "policies/text/ip.hpp"
 
 namespace troupe::policies::kinds {
 
@@ -83,8 +83,7 @@ json::value endpoint_addresses(const row& r) {
         out.emplace_back(ip);
       else
         for (auto& p : *ports)
-          out.push_back(ip.find(':') == ip.npos ? fmt::format("{}:{}", ip, int_at(p, {"port"}))
-                                                : fmt::format("[{}]:{}", ip, int_at(p, {"port"})));
+          out.push_back(text::join_host_port(ip, int_at(p, {"port"})));
     }
   }
   return json::value(out.empty() ? "" : clipped(out, 3, ","));

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -109,8 +110,7 @@ json::value last_seen(const row& r) {
 }
 
 json::value event_object(const row& r) {
-  std::string kind(either(r.body, {"involvedObject", "kind"}, {"regarding", "kind"}));
-  std::ranges::transform(kind, kind.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
+  const auto kind = text::lower(either(r.body, {"involvedObject", "kind"}, {"regarding", "kind"}));
   auto name = either(r.body, {"involvedObject", "name"}, {"regarding", "name"});
   return json::value(name.empty() ? kind : fmt::format("{}/{}", kind, name));
 }

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/resource/device.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <set>
 
@@ -9,11 +10,9 @@ namespace {
 constexpr std::size_t driver_characters_max = 63, pool_characters_max = 253, identifier_characters_max = 32,
                       data_bytes_max = 10 * 1024, binding_conditions_max = 4;
 
-char lowered(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
 void check_identifier(report& out, const field_path& at, std::string_view name) {
   if (name.size() > identifier_characters_max) out.too_long(at, identifier_characters_max);
-  auto letter = [](char c) { return c == '_' || (lowered(c) >= 'a' && lowered(c) <= 'z'); };
+  auto letter = [](char c) { return c == '_' || text::is_letter(c); };
   bool good = !name.empty() && letter(name.front()) &&
               std::all_of(name.begin(), name.end(), [&](char c) { return letter(c) || (c >= '0' && c <= '9'); });
   if (!good)
@@ -35,9 +34,7 @@ void check_device_label(report& out, const field_path& at, std::string_view name
 void check_driver_name(report& out, const field_path& at, std::string_view name) {
   if (name.empty()) return out.required(at);
   if (name.size() > driver_characters_max) out.too_long(at, driver_characters_max);
-  std::string caseless(name);
-  std::transform(caseless.begin(), caseless.end(), caseless.begin(), lowered);
-  out.invalid(at, name, is_dns_subdomain(caseless));
+  out.invalid(at, name, is_dns_subdomain(text::lower(name)));
 }
 
 void check_pool_name(report& out, const field_path& at, std::string_view name) {

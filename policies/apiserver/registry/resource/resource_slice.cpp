@@ -3,6 +3,7 @@
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 #include "policies/apiserver/registry/resource/device_capacity.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -45,16 +46,12 @@ constexpr std::size_t devices_max = 128, demanding_devices_max = 64, taints_max 
 
 constexpr std::string_view lists[] = {"bools", "ints", "strings", "versions"};
 
-bool all_digits(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
+using text::all_digits;
 
 bool is_number(std::string_view text) { return all_digits(text) && (text.size() == 1 || text.front() != '0'); }
 
 bool is_build_part(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-    return c == '-' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-  });
+  return !text.empty() && std::ranges::all_of(text, [](char c) { return c == '-' || text::is_alnum(c); });
 }
 
 bool is_release_part(std::string_view text) { return is_build_part(text) && (!all_digits(text) || is_number(text)); }

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/strings.hpp"
 
 // Shared by StorageClass and VolumeAttributesClass.
 namespace troupe::policies::kinds {
@@ -7,9 +8,7 @@ namespace troupe::policies::kinds {
 /// A driver or a provisioner: a qualified name in any case.
 inline void check_driver(report& out, const field_path& at, std::string_view name) {
   if (name.empty()) return out.required(at);
-  std::string lower(name);
-  for (char& c : lower)
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  const auto lower = text::lower(name);
   out.invalid(at, lower, is_qualified_name(lower));
 }
 

@@ -1,6 +1,7 @@
 #include "policies/api/list_index.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -133,10 +134,7 @@ void check_field_reference(report& out, const field_path& at, const json::object
     auto subscript =
         open == std::string_view::npos ? std::string_view() : path.substr(open + 2, path.size() - open - 4);
     if (contains(whole_maps, map)) {
-      std::string key(subscript);
-      if (map == "metadata.annotations")
-        std::transform(key.begin(), key.end(), key.begin(),
-                       [](unsigned char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; });
+      const auto key = map == "metadata.annotations" ? text::lower(subscript) : std::string(subscript);
       return out.invalid(at, key, is_qualified_name(key));
     }
     return out.invalid(

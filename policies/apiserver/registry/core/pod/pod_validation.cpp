@@ -5,7 +5,7 @@
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::validation {
@@ -24,10 +24,8 @@ void check_pod_annotations(report& out, const json::object& body) {
                 "must set spec.nodeName if mirror pod annotation is set");
   auto value = api::string_at(*annotations, {cost});
   if (!annotations->contains(cost)) return;
-  std::int32_t number = 0;
-  auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
   bool padded = value.size() > 1 && (value[0] == '0' || value.starts_with("-0"));
-  if (error != std::errc{} || end != value.data() + value.size() || padded)
+  if (!text::parse_integer<std::int32_t>(value) || padded)
     out.invalid(annotations_at.key(cost), value, "must be a 32bit integer");
 }
 

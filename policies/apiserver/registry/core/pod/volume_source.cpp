@@ -1,8 +1,8 @@
 #include "policies/apiserver/registry/core/pod/volume_source.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <fmt/format.h>
 
 namespace troupe::policies::validation {
 
@@ -26,8 +26,6 @@ void check_secret_reference(report& out, const field_path& at, const json::objec
   if (with_namespace) check_required(out, at / "secretRef", *secret, "namespace");
 }
 
-bool alphanumeric(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-
 /// `iqn.2001-04.com.example:storage`, the rest after the colon without blanks and `,;*&$|`.
 bool well_formed_iqn(std::string_view text) {
   constexpr std::string_view shape = "iqn.dddd-dd.";
@@ -38,13 +36,13 @@ bool well_formed_iqn(std::string_view text) {
   auto colon = text.find(':');
   if (colon == 0 || colon == text.npos || colon + 1 == text.size()) return false;
   auto domain = text.substr(0, colon);
-  return std::all_of(domain.begin(), domain.end(), [](char c) { return alphanumeric(c) || c == '-' || c == '.'; }) &&
+  return std::all_of(domain.begin(), domain.end(), [](char c) { return text::is_alnum(c) || c == '-' || c == '.'; }) &&
          text.find_first_of(",;*&$| \t\n\r\f\v") == text.npos;
 }
 
 void check_initiator(report& out, const field_path& at, std::string_view name, bool persistent) {
   auto has_id = [&](std::size_t digits) {
-    return name.size() == 4 + digits && std::all_of(name.begin() + 4, name.end(), alphanumeric);
+    return name.size() == 4 + digits && std::all_of(name.begin() + 4, name.end(), text::is_alnum);
   };
   const bool iqn = name.starts_with("iqn"), eui = name.starts_with("eui"), naa = name.starts_with("naa");
   if (!iqn && !eui && !naa)
@@ -170,8 +168,7 @@ void check_flex(report& out, const field_path& at, const json::object& source, c
   check_required(out, at, source, "driver");
   auto options = at / "options";
   for_each_member(api::object_at(source, {"options"}), [&](std::string_view key, std::string_view) {
-    auto ns = "." + std::string(key.substr(0, key.find('/')));
-    std::transform(ns.begin(), ns.end(), ns.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
+    const auto ns = "." + text::lower(key.substr(0, key.find('/')));
     if (ns.ends_with(".kubernetes.io") || ns.ends_with(".k8s.io"))
       out.invalid(options.key(key), key, "kubernetes.io and k8s.io namespaces are reserved");
   });
