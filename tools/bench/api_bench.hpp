@@ -1,5 +1,5 @@
 #pragma once
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include "tools/bench/load_plan.hpp"
 #include "tools/bench/report.hpp"
 #include <cstddef>

@@ -1,5 +1,5 @@
 #pragma once
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include <chrono>
 #include <memory>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
 #include "net/tls/channel.hpp"
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include <cstdint>
 #include <memory>
 #include <optional>

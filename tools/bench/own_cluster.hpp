@@ -1,6 +1,6 @@
 #pragma once
 #include "net/process/process.hpp"
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include <chrono>
 #include <cstdint>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/diagnostics/inspector/gather.hpp"
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 
 namespace troupe::tools::inspect {
 

@@ -2,7 +2,7 @@
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
 #include "policies/text/address_span.hpp"
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include <filesystem>

@@ -2,7 +2,7 @@
 #include "net/certificates/random.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/server.hpp"
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/troupe/dashboard_proxy.hpp"
 #include "tools/troupe/master.hpp"

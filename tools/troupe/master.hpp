@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include "tools/options/output.hpp"
 #include <chrono>
 #include <memory>

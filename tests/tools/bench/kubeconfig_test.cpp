@@ -1,5 +1,5 @@
 #include "net/certificates/base64.hpp"
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include <gtest/gtest.h>
 
 using namespace troupe::tools::bench;

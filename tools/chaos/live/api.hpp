@@ -1,7 +1,7 @@
 #pragma once
 #include "net/http/client.hpp"
 #include "policies/api/json.hpp"
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include <chrono>
 #include <condition_variable>
 #include <deque>

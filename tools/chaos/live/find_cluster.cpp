@@ -1,5 +1,5 @@
 #include "net/http/loop.hpp"
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include "tools/chaos/live/live_run.hpp"
 #include "tools/chaos/live/load_space.hpp"
 #include "tools/chaos/report/interrupt.hpp"

@@ -1,7 +1,7 @@
 #include "tools/chaos/live/live_run.hpp"
 #include "net/http/loop.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include "tools/chaos/report/interrupt.hpp"
 #include <algorithm>
 #include <csignal>

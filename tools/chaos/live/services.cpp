@@ -1,4 +1,4 @@
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include "tools/chaos/live/live_run.hpp"
 #include "tools/chaos/live/load_space.hpp"
 #include "tools/chaos/live/pods.hpp"

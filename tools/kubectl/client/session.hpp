@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/cli/resource_types.hpp"
-#include "tools/kubectl/client/connection.hpp"
+#include "tools/client/connection.hpp"
 
 namespace troupe::tools::kubectl {
 

@@ -1,4 +1,4 @@
-#include "tools/kubectl/client/access.hpp"
+#include "tools/client/access.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/cli/manifests.hpp"
 #include <unistd.h>

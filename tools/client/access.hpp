@@ -2,7 +2,7 @@
 #include "net/http/headers.hpp"
 #include "net/tls/context.hpp"
 #include "policies/api/cli/client_config.hpp"
-#include "tools/kubectl/client/system.hpp"
+#include "tools/client/system.hpp"
 
 namespace troupe::tools::kubectl {
 

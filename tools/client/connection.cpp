@@ -1,4 +1,4 @@
-#include "tools/kubectl/client/connection.hpp"
+#include "tools/client/connection.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/target.hpp"
 #include <condition_variable>

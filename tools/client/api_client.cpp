@@ -1,4 +1,4 @@
-#include "tools/bench/api_client.hpp"
+#include "tools/client/api_client.hpp"
 #include "net/http/client.hpp"
 #include "net/http/loop.hpp"
 #include "net/tls/context.hpp"

@@ -1,4 +1,4 @@
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include "net/certificates/base64.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/documents/document.hpp"

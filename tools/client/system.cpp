@@ -1,4 +1,4 @@
-#include "tools/kubectl/client/system.hpp"
+#include "tools/client/system.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/api/cli/tab_writer.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/api/json.hpp"
-#include "tools/client/kubeconfig.hpp"
+#include "tools/client/endpoint.hpp"
 #include <chrono>
 #include <functional>
 #include <memory>

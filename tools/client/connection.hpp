@@ -1,6 +1,6 @@
 #pragma once
 #include "net/http/client.hpp"
-#include "tools/kubectl/client/access.hpp"
+#include "tools/client/access.hpp"
 #include <functional>
 #include <set>
 
