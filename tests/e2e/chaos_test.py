@@ -84,8 +84,14 @@ def begun(c):
     return run
 
 
+def for_live_runs(c, *args):
+    """The empty kubeconfig keeps the command away from any cluster on this machine."""
+    env = dict(os.environ, KUBECONFIG="/dev/null", KUBERNETES_SERVICE_HOST="")
+    return subprocess.run([c.troupe, "chaos", *args], capture_output=True, text=True, timeout=180, env=env)
+
+
 def status(c):
-    shown = subprocess.run([c.troupe, "chaos", "status", "-o", "json"], capture_output=True, text=True, timeout=90)
+    shown = for_live_runs(c, "status", "-o", "json")
     expect(shown.returncode == 0, shown.stderr)
     return json.loads(shown.stdout)["runs"]
 
@@ -149,16 +155,16 @@ def test_a_harness_that_is_killed_leaves_nothing(c):
 
 def test_what_a_dead_keeper_has_left_is_healed(c):
     run = begun(c)
-    healed = subprocess.run([c.troupe, "chaos", "heal", "-o", "json"], capture_output=True, text=True, timeout=180)
+    healed = for_live_runs(c, "heal", "-o", "json")
     expect(not json.loads(healed.stdout)["healed"], "a run that goes on is left alone")
     keeper = next(int(t.split()[1].rstrip(":")) for t in traces() if " chaos keep " in t)
     os.kill(keeper, signal.SIGKILL)
     run.kill()
     run.wait()
     expect(any("/run/netns/" in t for t in traces()), "nobody clears up")
-    healed = subprocess.run([c.troupe, "chaos", "heal", "-o", "json"], capture_output=True, text=True, timeout=180)
+    healed = for_live_runs(c, "heal", "-o", "json")
     expect(healed.returncode == 0, healed.stderr)
     expect(len(json.loads(healed.stdout)["healed"]) == 1, healed.stdout)
     gone()
-    healed = subprocess.run([c.troupe, "chaos", "heal"], capture_output=True, text=True, timeout=180)
+    healed = for_live_runs(c, "heal")
     expect_in("nothing to clean up", healed.stdout)

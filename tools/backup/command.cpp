@@ -1,6 +1,7 @@
 #include "tools/backup/snapshot.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/options/output.hpp"
+#include "tools/troupe/master.hpp"
 #include <CLI/CLI.hpp>
 #include <ctime>
 #include <iostream>
@@ -20,13 +21,12 @@ CLI::App* with_file(CLI::App& parent, const settings_ptr& s, const char* name, c
 
 CLI::App* declare_save(CLI::App& parent, const settings_ptr& s) {
   auto* save = with_file(parent, s, "save", "Back up a running or stopped cluster, or a standalone store");
-  save->add_option("--kubeconfig", s->kubeconfig,
-                   "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  declare_kubeconfig(*save, s->kubeconfig, s->context);
   save->add_option("--data-dir", s->data_dir,
                    "Data directory of a control-plane node or standalone store. A stopped store is read directly");
   save->add_flag("!--without-keys", s->keys, "Omit the cluster's CA key and service account signing key");
   save->add_option("--endpoint", s->endpoint, "HOST:PORT of a standalone store that serves the etcd API")
-      ->excludes("--kubeconfig", "--data-dir");
+      ->excludes("--kubeconfig", "--context", "--data-dir");
   save->add_option("--cacert", s->ca,
                    "CA certificate of the endpoint, in PEM format. Without it, the connection is not encrypted");
   save->add_option("--cert", s->certificate, "Client certificate for the endpoint, in PEM format");

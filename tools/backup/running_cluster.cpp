@@ -24,7 +24,7 @@ struct progress_of {
   }
 };
 
-std::string in_words(const bench::api_error& why) {
+std::string in_words(const api_error& why) {
   constexpr int wrong_method = 405; // Of a path that it does not know.
   if (why.code == 0) return "the backup was interrupted: " + why.message;
   if (why.code == wrong_method) return "this cluster runs a version of troupe that does not support online backups";
@@ -64,11 +64,11 @@ tl::expected<void, std::string> fetch_backup(const cluster_choice& where, const 
     std::lock_guard lock(p.mutex);
     ++p.pieces;
   };
-  auto reading = (*cluster)->open_download(
+  auto cancel = (*cluster)->stream(
     fmt::format("/troupe/v1/store/snapshot{}", config.keys ? "" : "?keys=false"), take,
-    [&](std::optional<bench::api_error> why) { p.ended(why ? in_words(*why) : std::string()); });
+    [&](std::optional<api_error> why) { p.ended(why ? in_words(*why) : std::string()); });
   auto done = wait(p, config);
-  reading.reset();
+  cancel();
   cluster->reset(); // Ends its thread: nobody calls back any more.
   return done;
 }

@@ -86,7 +86,7 @@ tl::expected<void, std::string> fetch(const snapshot_settings& s, std::int64_t n
   bool stopped = !s.data_dir.empty() && s.kubeconfig.empty() &&
                  !(fs::exists(fs::path(s.data_dir) / "cluster.json") && running_in(s.data_dir));
   if (stopped) return from_stopped(s, now_seconds, sink);
-  return fetch_backup({s.kubeconfig, s.data_dir, {}}, {.keys = s.keys, .stopped = bench::interrupted}, sink);
+  return fetch_backup({s.kubeconfig, s.context, s.data_dir}, {.keys = s.keys, .stopped = bench::interrupted}, sink);
 }
 
 tl::expected<storage::backup::summary, std::string> save(const snapshot_settings& s, std::int64_t now_seconds) {

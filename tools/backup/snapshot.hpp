@@ -15,6 +15,7 @@ namespace troupe::tools::backup {
 struct snapshot_settings {
   std::string file;
   std::string kubeconfig;           ///< of a running cluster
+  std::string context;              ///< in that kubeconfig
   std::string data_dir;             ///< of a running or stopped node, or of a stopped store; where a restore goes
   std::string endpoint;             ///< HOST:PORT of a store that serves the etcd API
   std::string ca, certificate, key; ///< PEM files for the endpoint; no CA = plain text

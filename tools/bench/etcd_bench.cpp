@@ -1,5 +1,5 @@
 #include "tools/bench/etcd_bench.hpp"
-#include "tools/client/api_client.hpp"
+#include "tools/client/endpoint.hpp"
 #include "tools/bench/closed_loop.hpp"
 #include "tools/bench/etcd_requests.hpp"
 #include "tools/bench/etcd_watches.hpp"

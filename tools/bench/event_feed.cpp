@@ -24,26 +24,24 @@ event_feed::event_feed(api_client& api, std::string path)
   open();
 }
 
-event_feed::~event_feed() {
-  if (watch_) watch_->stop();
-}
+event_feed::~event_feed() { cancel_watch_(); }
 
 void event_feed::open() {
   const auto query = path_ + (path_.find('?') == std::string::npos ? "?watch=1" : "&watch=1");
-  watch_ = api_.open_watch(
-      query,
-      [to = shared_](std::string_view text) {
-        const auto now = clock::now();
-        const std::lock_guard lock(to->mutex);
-        to->lines.push_back({now, std::string(text)});
-        to->changed.notify_one();
-      },
-      [to = shared_](std::string why) {
-        const std::lock_guard lock(to->mutex);
-        to->ended = true;
-        to->refusal = std::move(why);
-        to->changed.notify_one();
-      });
+  auto on_line = [to = shared_](std::string_view text) {
+    const auto now = clock::now();
+    const std::lock_guard lock(to->mutex);
+    to->lines.push_back({now, std::string(text)});
+    to->changed.notify_one();
+  };
+  cancel_watch_ = api_.stream(query, split_lines(on_line), [to = shared_](const std::optional<api_error>& error) {
+    const std::lock_guard lock(to->mutex);
+    to->ended = true;
+    to->refusal = error ? error->message : "";
+    if (error && error->code != 0)
+      to->refusal.insert(0, "the watch was rejected with status " + std::to_string(error->code) + ": ");
+    to->changed.notify_one();
+  });
 }
 
 std::optional<event_feed::event> event_feed::next(clock::time_point limit) {

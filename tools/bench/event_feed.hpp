@@ -35,7 +35,7 @@ private:
   api_client& api_;
   std::string path_;
   std::shared_ptr<shared> shared_;
-  std::unique_ptr<api_client::watch> watch_;
+  net::http::canceller cancel_watch_;
 };
 
 } // namespace troupe::tools::bench

@@ -144,11 +144,7 @@ std::string own_cluster::last_words() const {
 }
 
 tl::expected<void, std::string> own_cluster::await_ready() {
-  endpoint to;
-  to.host = "127.0.0.1";
-  to.port = port_;
-  to.tls = true;
-  to.verify = false;
+  const endpoint to{.host = "127.0.0.1", .port = port_, .tls = true, .verify = false};
   const auto dial = dialer::make(to, {"http/1.1"});
   if (!dial) return failure(dial.error());
   const auto request = fmt::format("GET /readyz HTTP/1.1\r\nHost: {}\r\n\r\n", to.authority());
@@ -179,9 +175,7 @@ tl::expected<std::unique_ptr<api_client>, std::string> own_cluster::connect() co
   const auto limit = clock::now() + std::chrono::seconds(5);
   while (!std::filesystem::exists(kubeconfig()) && clock::now() < limit)
     std::this_thread::sleep_for(look_again);
-  server_options from;
-  from.kubeconfig = kubeconfig();
-  const auto to = resolve(from);
+  const auto to = resolve({.kubeconfig = kubeconfig()});
   if (!to) return failure(to.error());
   return api_client::connect(*to);
 }

@@ -3,7 +3,6 @@
 #include "tools/chaos/live/hold.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/live_run.hpp"
-#include "tools/chaos/live/status.hpp"
 #include "tools/chaos/orders.hpp"
 #include "tools/chaos/report/interrupt.hpp"
 #include "tools/chaos/report/page.hpp"
@@ -27,7 +26,7 @@ namespace {
 constexpr int exit_violated = 1, exit_unable = 2, exit_unproven = 3;
 
 struct run_settings {
-  std::string file, engine = "sim", format = "text", time, report_dir, runtime, image, kubeconfig;
+  std::string file, engine = "sim", format = "text", time, report_dir, runtime, image, kubeconfig, context;
   std::uint64_t seed = 1, seeds = 1;
   bool log = false, minimize = false;
 };
@@ -35,7 +34,7 @@ struct run_settings {
 std::string command_of(const run_settings& s, std::uint64_t seed) {
   auto out = fmt::format("troupe chaos run {} --engine {} --seed {}", s.file, s.engine, seed);
   for (auto& [flag, value] : {std::pair("time", s.time), {"runtime", s.runtime}, {"image", s.image},
-                              {"kubeconfig", s.kubeconfig}})
+                              {"kubeconfig", s.kubeconfig}, {"context", s.context}})
     if (!value.empty()) out += fmt::format(" --{} {}", flag, value);
   return out;
 }
@@ -79,7 +78,7 @@ std::string smaller(const run_settings& s, const policies::chaos::scenario& scen
 
 tl::expected<report, std::string> run_once(const run_settings& s, const policies::chaos::scenario& scenario,
                                            std::uint64_t seed) {
-  if (s.engine == "live") return live::live_run(scenario, seed, {s.image, s.kubeconfig}).run();
+  if (s.engine == "live") return live::live_run(scenario, seed, {s.image, s.kubeconfig, s.context}).run();
   return simulated_run(scenario, seed).run();
 }
 
@@ -146,20 +145,13 @@ int run(const run_settings& s) {
 /// A subcommand and what it does.
 using part = std::pair<CLI::App*, std::function<int()>>;
 
-/// A running cluster, if one is named; else what is meant is this machine.
 std::shared_ptr<cluster_choice> choose_cluster(CLI::App& command, const std::shared_ptr<std::string>& node) {
   auto where = std::make_shared<cluster_choice>();
-  command.add_option("--kubeconfig", where->kubeconfig,
-                     "Administrator's kubeconfig. Selects a running cluster instead of this machine's live runs");
-  command.add_option("--data-dir", where->data_dir,
-                     "Data directory of a control-plane node. Selects its cluster, like --kubeconfig");
-  command.add_option("--node", *node, "Limit the command to this node");
   where->format = "text";
-  declare_output(command, where->format);
+  declare_choice(command, where);
+  command.add_option("--node", *node, "Limit the command to this node");
   return where;
 }
-
-bool names_cluster(const cluster_choice& c) { return !c.kubeconfig.empty() || !c.data_dir.empty(); }
 
 part declare_inject(CLI::App& chaos) {
   auto where = std::make_shared<cluster_choice>();
@@ -189,28 +181,29 @@ part declare_inject(CLI::App& chaos) {
 
 part declare_heal(CLI::App& chaos) {
   auto node = std::make_shared<std::string>();
-  auto* c = chaos.add_subcommand("heal", "Clean up after crashed live runs, or end the faults in a running cluster");
+  auto* c = chaos.add_subcommand("heal", "End the faults in a running cluster, and clean up after crashed live runs");
   auto where = choose_cluster(*c, node);
-  c->footer("Live runs that are still in progress are not affected.\n\n"
+  c->footer("Live runs that are still in progress are not affected. If a flag selects a cluster or node,\n"
+            "all live runs are skipped.\n\n"
             "Examples:\n"
             "  troupe chaos heal\n"
             "  troupe chaos heal --kubeconfig ~/.kube/config --node host2");
-  return {c, [=] { return names_cluster(*where) ? heal_nodes(*where, *node) : live::heal(where->format); }};
+  return {c, [=] { return heal_nodes(*where, *node); }};
 }
 
 part declare_status(CLI::App& chaos) {
   auto node = std::make_shared<std::string>();
   auto* c =
-      chaos.add_subcommand("status", "Show the active faults of this machine's live runs or of a running cluster");
+      chaos.add_subcommand("status", "Show the active faults of a running cluster and of this machine's live runs");
   auto where = choose_cluster(*c, node);
   c->footer(
       "A run is shown as dead if it exited and left resources behind. Its cleanup process or\n"
-      "'troupe chaos heal' removes them.\n\n"
+      "'troupe chaos heal' removes them. If a flag selects a cluster or node, live runs are not shown.\n\n"
       "Examples:\n"
       "  troupe chaos status\n"
       "  troupe chaos status -o json\n"
       "  troupe chaos status --kubeconfig ~/.kube/config");
-  return {c, [=] { return names_cluster(*where) ? show_faults(*where, *node) : live::show_status(where->format); }};
+  return {c, [=] { return show_faults(*where, *node); }};
 }
 
 /// What this program says to itself.
@@ -261,6 +254,8 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
   running->add_option(
       "--kubeconfig", s->kubeconfig,
       "Run the live engine against this existing cluster. Its nodes must have been started with --allow-chaos");
+  running->add_option("--context", s->context, "Context in the --kubeconfig file (default: the current context)")
+      ->needs("--kubeconfig");
   running->add_option(
       "--report", s->report_dir,
       "Directory for report.json, report.html and the client history of each seed (history-SEED.jsonl)");

@@ -1,8 +1,11 @@
 #include "tools/chaos/orders.hpp"
 #include "net/http/target.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/order_path.hpp"
+#include "tools/chaos/live/status.hpp"
 #include "tools/troupe/run.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::tools::chaos {
@@ -45,6 +48,56 @@ std::vector<json::object> nodes_in(const json::object& answer) {
   return out;
 }
 
+struct node_report {
+  std::string text;
+  int status = 0;
+};
+
+node_report fault_table(const json::object& response, const std::string& /*node*/) {
+  std::vector<std::vector<std::string>> rows{{"NODE", "FAULT", "LEFT", "BY"}};
+  for (auto& each : nodes_in(response)) {
+    auto* faults = api::array_at(each, {"faults"});
+    if (!faults || faults->empty()) {
+      rows.push_back({cell(each, "name"), cell(each, "error", "none")});
+      continue;
+    }
+    for (auto& f : *faults)
+      if (auto* o = f.if_object())
+        rows.push_back({cell(each, "name"), cell(*o, "fault"), time_left(api::int_at(*o, {"leftMs"})), cell(*o, "by")});
+  }
+  return {table_of(rows)};
+}
+
+node_report heal_results(const json::object& response, const std::string& node) {
+  node_report out;
+  for (auto& each : nodes_in(response)) {
+    auto error = cell(each, "error");
+    // A node that does not allow faults has none to heal.
+    if (!error.empty() && (error != not_allowed || !node.empty())) out.status = 1;
+    out.text += fmt::format("{}: {}\n", cell(each, "name"), error.empty() ? cell(each, "done") : error);
+  }
+  return out;
+}
+
+/// Sends `request` to the cluster and prints its `report`. Unless a flag selects the cluster, `for_live_runs` follows.
+int run_on_nodes(const cluster_choice& where, const std::string& node,
+                 const std::function<api_result<json::object>(api_client&)>& request,
+                 node_report (*report)(const json::object&, const std::string&),
+                 int (*for_live_runs)(const std::string&, json::object)) {
+  const bool selected = !(where.kubeconfig.empty() && where.context.empty() && where.data_dir.empty() && node.empty());
+  // An unreachable default cluster must not delay the cleanup of live runs for long.
+  auto cluster = open_cluster(where, std::chrono::seconds(selected ? 120 : 15));
+  const auto response = cluster ? request(**cluster) : tl::make_unexpected(api_error{0, cluster.error()});
+  if (!response) {
+    if (selected) return complain(response.error().message);
+    fmt::print(stderr, "Warning: skipping the running cluster: {}\n", response.error().message);
+    return for_live_runs(where.format, {});
+  }
+  const auto [text, status] = report(*response, node);
+  if (selected || !where.json()) fmt::print("{}", where.json() ? where.text_of(*response) : text);
+  return selected ? status : std::max(status, for_live_runs(where.format, *response));
+}
+
 } // namespace
 
 int inject(const cluster_choice& where, const injection& what) {
@@ -60,43 +113,13 @@ int inject(const cluster_choice& where, const injection& what) {
 }
 
 int show_faults(const cluster_choice& where, const std::string& node) {
-  auto cluster = open_cluster(where);
-  if (!cluster) return complain(cluster.error());
-  auto found = (*cluster)->get(at_node("faults", node));
-  if (!found) return complain(found.error().message);
-  if (where.json()) {
-    fmt::print("{}", where.text_of(*found));
-    return 0;
-  }
-  std::vector<std::vector<std::string>> rows{{"NODE", "FAULT", "LEFT", "BY"}};
-  for (auto& each : nodes_in(*found)) {
-    auto* faults = api::array_at(each, {"faults"});
-    if (!faults || faults->empty()) {
-      rows.push_back({cell(each, "name"), cell(each, "error", "none")});
-      continue;
-    }
-    for (auto& f : *faults)
-      if (auto* o = f.if_object())
-        rows.push_back({cell(each, "name"), cell(*o, "fault"), time_left(api::int_at(*o, {"leftMs"})), cell(*o, "by")});
-  }
-  fmt::print("{}", table_of(rows));
-  return 0;
+  const auto request = [&](api_client& cluster) { return cluster.get(at_node("faults", node)); };
+  return run_on_nodes(where, node, request, fault_table, live::show_status);
 }
 
 int heal_nodes(const cluster_choice& where, const std::string& node) {
-  auto cluster = open_cluster(where);
-  if (!cluster) return complain(cluster.error());
-  auto done = (*cluster)->post(at_node("heal", node), "{}");
-  if (!done) return complain(done.error().message);
-  int status = 0;
-  for (auto& each : nodes_in(*done)) {
-    auto error = cell(each, "error");
-    // Nobody can have broken that one.
-    if (!error.empty() && (error != not_allowed || !node.empty())) status = 1;
-    if (!where.json()) fmt::print("{}: {}\n", cell(each, "name"), error.empty() ? cell(each, "done") : error);
-  }
-  if (where.json()) fmt::print("{}", where.text_of(*done));
-  return status;
+  const auto request = [&](api_client& cluster) { return cluster.post(at_node("heal", node), "{}"); };
+  return run_on_nodes(where, node, request, heal_results, live::heal);
 }
 
 } // namespace troupe::tools::chaos

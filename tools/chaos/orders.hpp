@@ -8,9 +8,10 @@ struct injection {
   std::string fault, node, other, actor, time = "10s", by;
 };
 
-/// Each answers an exit status: 1 if a node has not done it.
+/// Each returns the exit status, which is 1 if a node failed.
 [[nodiscard]] int inject(const cluster_choice& where, const injection& what);
-/// Of all nodes that allow any, or of one.
+/// These two apply to one node, or to all. If no flag selects a cluster or node, they apply to the cluster that `inject`
+/// would use and also to this machine's live runs.
 [[nodiscard]] int show_faults(const cluster_choice& where, const std::string& node);
 [[nodiscard]] int heal_nodes(const cluster_choice& where, const std::string& node);
 

@@ -1,15 +1,53 @@
 #include "tools/client/access.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/cli/manifests.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/api/documents/encoding.hpp"
 #include <unistd.h>
 
 namespace troupe::tools::kubectl {
 
 namespace {
 
+/// Windows editors save files as UTF-16, or with a byte order mark.
+std::string read_credential_file(const std::string& path) {
+  auto bytes = read_file(path);
+  return policies::documents::to_utf8(bytes).value_or(bytes);
+}
+
 std::string data_or_file(view entry, const std::string& name) {
-  if (const auto data = entry[name + "-data"].text(); !data.empty()) return from_base64(data);
-  return entry[name] == "" ? "" : read_file(entry[name].text());
+  const auto data = entry[name + "-data"].text();
+  if (data.empty()) return entry[name] == "" ? "" : read_credential_file(entry[name].text());
+  try {
+    return from_base64(data);
+  } catch (const failure& error) {
+    fail("{}-data is not base64: {}", name, error.message);
+  }
+}
+
+/// Restores the spelling of names and tokens that YAML reads as numbers or booleans, such as 007 and no.
+void restore_spelling(json::value& parsed, view as_written) {
+  if (auto* items = parsed.if_array())
+    for (std::size_t i = 0; i < items->size(); ++i)
+      restore_spelling((*items)[i], as_written.item(i));
+  if (!parsed.is_object()) return;
+  for (auto& member : parsed.get_object()) {
+    const std::string_view key = member.key();
+    if ((member.value().is_number() || member.value().is_bool()) &&
+        contains({"name", "cluster", "user", "namespace", "current-context", "token"}, key))
+      member.value() = as_written.member(key).value();
+    else if (key != "extension")
+      restore_spelling(member.value(), as_written.member(key));
+  }
+}
+
+json::value parse_kubeconfig(const std::string& text) {
+  if (trim(text).empty()) return nullptr;
+  auto out = read_document(text);
+  if (!out.is_null() && !out.is_object()) fail("it is not a YAML mapping");
+  if (const auto as_written = policies::documents::document::read(text, {.as_written = true, .lenient = true}))
+    restore_spelling(out, as_written->value());
+  return out;
 }
 
 /// The status of the ExecCredential that the user's plugin prints.
@@ -49,22 +87,23 @@ json::value ask_plugin(view plugin, view cluster, const std::string& authority) 
   }
 }
 
-void add_credentials(server_access& to, view user, view cluster) {
+void add_credentials(endpoint& to, view user, view cluster) {
   if (user["auth-provider"])
     fail("the auth-provider {} is not supported; use a credential plugin (exec)", user["auth-provider.name"]);
-  to.tls.certificate_pem = data_or_file(user, "client-certificate");
-  to.tls.key_pem = data_or_file(user, "client-key");
-  auto token = user["tokenFile"] == "" ? user["token"].text() : trim(read_file(user["tokenFile"].text()));
-  if (user["exec"] && token.empty() && to.tls.certificate_pem.empty() && !user["username"]) {
-    const auto status = ask_plugin(user["exec"], cluster, to.tls.ca_pem);
-    token = view(status)["token"].text();
-    to.tls.certificate_pem = view(status)["clientCertificateData"].text();
-    to.tls.key_pem = view(status)["clientKeyData"].text();
+  to.certificate_pem = data_or_file(user, "client-certificate");
+  to.key_pem = data_or_file(user, "client-key");
+  to.token = user["token"].text();
+  // As in client-go, the file takes precedence, and the token is the fallback for a missing file.
+  if (const auto file = user["tokenFile"].text(); !file.empty() && (to.token.empty() || path_exists(file)))
+    to.token = trim(read_credential_file(file));
+  if (user["exec"] && to.token.empty() && to.certificate_pem.empty() && !user["username"]) {
+    const auto status = ask_plugin(user["exec"], cluster, to.ca_pem);
+    to.token = view(status)["token"].text();
+    to.certificate_pem = view(status)["clientCertificateData"].text();
+    to.key_pem = view(status)["clientKeyData"].text();
   }
-  if (!token.empty())
-    to.fields.add("Authorization", "Bearer " + token);
-  else if (user["username"] != "")
-    to.fields.add("Authorization", "Basic " + to_base64(fmt::format("{}:{}", user["username"], user["password"])));
+  if (to.token.empty() && user["username"] != "")
+    to.extra_headers.add("Authorization", "Basic " + to_base64(user["username"].text() + ":" + user["password"].text()));
 }
 
 } // namespace
@@ -80,9 +119,7 @@ std::vector<config_file> read_configs(const arguments& flags, const std::string&
   for (const auto& path : paths) {
     if (path.empty()) continue;
     try {
-      const auto text = path_exists(path) ? read_file(path) : "";
-      out.push_back({path, trim(text).empty() ? json::value() : read_document(text)});
-      if (!out.back().content.is_null() && !out.back().content.is_object()) fail("it is not a kubeconfig");
+      out.push_back({path, parse_kubeconfig(path_exists(path) ? read_file(path) : "")});
     } catch (const failure& why) {
       fail("error loading config file {}: {}", quote(path), why.message);
     }
@@ -102,24 +139,25 @@ void complete_from_pod(chosen_context& context) {
   if (context.ns.empty() && path_exists(folder + "namespace")) context.ns = trim(read_file(folder + "namespace"));
 }
 
-server_access access_of(const chosen_context& context) {
+endpoint endpoint_of(const chosen_context& context) {
   const view cluster = context.cluster, user = context.user;
-  server_access out{cluster["server"].text(), cluster["tls-server-name"].text()};
-  if (out.url.empty()) fail("no cluster is configured: set KUBECONFIG, or use --kubeconfig or --server");
-  if (cluster["proxy-url"] != "") fail("the cluster has a proxy-url, which this client does not support");
-  if (!has(out.url, "://")) out.url = "https://" + out.url;
-  out.tls.verify = !cluster["insecure-skip-tls-verify"].truth();
-  out.tls.ca_pem = data_or_file(cluster, "certificate-authority");
-  if (!out.tls.verify && !out.tls.ca_pem.empty())
-    fail("specifying a root certificates file with the insecure flag is not allowed");
-  if (out.url.starts_with("https://")) add_credentials(out, user, cluster); // Never in the clear.
-  if (user["as"] != "") out.fields.add("Impersonate-User", user["as"].text());
-  if (user["as-uid"] != "") out.fields.add("Impersonate-Uid", user["as-uid"].text());
+  const auto url = cluster["server"].text();
+  if (url.empty()) fail("no cluster is configured: set KUBECONFIG, or use --kubeconfig or --server");
+  auto parsed = parse_server(has(url, "://") ? url : "https://" + url);
+  if (!parsed) fail("host must be a URL or a host:port pair: {}", quote(url));
+  auto out = std::move(*parsed);
+  out.server_name = cluster["tls-server-name"].text();
+  out.verify = cluster["insecure-skip-tls-verify"] != "true";
+  out.ca_pem = data_or_file(cluster, "certificate-authority");
+  out.ns = or_else(context.ns, out.ns);
+  if (out.tls) add_credentials(out, user, cluster); // Credentials are never sent unencrypted.
+  if (user["as"] != "") out.extra_headers.add("Impersonate-User", user["as"].text());
+  if (user["as-uid"] != "") out.extra_headers.add("Impersonate-Uid", user["as-uid"].text());
   for (const auto& group : user["as-groups"].texts())
-    out.fields.add("Impersonate-Group", group);
+    out.extra_headers.add("Impersonate-Group", group);
   for (const auto& [key, values] : user["as-user-extra"].members())
     for (const auto& value : values.texts())
-      out.fields.add("Impersonate-Extra-" + net::http::percent_encode(key), value);
+      out.extra_headers.add("Impersonate-Extra-" + net::http::percent_encode(key), value);
   return out;
 }
 

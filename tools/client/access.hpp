@@ -1,24 +1,19 @@
 #pragma once
-#include "net/http/headers.hpp"
-#include "net/tls/context.hpp"
 #include "policies/api/cli/client_config.hpp"
+#include "tools/client/endpoint.hpp"
 #include "tools/client/system.hpp"
 
+/// The kubeconfig reader of all commands. These functions throw a `failure`; `resolve` returns it as an error instead.
 namespace troupe::tools::kubectl {
 
-/// The file of --kubeconfig, those of $KUBECONFIG, or ~/.kube/config; `last_resort` if that is not there but this is.
+/// Reads the file of --kubeconfig, the files in $KUBECONFIG, or ~/.kube/config. If the latter is missing, it reads
+/// `last_resort`.
 [[nodiscard]] std::vector<config_file> read_configs(const arguments& flags, const std::string& last_resort);
 
-/// The same from the service account of the pod that we run in, if the kubeconfigs name no server.
+/// Inside a pod, fills a context that has no server from the pod's service account.
 void complete_from_pod(chosen_context& context);
 
-/// An API server, and as whom we talk to it.
-struct server_access {
-  std::string url, server_name;
-  net::tls::client_options tls;
-  net::http::headers fields;
-};
 /// Reads the files that the context names, and runs its credential plugin.
-[[nodiscard]] server_access access_of(const chosen_context& context);
+[[nodiscard]] endpoint endpoint_of(const chosen_context& context);
 
 } // namespace troupe::tools::kubectl

@@ -8,70 +8,57 @@
 #include <string>
 #include <tl/expected.hpp>
 
-namespace troupe::tools::bench {
+namespace troupe::tools {
+
+namespace kubectl {
+class connection;
+}
 
 struct api_error {
-  int code = 0; ///< HTTP status; 0: there was no answer
+  int code = 0; ///< The HTTP status, or 0 if there was no response.
   std::string message;
 };
 template <class T> using api_result = tl::expected<T, api_error>;
 
-/// Where a user's choice of server comes from: flags, or a kubeconfig.
-struct server_options {
-  std::string kubeconfig, context;
-  std::string server, ca, certificate, key, token;
-  bool insecure = false;
-};
-/// Reads the files that `from` names. Without flags: $KUBECONFIG, then ~/.kube/config. The error is a sentence.
-[[nodiscard]] tl::expected<endpoint, std::string> resolve(const server_options& from);
+/// Returns a consumer of a byte stream that calls `on_line` for each complete line.
+[[nodiscard]] std::function<void(std::string_view)> split_lines(std::function<void(std::string_view)> on_line);
 
-/// The calls around a measurement, which are not themselves measured: simple and blocking. Watches tell from a thread
-/// of the client's.
+/// A `kubectl::connection` for the administrative commands: it returns errors as values and never retries a request.
+/// It is thread-safe. Requests block, and stream callbacks run on the connection's thread.
 class api_client {
 public:
-  /// Also asks for the version, so that a wrong address or credential shows at once. The error is a sentence.
-  /// `patience`: how long each answer may take.
-  [[nodiscard]] static tl::expected<std::unique_ptr<api_client>, std::string>
-  connect(const endpoint& to, std::chrono::milliseconds patience = std::chrono::minutes(2));
-  /// Without a question: for servers that have other paths only.
-  [[nodiscard]] static tl::expected<std::unique_ptr<api_client>, std::string>
-  open(const endpoint& to, std::chrono::milliseconds patience = std::chrono::minutes(2));
+  using opened = tl::expected<std::unique_ptr<api_client>, std::string>;
+  /// Sends no request. `timeout` applies to each response.
+  [[nodiscard]] static opened open(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
+  /// Also checks the address and the credentials.
+  [[nodiscard]] static opened connect(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::minutes(2));
   ~api_client();
 
   [[nodiscard]] const endpoint& to() const noexcept;
-  /// "v1.32.0+troupe-0.1.0"
-  [[nodiscard]] const std::string& server_version() const noexcept;
+  /// Set by `connect`, for example to "v1.32.0+troupe-0.1.0".
+  [[nodiscard]] const std::string& server_version() const noexcept { return version_; }
+  /// For callers that relay requests. It does not add credentials to their headers.
+  [[nodiscard]] std::shared_ptr<net::http::client> transport() const;
 
-  /// An answer with another code than 2xx is an error with the Status' message.
+  /// Returns the response with any status.
+  [[nodiscard]] api_result<net::http::client_response> send(const std::string& method, const std::string& path,
+                                                            std::string body,
+                                                            const std::string& type = "application/json");
+  /// These return a status other than 2xx as an error.
   [[nodiscard]] api_result<api::json::object> get(const std::string& path);
   [[nodiscard]] api_result<api::json::object> post(const std::string& path, std::string body,
                                                    const std::string& type = "application/json");
   [[nodiscard]] api_result<api::json::object> put(const std::string& path, std::string body);
   [[nodiscard]] api_result<api::json::object> remove(const std::string& path, std::string body = {});
 
-  /// A watch that goes on until it is stopped or lost.
-  class watch {
-  public:
-    virtual ~watch() = default;
-    virtual void stop() = 0;
-  };
-  /// `on_event` gets each event's whole line; `on_end` why it ended (empty: in order). `path` carries the query.
-  [[nodiscard]] std::unique_ptr<watch> open_watch(const std::string& path,
-                                                  std::function<void(std::string_view line)> on_event,
-                                                  std::function<void(std::string)> on_end);
-
-  /// The body of an answer as it comes. Both run on the connection's thread; `on_data` may block it, which slows the
-  /// server down. `on_end` gets what went wrong, if anything.
-  [[nodiscard]] std::unique_ptr<watch> open_download(const std::string& path,
-                                                     std::function<void(std::string_view)> on_data,
-                                                     std::function<void(std::optional<api_error>)> on_end);
+  /// Streams a response body. `on_data` may block, which slows the server down. `on_end` gets the error, if any.
+  net::http::canceller stream(const std::string& path, std::function<void(std::string_view)> on_data,
+                              std::function<void(std::optional<api_error>)> on_end);
 
 private:
-  struct impl;
-  explicit api_client(std::unique_ptr<impl> i);
-  [[nodiscard]] api_result<api::json::object> call(const std::string& method, const std::string& path, std::string body,
-                                                   const std::string& type);
-  std::unique_ptr<impl> impl_;
+  explicit api_client(std::unique_ptr<kubectl::connection> connection);
+  std::unique_ptr<kubectl::connection> connection_;
+  std::string version_;
 };
 
-} // namespace troupe::tools::bench
+} // namespace troupe::tools

@@ -15,15 +15,10 @@ namespace {
 
 constexpr std::chrono::milliseconds no_limit = 24h * 365;
 
-http::client_config config_for(const http::url& where, const server_access& how) {
-  http::client_config out{.host = where.host, .port = where.port, .server_name = how.server_name};
-  out.connections_max = 1024;
-  out.body_bytes_max = std::size_t{2} << 30;
-  if (!where.tls) return out;
-  auto tls = net::tls::context::client(how.tls);
-  if (!tls) throw failure(tls.error());
-  out.tls = std::move(*tls);
-  return out;
+http::client_config config_for(const endpoint& to) {
+  auto out = to.http_config();
+  if (!out) throw failure(out.error());
+  return std::move(*out);
 }
 
 /// What the I/O thread has read and the command has not yet taken.
@@ -70,21 +65,17 @@ std::string with_query(const std::string& path, std::string_view name, std::stri
                        : fmt::format("{}{}{}={}", path, has(path, "?") ? '&' : '?', name, http::percent_encode(value));
 }
 
-connection::connection(std::function<server_access()> access, std::chrono::milliseconds patience)
-    : renew_(std::move(access)), patience_(patience > 0ms ? std::min(patience, no_limit) : no_limit) {
+connection::connection(std::function<endpoint()> locate, std::chrono::milliseconds timeout)
+    : locate_(std::move(locate)), timeout_(timeout > 0ms ? std::min(timeout, no_limit) : no_limit) {
   open();
 }
 
 connection::~connection() { close(); }
 
 void connection::open() {
-  access_ = renew_();
-  const auto where = http::parse_url(access_.url);
-  if (!where) fail("host must be a URL or a host:port pair: {}", quote(access_.url));
-  authority_ = fmt::format("{}:{}", has(where->host, ":") ? "[" + where->host + "]" : where->host, where->port);
-  prefix_ = where->target.substr(0, where->target.find_last_not_of('/') + 1);
-  auto config = config_for(*where, access_);
-  if (!loop_) loop_ = http::loop::start("kubectl");
+  to_ = locate_();
+  auto config = config_for(to_);
+  if (!loop_) loop_ = http::loop::start("client");
   client_ = http::client::make(loop_, std::move(config));
 }
 
@@ -94,11 +85,11 @@ void connection::close() {
 }
 
 http::client_request connection::prepared(const api_request& what) const {
-  http::client_request out{what.method, prefix_ + what.path, access_.fields, nullptr, patience_};
+  http::client_request out{what.method, to_.path + what.path, to_.user_headers(), nullptr, timeout_};
   if (!what.path.starts_with('/') || what.path.find_first_of(" \r\n") != std::string::npos)
     fail("{} is not a valid URL path", quote(what.path));
   out.fields.add("Accept", what.accept);
-  out.fields.add("User-Agent", "kubectl/troupe"); // The server makes the name of the field manager of it.
+  if (!what.user_agent.empty()) out.fields.add("User-Agent", what.user_agent);
   if (!what.body.empty()) out.fields.add("Content-Type", what.content_type);
   if (what.method != "GET") out.body = std::make_shared<const std::string>(what.body);
   return out;
@@ -106,8 +97,8 @@ http::client_request connection::prepared(const api_request& what) const {
 
 failure connection::unreachable(const http::client_error& why) const {
   if (!has(why.message, "refused")) return failure::verbatim("Unable to connect to the server: " + why.message);
-  return failure::verbatim(
-      fmt::format("The connection to the server {} was refused - did you specify the right host or port?", authority_));
+  return failure::verbatim(fmt::format(
+      "The connection to the server {} was refused - did you specify the right host or port?", to_.authority()));
 }
 
 void connection::tell_warnings(const http::headers& fields) {
@@ -202,7 +193,8 @@ std::string download(std::string url) {
   for (int i = 0; i <= redirections_max; ++i) {
     const auto where = http::parse_url(url);
     if (!where) fail("the URL passed to filename {} is not valid", quote(url));
-    auto answer = http::client::make(loop, config_for(*where, {}))->call({.target = where->target, .timeout = 2min});
+    const auto config = config_for({.host = where->host, .port = where->port, .tls = where->tls});
+    auto answer = http::client::make(loop, config)->call({.target = where->target, .timeout = 2min});
     if (!answer) fail("unable to read URL {}: {}", quote(url), answer.error().message);
     if (answer->status == 200) return std::move(answer->body);
     const std::string next(answer->fields.find("Location"));

@@ -13,17 +13,22 @@ struct api_request {
   std::string method, path;
   std::string body{}, content_type = "application/json";
   std::string accept = "application/json, */*";
+  std::string user_agent = "kubectl/troupe"; ///< The server derives the field manager's name from it.
 };
 
 /// Requests of one API server, which block. An answer that is no success is thrown; warnings go to standard error.
 class connection {
 public:
-  /// `access` is asked again when credentials that were good are refused. `patience`: for each answer; 0: no limit.
-  connection(std::function<server_access()> access, std::chrono::milliseconds patience);
+  /// Calls `locate` again when the server rejects credentials that it accepted before. `timeout` applies to each
+  /// response; 0 disables it.
+  connection(std::function<endpoint()> locate, std::chrono::milliseconds timeout);
   ~connection();
   connection(const connection&) = delete;
 
-  [[nodiscard]] const server_access& access() const { return access_; }
+  [[nodiscard]] const endpoint& to() const { return to_; }
+  [[nodiscard]] const std::shared_ptr<net::http::client>& transport() const { return client_; }
+  /// Adds the server's path prefix and the user's credentials.
+  [[nodiscard]] net::http::client_request prepared(const api_request& what) const;
   [[nodiscard]] bool warned() const { return !warnings_.empty(); }
   /// Takes the warnings instead of standard error.
   std::function<void(const std::string&)> on_warning;
@@ -48,14 +53,12 @@ public:
 
 private:
   void open();
-  [[nodiscard]] net::http::client_request prepared(const api_request& what) const;
   [[nodiscard]] failure unreachable(const net::http::client_error& why) const;
   void tell_warnings(const net::http::headers& fields);
 
-  std::function<server_access()> renew_;
-  server_access access_;
-  std::chrono::milliseconds patience_;
-  std::string authority_, prefix_;
+  std::function<endpoint()> locate_;
+  endpoint to_;
+  std::chrono::milliseconds timeout_;
   bool accepted_ = false;
   std::set<std::string> warnings_;
   std::shared_ptr<net::http::loop> loop_;

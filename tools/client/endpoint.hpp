@@ -1,48 +1,50 @@
 #pragma once
+#include "net/http/client.hpp"
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
-#include <vector>
 
-namespace troupe::tools::bench {
+namespace troupe::tools {
 
-/// An API server, and as whom we talk to it.
+/// An API server, with the credentials and the default namespace to use for it.
 struct endpoint {
+  std::string server; ///< The URL as the user wrote it.
   std::string host;
   std::uint16_t port = 0;
   bool tls = false;
-  std::string path;        ///< before every API path, without a slash at its end; mostly empty
-  std::string server_name; ///< to verify instead of `host`; may be empty
+  std::string path;        ///< The prefix of every API path, without a trailing slash. Usually empty.
+  std::string server_name; ///< If set, the certificate must have this name instead of `host`.
   bool verify = true;
-  bool any_name = false;   ///< a certificate of the CA is enough, whatever it calls the server
-  std::string ca_pem; ///< empty: the system's trust store
+  bool any_name = false; ///< Accepts every certificate from the CA, regardless of its names.
+  std::string ca_pem;    ///< If empty, the system's trust store is used.
   std::string certificate_pem, key_pem;
   std::string token;
+  net::http::headers extra_headers; ///< Basic authentication and impersonation.
+  std::string ns = "default";
+  std::size_t response_bytes_max = std::size_t{2} << 30;
 
   [[nodiscard]] std::string authority() const;
   [[nodiscard]] std::string url() const;
+  /// The headers that identify the user in every request.
+  [[nodiscard]] net::http::headers user_headers() const;
+  /// Fails if a certificate or key is invalid.
+  [[nodiscard]] tl::expected<net::http::client_config, std::string> http_config() const;
 };
 
-/// Fills the address from an http or https URL; the error is a sentence.
+/// Fills the address from an http or https URL.
 [[nodiscard]] tl::expected<endpoint, std::string> parse_server(std::string_view url);
 
-/// Reads a file that a kubeconfig names.
-using file_reader = std::function<tl::expected<std::string, std::string>(const std::string& path)>;
-
-/// The endpoint of a kubeconfig's `context` (empty: its current one). Relative file names count from `folder`. Users
-/// that need a program or a provider (exec, auth-provider) are refused; the error is a sentence that names the part.
-[[nodiscard]] tl::expected<endpoint, std::string> parse_kubeconfig(const std::string& text, const std::string& context,
-                                                                   const std::string& folder, const file_reader& read);
-
-struct kubeconfig_source {
-  std::string text;
-  std::string folder; ///< The base of relative file names.
+/// The flags that select a server. If `server` is set, no kubeconfig is read.
+struct server_options {
+  std::string kubeconfig, context;
+  std::string last_resort; ///< The kubeconfig to use if $KUBECONFIG is unset and ~/.kube/config does not exist.
+  std::string server, ca, certificate, key, token;
+  bool insecure = false;
+  bool credential_plugins = true;
 };
 
-/// The same for the files that $KUBECONFIG lists. As in kubectl, the first file that defines a name wins.
-[[nodiscard]] tl::expected<endpoint, std::string>
-parse_kubeconfigs(const std::vector<kubeconfig_source>& files, const std::string& context, const file_reader& read);
+/// Selects a server by kubectl's rules, reads the credential files and runs the credential plugin.
+[[nodiscard]] tl::expected<endpoint, std::string> resolve(const server_options& from);
 
-} // namespace troupe::tools::bench
+} // namespace troupe::tools

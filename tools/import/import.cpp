@@ -38,8 +38,8 @@ std::vector<json::value> objects_of_cluster(session& target) {
     if (!flags.given(name) && target.flags.given(name)) flags.set(name, target.flags.text(name));
   session source("import", flags, target.last_resort);
   source.server().on_warning = [](const std::string&) {}; // Of types that are deprecated there.
-  if (source.server().access().url == target.server().access().url)
-    fail("the source and the target are the same cluster: {}", target.server().access().url);
+  if (source.server().to().server == target.server().to().server)
+    fail("the source and the target are the same cluster: {}", target.server().to().server);
   const auto named = target.flags.all("from-namespace");
   std::vector<json::value> out;
   for (const auto& name : named)

@@ -18,7 +18,7 @@ namespace inspection = policies::inspection;
 namespace json = api::json;
 using samples = std::vector<inspection::node_sample>;
 
-bench::api_result<samples> sample(bench::api_client& cluster, const inspect_settings& s) {
+api_result<samples> sample(api_client& cluster, const inspect_settings& s) {
   auto path = fmt::format("/troupe/v1/inspect/actors?all={}", s.all);
   if (!s.node.empty()) path += "&node=" + net::http::percent_encode(s.node);
   auto found = cluster.get(path);

@@ -14,8 +14,7 @@ constexpr double interval_min = 0.1, interval_max = 3600;
 CLI::App* add(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
               const std::string& examples) {
   auto* c = to.add_subcommand(name, what);
-  c->add_option("--kubeconfig", s->where.kubeconfig,
-                "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  declare_kubeconfig(*c, s->where.kubeconfig, s->where.context);
   c->add_option("--data-dir", s->where.data_dir,
                 "Data directory of a node. With a worker's directory, you can inspect only that worker");
   declare_output(*c, s->where.format, {.lines = true});
@@ -87,7 +86,7 @@ CLI::App* add_object(CLI::App& to, const settings_ptr& s, const std::string& nam
                      const std::string& examples) {
   auto* c = add(to, s, name, what, examples);
   c->add_option("object", s->object, "Object as TYPE/NAME, such as pod/web-1")->required();
-  c->add_option("-n,--namespace", s->ns, "Namespace of the object")->capture_default_str();
+  c->add_option("-n,--namespace", s->ns, "Namespace of the object (default: the context's namespace, or default)");
   return c;
 }
 

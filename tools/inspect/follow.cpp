@@ -19,7 +19,7 @@ namespace json = api::json;
 constexpr std::size_t objects_at_once = 20; ///< in one question: they are part of its URL
 
 /// Asks for what was noted of the objects. The error is that of the first question that failed.
-bench::api_result<inspection::noted_ways> noted(bench::api_client& cluster, const std::vector<json::object>& objects) {
+api_result<inspection::noted_ways> noted(api_client& cluster, const std::vector<json::object>& objects) {
   inspection::noted_ways out;
   for (std::size_t first = 0; first < objects.size(); first += objects_at_once) {
     std::string names;
@@ -39,12 +39,13 @@ int show_follow(const inspect_settings& s) {
   if (!wanted) return complain(wanted.error());
   auto cluster = open_api(s);
   if (!cluster) return complain(cluster.error());
+  const auto& ns = s.ns.empty() ? (*cluster)->to().ns : s.ns;
   inspection::cast_of_objects cast;
-  auto found = gather(**cluster, *wanted, s.ns);
+  auto found = gather(**cluster, *wanted, ns);
   constexpr int not_found = 404;
   if (found) cast = inspection::flatten(*found);
   else if (found.error().code != not_found) return complain(in_words(found.error(), s));
-  else cast.objects.push_back(inspection::trace_of(*wanted, s.ns)); // What is gone has had its way all the same.
+  else cast.objects.push_back(inspection::trace_of(*wanted, ns)); // What is gone has had its way all the same.
   auto ways = noted(**cluster, cast.objects);
   if (!found && (!ways || ways->empty())) return complain(in_words(found.error(), s));
   if (!ways) fmt::print(stderr, "showing only what the API reports, in whole seconds: {}\n", ways.error().message);

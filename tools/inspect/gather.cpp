@@ -8,7 +8,7 @@ namespace {
 namespace inspection = policies::inspection;
 namespace json = api::json;
 
-inspection::read_answer ask(bench::api_client& cluster, const inspection::reading& r) {
+inspection::read_answer ask(api_client& cluster, const inspection::reading& r) {
   auto path = inspection::path_of(*r.type, r.ns, r.name);
   char before = '?';
   for (auto& [name, value] : inspection::query_of(r)) {
@@ -25,7 +25,7 @@ inspection::read_answer ask(bench::api_client& cluster, const inspection::readin
   return out;
 }
 
-std::optional<std::vector<inspection::node_sample>> actors(bench::api_client& cluster) {
+std::optional<std::vector<inspection::node_sample>> actors(api_client& cluster) {
   auto found = cluster.get("/troupe/v1/inspect/actors");
   // Who may see objects need not be allowed to look inside.
   return found ? std::optional(inspection::read_nodes(*found)) : std::nullopt;
@@ -33,13 +33,13 @@ std::optional<std::vector<inspection::node_sample>> actors(bench::api_client& cl
 
 } // namespace
 
-bench::api_result<inspection::evidence> gather(bench::api_client& cluster, const inspection::target& of,
+api_result<inspection::evidence> gather(api_client& cluster, const inspection::target& of,
                                                const std::string& ns) {
   inspection::notebook notes;
   for (;;) {
     auto found = inspection::gather(of, ns, notes);
     auto gaps = notes.take_gaps();
-    if (gaps.empty() && !found) return tl::make_unexpected(bench::api_error{found.error().code, found.error().message});
+    if (gaps.empty() && !found) return tl::make_unexpected(api_error{found.error().code, found.error().message});
     if (gaps.empty()) return std::move(*found);
     for (auto& r : gaps.reads) notes.learn(r, ask(cluster, r));
     if (gaps.actors) notes.learn(actors(cluster));

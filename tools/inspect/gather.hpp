@@ -5,7 +5,7 @@
 namespace troupe::tools::inspect {
 
 /// Reads the object and what tells about it: its events, its node, what it owns, and the same of what it owns.
-[[nodiscard]] bench::api_result<policies::inspection::evidence>
-gather(bench::api_client& cluster, const policies::inspection::target& of, const std::string& ns);
+[[nodiscard]] api_result<policies::inspection::evidence>
+gather(api_client& cluster, const policies::inspection::target& of, const std::string& ns);
 
 } // namespace troupe::tools::inspect

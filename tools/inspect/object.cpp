@@ -20,7 +20,7 @@ tl::expected<inspection::evidence, std::string> evidence_of(const inspect_settin
   if (!wanted) return tl::make_unexpected(wanted.error());
   auto cluster = open_api(s);
   if (!cluster) return tl::make_unexpected(cluster.error());
-  auto found = gather(**cluster, *wanted, s.ns);
+  auto found = gather(**cluster, *wanted, s.ns.empty() ? (*cluster)->to().ns : s.ns);
   if (!found) return tl::make_unexpected(in_words(found.error(), s));
   return std::move(*found);
 }

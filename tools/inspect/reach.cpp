@@ -16,7 +16,7 @@ using failure = tl::unexpected<std::string>;
 constexpr std::uint16_t usual_port = 6440; ///< of links
 
 /// The certificate of a data directory that may ask most: the administrator's on a control-plane node, else its own.
-tl::expected<void, std::string> show_certificate_of(const std::string& data_dir, bench::endpoint& to) {
+tl::expected<void, std::string> show_certificate_of(const std::string& data_dir, endpoint& to) {
   auto folder = fs::path(data_dir) / "pki";
   std::error_code error;
   auto own = net::certificates::load_credential(folder, fs::exists(folder / "admin.key", error) ? "admin" : "node");
@@ -30,20 +30,20 @@ tl::expected<void, std::string> show_certificate_of(const std::string& data_dir,
 }
 
 /// The node that runs in a data directory, by the address that it listens on.
-tl::expected<bench::endpoint, std::string> node_in(const std::string& data_dir) {
+tl::expected<endpoint, std::string> node_in(const std::string& data_dir) {
   auto known = load_instance(data_dir);
   if (!known) return failure(known.error());
-  bench::endpoint out;
+  endpoint out;
   out.host = known->link_address == "0.0.0.0" ? "127.0.0.1" : known->link_address == "::" ? "::1" : known->link_address;
   out.port = known->link_port;
   out.server_name = policies::cluster::subject_of({known->node_id, known->node_name, false}).dns_names.front();
   return out;
 }
 
-tl::expected<bench::endpoint, std::string> named(const std::string& where) {
+tl::expected<endpoint, std::string> named(const std::string& where) {
   auto url = net::http::parse_url("https://" + where);
   if (!url || url->host.empty()) return failure(fmt::format("--direct: \"{}\" is not in the form HOST:PORT", where));
-  bench::endpoint out;
+  endpoint out;
   out.host = url->host;
   bool has_port = where.find_last_of(':') != std::string::npos && where.back() != ']';
   out.port = has_port ? url->port : usual_port;
@@ -52,24 +52,24 @@ tl::expected<bench::endpoint, std::string> named(const std::string& where) {
 }
 
 /// The node that was named, or the only one: an id says enough there.
-bench::api_result<std::string> node_of(bench::api_client& cluster, const inspect_settings& s) {
+api_result<std::string> node_of(api_client& cluster, const inspect_settings& s) {
   if (!s.node.empty()) return s.node;
   auto all = cluster.get("/troupe/v1/inspect/store");
   if (!all) return tl::make_unexpected(all.error());
   auto nodes = policies::inspection::read_nodes(*all);
   if (nodes.size() == 1) return nodes[0].name;
-  return tl::make_unexpected(bench::api_error{400, "actor IDs are unique only within a node: select one with --node"});
+  return tl::make_unexpected(api_error{400, "actor IDs are unique only within a node: select one with --node"});
 }
 
 } // namespace
 
-bench::api_result<std::string> path_of(bench::api_client& cluster, const inspect_settings& s, std::string_view verb) {
+api_result<std::string> path_of(api_client& cluster, const inspect_settings& s, std::string_view verb) {
   auto node = node_of(cluster, s);
   if (!node) return tl::make_unexpected(node.error());
   return fmt::format("/troupe/v1/inspect/actors/{}{}?node={}", s.actor, verb, net::http::percent_encode(*node));
 }
 
-tl::expected<std::optional<bench::endpoint>, std::string> direct_endpoint(const inspect_settings& s) {
+tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s) {
   std::error_code error;
   auto& dir = s.where.data_dir;
   bool own = !dir.empty() && s.where.kubeconfig.empty();
@@ -83,9 +83,7 @@ tl::expected<std::optional<bench::endpoint>, std::string> direct_endpoint(const 
     if (auto ok = show_certificate_of(dir, *to); !ok) return failure(ok.error());
     return std::move(*to);
   }
-  bench::server_options from;
-  from.kubeconfig = kubeconfig_of(s.where);
-  auto user = bench::resolve(from);
+  auto user = find_cluster(s.where);
   if (!user) return failure(user.error());
   if (user->certificate_pem.empty())
     return failure("--direct requires a client certificate, but this kubeconfig has a credential that only an API "
@@ -96,23 +94,21 @@ tl::expected<std::optional<bench::endpoint>, std::string> direct_endpoint(const 
   return std::move(*to);
 }
 
-tl::expected<std::unique_ptr<bench::api_client>, std::string> open_inspector(const inspect_settings& s,
-                                                                             std::chrono::milliseconds patience) {
+api_client::opened open_inspector(const inspect_settings& s, std::chrono::milliseconds patience) {
   auto direct = direct_endpoint(s);
   if (!direct) return failure(direct.error());
-  if (*direct) return bench::api_client::open(**direct, patience);
+  if (*direct) return api_client::open(**direct, patience);
   return open_api(s, patience);
 }
 
-tl::expected<std::unique_ptr<bench::api_client>, std::string> open_api(const inspect_settings& s,
-                                                                       std::chrono::milliseconds patience) {
-  auto cluster = s.server ? bench::api_client::open(*s.server, patience) : open_cluster(s.where, patience);
+api_client::opened open_api(const inspect_settings& s, std::chrono::milliseconds patience) {
+  auto cluster = s.server ? api_client::open(*s.server, patience) : open_cluster(s.where, patience);
   if (!cluster && cluster.error().find("cannot be reached") != std::string::npos)
     return failure(in_words({0, cluster.error()}, s));
   return cluster;
 }
 
-std::string in_words(const bench::api_error& why, const inspect_settings& s) {
+std::string in_words(const api_error& why, const inspect_settings& s) {
   if (why.code != 0 || !s.direct.empty()) return why.message;
   return why.message + "\n"
                        "To inspect a node without an API server, run: troupe inspect tree --direct HOST";

@@ -6,23 +6,23 @@ namespace troupe::tools::inspect {
 
 /// Whom to ask, and as whom, where a user wants a node itself instead of an API server: one that --direct names, or the
 /// worker whose data directory --data-dir is. Nothing where he wants an API server. The error is a sentence.
-[[nodiscard]] tl::expected<std::optional<bench::endpoint>, std::string> direct_endpoint(const inspect_settings& s);
+[[nodiscard]] tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s);
 
 /// Longer than an inspector waits for the others, so that who is silent does not take the answers of the rest along.
 inline constexpr std::chrono::seconds usual_patience{8};
 
 /// A client for `/troupe/v1/inspect/`: of an API server, or of a node's port for other nodes.
-[[nodiscard]] tl::expected<std::unique_ptr<bench::api_client>, std::string>
+[[nodiscard]] api_client::opened
 open_inspector(const inspect_settings& s, std::chrono::milliseconds patience = usual_patience);
 /// The same, but always of an API server.
-[[nodiscard]] tl::expected<std::unique_ptr<bench::api_client>, std::string>
+[[nodiscard]] api_client::opened
 open_api(const inspect_settings& s, std::chrono::milliseconds patience = usual_patience);
 
 /// What the user is told. Where nobody has answered: how to ask a node without an API server.
-[[nodiscard]] std::string in_words(const bench::api_error& why, const inspect_settings& s);
+[[nodiscard]] std::string in_words(const api_error& why, const inspect_settings& s);
 
 /// Path of the user's actor, with what is done to it: "/restart". The error says which node has to be named.
-[[nodiscard]] bench::api_result<std::string> path_of(bench::api_client& cluster, const inspect_settings& s,
+[[nodiscard]] api_result<std::string> path_of(api_client& cluster, const inspect_settings& s,
                                                      std::string_view verb);
 
 } // namespace troupe::tools::inspect

@@ -9,7 +9,7 @@ namespace troupe::tools::inspect {
 /// What the user has asked for. Every subcommand fills its part.
 struct inspect_settings {
   cluster_choice where;
-  std::optional<bench::endpoint> server; ///< in place of the kubeconfig of `where`
+  std::optional<endpoint> server; ///< in place of the kubeconfig of `where`
   std::string direct;              ///< HOST:PORT of a node that is asked past all API servers; empty: none
   std::string node;                ///< only this one; empty: all
   bool all = false;                ///< also the inspectors
@@ -18,7 +18,7 @@ struct inspect_settings {
   std::uint32_t rows = 0;          ///< at most so many; 0: all
   std::uint32_t rounds = 0;        ///< of `top`; 0: until it is ended
   std::uint64_t actor = 0;
-  std::string object, ns = "default";
+  std::string object, ns;
   std::string level;               ///< of logs
   std::string role, type;          ///< of traced messages
   std::uint32_t limit = 1'000;     ///< of messages per second, on each node

@@ -59,7 +59,7 @@ void api_versions(session& s) {
 void cluster_info(session& s) {
   const auto services = select_items(s, builtin("v1", "Service"), s.flags.text("namespace", "kube-system"),
                                      "kubernetes.io/cluster-service=true");
-  const auto& url = s.server().access().url;
+  const auto& url = s.server().to().server;
   say("Kubernetes control plane is running at {}\n", url);
   for (const auto& each : services) {
     const auto port = each["spec.ports"].item(0);

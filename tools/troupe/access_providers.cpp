@@ -5,7 +5,6 @@
 #include "tools/client/endpoint.hpp"
 #include "tools/options/text_file.hpp"
 #include "tools/troupe/flag_group.hpp"
-#include <filesystem>
 #include <fmt/format.h>
 
 namespace troupe::tools {
@@ -22,16 +21,13 @@ std::optional<api::duration> time_to_keep(const std::string& text) {
 
 tl::expected<authentication::review_webhook, std::string>
 read_review_webhook(const actors::cluster::review_webhook_config& c) {
-  const auto server = read_text(c.file).and_then([&](const std::string& text) {
-    return bench::parse_kubeconfig(text, "", std::filesystem::path(c.file).parent_path(),
-                                   [](const std::string& path) { return read_bytes(path); });
-  });
+  const auto server = resolve({.kubeconfig = c.file, .credential_plugins = false});
   if (!server) return tl::make_unexpected(fmt::format("the webhook's kubeconfig {}: {}", c.file, server.error()));
   if (!server->tls) return tl::make_unexpected(fmt::format("the server of {} must begin with https://", c.file));
   const auto consent = time_to_keep(c.keep_consent),
              refusal = time_to_keep(c.keep_refusal.empty() ? c.keep_consent : c.keep_refusal);
   if (!consent || !refusal) return tl::make_unexpected("a webhook's cache TTL must be a duration such as 30s");
-  return authentication::review_webhook{{.url = fmt::format("https://{}{}", server->authority(), server->path),
+  return authentication::review_webhook{{.url = server->url(),
                                          .authorities = server->ca_pem,
                                          .unverified = !server->verify,
                                          .certificate = server->certificate_pem,

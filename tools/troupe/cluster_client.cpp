@@ -1,29 +1,17 @@
 #include "tools/troupe/cluster_client.hpp"
-#include "net/http/client.hpp"
-#include "net/http/loop.hpp"
 #include "policies/api/json.hpp"
+#include "tools/client/api_client.hpp"
 #include <fmt/format.h>
 
 namespace troupe::tools {
 
 namespace {
 
-namespace http = net::http;
 namespace json = api::json;
 
 /// A name in the certificate of every API server of the cluster and of nothing else: addresses may change.
 constexpr std::string_view server_name = "kubernetes";
 constexpr std::size_t answer_max = 8 << 20;
-
-/// The threads of a client end with it.
-struct connection {
-  std::shared_ptr<http::loop> loop = http::loop::start("join");
-  std::shared_ptr<http::client> client;
-  ~connection() {
-    if (client) client->close();
-    loop->stop();
-  }
-};
 
 json::object parsed(const std::string& text) {
   boost::system::error_code error;
@@ -43,33 +31,17 @@ std::string cluster_answer::message() const {
 tl::expected<cluster_answer, std::string> ask_cluster(const policies::joining::address& at, const trust& how,
                                                       const std::string& method, const std::string& path,
                                                       std::string body, std::chrono::milliseconds limit) {
-  net::tls::client_options tls;
-  tls.ca_pem = how.authority_pem;
-  tls.verify = !how.authority_pem.empty();
-  tls.alpn = {"http/1.1"};
+  endpoint to{.host = at.host, .port = at.port, .tls = true, .server_name = std::string(server_name)};
+  to.verify = !how.authority_pem.empty();
+  to.ca_pem = how.authority_pem;
+  to.response_bytes_max = answer_max;
   if (how.own) {
-    tls.certificate_pem = how.own->certificate_pem;
-    tls.key_pem = how.own->key.private_pem();
+    to.certificate_pem = how.own->certificate_pem;
+    to.key_pem = how.own->key.private_pem();
   }
-  auto context = net::tls::context::client(tls);
-  if (!context) return tl::make_unexpected(context.error());
-  http::client_config config;
-  config.host = at.host;
-  config.port = at.port;
-  config.tls = std::move(*context);
-  config.server_name = server_name;
-  config.body_bytes_max = answer_max;
-  connection c;
-  c.client = http::client::make(c.loop, std::move(config));
-  http::client_request request;
-  request.method = method;
-  request.target = "/troupe/v1/" + path;
-  request.timeout = limit;
-  if (!body.empty()) {
-    request.fields.add("Content-Type", "application/json");
-    request.body = std::make_shared<const std::string>(std::move(body));
-  }
-  auto answer = c.client->call(std::move(request));
+  auto client = api_client::open(to, limit);
+  if (!client) return tl::make_unexpected(client.error());
+  auto answer = (*client)->send(method, "/troupe/v1/" + path, std::move(body));
   if (!answer) return tl::make_unexpected(answer.error().message);
   return cluster_answer{answer->status, std::move(answer->body)};
 }

@@ -1,6 +1,5 @@
 #include "tools/troupe/dashboard.hpp"
 #include "net/certificates/random.hpp"
-#include "net/http/loop.hpp"
 #include "net/http/server.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/bench/interrupt.hpp"
@@ -38,33 +37,12 @@ void open_browser(const std::string& address) {
   posix_spawnp(&pid, program.c_str(), nullptr, nullptr, arguments.data(), environ);
 }
 
-tl::expected<net::http::client_config, std::string> client_of(const bench::endpoint& to) {
-  net::http::client_config out;
-  out.host = to.host;
-  out.port = to.port;
-  out.server_name = to.server_name;
-  out.connections_max = 1024; // Each watch and each log of each open page has one.
-  if (!to.tls) return out;
-  auto tls =
-      net::tls::context::client({to.ca_pem, to.certificate_pem, to.key_pem, to.verify, {"http/1.1"}, to.any_name});
-  if (!tls) return failure(tls.error());
-  out.tls = std::move(*tls);
-  return out;
-}
-
 tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
-  bench::server_options from;
-  from.kubeconfig = kubeconfig_of(s.where);
-  auto to = bench::resolve(from);
-  if (!to) return failure(to.error());
-  // Says what is wrong with the credentials before a browser opens.
-  if (auto known = bench::api_client::connect(*to, 10s); !known) return failure(known.error());
-  auto how = client_of(*to);
-  if (!how) return failure(how.error());
-  auto loop = net::http::loop::start("dashboard");
-  auto client = net::http::client::make(loop, std::move(*how));
+  auto api = open_cluster(s.where, 10s);
+  if (!api) return failure(api.error());
+  const auto& to = (*api)->to();
   auto key = net::certificates::random_name(net::certificates::system_random(), 32);
-  dashboard_proxy inside(client, to->path, to->token, key);
+  dashboard_proxy inside((*api)->transport(), to.path, to.user_headers(), key);
   net::http::server_config config;
   config.port = s.port;
   auto server = net::http::server::start(
@@ -74,15 +52,15 @@ tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
   fmt::print("The dashboard of {} is at\n\n"
              "  {}\n\n"
              "while this command runs. Press Ctrl+C to stop it.\n",
-             to->url(), address);
+             to.url(), address);
   std::fflush(stdout);
   bench::catch_signals();
   if (!s.no_browser) open_browser(address);
   while (!bench::interrupted())
     std::this_thread::sleep_for(std::chrono::milliseconds(bench::poll_limit_ms));
-  client->close();
+  (*api)->transport()->close();
   (*server)->stop();
-  loop->stop();
+  api->reset(); // Stops the client's thread while the proxy and the server still exist.
   return {};
 }
 
@@ -91,8 +69,7 @@ tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
 std::function<std::optional<int>()> declare_dashboard(CLI::App& app) {
   auto s = std::make_shared<dashboard_settings>();
   auto* command = app.add_subcommand("dashboard", "Open the dashboard in a browser");
-  command->add_option("--kubeconfig", s->where.kubeconfig,
-                      "Kubeconfig of the user to act as (default: $KUBECONFIG, or the local node's kubeconfig)");
+  declare_kubeconfig(*command, s->where.kubeconfig, s->where.context);
   command->add_option("--data-dir", s->where.data_dir,
                       "Use the kubeconfig in this control-plane node's data directory");
   command->add_option("--port", s->port, "Local port to listen on, or 0 for a free port")->capture_default_str();

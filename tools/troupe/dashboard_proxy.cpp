@@ -52,9 +52,9 @@ bool is_from_elsewhere(const net::http::request& r) {
 
 } // namespace
 
-dashboard_proxy::dashboard_proxy(std::shared_ptr<net::http::client> server, std::string prefix, std::string token,
+dashboard_proxy::dashboard_proxy(std::shared_ptr<net::http::client> server, std::string prefix, net::http::headers user,
                                  std::string key)
-    : server_(std::move(server)), prefix_(std::move(prefix)), token_(std::move(token)), key_(std::move(key)) {}
+    : server_(std::move(server)), prefix_(std::move(prefix)), user_(std::move(user)), key_(std::move(key)) {}
 
 bool dashboard_proxy::is_ours(const net::http::request& r) const {
   auto wanted = cookie_of(r, key_);
@@ -90,7 +90,10 @@ net::http::client_request dashboard_proxy::as_user(net::http::request r) const {
   out.method = r.method;
   out.target = prefix_ + r.path + (r.query.empty() ? "" : "?" + r.query);
   out.fields = without(r.fields, of_request);
-  if (!token_.empty()) out.fields.set("Authorization", "Bearer " + token_);
+  for (const auto [name, value] : user_)
+    out.fields.remove(name);
+  for (const auto [name, value] : user_)
+    out.fields.add(name, value);
   if (!r.body.empty()) out.body = std::make_shared<const std::string>(std::move(r.body));
   return out;
 }

@@ -12,8 +12,9 @@ namespace troupe::tools {
 class dashboard_proxy {
 public:
   /// `key` is in the address that the browser is opened with; who does not know it gets nothing. `prefix` stands
-  /// before all paths of the server, `token` may be empty.
-  dashboard_proxy(std::shared_ptr<net::http::client> server, std::string prefix, std::string token, std::string key);
+  /// before all paths of the server, and `user` is added to every request.
+  dashboard_proxy(std::shared_ptr<net::http::client> server, std::string prefix, net::http::headers user,
+                  std::string key);
 
   void handle(net::http::request r, const net::http::responder& to) const;
 
@@ -25,7 +26,9 @@ private:
   void pass_on(net::http::request r, const net::http::responder& to) const;
 
   std::shared_ptr<net::http::client> server_;
-  std::string prefix_, token_, key_;
+  std::string prefix_;
+  net::http::headers user_;
+  std::string key_;
 };
 
 } // namespace troupe::tools

@@ -10,9 +10,14 @@ namespace troupe::tools {
 
 namespace json = api::json;
 
+void declare_kubeconfig(CLI::App& command, std::string& kubeconfig, std::string& context) {
+  command.add_option("--kubeconfig", kubeconfig,
+                     "Path of the kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  command.add_option("--context", context, "Kubeconfig context (default: the current context)");
+}
+
 void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to) {
-  command.add_option("--kubeconfig", to->kubeconfig,
-                     "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
+  declare_kubeconfig(command, to->kubeconfig, to->context);
   command.add_option("--data-dir", to->data_dir, "Use the kubeconfig in this control-plane node's data directory");
   declare_output(command, to->format);
 }
@@ -21,19 +26,18 @@ std::string kubeconfig_of(const cluster_choice& c) {
   if (!c.kubeconfig.empty()) return c.kubeconfig;
   if (!c.data_dir.empty()) return c.data_dir + "/kubeconfig";
   const auto* named = std::getenv("KUBECONFIG");
-  if (named != nullptr && *named != '\0') return {};
+  if ((named != nullptr && *named != '\0') || !c.context.empty()) return {};
   auto here = local_data_dir() + "/kubeconfig";
   std::error_code error;
   return std::filesystem::exists(here, error) ? here : std::string();
 }
 
-tl::expected<std::unique_ptr<bench::api_client>, std::string> open_cluster(const cluster_choice& c,
-                                                                           std::chrono::milliseconds patience) {
-  bench::server_options from;
-  from.kubeconfig = kubeconfig_of(c);
-  auto to = bench::resolve(from);
-  if (!to) return tl::make_unexpected(to.error());
-  return bench::api_client::connect(*to, patience);
+tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) {
+  return resolve({.kubeconfig = kubeconfig_of(c), .context = c.context, .last_resort = local_data_dir() + "/kubeconfig"});
+}
+
+api_client::opened open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {
+  return find_cluster(c).and_then([&](const endpoint& to) { return api_client::connect(to, timeout); });
 }
 
 std::string table_of(const std::vector<std::vector<std::string>>& rows) {

@@ -15,20 +15,23 @@ namespace troupe::tools {
 
 /// Which cluster a command is about, and how its answer looks.
 struct cluster_choice {
-  std::string kubeconfig, data_dir, format = "table";
+  std::string kubeconfig, context, data_dir, format = "table";
   /// The answer is for programs.
   [[nodiscard]] bool json() const noexcept { return is_document(format); }
   [[nodiscard]] std::string text_of(const api::json::value& document) const { return document_text(document, format); }
 };
+/// Adds --kubeconfig and --context.
+void declare_kubeconfig(CLI::App& command, std::string& kubeconfig, std::string& context);
+/// Adds --kubeconfig, --context, --data-dir and --output.
 void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to);
 
-/// The kubeconfig that counts: that of --kubeconfig, that of --data-dir, $KUBECONFIG, that of the node on this machine
-/// if there is one, ~/.kube/config.
+/// Returns the kubeconfig of --kubeconfig, of --data-dir or of the local node. The result is empty if kubectl's rules
+/// apply instead: with $KUBECONFIG or --context, or without a local node.
 [[nodiscard]] std::string kubeconfig_of(const cluster_choice& c);
-
-/// A client with the rights of that kubeconfig, for which each answer may take so long. The error is a sentence.
-[[nodiscard]] tl::expected<std::unique_ptr<bench::api_client>, std::string>
-open_cluster(const cluster_choice& c, std::chrono::milliseconds patience = std::chrono::minutes(2));
+[[nodiscard]] tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c);
+/// Connects to that cluster. `timeout` applies to each response.
+[[nodiscard]] api_client::opened open_cluster(const cluster_choice& c,
+                                              std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
 /// A table with two spaces between its columns; the first row is the head.
 [[nodiscard]] std::string table_of(const std::vector<std::vector<std::string>>& rows);

@@ -17,7 +17,7 @@ struct member_settings {
 };
 
 /// When the kubelets of workers were last heard, by node; those of others have none.
-std::map<std::string, std::string> last_signs(bench::api_client& cluster) {
+std::map<std::string, std::string> last_signs(api_client& cluster) {
   std::map<std::string, std::string> out;
   auto leases = cluster.get("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
   if (!leases) return out;
@@ -29,7 +29,7 @@ std::map<std::string, std::string> last_signs(bench::api_client& cluster) {
 
 /// Adds to each node "up", and to those that do not answer "why" and "silentSince". A control-plane node asks all for
 /// it, so that it holds now; the question is the smallest that there is. Who may not ask learns nothing about it.
-void add_signs(bench::api_client& cluster, json::object& found) {
+void add_signs(api_client& cluster, json::object& found) {
   auto* list = found.if_contains("items");
   auto* items = list ? list->if_array() : nullptr;
   auto answers = cluster.get("/troupe/v1/inspect/steps?objects=");

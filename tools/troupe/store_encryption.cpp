@@ -18,8 +18,7 @@ constexpr const char* path = "/troupe/v1/store/encryption";
 constexpr std::chrono::seconds settled{2};
 constexpr int passes_max = 20;
 
-struct encryption_settings {
-  std::string kubeconfig, data_dir, format = "table";
+struct encryption_settings : cluster_choice {
   std::vector<std::string> types;
 };
 
@@ -28,7 +27,7 @@ struct counts {
 };
 
 /// Goes through all values of a type; with `write` those that are not as they should be are written anew.
-tl::expected<counts, std::string> pass(bench::api_client& cluster, const std::string& type, bool write,
+tl::expected<counts, std::string> pass(api_client& cluster, const std::string& type, bool write,
                                        const std::function<void(std::int64_t)>& tell = {}) {
   counts out;
   json::value after = "";
@@ -53,7 +52,7 @@ std::vector<std::string> types_in(const json::object& found) {
   return out;
 }
 
-int show(bench::api_client& cluster, const encryption_settings& s, json::object found) {
+int show(api_client& cluster, const encryption_settings& s, json::object found) {
   json::array types;
   std::vector<std::vector<std::string>> rows{{"TYPE", "OBJECTS", "TO-REWRITE", "KEY"}};
   auto key = std::string(api::string_at(found, {"key"}));
@@ -75,7 +74,7 @@ int show(bench::api_client& cluster, const encryption_settings& s, json::object 
 }
 
 /// Until a whole pass, begun when everybody knew of the change, finds nothing to do.
-tl::expected<void, std::string> rewrite(bench::api_client& cluster, const std::string& type, bool tell) {
+tl::expected<void, std::string> rewrite(api_client& cluster, const std::string& type, bool tell) {
   const auto begun = std::chrono::steady_clock::now();
   for (int i = 0; i < passes_max; ++i) {
     const bool known = std::chrono::steady_clock::now() - begun > settled;
@@ -91,7 +90,7 @@ tl::expected<void, std::string> rewrite(bench::api_client& cluster, const std::s
 }
 
 int change(const encryption_settings& s, const std::string& what) {
-  auto cluster = open_cluster({s.kubeconfig, s.data_dir, "json"});
+  auto cluster = open_cluster(s);
   if (!cluster) return complain(cluster.error());
   if (what.empty()) {
     auto found = (*cluster)->get(path);
@@ -106,21 +105,12 @@ int change(const encryption_settings& s, const std::string& what) {
   return found ? show(**cluster, s, std::move(*found)) : complain(found.error().message);
 }
 
-void declare(CLI::App& command, const std::shared_ptr<encryption_settings>& s) {
-  command.add_option("--kubeconfig", s->kubeconfig,
-                     "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
-  command.add_option("--data-dir", s->data_dir, "Use the kubeconfig in this control-plane node's data directory");
-  command.add_option("-o,--output", s->format, "Output format: table, json or yaml")
-      ->check(CLI::IsMember({"table", "json", "yaml"}))
-      ->capture_default_str();
-}
-
 } // namespace
 
 std::function<std::optional<int>()> declare_store_encryption(CLI::App& store) {
   auto s = std::make_shared<encryption_settings>();
   auto* all = store.add_subcommand("encryption", "Manage encryption at rest");
-  declare(*all, s);
+  declare_choice(*all, s);
   all->require_subcommand(0, 1);
   all->footer("New clusters encrypt Secrets by default. If one of these commands is interrupted, run it again.\n\n"
               "Examples:\n"
@@ -129,20 +119,20 @@ std::function<std::optional<int>()> declare_store_encryption(CLI::App& store) {
               "  troupe store encryption rotate");
   auto* showing = all->add_subcommand(
       "status", "Show which resource types are encrypted and which objects still need to be rewritten");
-  declare(*showing, s);
+  declare_choice(*showing, s);
   showing->footer("Examples:\n  troupe store encryption status\n  troupe store encryption status -o json");
   auto* enabling = all->add_subcommand("enable", "Encrypt resource types, including their existing objects");
-  declare(*enabling, s);
+  declare_choice(*enabling, s);
   enabling->add_option("--type", s->types, "Resource type to encrypt, such as configmaps (default: secrets)");
   enabling->footer("Examples:\n  troupe store encryption enable\n  troupe store encryption enable --type configmaps");
   auto* rotating = all->add_subcommand("rotate", "Switch to a new encryption key and rewrite all encrypted objects");
-  declare(*rotating, s);
+  declare_choice(*rotating, s);
   rotating->footer("Clients can read and write during the rotation.\n\n"
                    "Examples:\n"
                    "  troupe store encryption rotate");
   auto* disabling = all->add_subcommand(
       "disable", "Disable encryption and rewrite all objects unencrypted, so that older versions can read them");
-  declare(*disabling, s);
+  declare_choice(*disabling, s);
   disabling->footer("Examples:\n  troupe store encryption disable");
   return [=]() -> std::optional<int> {
     if (!*all) return std::nullopt;

@@ -13,18 +13,11 @@ namespace {
 namespace json = api::json;
 constexpr std::string_view path = "/troupe/v1/store/shards";
 
-struct shard_settings {
-  std::string kubeconfig, data_dir, format = "table", type, layout;
+struct shard_settings : cluster_choice {
+  std::string type, layout;
   std::uint32_t to = 0;
   bool wait = true, in_memory = false, allow_loss = false;
 };
-
-void declare(CLI::App& command, const std::shared_ptr<shard_settings>& s) {
-  command.add_option("--kubeconfig", s->kubeconfig,
-                     "Administrator's kubeconfig (default: $KUBECONFIG, or the local node's kubeconfig)");
-  command.add_option("--data-dir", s->data_dir, "Use the kubeconfig in this control-plane node's data directory");
-  declare_output(command, s->format);
-}
 
 void print_table(const json::object& found) {
   std::vector<std::vector<std::string>> rows{{"ID", "LEADER", "VOTERS", "REVISION", "VOLATILE", "TYPES"}};
@@ -50,7 +43,7 @@ int show(const shard_settings& s, const json::object& found) {
 }
 
 /// Tells of each phase until the types are in their new shards. What is left then nobody waits for.
-int follow(bench::api_client& cluster, const shard_settings& s, json::object found) {
+int follow(api_client& cluster, const shard_settings& s, json::object found) {
   std::string told;
   for (;;) {
     bool open = false;
@@ -73,8 +66,7 @@ int follow(bench::api_client& cluster, const shard_settings& s, json::object fou
 }
 
 int run(const shard_settings& s, const std::string& where, std::optional<json::object> body) {
-  cluster_choice choice{s.kubeconfig, s.data_dir, "json"};
-  auto cluster = open_cluster(choice);
+  auto cluster = open_cluster(s);
   if (!cluster) return complain(cluster.error());
   auto found = body ? (*cluster)->post(std::string(path) + where, json::serialize(*body))
                     : (*cluster)->get(std::string(path));
@@ -88,7 +80,7 @@ int run(const shard_settings& s, const std::string& where, std::optional<json::o
 std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
   auto s = std::make_shared<shard_settings>();
   auto* shards = store.add_subcommand("shards", "List, add and arrange the store's shards");
-  declare(*shards, s);
+  declare_choice(*shards, s);
   shards->footer("Each shard is a separate Raft group. All objects of a resource type are stored in one shard.\n\n"
                  "Examples:\n"
                  "  troupe store shards\n"
@@ -101,7 +93,7 @@ std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
   adding->add_flag("--volatile", s->in_memory,
                    "Keep the shard in memory only, for data such as events. Its data is lost if a majority of its "
                    "voters stop at once");
-  declare(*adding, s);
+  declare_choice(*adding, s);
   adding->footer("Examples:\n  troupe store shards add\n  troupe store shards add --volatile");
   auto* laying = shards->add_subcommand("layout", "Move resource types into a predefined shard layout");
   laying
@@ -111,7 +103,7 @@ std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
       ->required()
       ->check(CLI::IsMember({"large"}));
   laying->add_flag("--wait,!--no-wait", s->wait, "Wait until all types have moved");
-  declare(*laying, s);
+  declare_choice(*laying, s);
   laying->footer("Examples:\n  troupe store shards layout large");
   auto* moving = store.add_subcommand("move", "Move a resource type to another shard without downtime");
   moving->add_option("type", s->type, "Resource type, such as pods, events or leases.coordination.k8s.io")->required();
@@ -119,7 +111,7 @@ std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
   moving->add_flag("--wait,!--no-wait", s->wait, "Wait until the type has moved");
   moving->add_flag("--allow-loss", s->allow_loss,
                    "Allow a move to a volatile shard, even if objects of this type are not recreated after a loss");
-  declare(*moving, s);
+  declare_choice(*moving, s);
   moving->footer("Writes to the resource type wait while it is copied. Watches are not interrupted.\n\n"
                  "Examples:\n"
                  "  troupe store move pods --to 1\n"

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 using namespace troupe::tools::bench;
+using troupe::tools::api_client;
 namespace process = troupe::net::process;
 namespace json = troupe::api::json;
 

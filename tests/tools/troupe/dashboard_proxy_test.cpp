@@ -17,7 +17,7 @@ struct dashboard_proxy_test : ::testing::Test {
   });
   std::shared_ptr<net::http::loop> loop = net::http::loop::start("test");
   std::shared_ptr<net::http::client> to_api = client_of(*api);
-  dashboard_proxy proxy{to_api, "/behind", "secret-token", "key"};
+  dashboard_proxy proxy{to_api, "/behind", {{"Authorization", "Bearer secret-token"}}, "key"};
   std::unique_ptr<net::http::server> door =
       *net::http::server::start({}, [this](auto r, auto to) { proxy.handle(std::move(r), to); });
   std::shared_ptr<net::http::client> browser = client_of(*door);

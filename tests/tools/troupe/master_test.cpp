@@ -11,6 +11,7 @@ TEST(master, what_is_named_beats_what_is_around) {
   EXPECT_EQ(kubeconfig_of({.data_dir = "/d"}), "/d/kubeconfig");
   EXPECT_EQ(kubeconfig_of({}), ""); // that of $KUBECONFIG
   ::unsetenv("KUBECONFIG");
+  EXPECT_EQ(kubeconfig_of({.context = "other"}), "") << "a context is looked up as kubectl does";
 }
 
 TEST(master, tables_have_columns_without_ragged_ends) {

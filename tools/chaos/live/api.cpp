@@ -1,6 +1,6 @@
 #include "tools/chaos/live/api.hpp"
 #include "net/http/loop.hpp"
-#include "net/tls/context.hpp"
+#include "tools/client/api_client.hpp"
 
 namespace troupe::tools::chaos::live {
 
@@ -16,11 +16,6 @@ json::object object_of(std::string_view text) {
   return error || !document.is_object() ? json::object{} : std::move(document.get_object());
 }
 
-struct reading {
-  std::string partial;
-  int status = 0;
-};
-
 } // namespace
 
 api_servers::~api_servers() {
@@ -34,24 +29,17 @@ void api_servers::inbox::put(std::function<void()> what) {
   news.notify_one();
 }
 
-tl::expected<void, std::string> api_servers::add(const bench::endpoint& to) {
-  http::client_config config;
-  config.host = to.host;
-  config.port = to.port;
-  if (to.tls) {
-    auto tls = net::tls::context::client({to.ca_pem, to.certificate_pem, to.key_pem, to.verify, {"http/1.1"}});
-    if (!tls) return tl::make_unexpected(tls.error());
-    config.tls = std::move(*tls);
-  }
-  all_.push_back(http::client::make(io_, std::move(config)));
+tl::expected<void, std::string> api_servers::add(const endpoint& to) {
+  auto config = to.http_config();
+  if (!config) return tl::make_unexpected(config.error());
+  config->connections_max = http::client_config().connections_max; // Bounds the load on a server that is paused.
+  all_.push_back(http::client::make(io_, std::move(*config)));
+  user_headers_.push_back(to.user_headers());
   return {};
 }
 
 void api_servers::call(std::size_t server, request what, std::function<void(const reply&)> then) {
-  http::client_request out;
-  out.method = what.method;
-  out.target = what.path;
-  out.timeout = what.limit;
+  http::client_request out{what.method, what.path, user_headers_[server], nullptr, what.limit};
   out.fields.add("Accept", "application/json");
   if (!what.body.empty()) {
     out.fields.add("Content-Type", what.type);
@@ -71,24 +59,16 @@ void api_servers::call(std::size_t server, request what, std::function<void(cons
 
 http::canceller api_servers::watch(std::size_t server, const std::string& path,
                                    std::function<void(json::object)> line, std::function<void(int)> end) {
-  http::client_request out;
-  out.target = path;
+  http::client_request out{"GET", path, user_headers_[server]};
   out.fields.add("Accept", "application/json");
-  auto state = std::make_shared<reading>();
+  auto status = std::make_shared<int>();
   http::stream_callbacks calls;
-  calls.on_head = [state](int status, const http::headers&) { state->status = status; };
-  calls.on_data = [state, to = inbox_, line](std::string_view bytes) {
-    for (;;) {
-      auto at = bytes.find('\n');
-      state->partial += bytes.substr(0, at);
-      if (at == bytes.npos) return;
-      if (state->status == 200) to->put([line, text = std::move(state->partial)] { line(object_of(text)); });
-      state->partial.clear();
-      bytes.remove_prefix(at + 1);
-    }
-  };
-  calls.on_end = [state, to = inbox_, end](std::optional<http::client_error>) {
-    to->put([end, status = state->status] { end(status); });
+  calls.on_head = [status](int code, const http::headers&) { *status = code; };
+  calls.on_data = split_lines([status, to = inbox_, line](std::string_view bytes) {
+    if (*status == 200) to->put([line, text = std::string(bytes)] { line(object_of(text)); });
+  });
+  calls.on_end = [status, to = inbox_, end](const std::optional<http::client_error>&) {
+    to->put([end, code = *status] { end(code); });
   };
   return all_[server]->stream(std::move(out), std::move(calls));
 }

@@ -32,7 +32,7 @@ public:
   explicit api_servers(std::shared_ptr<net::http::loop> io) : io_(std::move(io)) {}
   ~api_servers();
 
-  [[nodiscard]] tl::expected<void, std::string> add(const bench::endpoint& to);
+  [[nodiscard]] tl::expected<void, std::string> add(const endpoint& to);
   [[nodiscard]] std::size_t size() const noexcept { return all_.size(); }
   void call(std::size_t server, request what, std::function<void(const reply&)> then);
   /// Each line of a watch, until `end`; the function ends it early.
@@ -50,6 +50,7 @@ private:
   };
   std::shared_ptr<net::http::loop> io_;
   std::vector<std::shared_ptr<net::http::client>> all_;
+  std::vector<net::http::headers> user_headers_; ///< One entry for each client in `all_`.
   std::shared_ptr<inbox> inbox_ = std::make_shared<inbox>();
 };
 

@@ -13,11 +13,9 @@ using failure = tl::unexpected<std::string>;
 using done = tl::expected<void, std::string>;
 
 done live_run::find_cluster() {
-  bench::server_options from;
-  from.kubeconfig = options_.kubeconfig;
-  auto to = bench::resolve(from);
+  auto to = resolve({.kubeconfig = options_.kubeconfig, .context = options_.context});
   if (!to) return failure(to.error());
-  auto api = bench::api_client::connect(*to);
+  auto api = api_client::connect(*to);
   if (!api) return failure(api.error());
   auto known = (*api)->get("/troupe/v1/nodes"), faults = (*api)->get("/troupe/v1/chaos/faults");
   if (!known || !faults) return failure(known ? faults.error().message : known.error().message);

@@ -141,7 +141,7 @@ int keep(const std::string& file) {
   return state && clear(*state) ? 0 : 1;
 }
 
-int heal(const std::string& format) {
+int heal(const std::string& format, api::json::object document) {
   const bool as_document = is_document(format);
   std::error_code error;
   api::json::array healed;
@@ -170,8 +170,9 @@ int heal(const std::string& format) {
     for (auto& one : *gone) what.emplace_back(one);
     healed.push_back({{"run", state->id}, {"removed", std::move(what)}});
   }
-  if (as_document) fmt::print("{}", document_text(api::json::object{{"healed", std::move(healed)}}, format));
-  else if (healed.empty() && status == 0) fmt::print("nothing to clean up\n");
+  document["healed"] = healed;
+  if (as_document) fmt::print("{}", document_text(document, format));
+  else if (healed.empty() && status == 0) fmt::print("nothing to clean up from live runs on this machine\n");
   return status;
 }
 

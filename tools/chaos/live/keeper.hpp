@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/json.hpp"
 #include "tools/chaos/live/state.hpp"
 #include <string>
 #include <vector>
@@ -23,7 +24,8 @@ inline constexpr const char* state_folder = "/run/troupe-chaos";
 
 /// Waits for the end of its input, which is that of the run, however it came, and clears up. Answers an exit status.
 [[nodiscard]] int keep(const std::string& file);
-/// Clears up after runs whose harness does not run any more. Answers an exit status.
-[[nodiscard]] int heal(const std::string& format);
+/// Clears up after runs whose harness does not run any more. Returns the exit status.
+/// JSON and YAML output also contains the members of `document`.
+[[nodiscard]] int heal(const std::string& format, api::json::object document);
 
 } // namespace troupe::tools::chaos::live

@@ -1,7 +1,7 @@
 #include "tools/chaos/live/live_run.hpp"
 #include "net/http/loop.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
-#include "tools/client/api_client.hpp"
+#include "tools/client/endpoint.hpp"
 #include "tools/chaos/report/interrupt.hpp"
 #include <algorithm>
 #include <csignal>
@@ -116,9 +116,7 @@ done live_run::await(std::uint64_t node, const std::string& what, const std::fun
 }
 
 done live_run::add_server(std::uint64_t node) {
-  bench::server_options from;
-  from.kubeconfig = hosts_->data(1) + "/kubeconfig";
-  auto to = bench::resolve(from);
+  auto to = resolve({.kubeconfig = hosts_->data(1) + "/kubeconfig"});
   if (!to) return failure(to.error());
   to->host = address_of(node);
   to->port = api_port;

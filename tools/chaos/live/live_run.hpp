@@ -19,6 +19,7 @@ struct live_options {
   /// It answers HTTP on port 8080, as that of `tools/sample/make-image` does.
   std::string image;
   std::string kubeconfig; ///< of a running cluster whose nodes allow chaos; empty: the run makes a cluster
+  std::string context;    ///< in that kubeconfig
 };
 
 /// A scenario with real processes, on hosts made of namespaces or on a cluster that is there. The seed decides what is

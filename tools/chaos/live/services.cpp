@@ -38,10 +38,7 @@ void live_run::place_services() {
     auto port = static_cast<std::uint16_t>(first_node_port + n);
     insist({"POST", load_path + "/services", json::serialize(service_for(app_name(n), port))});
     for (auto& node : nodes_) {
-      bench::endpoint at;
-      at.host = node.address;
-      at.port = port;
-      if (auto ok = pages_->add(at); !ok) violated(ok.error());
+      if (auto ok = pages_->add({.host = node.address, .port = port}); !ok) violated(ok.error());
     }
   }
 }

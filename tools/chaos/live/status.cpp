@@ -50,7 +50,7 @@ json::object document_of(const std::vector<known_run>& all) {
   return {{"runs", std::move(runs)}};
 }
 
-int show_status(const std::string& format) {
+int show_status(const std::string& format, json::object document) {
   std::error_code error;
   std::vector<known_run> all;
   int status = 0;
@@ -71,7 +71,8 @@ int show_status(const std::string& format) {
     all.push_back({std::move(*state), goes_on});
   }
   std::sort(all.begin(), all.end(), [](auto& a, auto& b) { return a.state.id < b.state.id; });
-  if (is_document(format)) fmt::print("{}", document_text(document_of(all), format));
+  document["runs"] = document_of(all).at("runs");
+  if (is_document(format)) fmt::print("{}", document_text(document, format));
   else fmt::print("{}", table_of(all));
   return status;
 }

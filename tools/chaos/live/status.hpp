@@ -15,6 +15,7 @@ struct known_run {
 [[nodiscard]] api::json::object document_of(const std::vector<known_run>& all);
 
 /// Shows them as `-o` says. Answers an exit status: 1 if a state can't be read.
-[[nodiscard]] int show_status(const std::string& format);
+/// JSON and YAML output also contains the members of `document`.
+[[nodiscard]] int show_status(const std::string& format, api::json::object document);
 
 } // namespace troupe::tools::chaos::live

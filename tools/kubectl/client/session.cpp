@@ -46,7 +46,12 @@ connection& session::server() {
   const auto patience = parse_duration(parse_integer(limit) ? limit + "s" : limit);
   if (!patience)
     fail("invalid timeout value {}: use a number of seconds, or a number with a unit (1s, 2m, 3h)", quote(limit));
-  server_ = std::make_unique<connection>([this] { return access_of(context()); }, *patience);
+  const view cluster = context().cluster;
+  if (cluster["proxy-url"] != "") fail("the cluster has a proxy-url, which this client does not support");
+  if (cluster["insecure-skip-tls-verify"] == "true" &&
+      (cluster["certificate-authority"] != "" || cluster["certificate-authority-data"] != ""))
+    fail("specifying a root certificates file with the insecure flag is not allowed");
+  server_ = std::make_unique<connection>([this] { return endpoint_of(context()); }, *patience);
   return *server_;
 }
 

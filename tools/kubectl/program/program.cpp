@@ -9,31 +9,13 @@ namespace troupe::tools::kubectl {
 
 namespace {
 
-bench::endpoint endpoint_of(session& s) {
-  const auto access = access_of(s.context());
-  auto out = bench::parse_server(access.url);
-  if (!out) throw failure(out.error());
-  for (const auto [name, value] : access.fields) {
-    if (!value.starts_with("Bearer ") || name != "Authorization")
-      fail("{} supports only certificates and tokens, not impersonation or passwords", s.command);
-    out->token = cut(value, " ").second;
-  }
-  out->server_name = access.server_name;
-  out->verify = access.tls.verify;
-  out->ca_pem = access.tls.ca_pem;
-  out->certificate_pem = access.tls.certificate_pem;
-  out->key_pem = access.tls.key_pem;
-  return std::move(*out);
-}
-
 void inspect_object(session& s, int (*show)(const inspect::inspect_settings&)) {
   if (s.flags.operands.empty() || s.flags.operands.size() > 2) s.misuse("one object is required, as TYPE/NAME");
   inspect::inspect_settings asked;
   asked.object = join(s.flags.operands, "/");
-  asked.ns = s.ns();
   asked.where.format = s.flags.text("output", "table");
   if (!contains({"table", "json", "jsonl", "yaml"}, asked.where.format)) fail("--output must be json, jsonl or yaml");
-  asked.server = endpoint_of(s);
+  asked.server = s.server().to();
   if (const int code = show(asked); code != 0) throw failure::verbatim("", code);
 }
 

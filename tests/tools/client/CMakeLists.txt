@@ -1,0 +1,1 @@
+troupe_test(tools_client_test LINKS plain_tools)
