@@ -103,7 +103,8 @@ void add_credentials(endpoint& to, view user, view cluster) {
     to.key_pem = view(status)["clientKeyData"].text();
   }
   if (to.token.empty() && user["username"] != "")
-    to.extra_headers.add("Authorization", "Basic " + to_base64(user["username"].text() + ":" + user["password"].text()));
+    to.extra_headers.add("Authorization",
+                         "Basic " + to_base64(user["username"].text() + ":" + user["password"].text()));
 }
 
 } // namespace

@@ -1,8 +1,8 @@
 #include "tools/troupe/dashboard.hpp"
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"
-#include "tools/client/api_client.hpp"
 #include "tools/bench/interrupt.hpp"
+#include "tools/client/api_client.hpp"
 #include "tools/troupe/dashboard_proxy.hpp"
 #include "tools/troupe/master.hpp"
 #include <CLI/CLI.hpp>
