@@ -1,4 +1,5 @@
 #include "tools/bench/hollow_bench.hpp"
+#include "policies/api/pod.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/closed_loop.hpp"
 #include "tools/bench/event_feed.hpp"
@@ -22,13 +23,6 @@ using failure = tl::unexpected<std::string>;
 using done = tl::expected<void, std::string>;
 
 constexpr std::string_view place = "bench";
-
-bool is_ready(const api::json::object& node) {
-  const auto* conditions = api::array_at(node, {"status", "conditions"});
-  return conditions != nullptr && std::any_of(conditions->begin(), conditions->end(), [](const api::json::value& c) {
-           return api::string_at(c, {"type"}) == "Ready" && api::string_at(c, {"status"}) == "True";
-         });
-}
 
 double seconds_since(clock::time_point begin, clock::time_point end = clock::now()) {
   return std::chrono::duration<double>(end - begin).count();
@@ -66,8 +60,8 @@ private:
     while (ready.size() < options_.nodes) {
       if (auto ok = go_on(fmt::format("{} of {} nodes ready", ready.size(), options_.nodes)); !ok) return ok;
       const auto event = feed.next(clock::now() + event_feed::look);
-      if (!event || !is_ready(event->object)) continue;
-      ready.emplace(api::string_at(event->object, {"metadata", "name"}));
+      if (!event || !api::is_node_ready(event->object)) continue;
+      ready.emplace(api::object_view(event->object).name());
     }
     add("nodes_ready_seconds", "nodes ready", seconds_since(cluster_.started()), "s");
     return {};
@@ -131,7 +125,7 @@ private:
         return failure("objects could not be created: " + created.first_error);
       const auto event = feed.next(clock::now() + event_feed::look);
       if (!event || event->type == "DELETED") continue;
-      if (running.emplace(api::string_at(event->object, {"metadata", "name"})).second)
+      if (running.emplace(api::object_view(event->object).name()).second)
         times.record(static_cast<std::uint64_t>((event->at - begin).count()));
     }
     const auto seconds = [](std::uint64_t nanoseconds) { return static_cast<double>(nanoseconds) / 1e9; };

@@ -5,11 +5,11 @@
 #include "tools/bench/machine.hpp"
 #include "tools/bench/procfs.hpp"
 #include "tools/bench/progress.hpp"
+#include "tools/options/text_file.hpp"
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <iterator>
 #include <map>
 #include <thread>
@@ -34,10 +34,8 @@ std::vector<std::string> marks_of(const std::string& data_dir) {
   std::error_code error;
   const auto folder = std::filesystem::weakly_canonical(data_dir, error).string();
   std::vector<std::string> out{data_dir, folder};
-  std::ifstream in(folder + "/cluster.json");
-  const std::string text{std::istreambuf_iterator<char>(in), {}};
   boost::system::error_code failed;
-  const auto document = api::json::parse(text, failed);
+  const auto document = api::json::parse(read_or_empty(folder + "/cluster.json"), failed);
   if (const auto instance = api::string_at(document, {"instance"}); !failed && !instance.empty())
     out.push_back(fmt::format("/run/troupe-{}", instance));
   return out;

@@ -4,6 +4,7 @@
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/link.hpp"
 #include "tools/bench/response_scan.hpp"
+#include "tools/options/text_file.hpp"
 #include <arpa/inet.h>
 #include <cerrno>
 #include <csignal>
@@ -12,9 +13,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <poll.h>
-#include <sstream>
 #include <sys/socket.h>
 #include <thread>
 #include <unistd.h>
@@ -135,13 +134,7 @@ bool own_cluster::has_ended() const {
   return ::poll(&p, 1, 0) > 0;
 }
 
-std::string own_cluster::last_words() const {
-  std::ifstream in(folder_ + "/log");
-  std::ostringstream text;
-  text << in.rdbuf();
-  auto all = text.str();
-  return all.size() > 1000 ? all.substr(all.size() - 1000) : all;
-}
+std::string own_cluster::last_words() const { return read_or_empty(folder_ + "/log", 1000); }
 
 tl::expected<void, std::string> own_cluster::await_ready() {
   const endpoint to{.host = "127.0.0.1", .port = port_, .tls = true, .verify = false};

@@ -1,12 +1,11 @@
 #include "tools/bench/procfs.hpp"
+#include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <map>
 #include <set>
-#include <sstream>
 #include <unistd.h>
 
 namespace troupe::tools::bench {
@@ -14,13 +13,6 @@ namespace troupe::tools::bench {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::string read_text(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  std::ostringstream out;
-  if (in) out << in.rdbuf();
-  return out.str();
-}
 
 std::uint64_t to_number(std::string_view text) noexcept {
   std::uint64_t out = 0;
@@ -79,18 +71,18 @@ std::uint64_t number_after(std::string_view text, std::string_view name) noexcep
 
 std::optional<process_usage> read_process(pid_t pid) {
   const auto folder = fmt::format("/proc/{}", pid);
-  auto out = parse_stat(read_text(folder + "/stat"), static_cast<double>(::sysconf(_SC_CLK_TCK)));
+  auto out = parse_stat(read_or_empty(folder + "/stat"), static_cast<double>(::sysconf(_SC_CLK_TCK)));
   if (!out) return out;
   // The kernel's name is cut to 15 bytes, and "exe" for a program that started itself again.
   std::error_code error;
   const auto program = fs::read_symlink(folder + "/exe", error).filename().string();
   if (!error && !program.empty()) out->name = program.substr(0, program.find(' '));
-  const auto status = read_text(folder + "/status");
+  const auto status = read_or_empty(folder + "/status");
   out->rss_kib = number_after(status, "VmRSS");
   out->peak_rss_kib = number_after(status, "VmHWM");
-  out->pss_kib = number_after(read_text(folder + "/smaps_rollup"), "Pss");
+  out->pss_kib = number_after(read_or_empty(folder + "/smaps_rollup"), "Pss");
   for (const auto thread : numbered_folders(folder + "/task")) {
-    const auto text = read_text(fmt::format("{}/task/{}/status", folder, thread));
+    const auto text = read_or_empty(fmt::format("{}/task/{}/status", folder, thread));
     out->switches += number_after(text, "voluntary_ctxt_switches") + number_after(text, "nonvoluntary_ctxt_switches");
   }
   return out;
@@ -110,10 +102,10 @@ std::vector<pid_t> related_processes(pid_t pid, const std::vector<std::string>& 
   std::multimap<pid_t, pid_t> children;
   std::set<pid_t> found;
   for (const auto each : numbered_folders("/proc")) {
-    const auto stat = parse_stat(read_text(fmt::format("/proc/{}/stat", each)), 1);
+    const auto stat = parse_stat(read_or_empty(fmt::format("/proc/{}/stat", each)), 1);
     if (!stat || each == pid || each == ::getpid()) continue;
     children.emplace(stat->parent, each);
-    const auto words = read_text(fmt::format("/proc/{}/cmdline", each));
+    const auto words = read_or_empty(fmt::format("/proc/{}/cmdline", each));
     for (const auto& mark : marks)
       if (names_path(words, mark)) found.insert(each);
   }

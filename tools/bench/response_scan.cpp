@@ -1,4 +1,5 @@
 #include "tools/bench/response_scan.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -9,21 +10,6 @@ namespace h1 = net::http::h1;
 namespace {
 
 constexpr std::size_t head_bytes_max = 64 << 10;
-
-/// ASCII only; `lower` must be in lower case.
-bool same(std::string_view text, std::string_view lower) noexcept {
-  return text.size() == lower.size() && std::equal(text.begin(), text.end(), lower.begin(), [](char a, char b) {
-           return (a >= 'A' && a <= 'Z' ? static_cast<char>(a + 32) : a) == b;
-         });
-}
-
-std::string_view trimmed(std::string_view text) noexcept {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t'))
-    text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t'))
-    text.remove_suffix(1);
-  return text;
-}
 
 } // namespace
 
@@ -64,14 +50,14 @@ bool response_scan::read_head(std::string_view head) {
     rest.remove_prefix(std::min(rest.size(), line.size() + 2));
     const auto colon = line.find(':');
     if (colon == std::string_view::npos) return false;
-    const auto name = line.substr(0, colon), value = trimmed(line.substr(colon + 1));
-    if (same(name, "content-length")) {
+    const auto name = line.substr(0, colon), value = text::trim_blanks(line.substr(colon + 1));
+    if (text::iequals(name, "content-length")) {
       const auto got = std::from_chars(value.data(), value.data() + value.size(), length);
       if (got.ec != std::errc() || got.ptr != value.data() + value.size()) return false;
       if (framing != h1::framing::chunked) framing = h1::framing::length;
-    } else if (same(name, "transfer-encoding")) {
+    } else if (text::iequals(name, "transfer-encoding")) {
       framing = h1::framing::chunked;
-    } else if (same(name, "connection") && same(value, "close")) {
+    } else if (text::iequals(name, "connection") && text::iequals(value, "close")) {
       keep_alive_ = false;
     }
   }

@@ -1,5 +1,8 @@
+#include "policies/api/pod.hpp"
+#include "policies/api/views/batch_v1.hpp"
 #include "policies/text/address.hpp"
 #include "storage/mvcc/state.hpp"
+#include "tools/chaos/live/rest.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -13,17 +16,6 @@ namespace json = api::json;
 namespace {
 
 constexpr std::size_t reasons_max = 6;
-
-std::string name_of(const json::object& o) { return std::string(api::string_at(o, {"metadata", "name"})); }
-
-bool ready(const json::object& node) {
-  auto* all = api::array_at(node, {"status", "conditions"});
-  if (!all) return false;
-  for (auto& c : *all)
-    if (c.is_object() && api::string_at(c.get_object(), {"type"}) == "Ready")
-      return api::string_at(c.get_object(), {"status"}) == "True";
-  return false;
-}
 
 std::string summary(std::vector<std::string> all) {
   if (all.size() > reasons_max) {
@@ -60,8 +52,8 @@ std::vector<const json::object*> simulated_run::objects(const std::string& type)
 }
 
 void simulated_run::nodes_waiting(std::vector<std::string>& out) const {
-  std::map<std::string, bool> found;
-  for (auto* n : objects("nodes")) found[name_of(*n)] = ready(*n);
+  std::map<std::string_view, bool> found;
+  for (const corev1::node node : objects("nodes")) found[node.name()] = api::is_node_ready(node);
   for (std::uint64_t id = 1; id <= world_.size(); ++id) {
     if (world_.control_plane(id)) continue;
     auto at = found.find(world_.name(id));
@@ -72,9 +64,9 @@ void simulated_run::nodes_waiting(std::vector<std::string>& out) const {
 
 /// They go when each of their pods has succeeded and was counted.
 void simulated_run::jobs_waiting(std::vector<std::string>& out) const {
-  for (auto* job : objects("jobs.batch"))
-    out.push_back(fmt::format("Job {} has completed {} of {} pods", name_of(*job),
-                              api::int_at(*job, {"status", "succeeded"}), api::int_at(*job, {"spec", "completions"})));
+  for (const batchv1::job job : objects("jobs.batch"))
+    out.push_back(fmt::format("Job {} has completed {} of {} pods", job.name(), job.status().succeeded(),
+                              job.spec().completions().value_or(0)));
 }
 
 void simulated_run::sets_waiting(std::vector<std::string>& out) const {
@@ -92,16 +84,16 @@ void simulated_run::sets_waiting(std::vector<std::string>& out) const {
 
 /// Each claim has its volume, and each volume its claim and its directory; there is nothing else on the nodes.
 void simulated_run::volumes_waiting(std::vector<std::string>& out) const {
-  auto not_bound = [&](const json::object& o, std::string_view what) {
-    if (auto phase = api::string_at(o, {"status", "phase"}); phase != "Bound")
-      out.push_back(fmt::format("{} {} is {}", what, name_of(o), phase));
+  auto not_bound = [&](auto object, std::string_view kind) {
+    if (const auto phase = object.status().phase(); phase != "Bound")
+      out.push_back(fmt::format("{} {} is {}", kind, object.name(), phase));
   };
   std::set<std::string> wanted, there;
-  for (auto* claim : objects("persistentvolumeclaims")) not_bound(*claim, "claim");
-  for (auto* volume : objects("persistentvolumes")) {
-    not_bound(*volume, "volume");
-    wanted.insert(fmt::format("{} on {}", name_of(*volume),
-                              api::string_at(*volume, {"spec", "csi", "volumeAttributes", "local.troupe.dev/node"})));
+  for (const corev1::persistent_volume_claim claim : objects("persistentvolumeclaims")) not_bound(claim, "claim");
+  for (const corev1::persistent_volume volume : objects("persistentvolumes")) {
+    not_bound(volume, "volume");
+    const auto node = volume.spec().csi().volume_attributes()["local.troupe.dev/node"];
+    wanted.insert(fmt::format("{} on {}", volume.name(), node));
   }
   for (std::uint64_t id = 1; id <= world_.size(); ++id)
     for (auto& name : world_.volumes(id)) there.insert(fmt::format("{} on {}", name, world_.name(id)));
@@ -124,29 +116,15 @@ void simulated_run::deployments_waiting(std::vector<std::string>& out) const {
     for (auto type : {"deployments.apps", "services"})
       if (auto* c = history_.last(fmt::format("/registry/{}/default/web-{}", type, n)); !c || !c->value)
         out.push_back(fmt::format("{} web-{} does not exist", type, n));
-  for (auto* d : objects("deployments.apps")) {
-    auto wanted = api::int_at(*d, {"spec", "replicas"}, 1), generation = api::int_at(*d, {"metadata", "generation"});
-    auto number = [&](std::string_view field) { return api::int_at(*d, {"status", field}); };
-    if (number("observedGeneration") < generation)
-      out.push_back(fmt::format("Deployment {} is waiting for its controller: observed generation {} of {}",
-                                name_of(*d), number("observedGeneration"), generation));
-    else if (number("replicas") != wanted || number("updatedReplicas") != wanted ||
-             number("availableReplicas") != wanted)
-      out.push_back(fmt::format("Deployment {} needs {} pods and has {} ({} updated, {} available)", name_of(*d),
-                                wanted, number("replicas"), number("updatedReplicas"), number("availableReplicas")));
-  }
-  for (auto* n : objects("namespaces"))
-    if (name_of(*n).starts_with("churn-")) out.push_back(fmt::format("namespace {} has not been deleted", name_of(*n)));
+  for (const appsv1::deployment deployment : objects("deployments.apps"))
+    if (auto reason = live::pending_reason(deployment); !reason.empty()) out.push_back(std::move(reason));
+  for (const corev1::namespace_ ns : objects("namespaces"))
+    if (ns.name().starts_with("churn-")) out.push_back(fmt::format("namespace {} has not been deleted", ns.name()));
 }
 
 void simulated_run::pods_waiting(std::vector<std::string>& out) const {
-  for (auto* p : objects("pods")) {
-    auto node = api::string_at(*p, {"spec", "nodeName"}), phase = api::string_at(*p, {"status", "phase"});
-    if (!api::string_at(*p, {"metadata", "deletionTimestamp"}).empty())
-      out.push_back(fmt::format("pod {} waits for {} to remove it", name_of(*p), node.empty() ? "the API" : node));
-    else if (node.empty()) out.push_back(fmt::format("pod {} waits for the scheduler", name_of(*p)));
-    else if (phase == "Pending") out.push_back(fmt::format("pod {} waits for {} to start it", name_of(*p), node));
-  }
+  for (const corev1::pod pod : objects("pods"))
+    if (auto reason = live::pending_reason(pod); !reason.empty()) out.push_back(std::move(reason));
 }
 
 void simulated_run::members_waiting(std::vector<std::string>& out) const {
@@ -162,9 +140,9 @@ void simulated_run::members_waiting(std::vector<std::string>& out) const {
 
 std::set<std::uint32_t> simulated_run::addresses_of(std::uint32_t deployment) const {
   std::set<std::uint32_t> out;
-  for (auto* p : objects("pods"))
-    if (api::string_at(*p, {"metadata", "labels", "app"}) == fmt::format("web-{}", deployment))
-      if (auto ip = policies::services::parse_ipv4(api::string_at(*p, {"status", "podIP"}))) out.insert(*ip);
+  for (const corev1::pod pod : objects("pods"))
+    if (pod.labels()["app"] == fmt::format("web-{}", deployment))
+      if (auto ip = policies::services::parse_ipv4(pod.status().pod_ip())) out.insert(*ip);
   return out;
 }
 
@@ -185,7 +163,7 @@ void simulated_run::networks_waiting(std::vector<std::string>& out) const {
       auto* stored = history_.last(fmt::format("/registry/deployments.apps/default/web-{}", n));
       auto* web = stored ? document(stored->key, stored->value.get()) : nullptr;
       if (!web) continue;
-      auto wanted = api::int_at(*web, {"spec", "replicas"});
+      auto wanted = appsv1::deployment(web).spec().replicas().value_or(0);
       // Every service has a port of its own.
       auto rule = std::find_if(known.rules.begin(), known.rules.end(),
                                [&](auto& r) { return r.first.port == service_port(n); });

@@ -10,8 +10,8 @@ struct injection {
 
 /// Each returns the exit status, which is 1 if a node failed.
 [[nodiscard]] int inject(const cluster_choice& where, const injection& what);
-/// These two apply to one node, or to all. If no flag selects a cluster or node, they apply to the cluster that `inject`
-/// would use and also to this machine's live runs.
+/// These two apply to one node, or to all. If no flag selects a cluster or node, they apply to the cluster that
+/// `inject` would use and also to this machine's live runs.
 [[nodiscard]] int show_faults(const cluster_choice& where, const std::string& node);
 [[nodiscard]] int heal_nodes(const cluster_choice& where, const std::string& node);
 

@@ -64,7 +64,7 @@ json::value ask_plugin(view plugin, view cluster, const std::string& authority) 
     auto& told = object_place(request, "spec.cluster");
     for (const auto* name : {"server", "tls-server-name", "insecure-skip-tls-verify"})
       if (cluster[name]) told[name] = cluster[name].value();
-    if (!authority.empty()) told["certificate-authority-data"] = to_base64(authority);
+    if (!authority.empty()) told["certificate-authority-data"] = encode_base64(authority);
     told["config"] = cluster["extensions"].item_with("name", "client.authentication.k8s.io/exec")["extension"].value();
   }
   words line = plugin["args"].texts(), variables(1, "KUBERNETES_EXEC_INFO=" + go_json(request));
@@ -104,7 +104,7 @@ void add_credentials(endpoint& to, view user, view cluster) {
   }
   if (to.token.empty() && user["username"] != "")
     to.extra_headers.add("Authorization",
-                         "Basic " + to_base64(user["username"].text() + ":" + user["password"].text()));
+                         "Basic " + encode_base64(user["username"].text() + ":" + user["password"].text()));
 }
 
 } // namespace

@@ -21,7 +21,7 @@ tl::expected<endpoint, std::string> resolve_flags(const server_options& from) {
     *to = std::move(*text);
   }
   if (out->certificate_pem.empty() != out->key_pem.empty())
-    return tl::unexpected("--client-cert and --client-key must be used together");
+    return tl::unexpected<std::string>("--client-cert and --client-key must be used together");
   return out;
 }
 

@@ -14,8 +14,8 @@ using policies::kubectl::arguments, policies::kubectl::contains, policies::kubec
     policies::kubectl::fail, policies::kubectl::failure, policies::kubectl::flag, policies::kubectl::from_base64,
     policies::kubectl::has, policies::kubectl::join, policies::kubectl::lower, policies::kubectl::parse_duration,
     policies::kubectl::parse_integer, policies::kubectl::parse_json, policies::kubectl::place,
-    policies::kubectl::printable, policies::kubectl::quote, policies::kubectl::replaced, policies::kubectl::split,
-    policies::kubectl::to_base64, policies::kubectl::trim, policies::kubectl::upper, policies::kubectl::view,
+    policies::kubectl::printable, policies::kubectl::quote, policies::kubectl::replace_all, policies::kubectl::split,
+    policies::kubectl::encode_base64, policies::kubectl::trim, policies::kubectl::upper, policies::kubectl::view,
     policies::kubectl::words;
 
 using deadline = std::chrono::steady_clock::time_point;

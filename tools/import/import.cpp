@@ -149,7 +149,7 @@ void report(const candidates& all, std::size_t left_out) {
   for (const auto& each : all) {
     const auto add = [&](std::string_view verdict, const std::string& text) {
       lines += printable(
-          fmt::format("{}\t{}\t{}\t{}\n", verdict, each.what.ns, each.what.title(), replaced(text, "\n", " ")));
+          fmt::format("{}\t{}\t{}\t{}\n", verdict, each.what.ns, each.what.title(), replace_all(text, "\n", " ")));
     };
     refused += each.refusal.empty() ? 0 : 1;
     existing += each.exists ? 1 : 0;

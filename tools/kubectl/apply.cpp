@@ -182,7 +182,7 @@ int differences(session& s) {
     apply_item(s, each);
     if (each.type.kind == "Secret" && each.type.group.empty()) mask_secret(live, each.object);
     const auto name =
-        fmt::format("/{}.{}.{}.{}", replaced(each.type.api_version(), "/", "."), each.type.kind, each.ns, each.name);
+        fmt::format("/{}.{}.{}.{}", replace_all(each.type.api_version(), "/", "."), each.type.kind, each.ns, each.name);
     for (const auto& [folder, object] : {std::pair(&live_folder, &live), std::pair(&merged_folder, &each.object)}) {
       if (!s.flags.on("show-managed-fields")) erase(*object, "metadata.managedFields");
       write_file(folder->path + name, object->is_null() ? "" : go_yaml(*object));

@@ -75,7 +75,8 @@ void view_config(session& s) {
     for (auto& entry : array_place(config, section)) {
       for (const auto field : file_fields) {
         const auto data = std::string(field) + "-data";
-        if (flatten && view(entry)[field] != "") place(entry, data) = to_base64(read_file(view(entry)[field].text()));
+        if (flatten && view(entry)[field] != "")
+          place(entry, data) = encode_base64(read_file(view(entry)[field].text()));
         if (flatten) erase(entry, field);
         if (hidden && view(entry)[data]) place(entry, data) = "DATA+OMITTED";
       }
@@ -155,7 +156,7 @@ void set_entry(session& s, const std::string& part, const words& fields) {
     if (!value.empty() && std::find(std::begin(file_fields), std::end(file_fields), path) != std::end(file_fields)) {
       erase(entry, path + "-data");
       erase(entry, "cluster.insecure-skip-tls-verify");
-      value = s.flags.on("embed-certs") ? to_base64(read_file(value))
+      value = s.flags.on("embed-certs") ? encode_base64(read_file(value))
                                         : std::filesystem::absolute(value).lexically_normal().string();
       if (s.flags.on("embed-certs")) path += "-data";
     }
@@ -219,7 +220,8 @@ void change_property(session& s, bool sets) {
     else if (field == "insecure-skip-tls-verify")
       place(entry, part + "." + field) = operands[1] == "true";
     else
-      place(entry, part + "." + field) = field.ends_with("-data") ? to_base64(from_base64(operands[1])) : operands[1];
+      place(entry, part + "." + field) =
+          field.ends_with("-data") ? encode_base64(from_base64(operands[1])) : operands[1];
     save_config(file);
   }
   say("Property {} {}.\n", quote(operands[0]), sets ? "set" : "unset");

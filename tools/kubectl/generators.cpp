@@ -46,7 +46,7 @@ entries data_of_flags(session& s, std::string_view kind) {
     add(cut(literal, "=").first, cut(literal, "=").second);
   }
   for (const auto& file : s.flags.all("from-env-file"))
-    for (auto line : split(replaced(replaced(read_file(file), "\r\n", "\n"), "\ufeff", ""), '\n')) {
+    for (auto line : split(replace_all(replace_all(read_file(file), "\r\n", "\n"), "\ufeff", ""), '\n')) {
       line.erase(0, line.find_first_not_of(" \t"));
       if (line.empty() || line[0] == '#') continue;
       add(cut(line, "=").first, has(line, "=") ? cut(line, "=").second : environment(line.c_str()));
@@ -59,7 +59,7 @@ void create_config_map(session& s) {
   for (const auto& [key, value] : data_of_flags(s, "ConfigMap")) {
     boost::system::error_code not_text; // The reader of JSON takes only UTF-8.
     std::ignore = json::parse(go_json(json::value(value)), not_text);
-    object_place(made, not_text ? "binaryData" : "data")[key] = not_text ? to_base64(value) : value;
+    object_place(made, not_text ? "binaryData" : "data")[key] = not_text ? encode_base64(value) : value;
   }
   create_generated(s, made);
 }
@@ -67,7 +67,7 @@ void create_config_map(session& s) {
 void create_secret(session& s, const std::string& type, const std::function<entries()>& data) {
   auto made = new_object(s, "v1", "Secret");
   for (const auto& [key, value] : data())
-    object_place(made, "data")[key] = to_base64(value);
+    object_place(made, "data")[key] = encode_base64(value);
   if (!type.empty()) place(made, "type") = type;
   create_generated(s, made);
 }
@@ -83,7 +83,7 @@ entries registry_login(session& s) {
          "required");
   json::object login{{"username", user}, {"password", password}};
   if (s.flags.given("docker-email")) login["email"] = s.flags.text("docker-email");
-  login["auth"] = to_base64(user + ":" + password);
+  login["auth"] = encode_base64(user + ":" + password);
   json::value config;
   object_place(config, "auths")[s.flags.text("docker-server", "https://index.docker.io/v1/")] = login;
   return {{".dockerconfigjson", go_json(config, {.sorted = false})}};
@@ -110,7 +110,8 @@ void create_deployment(session& s) {
   place(made, "spec.template.metadata") = json::object{{"creationTimestamp", nullptr}, {"labels", labels}};
   for (const auto& image : s.flags.all("image")) {
     auto name = cut(cut(base_name(image), ":").first, "@").first;
-    if (has(name, "_") || has(name, ".")) name = replaced(replaced(name, "_", "-"), ".", "-") + "-" + random_suffix();
+    if (has(name, "_") || has(name, "."))
+      name = replace_all(replace_all(name, "_", "-"), ".", "-") + "-" + random_suffix();
     array_place(made, "spec.template.spec.containers").push_back(container_of_flags(s, name, image));
   }
   object_place(made, "spec.strategy");
@@ -168,7 +169,7 @@ void create_service(session& s, const std::string& type) {
   for (const auto& ports : s.flags.all("tcp")) {
     const auto [port, target] = cut(ports, ":");
     if (!parse_integer(port)) fail("invalid port {}", quote(port));
-    json::object entry{{"name", replaced(ports, ":", "-")},
+    json::object entry{{"name", replace_all(ports, ":", "-")},
                        {"protocol", "TCP"},
                        {"port", *parse_integer(port)},
                        {"targetPort", number_or_name(or_else(target, port))}};
@@ -217,7 +218,7 @@ void create_ingress(session& s) {
       fail("rule {} is invalid and should be in format host/path=svcname:svcport[,tls[=secret]]", rule);
     const auto [host, path] = cut(where, "/");
     array_place(element_with(array_place(made, "spec.rules"), "host", host), "http.paths")
-        .push_back(json::object{{"path", "/" + replaced(path, "*", "")},
+        .push_back(json::object{{"path", "/" + replace_all(path, "*", "")},
                                 {"pathType", path.ends_with('*') ? "Prefix" : "Exact"},
                                 {"backend", backend_of(backend)}});
     if (tls.empty()) continue;
@@ -246,7 +247,7 @@ void create_budget(session& s) {
       number_or_name(s.flags.text(least ? "min-available" : "max-unavailable"));
   const auto selector = required(s, "selector");
   if (has(selector, "!")) fail("--selector supports only key=value pairs for a PodDisruptionBudget");
-  place(made, "spec.selector.matchLabels") = map_of(split(replaced(selector, "==", "="), ','), "selector");
+  place(made, "spec.selector.matchLabels") = map_of(split(replace_all(selector, "==", "="), ','), "selector");
   for (const auto* count : {"disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"})
     object_place(made, "status")[count] = 0;
   create_generated(s, made);

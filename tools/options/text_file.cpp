@@ -37,6 +37,11 @@ tl::expected<std::string, std::string> read_bytes(const std::string& path, std::
   return out;
 }
 
+std::string read_or_empty(const std::string& path, std::size_t most) {
+  auto all = read_bytes(path, std::string::npos).value_or("");
+  return all.size() > most ? all.substr(all.size() - most) : all;
+}
+
 tl::expected<std::string, std::string> read_text(const std::string& path) {
   return read_as(path, policies::documents::to_utf8);
 }

@@ -12,7 +12,10 @@ constexpr std::size_t text_file_max = 3 << 20;
 [[nodiscard]] tl::expected<std::string, std::string> read_bytes(const std::string& path,
                                                                 std::size_t most = text_file_max);
 
-/// The same as UTF-8, whatever encoding of Unicode it was saved in, without a byte-order mark.
+/// Returns the last `most` bytes of a file, or an empty string if the file cannot be read.
+[[nodiscard]] std::string read_or_empty(const std::string& path, std::size_t most = std::string::npos);
+
+/// `read_bytes` as UTF-8, whatever encoding of Unicode it was saved in, without a byte-order mark.
 [[nodiscard]] tl::expected<std::string, std::string> read_text(const std::string& path);
 
 /// The one word in a file, as a token or a password, without the space and line ends around it.

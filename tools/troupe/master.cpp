@@ -33,7 +33,8 @@ std::string kubeconfig_of(const cluster_choice& c) {
 }
 
 tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) {
-  return resolve({.kubeconfig = kubeconfig_of(c), .context = c.context, .last_resort = local_data_dir() + "/kubeconfig"});
+  return resolve(
+      {.kubeconfig = kubeconfig_of(c), .context = c.context, .last_resort = local_data_dir() + "/kubeconfig"});
 }
 
 api_client::opened open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {

@@ -1,6 +1,7 @@
 #include "tools/troupe/node_readiness.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/scoped_actor.hpp>
 #include <fmt/format.h>
@@ -20,20 +21,18 @@ caf::actor look_up_role(caf::scoped_actor& self, const actors::directory::direct
   return found;
 }
 
-node_readiness readiness_from_status(const api::json::object& status) {
+node_readiness readiness_from_status(corev1::node_status status) {
   node_readiness out{"the kubelet has not reported its status", true};
-  if (const auto* conditions = api::array_at(status, {"conditions"}))
-    for (const auto& condition : *conditions) {
-      const auto type = api::string_at(condition, {"type"}), message = api::string_at(condition, {"message"});
-      const bool is_true = api::string_at(condition, {"status"}) == "True";
-      if (type != "Ready") {
-        if (is_true) out.warnings.push_back(fmt::format("{}: {}", type, message));
-      } else if (is_true) {
-        out.problem.clear();
-      } else if (!message.empty()) {
-        out.problem = message;
-      }
+  for (const auto condition : status.conditions()) {
+    const bool is_true = condition.status() == "True";
+    if (condition.type() != "Ready") {
+      if (is_true) out.warnings.push_back(fmt::format("{}: {}", condition.type(), condition.message()));
+    } else if (is_true) {
+      out.problem.clear();
+    } else if (!condition.message().empty()) {
+      out.problem = condition.message();
     }
+  }
   return out;
 }
 

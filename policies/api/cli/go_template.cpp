@@ -244,7 +244,7 @@ private:
     }
     if (token[0] == '.') return field(dot, token.substr(1));
     if (token[0] == '`') return json::value(token.substr(1, token.size() - 2));
-    if (token[0] != '$') return parse_json(token == "nil" ? "null" : replaced(token, "\t", "\\t"));
+    if (token[0] != '$') return parse_json(token == "nil" ? "null" : replace_all(token, "\t", "\\t"));
     const auto [name, path] = cut(token, ".");
     if (!variables_.contains(name)) fail("undefined variable {}", quote(name));
     return field(variables_[name], path);

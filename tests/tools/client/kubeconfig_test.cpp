@@ -105,7 +105,8 @@ TEST_F(kubeconfig, runs_a_credential_plugin_unless_plugins_are_disabled) {
   const auto got = parse("plugin");
   ASSERT_TRUE(got) << got.error();
   EXPECT_EQ(got->user_headers().find("Authorization"), "Bearer from-plugin");
-  const auto rejected = resolve({.kubeconfig = write("webhook", config), .context = "plugin", .credential_plugins = false});
+  const auto rejected =
+      resolve({.kubeconfig = write("webhook", config), .context = "plugin", .credential_plugins = false});
   ASSERT_FALSE(rejected);
   EXPECT_EQ(rejected.error(), "its user needs a credential plugin; use a token or a client certificate");
 }
@@ -126,7 +127,8 @@ TEST_F(kubeconfig, says_what_is_wrong) {
   }
   const auto no_yaml = parse("", "a: [1");
   ASSERT_FALSE(no_yaml);
-  EXPECT_TRUE(no_yaml.error().ends_with("line 1, column 4: the [ is not closed, or a comma is missing; check this part"))
+  EXPECT_TRUE(
+      no_yaml.error().ends_with("line 1, column 4: the [ is not closed, or a comma is missing; check this part"))
       << no_yaml.error();
 }
 

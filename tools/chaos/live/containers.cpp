@@ -1,4 +1,5 @@
 #include "tools/chaos/live/containers.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -11,17 +12,13 @@ namespace {
 
 constexpr std::string_view scheme = "troupe://";
 
-/// The pod's containers that the cluster takes for running, by id.
-std::vector<std::pair<std::string, std::string>> told_of(const json::object& p) {
+/// Returns the ID and name of each container that the pod's status reports as running.
+std::vector<std::pair<std::string, std::string>> reported_running(corev1::pod pod) {
   std::vector<std::pair<std::string, std::string>> out;
-  auto* all = api::array_at(p, {"status", "containerStatuses"});
-  if (!all) return out;
-  for (auto& s : *all) {
-    auto* o = s.if_object();
-    if (!o || !api::object_at(*o, {"state", "running"})) continue;
-    auto id = api::string_at(*o, {"containerID"});
+  for (const auto status : pod.status().container_statuses()) {
+    auto id = status.container_id();
     if (id.starts_with(scheme)) id.remove_prefix(scheme.size());
-    out.emplace_back(id, api::string_at(*o, {"name"}));
+    if (status.state().running()) out.emplace_back(id, status.name());
   }
   return out;
 }
@@ -37,17 +34,16 @@ std::vector<std::string> containers_off(const std::vector<json::object>& pods,
     auto at = std::find_if(instances.begin(), instances.end(), [&](auto& i) { return i.first == node; });
     return at == instances.end() ? std::string() : at->second;
   };
-  for (auto& p : pods) {
-    auto name = api::string_at(p, {"metadata", "name"}), node = api::string_at(p, {"spec", "nodeName"});
-    if (node.empty() || api::string_at(p, {"status", "phase"}) != "Running") continue;
-    auto told = told_of(p);
-    auto* containers = api::array_at(p, {"spec", "containers"});
-    if (containers && told.size() < containers->size())
-      out.push_back(fmt::format("pod {} waits for {} of its containers", name, containers->size() - told.size()));
-    for (auto& [id, called] : told) {
+  for (const corev1::pod pod : pods) {
+    const auto name = pod.name(), node = pod.spec().node_name();
+    if (node.empty() || pod.status().phase() != "Running") continue;
+    const auto reported = reported_running(pod);
+    if (const auto total = pod.spec().containers().size(); reported.size() < total)
+      out.push_back(fmt::format("pod {} waits for {} of its containers", name, total - reported.size()));
+    for (auto& [id, called] : reported) {
       wanted.insert(id);
       if (std::none_of(running.begin(), running.end(), [&, id = id](auto& r) {
-            return r.id == id && r.instance == instance_of(node) && r.pod_uid == api::string_at(p, {"metadata", "uid"});
+            return r.id == id && r.instance == instance_of(node) && r.pod_uid == pod.uid();
           }))
         out.push_back(fmt::format("container {} of pod {} is not running on {}", called, name, node));
     }

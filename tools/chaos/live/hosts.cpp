@@ -5,6 +5,7 @@
 #include "tools/bench/load_plan.hpp"
 #include "tools/chaos/live/bystanders.hpp"
 #include "tools/chaos/live/keeper.hpp"
+#include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -15,7 +16,6 @@
 #include <fstream>
 #include <poll.h>
 #include <sched.h>
-#include <sstream>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -253,11 +253,7 @@ int hosts::ended(std::uint64_t node) const { return all_.at(node).ended; }
 
 std::string hosts::last_words(std::uint64_t node) const {
   constexpr std::size_t most = 600;
-  std::ifstream in(fmt::format("{}/{}/log", folder(), name(node)));
-  std::stringstream text;
-  text << in.rdbuf();
-  auto all = text.str();
-  return all.size() > most ? all.substr(all.size() - most) : all;
+  return read_or_empty(fmt::format("{}/{}/log", folder(), name(node)), most);
 }
 
 void hosts::signal(std::uint64_t node, int number) {

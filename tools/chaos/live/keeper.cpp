@@ -6,6 +6,7 @@
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
 #include "tools/options/output.hpp"
+#include "tools/options/text_file.hpp"
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -26,13 +27,6 @@ namespace {
 
 constexpr int kill_tries = 100;
 constexpr auto look_again = std::chrono::milliseconds(50);
-
-std::string content(const std::string& file) {
-  std::ifstream in(file);
-  std::stringstream text;
-  text << in.rdbuf();
-  return text.str();
-}
 
 net::process::outcome call(std::vector<std::string> argv) {
   net::process::command what;
@@ -74,7 +68,7 @@ void remove_groups(const std::string& folder, std::vector<std::string>& wrong) {
 
 std::string instance_in(const std::string& data_dir) {
   boost::system::error_code error;
-  auto known = api::json::parse(content(data_dir + "/cluster.json"), error);
+  auto known = api::json::parse(read_or_empty(data_dir + "/cluster.json"), error);
   return error || !known.is_object() ? "" : std::string(api::string_at(known.get_object(), {"instance"}));
 }
 
@@ -92,10 +86,10 @@ tl::expected<void, std::string> write_state(const run_state& s) {
   return {};
 }
 
-process_mark own_mark() { return {::getpid(), start_in_stat(content("/proc/self/stat"))}; }
+process_mark own_mark() { return {::getpid(), start_in_stat(read_or_empty("/proc/self/stat"))}; }
 
 bool runs(const process_mark& p) {
-  auto started = start_in_stat(content(fmt::format("/proc/{}/stat", p.pid)));
+  auto started = start_in_stat(read_or_empty(fmt::format("/proc/{}/stat", p.pid)));
   return p.pid > 0 && started != 0 && started == p.started;
 }
 
@@ -137,7 +131,7 @@ int keep(const std::string& file) {
     auto got = ::read(STDIN_FILENO, buffer, sizeof buffer);
     if (got == 0 || (got < 0 && errno != EINTR)) break;
   }
-  auto state = read_state(content(file));
+  auto state = read_state(read_or_empty(file));
   return state && clear(*state) ? 0 : 1;
 }
 
@@ -148,7 +142,7 @@ int heal(const std::string& format, api::json::object document) {
   int status = 0;
   for (auto& entry : files::directory_iterator(state_folder, error)) {
     if (entry.path().extension() != ".json") continue;
-    auto state = read_state(content(entry.path()));
+    auto state = read_state(read_or_empty(entry.path()));
     if (!state) {
       fmt::print(stderr, "Error: {}: {}\n", entry.path().string(), state.error());
       status = 1;

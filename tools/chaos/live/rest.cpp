@@ -1,47 +1,31 @@
 #include "tools/chaos/live/rest.hpp"
-#include <algorithm>
+#include "policies/api/pod.hpp"
 #include <fmt/format.h>
 
 namespace troupe::tools::chaos::live {
 
 namespace json = api::json;
 
-namespace {
-
-std::string name_of(const json::object& o) { return std::string(api::string_at(o, {"metadata", "name"})); }
-
-bool ready(const json::object& node) {
-  auto* all = api::array_at(node, {"status", "conditions"});
-  return all && std::any_of(all->begin(), all->end(), [](auto& c) {
-    return c.is_object() && api::string_at(c.get_object(), {"type"}) == "Ready" &&
-           api::string_at(c.get_object(), {"status"}) == "True";
-  });
-}
-
-/// What a deployment waits for, or nothing.
-std::string deployment_waits(const json::object& d) {
-  auto wanted = api::int_at(d, {"spec", "replicas"}, 1), generation = api::int_at(d, {"metadata", "generation"});
-  auto number = [&](std::string_view field) { return api::int_at(d, {"status", field}); };
-  if (number("observedGeneration") < generation)
-    return fmt::format("Deployment {} is waiting for its controller: observed generation {} of {}", name_of(d),
-                       number("observedGeneration"), generation);
-  if (number("replicas") == wanted && number("updatedReplicas") == wanted && number("availableReplicas") == wanted)
+std::string pending_reason(appsv1::deployment deployment) {
+  const auto desired = deployment.spec().replicas().value_or(1);
+  const auto status = deployment.status();
+  if (status.observed_generation() < deployment.generation())
+    return fmt::format("Deployment {} is waiting for its controller: observed generation {} of {}", deployment.name(),
+                       status.observed_generation(), deployment.generation());
+  if (status.replicas() == desired && status.updated_replicas() == desired && status.available_replicas() == desired)
     return {};
-  return fmt::format("Deployment {} needs {} pods and has {} ({} updated, {} available)", name_of(d), wanted,
-                     number("replicas"), number("updatedReplicas"), number("availableReplicas"));
+  return fmt::format("Deployment {} needs {} pods and has {} ({} updated, {} available)", deployment.name(), desired,
+                     status.replicas(), status.updated_replicas(), status.available_replicas());
 }
 
-std::string pod_waits(const json::object& p) {
-  auto node = api::string_at(p, {"spec", "nodeName"});
-  if (!api::string_at(p, {"metadata", "deletionTimestamp"}).empty())
-    return fmt::format("pod {} waits for {} to remove it", name_of(p), node.empty() ? "the API" : node);
-  if (node.empty()) return fmt::format("pod {} waits for the scheduler", name_of(p));
-  if (api::string_at(p, {"status", "phase"}) == "Pending")
-    return fmt::format("pod {} waits for {} to start it", name_of(p), node);
+std::string pending_reason(corev1::pod pod) {
+  const auto node = pod.spec().node_name();
+  if (pod.deleting())
+    return fmt::format("pod {} waits for {} to remove it", pod.name(), node.empty() ? "the API" : node);
+  if (node.empty()) return fmt::format("pod {} waits for the scheduler", pod.name());
+  if (pod.status().phase() == "Pending") return fmt::format("pod {} waits for {} to start it", pod.name(), node);
   return {};
 }
-
-} // namespace
 
 std::vector<std::string> waits_of(const std::vector<std::string>& names, const listed_objects& seen) {
   std::vector<std::string> all;
@@ -53,20 +37,19 @@ std::vector<std::string> waits_of(const std::vector<std::string>& names, const l
     auto at = seen.find(what);
     return at == seen.end() ? none : at->second;
   };
-  std::map<std::string, bool> nodes;
-  for (auto& n : of("nodes")) nodes[name_of(n)] = ready(n);
+  std::map<std::string_view, bool> nodes;
+  for (const corev1::node node : of("nodes")) nodes[node.name()] = api::is_node_ready(node);
   for (auto& name : names) {
     auto at = nodes.find(name);
     if (at == nodes.end()) add(fmt::format("node {} has not registered itself", name));
     else if (!at->second) add(fmt::format("node {} is not Ready", name));
   }
-  for (auto& d : of("deployments")) add(deployment_waits(d));
-  for (auto& p : of("pods")) add(pod_waits(p));
-  for (auto& m : of("configmaps"))
-    if (!api::string_at(m, {"metadata", "deletionTimestamp"}).empty())
-      add(fmt::format("ConfigMap {} waits for its finalizers", name_of(m)));
-  for (auto& n : of("namespaces"))
-    if (name_of(n).starts_with("churn-")) add(fmt::format("namespace {} has not been deleted", name_of(n)));
+  for (const appsv1::deployment deployment : of("deployments")) add(pending_reason(deployment));
+  for (const corev1::pod pod : of("pods")) add(pending_reason(pod));
+  for (const corev1::config_map map : of("configmaps"))
+    if (map.deleting()) add(fmt::format("ConfigMap {} waits for its finalizers", map.name()));
+  for (const corev1::namespace_ ns : of("namespaces"))
+    if (ns.name().starts_with("churn-")) add(fmt::format("namespace {} has not been deleted", ns.name()));
   return all;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <map>
 #include <string>
 #include <vector>
@@ -9,6 +10,10 @@ namespace troupe::tools::chaos::live {
 
 /// Lists of objects by the plural of their type.
 using listed_objects = std::map<std::string, std::vector<api::json::object>>;
+
+/// These two describe what the object is waiting for. The result is empty if the object has converged.
+[[nodiscard]] std::string pending_reason(appsv1::deployment deployment);
+[[nodiscard]] std::string pending_reason(corev1::pod pod);
 
 /// What the nodes, pods, deployments, config maps and namespaces wait for, in sentences; empty at rest. The nodes named
 /// are those that must be there.

@@ -20,7 +20,7 @@ printer::printer(session& s, bool tables) : session_(s) {
   if ((has(format_, "template") || has(format_, "jsonpath")) && argument_.empty())
     fail("template format specified but no template given");
   if (format_.ends_with("file")) argument_ = read_file(argument_);
-  format_ = has(format_, "template") ? "go-template" : replaced(format_, "-file", "");
+  format_ = has(format_, "template") ? "go-template" : replace_all(format_, "-file", "");
 }
 
 void printer::print(view object, std::string_view done) {

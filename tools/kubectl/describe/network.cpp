@@ -190,7 +190,7 @@ void describe_network_policy(page& to, session&, const item& what) {
   to.names(what.object);
   to.field(0, "Created on",
            created.back() == "+0000"
-               ? replaced(replaced(what["metadata.creationTimestamp"].text(), "T", " "), "Z", " +0000 UTC")
+               ? replace_all(replace_all(what["metadata.creationTimestamp"].text(), "T", " "), "Z", " +0000 UTC")
                : join(created, " "));
   to.marks(0, what["metadata"]);
   to.line(0, "Spec:\n  PodSelector:     {}",

@@ -73,7 +73,7 @@ void write_environment(page& to, view container, view pod) {
       to.line(3, "{}:\t<set to the key '{}' {} '{}'>\tOptional: {}", name, key["key"],
               from["secretKeyRef"] ? "in secret" : "of config map", key["name"], key["optional"].truth());
     else
-      to.field(3, name.text(), replaced(each["value"].text(), "\n", "\n      \t"));
+      to.field(3, name.text(), replace_all(each["value"].text(), "\n", "\n      \t"));
   }
 }
 
@@ -111,7 +111,7 @@ void write_container(page& to, view container, view status, view pod) {
   for (const auto& [title, member] : {std::pair("Command", "command"), {"Args", "args"}}) {
     if (container[member].size() != 0) to.line(2, "{}:", title);
     for (const auto& word : container[member].texts())
-      to.line(3, "{}", replaced(word, "\n", "\n      "));
+      to.line(3, "{}", replace_all(word, "\n", "\n      "));
   }
   if (status) {
     write_state(to, "State", status["state"]);
