@@ -30,7 +30,7 @@ public:
   asker(std::shared_ptr<answer_group> group, std::size_t at) : group_(std::move(group)), at_(at) {}
 
   /// An answer, an error, or a message with one of them.
-  template <class T> void deliver(T answer) {
+  template <class T> void deliver(T answer) const {
     if (group_) group_->take(at_, make_envelope(std::move(answer)));
     else promise_.deliver(std::move(answer));
   }

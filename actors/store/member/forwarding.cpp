@@ -1,133 +1,115 @@
-#include "actors/framework/base/send.hpp"
+#include "actors/store/member/forwarding.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/shard.hpp"
 #include <fmt/format.h>
-#include <utility>
 
-// A follower takes writes for the leader: so clients talk to the member of their own process, and a change of the
-// leader costs them a moment and no error.
 namespace troupe::actors::store {
 
 std::string member_role(std::uint64_t id) { return fmt::format("store/0/member/{}", id); }
 
 namespace {
 
-/// The leader says for certain that it has not written it and will not.
-bool may_be_repeated(const caf::error& e) {
-  auto code = code_of(e);
-  return code == errc::not_leader || code == errc::did_not_happen || e == caf::sec::request_receiver_down;
+/// Whether the error proves that the write was not applied and never will be.
+bool safe_to_retry(const caf::error& error) {
+  const auto code = code_of(error);
+  return code == errc::not_leader || code == errc::did_not_happen || error == caf::sec::request_receiver_down;
 }
 
 } // namespace
 
-void shard::pass_on(passed_on w) {
-  if (held_.size() + with_leader_.size() >= config_.waiting_max)
-    return w.promise.deliver(make_error(errc::overloaded, "too many writes are waiting for a leader"));
-  auto leader = fsm_->leader();
-  auto at = leader ? peers_.find(leader->value) : peers_.end();
-  bool here = leads() && handovers_.empty(); // It has become the leader itself meanwhile.
-  if (!here && (at == peers_.end() || at->first == doubted_)) return held_.push_back(std::move(w));
-  w.to = here ? config_.self : at->first;
-  w.forsaken.reset();
-  auto where = here ? member_actor(self_) : at->second;
-  if (auto txn = w.txn) hand_over<shared<mvcc::txn_response>>(where, txn, std::move(w));
-  else if (auto c = w.command) hand_over<shared<command_response>>(where, c, std::move(w));
+void forwarder::forward(asker caller, shared<mvcc::txn_request> txn, shared<command_request> command) {
+  route({std::move(caller), std::move(txn), std::move(command), member_.now() + config_.patience});
+}
+
+void forwarder::route(write pending) {
+  if (held_.size() + in_flight_.size() >= config_.waiting_max)
+    return pending.caller.deliver(make_error(errc::overloaded, "too many writes are waiting for a leader"));
+  const auto leader = member_.fsm().leader();
+  const auto peer = leader ? peers_.find(leader->value) : peers_.end();
+  const bool local = membership_.accepts_writes(); // This member may have been elected while the write was held.
+  if (!local && (peer == peers_.end() || peer->first == suspected_leader_)) return held_.push_back(std::move(pending));
+  pending.sent_to = local ? config_.self : peer->first;
+  pending.orphaned_at.reset();
+  const auto target = local ? member_actor(member_.self()) : peer->second;
+  if (auto txn = pending.txn) send<shared<mvcc::txn_response>>(target, txn, std::move(pending));
+  else if (auto command = pending.command) send<shared<command_response>>(target, command, std::move(pending));
 }
 
 template <class Response, class Request>
-void shard::hand_over(const member_actor& where, const Request& request, passed_on w) {
-  auto ticket = ++tickets_;
-  auto asked = self_->request(where, caf::timespan{config_.read_timeout}, forward_atom::value, request);
-  with_leader_.emplace(ticket, std::move(w));
-  asked.then(
-    [this, ticket](const Response& answer) {
-      auto found = with_leader_.extract(ticket);
-      if (!found.empty()) found.mapped().promise.deliver(answer);
-    },
-    [this, ticket](caf::error& why) { handed_back(ticket, std::move(why)); });
+void forwarder::send(const member_actor& leader, const Request& request, write pending) {
+  const auto ticket = member_.next_ticket();
+  in_flight_.emplace(ticket, std::move(pending));
+  auto response = member_.self()->request(leader, caf::timespan{config_.read_timeout}, forward_atom::value, request);
+  response.then(
+      [this, ticket](const Response& result) {
+        if (auto found = in_flight_.extract(ticket)) found.mapped().caller.deliver(result);
+      },
+      [this, ticket](caf::error& error) { send_failed(ticket, std::move(error)); });
 }
 
-void shard::handed_back(std::uint64_t ticket, caf::error why) {
-  auto found = with_leader_.extract(ticket);
+void forwarder::send_failed(std::uint64_t ticket, caf::error error) {
+  auto found = in_flight_.extract(ticket);
   if (found.empty()) return;
-  auto& w = found.mapped();
-  if (may_be_repeated(why) && now() < w.until) return held_.push_back(std::move(w)); // The leader has changed.
-  if (why.category() == caf::atom("system"))
-    why = make_error(errc::may_have_happened, "the leader did not respond");
-  w.promise.deliver(std::move(why));
+  auto& pending = found.mapped();
+  if (safe_to_retry(error) && member_.now() < pending.deadline) return held_.push_back(std::move(pending));
+  if (error.category() == caf::atom("system"))
+    error = make_error(errc::may_have_happened, "the leader did not respond");
+  pending.caller.deliver(std::move(error));
 }
 
-void shard::peer(std::uint64_t id, const member_actor& where) {
-  if (stopped_) return;
-  if (where) {
-    peers_[id] = where;
-    if (auto sender = senders_.find(id); sender != senders_.end())
-      actors::notify(sender->second, peer_atom::value, where);
-    if (fsm_->leader() == raft::server_id{id}) ask_again({}); // What was sent to it before got lost.
-    wake();
-    return retry_held();
-  }
-  peers_.erase(id);
-  auto leader = fsm_->leader();
-  fsm_->gone({id});
-  for (auto at = with_leader_.begin(); at != with_leader_.end();) {
-    if (at->second.to != id) {
-      ++at;
-      continue;
-    }
-    at->second.promise.deliver(make_error(errc::may_have_happened, "lost the connection to the leader"));
-    at = with_leader_.erase(at);
-  }
-  if (leader && leader->value == id) ask_again({}); // The next one can answer it.
-  wake();
-}
-
-void shard::retry_held() {
+void forwarder::retry_held() {
   if (held_.empty()) return;
-  for (auto& w : std::exchange(held_, {})) pass_on(std::move(w));
+  for (auto& pending : std::exchange(held_, {})) route(std::move(pending));
 }
 
-/// Another one leads now. The former leader may still answer what it has, as after a transfer, but not for long, and
-/// not if it is cut off. A client that is told that nobody knows can look.
-void shard::forsake(std::uint64_t leader) {
-  for (auto& [ticket, w] : with_leader_) {
-    if (w.to == leader) w.forsaken.reset();
-    else if (!w.forsaken) w.forsaken = now();
+void forwarder::peer_lost(std::uint64_t id) {
+  std::erase_if(in_flight_, [id](const auto& entry) {
+    if (entry.second.sent_to != id) return false;
+    entry.second.caller.deliver(make_error(errc::may_have_happened, "lost the connection to the leader"));
+    return true;
+  });
+}
+
+void forwarder::leader_changed(std::uint64_t leader) {
+  for (auto& [ticket, pending] : in_flight_) {
+    if (pending.sent_to == leader) pending.orphaned_at.reset();
+    else if (!pending.orphaned_at) pending.orphaned_at = member_.now();
   }
-  expire_forsaken();
+  expire_orphans();
 }
 
-void shard::expire_forsaken() {
-  constexpr std::chrono::milliseconds answer_max{250};
-  for (auto at = with_leader_.begin(); at != with_leader_.end();) {
-    auto& w = at->second;
-    if (!w.forsaken || (w.to != doubted_ && now() < *w.forsaken + answer_max)) {
-      ++at;
-      continue;
-    }
-    w.promise.deliver(make_error(errc::may_have_happened, "the leader changed before it responded"));
-    at = with_leader_.erase(at);
-  }
+/// The previous leader may still respond, as it does after a transfer. It gets no grace period if it was silent.
+void forwarder::expire_orphans() {
+  std::erase_if(in_flight_, [this](const auto& entry) {
+    constexpr std::chrono::milliseconds grace_period{250};
+    const write& pending = entry.second;
+    if (!pending.orphaned_at) return false;
+    if (pending.sent_to != suspected_leader_ && member_.now() < *pending.orphaned_at + grace_period) return false;
+    pending.caller.deliver(make_error(errc::may_have_happened, "the leader changed before it responded"));
+    return true;
+  });
 }
 
-/// Long before it is replaced: the next leader takes at once what waits here, and nothing that went to the former one.
-void shard::doubt_leader() {
+void forwarder::check_leader() {
   constexpr std::uint32_t missed_heartbeats = 4;
-  auto leader = fsm_->leader();
-  if (!leader) return;
-  auto silent = fsm_->leader_silence() >= missed_heartbeats * config_.heartbeat_ticks;
-  doubted_ = silent ? leader->value : 0;
+  if (const auto leader = member_.fsm().leader()) {
+    const bool silent = member_.fsm().leader_silence() >= std::uint64_t{missed_heartbeats} * config_.heartbeat_ticks;
+    suspected_leader_ = silent ? leader->value : 0;
+  }
+  expire_orphans();
 }
 
-void shard::expire_held() {
-  doubt_leader();
-  expire_forsaken();
-  expire_unsettled();
-  while (!held_.empty() && held_.front().until <= now()) {
-    held_.front().promise.deliver(make_error(errc::unavailable, "the store has no leader"));
+void forwarder::expire_held() {
+  while (!held_.empty() && held_.front().deadline <= member_.now()) {
+    held_.front().caller.deliver(make_error(errc::unavailable, "the store has no leader"));
     held_.pop_front();
   }
   retry_held();
+}
+
+void forwarder::stop() {
+  for (const auto& pending : std::exchange(held_, {})) pending.caller.deliver(store_stopped(errc::unavailable));
+  for (const auto& [ticket, pending] : std::exchange(in_flight_, {}))
+    pending.caller.deliver(store_stopped(errc::may_have_happened));
 }
 
 } // namespace troupe::actors::store

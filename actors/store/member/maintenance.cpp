@@ -1,185 +1,141 @@
+#include "actors/store/member/maintenance.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/shard.hpp"
 #include "storage/engine/disk_reserve.hpp"
-#include <caf/actor_clock.hpp>
-#include <spdlog/spdlog.h>
-#include <utility>
 
 namespace troupe::actors::store {
 
-namespace {
-constexpr std::size_t revocations_max = 64; ///< expired leases per tick
-constexpr std::size_t scrub_slice = 512;    ///< versions per tick, so that requests wait a few milliseconds at most
-constexpr auto snapshot_limit = std::chrono::seconds(25);
-constexpr std::uint64_t idle_flush_bytes = 256 << 10; ///< less is not worth a flush
-constexpr int resting_ticks = 8;
-} // namespace
-
-std::chrono::nanoseconds shard::now() const { return self_->clock().now().time_since_epoch(); }
-
-void shard::tick() {
-  if (stopped_) return;
-  if (woken_early_ && now() >= rests_until_) { // Two timers run since then; one of them ends here.
-    woken_early_ = false;
-    return;
-  }
-  fsm_->tick();
-  maintain();
-  wake();
-  // A lone leader sends no heartbeats: while nothing is written, its ticks are most of what a cluster at rest costs.
-  const bool alone = fsm_->role() == raft::role_kind::leader && raft::members(fsm_->members()).size() == 1;
-  const bool idle = now() >= idle_since_ + config_.tick && !scrubbing_ && snapshots_.empty();
-  const bool rests = alone && idle && !woken_early_;
-  if (rests) rests_until_ = now() + config_.tick * resting_ticks;
-  self_->delayed_send(self_, config_.tick * (rests ? resting_ticks : 1), tick_atom::value);
+void tick_timer::schedule(bool idle) {
+  constexpr int slow_factor = 8;
+  const bool slow = idle && !hurried_;
+  if (slow) slow_until_ = member_.now() + interval_ * slow_factor;
+  member_.self()->delayed_send(member_.self(), interval_ * (slow ? slow_factor : 1), tick_atom::value);
 }
 
-/// For who waits for the next tick.
-void shard::end_rest() {
-  if (now() >= rests_until_ || std::exchange(woken_early_, true)) return;
-  self_->delayed_send(self_, config_.tick, tick_atom::value);
+void tick_timer::hurry() {
+  if (member_.now() >= slow_until_ || std::exchange(hurried_, true)) return;
+  schedule(false);
 }
 
-void shard::maintain() {
-  if (auto ok = kv().commit(); !ok) return fail("commit", ok.error().text());
-  if (fsm_->role() == raft::role_kind::leader) {
-    expire_leases();
-    compact_history();
-  }
-  if (kv().compacted() > 0) {
-    auto more = kv().scrub(scrub_slice);
-    if (!more) return fail("scrub", more.error().text());
-    scrubbing_ = *more;
-  }
-  trim_log();
-  expire_reads();
-  expire_held();
-  install_late();
-  expire_handovers();
-  expire_snapshots();
-  catch_up();
-}
+bool tick_timer::drop_duplicate() { return hurried_ && member_.now() >= slow_until_ && std::exchange(hurried_, false); }
 
-void shard::expire_leases() {
-  for (auto id : leases_.expired(now(), revocations_max)) {
-    auto entry = propose(encode(mvcc::command(mvcc::lease_revoke_request{id})));
-    if (entry) waiting_.push_back({*entry, {}});
-    else leases_.retry(id, now() + config_.tick);
-  }
-}
-
-/// The newest revision that is older than the window, or that leaves no more than the wanted number behind.
-mvcc::revision shard::compaction_target() {
-  auto at = now();
-  auto current = kv().current();
-  auto spacing = config_.history_window / 32;
-  if (samples_.empty() || at >= samples_.back().at + spacing) samples_.push_back({at, current});
-  mvcc::revision target = 0;
-  while (!samples_.empty() && samples_.front().at + config_.history_window <= at) {
-    target = samples_.front().newest;
-    if (samples_.size() > 1 && samples_[1].at + config_.history_window > at) break;
+/// The newest revision that is outside the history window, by age or by number.
+mvcc::revision history_compactor::target() {
+  const auto now = member_.now();
+  const auto current = member_.kv().current();
+  const auto spacing = config_.history_window / 32;
+  if (samples_.empty() || now >= samples_.back().at + spacing) samples_.push_back({now, current});
+  mvcc::revision expired = 0;
+  while (!samples_.empty() && samples_.front().at + config_.history_window <= now) {
+    expired = samples_.front().newest;
+    if (samples_.size() > 1 && samples_[1].at + config_.history_window > now) break;
     samples_.pop_front();
   }
-  auto kept = static_cast<mvcc::revision>(config_.history_revisions_max);
-  return std::max(target, current - kept);
+  return std::max(expired, current - static_cast<mvcc::revision>(config_.history_revisions_max));
 }
 
-void shard::compact_history() {
-  auto target = compaction_target();
-  if (target <= kv().compacted() || now() < compacted_at_ + config_.compact_interval) return;
-  auto entry = propose(encode(mvcc::command(mvcc::compact_request{target})));
-  if (!entry) return;
-  waiting_.push_back({*entry, {}});
-  compacted_at_ = now();
+void history_compactor::compact() {
+  const auto revision = target();
+  if (revision <= member_.kv().compacted() || member_.now() < compacted_at_ + config_.compact_interval) return;
+  if (proposals_.propose_internal(mvcc::compact_request{revision})) compacted_at_ = member_.now();
 }
 
-/// Entries go only when their effect is durable in the state without them.
-void shard::trim_log() {
-  auto applied = kv().applied_index();
-  if (applied != seen_applied_) idle_since_ = now();
-  seen_applied_ = applied;
-  bool much = applied - flush_started_ >= config_.flush_entries || bytes_applied_ >= config_.flush_bytes;
-  // What was removed frees its space only when the removals are on disk, too.
-  bool scrubbed = !scrubbing_ && kv().compacted() != scrub_flushed_;
-  bool idle = now() >= idle_since_ + config_.idle_flush, late = now() >= aged_at_ + config_.aging;
-  if (late) {
-    aged_at_ = now();
-    kv().age();
-    fsm_->empty_cache();
+void history_compactor::scrub() {
+  constexpr std::size_t versions_per_tick = 512; // This delays requests by a few milliseconds at most.
+  if (member_.kv().compacted() <= 0) return;
+  if (const auto more = member_.kv().scrub(versions_per_tick)) scrubbing_ = *more;
+  else member_.fail("scrub", more.error().text());
+}
+
+void log_trimmer::mark_flushed() {
+  flushed_index_ = member_.kv().applied_index();
+  unflushed_bytes_ = 0;
+}
+
+void log_trimmer::flush_and_trim(bool scrubbing) {
+  constexpr std::uint64_t idle_flush_bytes = 256 << 10;
+  auto& kv = member_.kv();
+  const auto applied = kv.applied_index();
+  if (std::exchange(index_at_last_tick_, applied) != applied) idle_since_ = member_.now();
+  const bool required = applied - flushed_index_ >= config_.flush_entries || unflushed_bytes_ >= config_.flush_bytes;
+  // Deleted versions free their space only when the deletions are on disk.
+  const bool scrubbed = !scrubbing && kv.compacted() != flushed_compaction_;
+  const bool quiet = member_.now() >= idle_since_ + config_.idle_flush;
+  const bool aging = member_.now() >= aged_at_ + config_.aging;
+  if (aging) {
+    aged_at_ = member_.now();
+    kv.age();
+    member_.fsm().empty_cache();
   }
   // Optional flushes lead to compactions, which could use up the disk reserve.
   const bool ample = storage::engine::current_disk_level() == storage::engine::disk_level::ample;
-  if (much || (ample && (idle || late) && (bytes_applied_ >= idle_flush_bytes || scrubbed))) {
-    if (auto ok = kv().start_flush(); !ok) return fail("flush", ok.error().text());
-    flush_started_ = applied;
-    bytes_applied_ = 0;
-    if (!scrubbing_) scrub_flushed_ = kv().compacted();
+  if (required || (ample && (quiet || aging) && (unflushed_bytes_ >= idle_flush_bytes || scrubbed))) {
+    if (auto ok = kv.start_flush(); !ok) return member_.fail("flush", ok.error().text());
+    mark_flushed();
+    if (!scrubbing) flushed_compaction_ = kv.compacted();
   }
-  auto durable = raft::log_index{kv().durable_index()};
-  auto& log = *with_.files->log;
-  if (!senders_.empty()) return; // The members that get the state need the log behind it.
-  bool asked = !snapshots_.empty() && durable.value >= snapshots_.begin()->first && durable > log.snapshot().index;
-  if (trimming_ || (!asked && durable < log.snapshot().index + config_.trim_entries)) return;
-  auto upto = fsm_->describe(durable);
-  if (!upto) return;
-  auto members = raft::members(fsm_->members()).size();
-  auto keep = members > 1 ? config_.keep_entries : 0;
-  auto keep_from = durable.value > keep ? durable + 1 - keep : raft::log_index{1};
-  trimming_ = true;
-  self_->send(writer_, write_atom::value, trim_job{*upto, keep_from});
+  trim();
 }
 
-caf::result<shared<command_response>> shard::take_snapshot() {
-  if (stopped_) return make_error(errc::storage_failed, "the store stopped");
-  auto index = kv().applied_index();
-  command_response done;
-  done.header_revision = kv().current();
-  if (with_.files->log->snapshot().index.value >= index) return share(std::move(done));
-  if (auto ok = kv().start_flush(); !ok) {
-    fail("flush", ok.error().text());
+void log_trimmer::trim() {
+  const raft::log_index durable{member_.kv().durable_index()};
+  if (snapshots_.sending() || trimming_) return; // The receiver of a snapshot needs the entries that follow it.
+  const auto trimmed_index = member_.files()->log->snapshot().index;
+  const bool requested = !requests_.empty() && durable.value >= requests_.begin()->first && durable > trimmed_index;
+  if (!requested && durable < trimmed_index + config_.trim_entries) return;
+  const auto upto = member_.fsm().describe(durable);
+  if (!upto) return;
+  const auto keep = raft::members(member_.fsm().members()).size() > 1 ? config_.keep_entries : 0;
+  trimming_ = true;
+  log_.trim({*upto, durable.value > keep ? durable + 1 - keep : raft::log_index{1}});
+}
+
+void log_trimmer::trimmed(const trim_done& done) {
+  trimming_ = false;
+  if (member_.stopped()) return;
+  if (!done.error.empty()) return member_.fail("trim_log", done.error);
+  member_.fsm().compacted(done.upto);
+  for (; !requests_.empty() && requests_.begin()->first <= done.upto.index.value; requests_.erase(requests_.begin()))
+    requests_.begin()->second.promise.deliver(share(member_.response()));
+  member_.wake();
+}
+
+command_result log_trimmer::trim_now() {
+  constexpr auto timeout = std::chrono::seconds(25);
+  if (member_.stopped()) return store_stopped();
+  const auto index = member_.kv().applied_index();
+  if (member_.files()->log->snapshot().index.value >= index) return share(member_.response());
+  if (auto ok = member_.kv().start_flush(); !ok) {
+    member_.fail("flush", ok.error().text());
     return make_error(errc::storage_failed, ok.error().text());
   }
-  flush_started_ = index;
-  bytes_applied_ = 0;
-  auto promise = self_->make_promise<shared<command_response>>();
-  snapshots_.emplace(index, handover{promise, now() + snapshot_limit}); // The next ticks see when it is on disk.
-  end_rest();
+  mark_flushed();
+  auto promise = member_.self()->make_promise<shared<command_response>>();
+  requests_.emplace(index, pending_command{promise, member_.now() + timeout});
+  timer_.hurry(); // Only a tick notices that the flush has finished.
   return promise;
 }
 
-void shard::expire_snapshots() {
-  if (snapshots_.empty()) return;
-  // The state knows of the last entry and of some before whether they are durable: while others write, it takes another
-  // flush, once a second.
-  constexpr auto again = std::chrono::seconds(1);
-  auto left = snapshots_.begin()->second.until - now();
-  if (flush_started_ != kv().applied_index() && left.count() > 0 && left % again < config_.tick) {
-    if (auto ok = kv().start_flush(); !ok) return fail("flush", ok.error().text());
-    flush_started_ = kv().applied_index();
+void log_trimmer::expire_requests() {
+  if (requests_.empty()) return;
+  // The state tracks durability only for its most recent entries. While writes continue, flush again every second.
+  auto& kv = member_.kv();
+  const auto left = requests_.begin()->second.deadline - member_.now();
+  if (flushed_index_ != kv.applied_index() && left.count() > 0 && left % std::chrono::seconds(1) < config_.tick) {
+    if (auto ok = kv.start_flush(); !ok) return member_.fail("flush", ok.error().text());
+    flushed_index_ = kv.applied_index();
   }
-  for (auto at = snapshots_.begin(); at != snapshots_.end();) {
-    if (now() < at->second.until) {
-      ++at;
-      continue;
-    }
-    auto why = senders_.empty() ? "timed out waiting for the disk" : "another member is receiving a snapshot";
-    at->second.promise.deliver(make_error(errc::unavailable, why));
-    at = snapshots_.erase(at);
-  }
+  const auto* reason =
+      snapshots_.sending() ? "another member is receiving a snapshot" : "timed out waiting for the disk";
+  std::erase_if(requests_, [&](const auto& request) {
+    if (member_.now() < request.second.deadline) return false;
+    request.second.promise.deliver(make_error(errc::unavailable, reason));
+    return true;
+  });
 }
 
-void shard::trimmed(const trim_done& done) {
-  trimming_ = false;
-  if (stopped_) return;
-  if (!done.error.empty()) return fail("trim_log", done.error);
-  fsm_->compacted(done.upto);
-  while (!snapshots_.empty() && snapshots_.begin()->first <= done.upto.index.value) {
-    command_response out;
-    out.header_revision = kv().current();
-    snapshots_.begin()->second.promise.deliver(share(std::move(out)));
-    snapshots_.erase(snapshots_.begin());
-  }
-  wake();
+void log_trimmer::stop() {
+  for (const auto& [index, request] : std::exchange(requests_, {}))
+    request.promise.deliver(store_stopped(errc::may_have_happened));
 }
 
 } // namespace troupe::actors::store

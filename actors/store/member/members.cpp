@@ -1,77 +1,67 @@
+#include "actors/store/member/members.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/shard.hpp"
-#include <algorithm>
-#include <utility>
 
-// Who belongs to the group, as people and the autopilot ask for it.
 namespace troupe::actors::store {
 
-caf::result<shared<command_response>> shard::transfer(const leadership_transfer& t) {
-  if (!leads()) return to_error(raft::error{raft::errc::not_leader, fsm_->leader()});
-  raft::server_id target{t.to};
-  if (!target) {
-    raft::log_index furthest;
-    for (auto& p : fsm_->progress_of_members())
-      if (p.id.value != config_.self && !p.learner && peers_.contains(p.id.value) && p.match >= furthest)
-        furthest = p.match, target = p.id;
-    if (!target) return make_error(errc::unavailable, "no other voter can be reached");
-  }
-  if (auto ok = fsm_->transfer_leadership(target); !ok) return to_error(ok.error());
-  wake();
-  auto promise = self_->make_promise<shared<command_response>>();
-  if (target.value == config_.self) {
-    promise.deliver(share(command_response{}));
-    return promise;
-  }
-  // Raft gives it up after an election timeout.
-  handovers_.push_back({promise, now() + (config_.election_ticks + 1) * config_.tick});
+command_result membership_admin::change(const member_change& request) {
+  if (!member_.is_leader()) return member_.not_leader();
+  std::vector<raft::membership_change> changes;
+  changes.reserve(request.steps.size());
+  for (const auto& step : request.steps) changes.push_back({static_cast<raft::change_kind>(step.what), {step.id}});
+  const auto id = member_.fsm().change_members(changes);
+  if (!id) return to_error(id.error());
+  member_.wake();
+  auto promise = member_.self()->make_promise<shared<command_response>>();
+  proposals_.track(*id, asker(promise));
   return promise;
 }
 
-/// The leadership is handed over when the other has it and everybody who wrote here has an answer: whoever asked may
-/// end this process then.
-void shard::finish_handovers() {
-  if (handovers_.empty() || leads() || !waiting_.empty()) return;
-  for (auto& h : std::exchange(handovers_, {})) {
-    command_response done;
-    done.header_revision = kv().current();
-    h.promise.deliver(share(std::move(done)));
-  }
+bool membership_admin::changing() const {
+  const auto& fsm = member_.fsm();
+  const auto& log = fsm.entries_log();
+  if (fsm.members().joint() || log.members_index() > fsm.commit_index()) return true;
+  // Until a leader has committed an entry of its own term, it does not know the outcome of a predecessor's change.
+  return member_.is_leader() && log.term(fsm.commit_index()) != fsm.term();
 }
 
-void shard::expire_handovers() {
-  std::erase_if(handovers_, [this](handover& h) {
-    if (now() < h.until) return false;
-    h.promise.deliver(make_error(errc::unavailable, "the leadership transfer timed out"));
+command_result membership_admin::transfer_leadership(const leadership_transfer& request) {
+  if (!member_.is_leader()) return member_.not_leader();
+  raft::server_id target{request.to};
+  if (!target) {
+    raft::log_index furthest;
+    for (const auto& peer : member_.fsm().progress_of_members()) {
+      if (peer.id.value == config_.self || peer.learner || !peers_.contains(peer.id.value)) continue;
+      if (peer.match < furthest) continue;
+      furthest = peer.match;
+      target = peer.id;
+    }
+    if (!target) return make_error(errc::unavailable, "no other voter can be reached");
+  }
+  if (auto ok = member_.fsm().transfer_leadership(target); !ok) return to_error(ok.error());
+  member_.wake();
+  auto promise = member_.self()->make_promise<shared<command_response>>();
+  const auto timeout = (config_.election_ticks + 1) * config_.tick; // Raft gives up after an election timeout.
+  if (target.value == config_.self) promise.deliver(share(command_response{}));
+  else transfers_.push_back({promise, member_.now() + timeout});
+  return promise;
+}
+
+void membership_admin::finish_transfers() {
+  if (transfers_.empty() || member_.is_leader() || proposals_.size() > 0) return;
+  for (const auto& transfer : std::exchange(transfers_, {})) transfer.promise.deliver(share(member_.response()));
+}
+
+void membership_admin::expire_transfers() {
+  std::erase_if(transfers_, [this](const pending_command& transfer) {
+    if (member_.now() < transfer.deadline) return false;
+    transfer.promise.deliver(make_error(errc::unavailable, "the leadership transfer timed out"));
     return true;
   });
 }
 
-caf::result<shared<command_response>> shard::call_in(std::uint64_t term, const shared<command_request>& request) {
-  if (stopped_ || !leads() || fsm_->term().value != term)
-    return to_error(raft::error{raft::errc::not_leader, fsm_->leader()});
-  return call_here(request);
-}
-
-/// As far as this member knows. Until a leader has committed something of its own it does not know whether a change
-/// that another one has begun will count.
-bool shard::members_change() const {
-  auto& log = fsm_->entries_log();
-  auto commit = fsm_->commit_index();
-  if (fsm_->members().joint() || log.members_index() > commit) return true;
-  return leads() && log.term(commit) != fsm_->term();
-}
-
-caf::result<shared<command_response>> shard::change(const member_change& c) {
-  if (!leads()) return to_error(raft::error{raft::errc::not_leader, fsm_->leader()});
-  std::vector<raft::membership_change> wanted;
-  for (auto& s : c.steps) wanted.push_back({static_cast<raft::change_kind>(s.what), {s.id}});
-  auto id = fsm_->change_members(wanted);
-  if (!id) return to_error(id.error());
-  wake();
-  auto promise = self_->make_promise<shared<command_response>>();
-  waiting_.push_back({*id, promise});
-  return promise;
+void membership_admin::stop() {
+  for (const auto& transfer : std::exchange(transfers_, {}))
+    transfer.promise.deliver(store_stopped(errc::may_have_happened));
 }
 
 } // namespace troupe::actors::store

@@ -1,92 +1,93 @@
+#include "actors/store/member/snapshots.hpp"
 #include "actors/framework/base/exceptions.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/shard.hpp"
 #include "actors/store/member/snapshot_stream.hpp"
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
-// Members that the log can't bring up to date get the state itself.
 namespace troupe::actors::store {
 
-void shard::send_snapshot(raft::server_id to) {
+void snapshot_transfer::send(raft::server_id to) {
   if (senders_.contains(to.value)) return;
-  auto peer = peers_.find(to.value);
-  auto meta = fsm_->describe({kv().applied_index()});
-  auto view = kv().snapshot();
-  if (peer == peers_.end() || !meta || !view) return fsm_->snapshot_sent(to, raft::snapshot_outcome::failed);
+  auto& fsm = member_.fsm();
+  const auto peer = peers_.find(to.value);
+  const auto meta = fsm.describe({member_.kv().applied_index()});
+  auto view = member_.kv().snapshot();
+  if (peer == peers_.end() || !meta || !view) return fsm.snapshot_sent(to, raft::snapshot_outcome::failed);
   spdlog::info("store: snapshot_begun to={} index={}", to.value, meta->index.value);
-  snapshot_job job{{config_.self}, to, fsm_->term(), *meta, with_.files, with_.files->hashing, std::move(*view),
-                   meta->index.value << 16 ^ ++tickets_};
-  senders_[to.value] = spawn_blocking(*self_, *with_.environment, snapshot_sender, std::move(job), peer->second,
-                                      snapshot_listener_actor(self_));
-  report_exception(senders_[to.value], self_->address(), [to](const caf::error& reason) {
+  auto* self = member_.self();
+  const auto& files = member_.files();
+  const auto stream = meta->index.value << 16 ^ member_.next_ticket();
+  snapshot_job job{{config_.self}, to, fsm.term(), *meta, files, files->hashing, std::move(*view), stream};
+  senders_[to.value] = spawn_blocking(*self, env_, snapshot_sender, std::move(job), member_actor(peer->second),
+                                      snapshot_listener_actor(self));
+  report_exception(senders_[to.value], self->address(), [to](const caf::error& reason) {
     return caf::make_message(written_atom::value, snapshot_sent{to, text_of(reason)});
   });
 }
 
-void shard::sent(const snapshot_sent& done) {
-  senders_.erase(done.to.value);
-  if (stopped_) return;
-  if (done.error.empty()) spdlog::info("store: snapshot_sent to={}", done.to.value);
-  else spdlog::warn("store: snapshot_failed to={} why=\"{}\"", done.to.value, done.error);
-  fsm_->snapshot_sent(done.to, done.error.empty() ? raft::snapshot_outcome::sent : raft::snapshot_outcome::failed);
-  wake();
+void snapshot_transfer::peer_found(std::uint64_t id, const member_actor& peer) {
+  if (auto sender = senders_.find(id); sender != senders_.end()) actors::notify(sender->second, peer_atom::value, peer);
 }
 
-caf::result<std::uint32_t> shard::piece(const shared<snapshot_piece>& p) {
-  if (p && p->stream == received_) return p->number + 1; // Our last answer was lost.
-  if (stopped_ || installing_ || !p) return make_error(errc::unavailable, "the member cannot accept a snapshot now");
+void snapshot_transfer::sent(const snapshot_sent& done) {
+  senders_.erase(done.to.value);
+  if (member_.stopped()) return;
+  if (done.error.empty()) spdlog::info("store: snapshot_sent to={}", done.to.value);
+  else spdlog::warn("store: snapshot_failed to={} why=\"{}\"", done.to.value, done.error);
+  const auto outcome = done.error.empty() ? raft::snapshot_outcome::sent : raft::snapshot_outcome::failed;
+  member_.fsm().snapshot_sent(done.to, outcome);
+  member_.wake();
+}
+
+caf::result<std::uint32_t> snapshot_transfer::receive(const shared<snapshot_piece>& piece) {
+  if (piece && piece->stream == last_stream_) return piece->number + 1; // The last response was lost.
+  if (member_.stopped() || installing() || !piece)
+    return make_error(errc::unavailable, "the member cannot accept a snapshot now");
+  auto* self = member_.self();
   if (!receiver_) {
-    receiver_ = caf::actor_cast<caf::actor>(spawn_blocking(*self_, *with_.environment, snapshot_receiver, with_.files,
-                                                           config_, snapshot_listener_actor(self_)));
-    report_exception(receiver_, self_->address(), [](const caf::error& reason) {
+    receiver_ = caf::actor_cast<caf::actor>(
+        spawn_blocking(*self, env_, snapshot_receiver, member_.files(), config_, snapshot_listener_actor(self)));
+    report_exception(receiver_, self->address(), [](const caf::error& reason) {
       return caf::make_message(written_atom::value, snapshot_received{{}, {}, {}, 0, text_of(reason)});
     });
   }
-  return self_->delegate(caf::actor_cast<snapshot_receiver_actor>(receiver_), data_atom::value, p);
+  return self->delegate(caf::actor_cast<snapshot_receiver_actor>(receiver_), data_atom::value, piece);
 }
 
-/// The state lies beside ours: only now Raft hears of it.
-void shard::received(const snapshot_received& done) {
-  if (receiver_) self_->send_exit(std::exchange(receiver_, nullptr), caf::exit_reason::user_shutdown);
-  if (stopped_) return;
-  received_ = done.stream;
+void snapshot_transfer::received(const snapshot_received& done) {
+  if (receiver_) member_.self()->send_exit(std::exchange(receiver_, nullptr), caf::exit_reason::user_shutdown);
+  if (member_.stopped()) return;
+  last_stream_ = done.stream;
   if (!done.error.empty()) {
     spdlog::warn("store: snapshot_refused from={} why=\"{}\"", done.from.value, done.error);
     return;
   }
-  auto ok = fsm_->step(done.from, raft::install_snapshot{done.term, done.meta});
-  if (!ok && ok.error() == raft::step_errc::diverged) return fail("step", "a peer would overwrite a committed entry");
+  if (!member_.step(done.from, raft::install_snapshot{done.term, done.meta})) return;
   spdlog::info("store: snapshot_received from={} index={}", done.from.value, done.meta.index.value);
-  wake();
+  member_.wake();
 }
 
-/// The log begins behind the received state. Closing the one and opening the other takes a tenth of a second on this
-/// thread; nothing can be answered meanwhile in any case, and it happens once in the life of most members.
-bool shard::install() {
-  constexpr long nobody_else = 1;
-  // Somebody reads the old one: the next tick tries again.
-  auto& looking = *with_.files->looking;
-  looking.recalled = looking.open > 0;
-  if (with_.files->hashing.use_count() > nobody_else || looking.recalled) return false;
-  installing_.reset();
-  late_.reset(); // Also when it is a later batch that brings it to its end.
-  if (auto ok = with_.files->install_incoming(config_); !ok) {
-    fail("install", ok.error().text());
+/// This blocks the thread for about 100 ms. That is acceptable because it is rare, and the member could not serve
+/// requests during the switch anyway.
+bool snapshot_transfer::install(raft::batch_number durable) {
+  auto& files = *member_.files();
+  files.looking->recalled = files.looking->open > 0;
+  if (files.hashing.use_count() > 1 || files.looking->recalled) {
+    postponed_ = durable;
     return false;
   }
-  watches_.replaced(kv().current());
-  flush_started_ = kv().applied_index();
-  bytes_applied_ = 0;
-  samples_.clear();
-  return true;
+  install_after_.reset();
+  postponed_.reset();
+  const auto ok = files.install_incoming(config_);
+  if (!ok) member_.fail("install", ok.error().text());
+  return ok.has_value();
 }
 
-void shard::install_late() {
-  auto written_upto = late_;
-  if (!written_upto || !install()) return;
-  fsm_->persisted(*written_upto);
-  wake();
+void snapshot_transfer::stop() {
+  for (const auto& [id, sender] : senders_) member_.self()->send_exit(sender, caf::exit_reason::user_shutdown);
+  if (receiver_) member_.self()->send_exit(receiver_, caf::exit_reason::user_shutdown);
 }
 
 } // namespace troupe::actors::store

@@ -1,0 +1,66 @@
+#include "actors/store/member/leases.hpp"
+#include "actors/store/interface/error.hpp"
+
+namespace troupe::actors::store {
+
+command_result lease_keeper::keepalive(mvcc::lease_id id) {
+  if (!member_.is_leader()) return member_.not_leader();
+  const auto ttl = deadlines_.keepalive(id, member_.now());
+  if (!ttl) return to_error(mvcc::error{mvcc::errc::lease_not_found, {}});
+  auto out = member_.response();
+  out.lease = id;
+  out.ttl_seconds = out.granted_seconds = *ttl;
+  return share(std::move(out));
+}
+
+command_result lease_keeper::query(const lease_query& request) const {
+  if (!member_.is_leader()) return member_.not_leader();
+  const auto found = member_.kv().leases().find(request.id);
+  if (found == member_.kv().leases().end()) return to_error(mvcc::error{mvcc::errc::lease_not_found, {}});
+  auto out = member_.response();
+  out.lease = request.id;
+  out.granted_seconds = found->second.ttl_seconds;
+  out.ttl_seconds = deadlines_.remaining(request.id, member_.now()).value_or(0);
+  if (request.keys) out.keys.assign(found->second.keys.begin(), found->second.keys.end());
+  return share(std::move(out));
+}
+
+command_result lease_keeper::list() const {
+  auto out = member_.response();
+  for (const auto& [id, lease] : member_.kv().leases())
+    out.leases.emplace_back(id, lease.ttl_seconds);
+  return share(std::move(out));
+}
+
+void lease_keeper::role_changed(bool is_leader) {
+  deadlines_.clear();
+  if (!is_leader) return;
+  for (const auto& [id, lease] : member_.kv().leases())
+    deadlines_.grant(id, lease.ttl_seconds, member_.now());
+}
+
+void lease_keeper::applied(const mvcc::command& command, const mvcc::result<mvcc::reply>& result) {
+  const auto* revoke = std::get_if<mvcc::lease_revoke_request>(&command);
+  // A revocation fails while the lease's keys are fenced for a move to another shard.
+  if (!result && revoke) deadlines_.retry(revoke->id, member_.now() + retry_delay_);
+  if (!result || !member_.is_leader()) return;
+  const auto* placement = std::get_if<mvcc::placement_request>(&command);
+  if (const auto* grant = std::get_if<mvcc::lease_grant_response>(&*result)) {
+    deadlines_.grant(grant->id, grant->ttl_seconds, member_.now());
+  } else if (revoke) {
+    deadlines_.revoke(revoke->id);
+  } else if (placement && std::holds_alternative<mvcc::import_request>(*placement)) {
+    // The leases of imported keys start with their full time to live, as after an election.
+    for (const auto& [id, lease] : member_.kv().leases())
+      if (!deadlines_.remaining(id, member_.now())) deadlines_.grant(id, lease.ttl_seconds, member_.now());
+  }
+}
+
+void lease_keeper::expire() {
+  constexpr std::size_t revocations_per_tick = 64;
+  for (const auto id : deadlines_.expired(member_.now(), revocations_per_tick))
+    if (!proposals_.propose_internal(mvcc::lease_revoke_request{id}))
+      deadlines_.retry(id, member_.now() + retry_delay_);
+}
+
+} // namespace troupe::actors::store

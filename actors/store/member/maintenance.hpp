@@ -1,0 +1,93 @@
+#pragma once
+#include "actors/store/member/log_queue.hpp"
+#include "actors/store/member/proposals.hpp"
+#include "actors/store/member/snapshots.hpp"
+
+namespace troupe::actors::store {
+
+/// Schedules the shard's ticks. An idle member without peers ticks less often, because its ticks would be most of the
+/// CPU time of an idle cluster.
+class tick_timer {
+public:
+  tick_timer(replica& member, std::chrono::milliseconds interval) : member_(member), interval_(interval) {}
+
+  void schedule(bool idle);
+  /// Starts a second timer if the next tick is further away than usual.
+  void hurry();
+  /// Returns true for one tick after `hurry`. Dropping that tick leaves a single timer again.
+  [[nodiscard]] bool drop_duplicate();
+
+private:
+  replica& member_;
+  std::chrono::milliseconds interval_;
+  std::chrono::nanoseconds slow_until_{0};
+  bool hurried_ = false;
+};
+
+/// Removes old revisions from the key-value state.
+class history_compactor {
+public:
+  history_compactor(replica& member, const store_config& config, proposal_queue& proposals)
+      : member_(member), config_(config), proposals_(proposals) {}
+
+  /// The leader proposes a compaction when one is due.
+  void compact();
+  /// Every member deletes some of the compacted versions in each tick.
+  void scrub();
+  [[nodiscard]] bool scrubbing() const { return scrubbing_; }
+  void state_replaced() { samples_.clear(); }
+
+private:
+  struct sample {
+    std::chrono::nanoseconds at;
+    mvcc::revision newest;
+  };
+  [[nodiscard]] mvcc::revision target();
+
+  replica& member_;
+  const store_config& config_;
+  proposal_queue& proposals_;
+  std::deque<sample> samples_; ///< They span the history window.
+  std::chrono::nanoseconds compacted_at_{0};
+  bool scrubbing_ = false;
+};
+
+/// Flushes the key-value state, and trims the log entries whose effects are then durable without the log.
+class log_trimmer {
+public:
+  log_trimmer(replica& member, const store_config& config, log_queue& log, const snapshot_transfer& snapshots,
+              tick_timer& timer)
+      : member_(member), config_(config), log_(log), snapshots_(snapshots), timer_(timer),
+        flushed_index_(member.kv().applied_index()) {}
+
+  void applied(std::uint64_t bytes) { unflushed_bytes_ += bytes; }
+  void flush_and_trim(bool scrubbing);
+  void trimmed(const trim_done& done);
+  /// Records that all applied entries are on disk, or on their way there.
+  void mark_flushed();
+  /// Whether no entry was applied during the last tick and no request waits.
+  [[nodiscard]] bool idle() const { return member_.now() >= idle_since_ + config_.tick && requests_.empty(); }
+
+  /// Handles a `snapshot_request`.
+  command_result trim_now();
+  void expire_requests();
+  void stop();
+
+private:
+  void trim();
+
+  replica& member_;
+  const store_config& config_;
+  log_queue& log_;
+  const snapshot_transfer& snapshots_;
+  tick_timer& timer_;
+  std::multimap<std::uint64_t, pending_command> requests_; ///< By the index that must be trimmed.
+  std::uint64_t flushed_index_;                            ///< The applied index when the last flush started.
+  std::uint64_t unflushed_bytes_ = 0;
+  std::uint64_t index_at_last_tick_ = 0;
+  mvcc::revision flushed_compaction_ = 0; ///< The deletions of compactions up to this revision are on disk.
+  std::chrono::nanoseconds idle_since_{0}, aged_at_{0};
+  bool trimming_ = false;
+};
+
+} // namespace troupe::actors::store

@@ -1,0 +1,46 @@
+#pragma once
+#include "actors/store/member/asker.hpp"
+#include "actors/store/member/replica.hpp"
+
+namespace troupe::actors::store {
+
+/// Serves reads. A linearizable read waits for the leader's commit index (ReadIndex), and then until this member has
+/// applied that index.
+class read_queue {
+public:
+  read_queue(replica& member, const store_config& config) : member_(member), config_(config) {}
+
+  caf::result<mvcc::revision> read_revision();
+  void read_range(const shared<mvcc::range_request>& request, asker caller);
+
+  /// Sends one ReadIndex request for all reads that arrived since the last turn.
+  void request_index();
+  /// Takes Raft's results, and responds to the reads whose index is applied.
+  void serve(const std::vector<raft::read_result>& results);
+  /// Queues reads again whose ReadIndex request is at least this old, because the request may have been lost.
+  void retry(std::chrono::nanoseconds age = {});
+  void expire();
+  void stop();
+
+private:
+  struct read {
+    asker caller;
+    shared<mvcc::range_request> request; ///< Null if the caller wants only the revision.
+    std::chrono::nanoseconds since;
+  };
+  struct index_request {
+    std::vector<read> reads;
+    std::chrono::nanoseconds since;
+  };
+  void respond(const read& pending);
+  void retry_or_fail(read& pending, const caf::error& error);
+
+  replica& member_;
+  const store_config& config_;
+  std::vector<read> queued_;
+  std::map<raft::read_id, index_request> requested_;
+  std::multimap<raft::log_index, read> unapplied_;
+  raft::read_id last_id_ = 0;
+};
+
+} // namespace troupe::actors::store

@@ -1,0 +1,54 @@
+#include "actors/store/member/replica.hpp"
+#include "actors/store/interface/error.hpp"
+#include <caf/actor_clock.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::store {
+
+caf::error store_stopped(errc code) { return make_error(code, "the store stopped"); }
+
+replica::replica(shard_pointer self, std::shared_ptr<shard_files> files, std::unique_ptr<raft::fsm> fsm,
+                 std::function<void(caf::error)> stop)
+    : self_(self), files_(std::move(files)), fsm_(std::move(fsm)), stop_(std::move(stop)) {}
+
+std::chrono::nanoseconds replica::now() const { return self_->clock().now().time_since_epoch(); }
+
+caf::error replica::not_leader() const { return to_error(raft::error{raft::errc::not_leader, fsm_->leader()}); }
+
+command_response replica::response() const {
+  command_response out;
+  out.header_revision = kv().current();
+  return out;
+}
+
+bool replica::step(raft::server_id from, const raft::message& message) {
+  const auto ok = fsm_->step(from, message);
+  if (ok || ok.error() != raft::step_errc::diverged) return true;
+  fail("step", "a peer would overwrite a committed entry");
+  return false;
+}
+
+void replica::wake() {
+  if (turn_scheduled_ || stopped_) return;
+  turn_scheduled_ = true;
+  if (in_request_)
+    turn_after_request_ = true;
+  else
+    self_->send(self_, run_atom::value);
+}
+
+bool replica::end_request() {
+  in_request_ = false;
+  if (!std::exchange(turn_after_request_, false)) return false;
+  if (self_->mailbox().empty()) return true;
+  self_->send(self_, run_atom::value);
+  return false;
+}
+
+void replica::fail(std::string_view operation, std::string_view reason) {
+  if (stopped_) return;
+  spdlog::critical("store: shard_failed member={} doing={} why=\"{}\"", fsm_->id().value, operation, reason);
+  stop_(make_error(errc::storage_failed, std::string(reason)));
+}
+
+} // namespace troupe::actors::store
