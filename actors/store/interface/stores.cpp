@@ -61,4 +61,16 @@ store::mvcc::range_request map_range() {
   return range;
 }
 
+store::mvcc::txn_request map_update(const shard_map& next, store::mvcc::revision expected) {
+  namespace mvcc = store::mvcc;
+  const auto keys = map_range().keys;
+  mvcc::txn_request txn;
+  txn.compares.push_back({keys, mvcc::compare_target::mod_revision, mvcc::compare_operator::equal, expected, {}});
+  mvcc::put_request put;
+  put.key = keys.key;
+  put.value = mvcc::make_bytes(policies::cluster::encode(next));
+  txn.success.emplace_back(std::move(put));
+  return txn;
+}
+
 } // namespace troupe::actors::shards

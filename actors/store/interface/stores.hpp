@@ -36,5 +36,7 @@ private:
 
 /// Where shard 0 keeps the map.
 [[nodiscard]] store::mvcc::range_request map_range();
+/// Writes the map if its key was last modified at revision `expected`.
+[[nodiscard]] store::mvcc::txn_request map_update(const shard_map& next, store::mvcc::revision expected);
 
 } // namespace troupe::actors::shards

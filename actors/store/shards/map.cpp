@@ -93,19 +93,11 @@ void shards_state::confirm_map(map_change change, std::function<void(bool)> then
   auto shard_0 = members.find(0);
   auto next = map ? change(*map) : std::nullopt;
   if (!shard_0 || !next || tries == 0) return then(false);
-  store::mvcc::txn_request txn;
-  auto key = map_range().keys;
-  txn.compares.push_back(
-    {key, store::mvcc::compare_target::mod_revision, store::mvcc::compare_operator::equal, map_revision, {}});
-  store::mvcc::put_request put;
-  put.key = key.key;
-  put.value = store::mvcc::make_bytes(policies::cluster::encode(*next));
-  txn.success.emplace_back(std::move(put));
   auto failed = [=](caf::error& e) {
     spdlog::info("shards: map_not_changed error=\"{}\"", text_of(e));
     then(false);
   };
-  self->request(shard_0, config.timeout, write_atom::value, share(std::move(txn)))
+  self->request(shard_0, config.timeout, write_atom::value, share(map_update(*next, map_revision)))
     .then(
       [=, this, next = share(std::move(*next))](const shared<store::mvcc::txn_response>& done) {
         if (done->succeeded) {

@@ -35,50 +35,52 @@ void mover_state::again() {
   if (busy) self->delayed_send(self, config.interval, tick_atom::value);
 }
 
-void mover_state::failed(std::string_view doing, const caf::error& e) {
-  spdlog::warn("mover: step_failed doing={} error=\"{}\"", doing, text_of(e));
-  again();
+void mover_state::look() { start_task(handle_failures(load_map())); }
+
+task<> mover_state::handle_failures(task<> work) {
+  try {
+    co_await work;
+  } catch (const map_conflict&) {
+    look();
+  } catch (const postponed&) {
+    again();
+  } catch (const request_error& error) {
+    if (!last_operation.empty()) spdlog::warn("mover: step_failed doing={} error=\"{}\"", last_operation, error.what());
+    again();
+  }
 }
 
-void mover_state::look() {
-  auto shard_0 = members.find(0);
-  if (!shard_0) return again();
-  self->request(shard_0, config.timeout, status_atom::value)
-    .then(
-      [this](const store::store_status& s) {
-        if (!s.leading) return again();
-        self->request(members.find(0), config.timeout, list_atom::value, share(map_range()))
-          .then(
-            [this](const shared<mvcc::range_response>& found) {
-              if (found->kvs.empty()) return again();
-              auto fresh = cluster::decode_shard_map(*found->kvs.front()->value);
-              if (!fresh) return again();
-              map_revision = found->kvs.front()->mod_revision;
-              map = share(std::move(*fresh));
-              gather();
-            },
-            [this](caf::error& e) { failed("read_map", e); });
-      },
-      [this](caf::error&) { again(); });
+task<> mover_state::load_map() {
+  const auto shard_0 = member(0, "");
+  const auto status = co_await self->request(shard_0, config.timeout, status_atom::value);
+  if (!status.leading) throw postponed();
+  const auto range = map_range();
+  const auto found = co_await list(0, range, "read_map");
+  if (found->kvs.empty()) throw postponed();
+  auto fresh = cluster::decode_shard_map(*found->kvs.front()->value);
+  if (!fresh) throw postponed();
+  map_revision = found->kvs.front()->mod_revision;
+  map = share(std::move(*fresh));
+  probe_shards();
 }
 
-/// Which shards answer a read that a leader has confirmed.
-void mover_state::gather() {
+/// Finds the shards that can serve a linearizable read, and then runs the next step.
+void mover_state::probe_shards() {
   struct round {
     std::set<std::uint32_t> answering;
     std::size_t open = 0;
   };
   auto r = std::make_shared<round>();
   auto next = [=, this] {
-    if (--r->open == 0) decide(r->answering);
+    if (--r->open == 0) start_task(handle_failures(run_step(r->answering)));
   };
   ++r->open;
   members.follow(*map);
   for (auto& s : map->shards) {
-    auto member = members.find(s.id);
-    if (!member) continue;
+    auto local = members.find(s.id);
+    if (!local) continue;
     ++r->open;
-    self->request(member, config.timeout, read_atom::value)
+    self->request(local, config.timeout, read_atom::value)
       .then(
         [=, id = s.id](mvcc::revision) {
           r->answering.insert(id);
@@ -96,78 +98,70 @@ bool mover_state::settled() {
   return now >= placed_at + config.grace;
 }
 
-void mover_state::decide(const std::set<std::uint32_t>& answering) {
-  auto step = cluster::next_step(*map, {answering, settled()});
-  if (step.what == kind::none) return again();
+task<> mover_state::run_step(std::set<std::uint32_t> available) {
+  const auto step = cluster::next_step(*map, {std::move(available), settled()});
+  if (step.what == kind::none) throw postponed();
   spdlog::info("mover: step={} shard={} to={} type={}", static_cast<int>(step.what), step.shard, step.to, step.type);
-  act(step);
-}
-
-void mover_state::act(const cluster::shard_step& step) {
-  auto prefix = "/registry/" + step.type + "/";
-  switch (step.what) {
-    case kind::none: return again();
-    case kind::note_running: return change_map(cluster::with_running(*map, step.shard));
-    case kind::close_source:
-      return if_still([=, this] {
-        place(step.shard, mvcc::fence_request{prefix, true},
-              [=, this](mvcc::revision fence) { change_map(cluster::with_fence(*map, step.type, fence)); });
-      });
-    case kind::copy: return copy(step);
-    case kind::forget_source:
-      return if_still([=, this] {
-        // The one is open and the other closed already, unless a driver who was late has meddled.
-        place(step.to, mvcc::fence_request{prefix, false}, [=, this](mvcc::revision) {
-          place(step.shard, mvcc::fence_request{prefix, true}, [=, this](mvcc::revision) {
-            forget(step.shard, prefix, [=, this] { change_map(cluster::with_moved(*map, step.type)); });
-          });
-        });
-      });
+  const auto prefix = "/registry/" + step.type + "/";
+  if (step.what == kind::note_running) {
+    const auto running = share(cluster::with_running(*map, step.shard));
+    co_await write_map(running);
+  } else if (step.what == kind::close_source) {
+    co_await check_map();
+    const auto closed = co_await fence(step.shard, prefix, true);
+    const auto fenced = share(cluster::with_fence(*map, step.type, closed->header_revision));
+    co_await write_map(fenced);
+  } else if (step.what == kind::copy) {
+    co_await copy(step, prefix);
+  } else if (step.what == kind::forget_source) {
+    co_await check_map();
+    // Both fences are already set this way, unless a late command from the previous mover has changed one.
+    co_await fence(step.to, prefix, false);
+    co_await fence(step.shard, prefix, true);
+    co_await forget(step.shard, prefix);
+    const auto moved = share(cluster::with_moved(*map, step.type));
+    co_await write_map(moved);
   }
+  look();
 }
 
-void mover_state::if_still(std::function<void()> then) {
-  auto shard_0 = members.find(0);
-  if (!shard_0) return again();
-  auto decided_on = map_revision;
-  self->request(shard_0, config.timeout, list_atom::value, share(map_range()))
-    .then(
-      [=, this](const shared<mvcc::range_response>& found) {
-        if (!found->kvs.empty() && found->kvs.front()->mod_revision == decided_on) return then();
-        spdlog::info("mover: step_given_up why=\"the shard map has changed\"");
-        again();
-      },
-      [=, this](caf::error& e) { failed("read_map", e); });
+task<> mover_state::check_map() {
+  const auto range = map_range();
+  const auto found = co_await list(0, range, "read_map");
+  if (!found->kvs.empty() && found->kvs.front()->mod_revision == map_revision) co_return;
+  spdlog::info("mover: step_given_up why=\"the shard map has changed\"");
+  throw postponed();
 }
 
-void mover_state::change_map(shard_map next, std::function<void()> then) {
-  auto shard_0 = members.find(0);
-  if (!shard_0) return again();
-  mvcc::txn_request txn;
-  std::string key(cluster::shard_map_key);
-  txn.compares.push_back(
-    {{key, {}}, mvcc::compare_target::mod_revision, mvcc::compare_operator::equal, map_revision, {}});
-  mvcc::put_request put;
-  put.key = key;
-  put.value = mvcc::make_bytes(cluster::encode(next));
-  txn.success.emplace_back(std::move(put));
-  self->request(shard_0, config.timeout, write_atom::value, share(std::move(txn)))
-    .then(
-      [=, this, next = share(std::move(next))](const shared<mvcc::txn_response>& done) {
-        if (!done->succeeded) return look(); // Whoever changed it: from what it says now.
-        map = next;
-        map_revision = done->header_revision;
-        then();
-      },
-      [this](caf::error& e) { failed("write_map", e); });
+task<> mover_state::write_map(shared<shard_map> next) {
+  const auto shard_0 = member(0, "write_map");
+  const auto txn = share(map_update(*next, map_revision));
+  const auto done = co_await self->request(shard_0, config.timeout, write_atom::value, txn);
+  if (!done->succeeded) throw map_conflict();
+  map = std::move(next);
+  map_revision = done->header_revision;
 }
 
-void mover_state::place(std::uint32_t shard, placement_request what, then_revision then) {
-  auto member = members.find(shard);
-  if (!member) return again();
-  self->request(member, config.timeout, call_atom::value, share(store::command_request(std::move(what))))
-    .then([=](const shared<store::command_response>& r) { then(r->header_revision); },
-          [=, this](caf::error& e) { failed("place", e); });
+store::store_actor mover_state::member(std::uint32_t shard, std::string_view operation) {
+  last_operation = operation;
+  if (auto found = members.find(shard)) return found;
+  throw postponed();
+}
+
+response_of<shared<mvcc::range_response>> mover_state::list(std::uint32_t shard, const mvcc::range_request& range,
+                                                            std::string_view operation) {
+  return self->request(member(shard, operation), config.timeout, list_atom::value, share(mvcc::range_request(range)));
+}
+
+response_of<shared<store::command_response>> mover_state::place(std::uint32_t shard,
+                                                                const mvcc::placement_request& request) {
+  auto command = share(store::command_request(request));
+  return self->request(member(shard, "place"), config.timeout, call_atom::value, std::move(command));
+}
+
+response_of<shared<store::command_response>> mover_state::fence(std::uint32_t shard, const std::string& prefix,
+                                                                bool closed) {
+  return place(shard, mvcc::fence_request{prefix, closed});
 }
 
 namespace {

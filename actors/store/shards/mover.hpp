@@ -3,7 +3,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/store/interface/stores.hpp"
 #include <caf/actor_clock.hpp>
-#include <functional>
+#include <set>
 
 namespace troupe::actors::shards {
 
@@ -27,37 +27,38 @@ struct mover_config {
 struct mover_state {
   static inline const char* name = "mover";
   using self_pointer = stateful<mover_state>*;
-  using placement_request = store::mvcc::placement_request;
-  using then_revision = std::function<void(store::mvcc::revision)>;
   explicit mover_state(self_pointer s) : self(s) {}
+
+  /// Thrown to end a step that cannot continue now. The mover starts over after `config.interval`.
+  struct postponed {};
+  /// Thrown when another writer has changed the map. The mover starts over at once.
+  struct map_conflict {};
 
   // mover.cpp
   void map_told(const shared<shard_map>& m);
   void look();
-  void gather();
-  void decide(const std::set<std::uint32_t>& answering);
-  void act(const policies::cluster::shard_step& step);
   void again();
-  void failed(std::string_view doing, const caf::error& e);
-  /// Goes on if the map is still what the step was decided on.
-  void if_still(std::function<void()> then);
-  /// Writes the map, if nobody else did meanwhile, and goes on; else looks again.
-  void change_map(shard_map next, std::function<void()> then);
-  void change_map(shard_map next) { change_map(std::move(next), [this] { look(); }); }
-  void place(std::uint32_t shard, placement_request what, then_revision then);
+  task<> handle_failures(task<> work);
+  task<> load_map();
+  void probe_shards();
+  task<> run_step(std::set<std::uint32_t> available);
   [[nodiscard]] bool settled();
+  /// Postpones the step if the stored map is no longer the one that the step is based on.
+  task<> check_map();
+  task<> write_map(shared<shard_map> next);
 
   // copy.cpp
-  struct copy_job;
-  void copy(const policies::cluster::shard_step& step);
-  void clear(const std::shared_ptr<copy_job>& job);
-  void advance(const std::shared_ptr<copy_job>& job);
-  void read_leases(const std::shared_ptr<copy_job>& job);
-  void read_page(const std::shared_ptr<copy_job>& job);
-  void import_page(const std::shared_ptr<copy_job>& job);
-  void open(const std::shared_ptr<copy_job>& job);
-  void check_count(const std::shared_ptr<copy_job>& job, store::mvcc::revision since);
-  void forget(std::uint32_t shard, const std::string& prefix, std::function<void()> then);
+  task<> copy(const policies::cluster::shard_step& step, const std::string& prefix);
+  task<std::int64_t> copy_keys(const policies::cluster::shard_step& step, const std::string& prefix);
+  task<> forget(std::uint32_t shard, const std::string& prefix);
+
+  // Requests to the local member of a shard. `operation` names the request in the log if it fails.
+  [[nodiscard]] store::store_actor member(std::uint32_t shard, std::string_view operation);
+  response_of<shared<store::mvcc::range_response>> list(std::uint32_t shard, const store::mvcc::range_request& range,
+                                                        std::string_view operation);
+  response_of<shared<store::command_response>> place(std::uint32_t shard,
+                                                     const store::mvcc::placement_request& request);
+  response_of<shared<store::command_response>> fence(std::uint32_t shard, const std::string& prefix, bool closed);
 
   self_pointer self;
   mover_config config;
@@ -66,6 +67,7 @@ struct mover_state {
   shared<shard_map> told;
   store::mvcc::revision map_revision = 0;
   bool busy = false;    ///< a look or a step is under way, or the timer of the next one
+  std::string_view last_operation;
   std::int64_t placed_change = -1; ///< the map in which a placed move was seen first
   caf::actor_clock::time_point placed_at;
 };
