@@ -33,7 +33,7 @@ std::string described(const shards::shard_map& map) {
 } // namespace
 
 void session_state::ask_map(std::function<void(const shared<shards::shard_map>&)> then) {
-  auto wrong = [this](caf::error& e) { refuse("cannot read the shard map: " + text_of(e)); };
+  auto wrong = [this](caf::error& e) { start_task(explain(0, "cannot read the shard map: " + text_of(e))); };
   self->request(directory, config.timeout, lookup_atom::value, std::string(shards::shards_role))
     .then(
       [=, this](const caf::strong_actor_ptr& found) {
@@ -88,7 +88,24 @@ void session_state::take_view(std::uint32_t shard, const caf::strong_actor_ptr& 
 }
 
 void session_state::failed(std::uint32_t shard, const caf::error& e) {
-  refuse(fmt::format("shard {}: {}", shard, text_of(e)));
+  start_task(explain(shard, fmt::format("shard {}: {}", shard, text_of(e))));
+}
+
+/// Without a quorum, a read fails with one of several errors or times out. Only the member's status shows the cause.
+task<> session_state::explain(std::uint32_t shard, std::string error) {
+  constexpr std::chrono::milliseconds timeout{500};
+  const auto role = shards::store_role(shard);
+  try {
+    const auto found = co_await self->request(directory, timeout, lookup_atom::value, role);
+    const auto member = caf::actor_cast<store::store_actor>(found);
+    const auto status = co_await self->request(member, timeout, status_atom::value);
+    if (status.leader == 0)
+      error = "the store has no quorum. Run 'troupe store members' to see which members are unreachable, and start "
+              "them. To back up this node without a quorum, stop it and pass --data-dir";
+  } catch (const request_error& unknown) {
+    spdlog::debug("backup: no_status shard={} error=\"{}\"", shard, unknown.what());
+  }
+  refuse(error);
 }
 
 void session_state::write_all() {

@@ -36,6 +36,8 @@ struct session_state {
   void take_next();
   void take_view(std::uint32_t shard, const caf::strong_actor_ptr& member);
   void failed(std::uint32_t shard, const caf::error& e);
+  /// Rejects the backup with `error`, or with advice if the shard has no quorum.
+  task<> explain(std::uint32_t shard, std::string error);
   void write_all();
   void write_more();
   void look();

@@ -112,5 +112,19 @@ TEST_F(session_test, a_store_that_does_not_answer_is_told) {
   EXPECT_THAT(to->refused.message, HasSubstr("the cluster cannot be backed up now: "));
 }
 
+TEST_F(session_test, a_store_without_a_leader_reports_the_lost_quorum) {
+  caf::anon_send_exit(shard, caf::exit_reason::kill);
+  run();
+  store::store_config config;
+  config.join = true; // Such a member waits for a leader and never campaigns.
+  shard = own(sys.spawn(store::store, store::store_dependencies{env, *store::open_shard(config), {}}, config));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
+  run();
+  auto to = begin();
+  pass(11s);
+  EXPECT_EQ(to->refused.code, 503);
+  EXPECT_THAT(to->refused.message, HasSubstr("backed up now: the store has no quorum. Run 'troupe store members'"));
+}
+
 } // namespace
 } // namespace troupe::actors::backup
