@@ -133,12 +133,12 @@ task<> mover_state::check_map() {
   throw postponed();
 }
 
-task<> mover_state::write_map(shared<shard_map> next) {
+task<> mover_state::write_map(const shared<shard_map>& next) {
   const auto shard_0 = member(0, "write_map");
   const auto txn = share(map_update(*next, map_revision));
   const auto done = co_await self->request(shard_0, config.timeout, write_atom::value, txn);
   if (!done->succeeded) throw map_conflict();
-  map = std::move(next);
+  map = next;
   map_revision = done->header_revision;
 }
 

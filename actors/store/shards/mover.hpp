@@ -45,7 +45,7 @@ struct mover_state {
   [[nodiscard]] bool settled();
   /// Postpones the step if the stored map is no longer the one that the step is based on.
   task<> check_map();
-  task<> write_map(shared<shard_map> next);
+  task<> write_map(const shared<shard_map>& next);
 
   // copy.cpp
   task<> copy(const policies::cluster::shard_step& step, const std::string& prefix);
