@@ -1,6 +1,6 @@
 #include "actors/apiserver/worker.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "policies/controller_manager/service_account/unused_token.hpp"
+#include "policies/api/legacy_token.hpp"
 #include "policies/text/base64.hpp"
 
 /// A signed token is believed only while the objects that it speaks of are there.

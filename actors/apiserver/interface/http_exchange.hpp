@@ -1,10 +1,13 @@
 #pragma once
-#include "actors/apiserver/audit/trail.hpp"
 #include "net/http/message.hpp"
 #include "net/http/responder.hpp"
 #include "policies/api/status.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <memory>
+
+namespace troupe::actors::audit {
+class trail;
+} // namespace troupe::actors::audit
 
 namespace troupe::actors::apiserver {
 
@@ -15,7 +18,7 @@ struct http_exchange {
   /// Of a request below `extension_prefix`: what the chain of authorizers says. Who answers it decides what is open to
   /// everybody.
   api::result<void> allowed = api::failure(api::unauthorized());
-  audit::trail_ptr trail = nullptr; ///< for the audit log; null: it leaves the request out
+  std::shared_ptr<audit::trail> trail = nullptr; ///< Null if the request is not audited.
 };
 using http_exchange_ptr = std::shared_ptr<http_exchange>;
 

@@ -24,8 +24,6 @@ std::optional<api::time_point> labeled_date(const api::object& secret, std::stri
 
 } // namespace
 
-std::string date_of(api::time_point time) { return api::format_time(time).substr(0, 10); }
-
 plan plan_unused_token(const unused_token_view& view, const api::object_key& key, api::time_point now) {
   plan out;
   auto secret = view.secrets.find(key);

@@ -1,15 +1,8 @@
 #pragma once
+#include "policies/api/legacy_token.hpp"
 #include "policies/controller_manager/service_account/account_token.hpp"
 
 namespace troupe::policies::controllers {
-
-/// When a token of a Secret was used last, as a date; the API server writes it.
-inline constexpr std::string_view last_used_label = "kubernetes.io/legacy-token-last-used",
-                                  /// Since when it counts no more, because nobody used it.
-    invalid_since_label = "kubernetes.io/legacy-token-invalid-since";
-
-/// A date in UTC, as these labels have it: "2026-12-24".
-[[nodiscard]] std::string date_of(api::time_point time);
 
 struct unused_token_view {
   const api::object_table& secrets;
