@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/apiserver/addresses.hpp"
 #include "actors/apiserver/admission/admitters.hpp"
-#include "actors/apiserver/admission/references.hpp"
+#include "actors/apiserver/auth/references.hpp"
 #include "actors/apiserver/auth/access.hpp"
 #include "actors/apiserver/auth/authorize.hpp"
 #include "actors/apiserver/auth/providers.hpp"

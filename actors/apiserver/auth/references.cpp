@@ -1,4 +1,4 @@
-#include "actors/apiserver/admission/references.hpp"
+#include "actors/apiserver/auth/references.hpp"
 #include "actors/apiserver/auth/node_graph.hpp"
 #include <algorithm>
 
