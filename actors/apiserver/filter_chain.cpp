@@ -1,13 +1,13 @@
+#include "actors/apiserver/filter_chain.hpp"
 #include "actors/apiserver/auditing.hpp"
 #include "actors/apiserver/auth/authenticate.hpp"
-#include "actors/apiserver/remote.hpp"
-#include "actors/apiserver/worker.hpp"
 #include "actors/framework/base/send.hpp"
+#include "net/http/target.hpp"
+#include "policies/apiserver/authorization/product_path.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
 #include <caf/actor_clock.hpp>
 
-/// The way of an HTTP request: who sends it, whether it may, when it is its turn.
 namespace troupe::actors::apiserver {
 
 namespace {
@@ -15,82 +15,25 @@ namespace {
 using policies::routing::representation;
 using policies::schema::descriptor_ptr;
 
-constexpr std::size_t short_answer_max = 64 << 10;
-constexpr auto sending_time_max = std::chrono::seconds(1);
+constexpr std::size_t short_response_max = 64 << 10;
+constexpr auto send_timeout = std::chrono::seconds(1);
 
-/// What clients of a version that is going to go are told; empty for others.
-std::string warning_on_use(const policies::schema::descriptor& type) {
+/// Returns an empty string unless the version is deprecated.
+std::string deprecation_warning(const policies::schema::descriptor& type) {
   return type.custom ? policies::custom_resources::version_of(type).deprecation_warning()
                      : std::string(policies::warnings::on_use(type.gvk));
 }
 
-/// The same for lists that are likely to be as long.
+/// Lists with the same key are likely to have a similar length.
 std::string list_key(const call& c) {
   return fmt::format("{} {} {} {} {} {}", c.group, c.resource, c.ns, query(c, "limit"),
                      std::hash<std::string_view>{}(query(c, "labelSelector")),
                      std::hash<std::string_view>{}(query(c, "fieldSelector")));
 }
 
-/// To send a long answer is most of its work, so it keeps its seats until then. A client that reads slowly does not.
-std::shared_ptr<const std::string> leaving_when_sent(worker_state& w, const std::shared_ptr<const std::string>& body,
-                                                     const std::function<void()>& leave) {
-  w.after(sending_time_max, leave);
-  return {body.get(), [body, worker = w.self->address(), ticket = w.tickets](const std::string*) {
-            if (auto alive = caf::actor_cast<caf::actor>(worker)) actors::notify(alive, retry_atom::value, ticket);
-          }};
-}
-
-/// `leave` is empty where the request has no seats.
-void carry_out(worker_state& w, const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type,
-               std::chrono::steady_clock::time_point begun, const std::function<void()>& leave) {
-  const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
-  auto what = share(std::move(c.what));
-  auto respond = [=, &w, how = std::move(c.how), flow = std::move(c.flow)](reply r) {
-    w.meter.answered(type, *what, r.code, w.self->clock().now() - begun);
-    if (auto old = warning_on_use(*type); !old.empty()) r.warnings.emplace(r.warnings.begin(), old);
-    auto fields = answer_headers(r.ok() ? how.form.content_type() : "application/json", r.warnings);
-    if (leave) name_flow(fields, flow);
-    if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
-    auto body = render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, w.context->env->now());
-    const bool is_long = leave && body->size() > short_answer_max;
-    if (leave && is_list && r.ok()) w.gate.note_length(list_key(*what), r.items.size());
-    x->responder.respond(r.code, std::move(fields), is_long ? leaving_when_sent(w, body, leave) : std::move(body));
-    if (leave && !is_long) leave();
-  };
-  w.execute(what, std::move(respond), true, x->trail, leave);
-}
-
-void expire_waiting(worker_state& w) {
-  if (!w.gate.has_waiting() || std::exchange(w.gate.expiry_armed, true)) return;
-  w.after(std::chrono::seconds(1), [&w] {
-    w.gate.expiry_armed = false;
-    w.gate.expire(w.self->clock().now());
-    expire_waiting(w);
-  });
-}
-
-void await_turn(worker_state& w, const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type) {
-  const auto begun = w.self->clock().now();
-  if (c.flow.rule->in.exempt) return carry_out(w, x, std::move(c), type, begun, {});
-  const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
-  const auto objects = is_list ? w.gate.expected_length(list_key(c.what)) : 1;
-  const auto held = std::make_shared<http_call>(std::move(c));
-  auto run = [=, &w](const std::function<void()>& leave) {
-    x->responder.closed() ? leave() : carry_out(w, x, std::move(*held), type, begun, leave);
-  };
-  w.gate.enter(flow_control::flow(held->flow), objects, begun, std::move(run), [=, &w] {
-    const auto refusal = api::too_many_requests("Too many requests, please try again later.");
-    w.meter.answered(type, held->what, refusal.code, w.self->clock().now() - begun);
-    auto fields = answer_headers("application/json");
-    name_flow(fields, held->flow);
-    set_retry_after(fields, refusal.code, refusal.details.retry_after_seconds);
-    x->responder.respond(refusal.code, std::move(fields), api::json::serialize(refusal.document()));
-  });
-  expire_waiting(w);
-}
-
-/// Custom resources have no form in protobuf.
-api::result<void> settle_form(http_call& c, const policies::schema::descriptor* type, std::string_view accept) {
+/// Custom resources have no protobuf encoding.
+api::result<void> negotiate_custom_encoding(http_call& c, const policies::schema::descriptor* type,
+                                            std::string_view accept) {
   auto& form = c.how.form;
   if (!type || !type->custom || form.bytes != representation::encoding::protobuf) return {};
   form.bytes =
@@ -102,99 +45,211 @@ api::result<void> settle_form(http_call& c, const policies::schema::descriptor* 
       api::not_acceptable("only the following media types are accepted: application/json, application/yaml"));
 }
 
-void serve_allowed(worker_state& w, const http_exchange_ptr& x, http_call&& c) {
-  const auto types = w.context->env->types();
-  if (auto* remote = remote_group_of(*types, c)) return pass_on(w, *remote, std::move(c), *x);
-  auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
-  // Clients take a type that is missing for one that was deleted.
-  if (!types->complete() && !type && c.raw_path.starts_with("/apis"))
-    return respond_status(x->responder, types_unread());
-  if (!c.path.is_resource) {
-    if (!answer_static(c, *x, *w.context, w.ready())) respond_status(x->responder, api::unknown_resource());
-    return;
-  }
-  auto ok = policies::pipeline::check_route(type.get(), c.path, x->request.method);
-  if (ok) ok = settle_form(c, type.get(), x->request.fields.find("accept"));
-  if (!ok) return respond_status(x->responder, ok.error());
-  if (c.what.what != verb::watch && c.what.what != verb::connect) return await_turn(w, x, std::move(c), type);
-  w.meter.answered(type, c.what, 200, {});
-  if (c.what.what == verb::connect) return w.connect(std::move(c), type, x);
-  w.follower.when_there(type->storage,
-                        [&w, x, held = std::make_shared<http_call>(std::move(c))] { w.watch(std::move(*held), x); });
-}
-
-void serve_extension(worker_state& w, const http_exchange_ptr& x, const user& who) {
-  auto go_on = [&w, x, who](api::result<void> allowed) {
-    x->allowed = std::move(allowed);
-    if (!w.registrar) return respond_status(x->responder, api::service_unavailable("the registrar is starting"));
-    w.self->send(w.registrar, http_atom::value, x, who);
-  };
-  const auto wanted = attributes_of_extension(*x, who);
-  wanted ? w.decide(*wanted, who, go_on) : go_on(api::failure(wanted.error()));
-}
-
-void serve_user(worker_state& w, const http_exchange_ptr& x, user who) {
-  note_sender(x->trail, who);
-  if (x->request.path.starts_with(extension_prefix)) return serve_extension(w, x, who);
-  auto c = read_request(*x, std::move(who));
-  if (!c) return respond_status(x->responder, c.error());
-  auto wanted = attributes_of(c->what, policies::routing::verb_of(x->request.method, c->path, c->watch));
-  if (!c->path.is_resource) wanted.path = c->raw_path;
-  note_decision(x->trail, wanted, w.rights());
-  note_request(x->trail, c->what, *w.context);
-  c->flow = w.gate.classify(wanted);
-  if (w.allow(wanted)) return serve_allowed(w, x, std::move(*c));
-  const auto held = std::make_shared<http_call>(std::move(*c));
-  w.decide(wanted, held->what.who, [&w, x, held](const api::result<void>& ok) {
-    if (!ok) return respond_status(x->responder, ok.error());
-    note_webhook_consent(x->trail);
-    serve_allowed(w, x, std::move(*held));
-  });
-}
-
-/// The first `granted` rights that acting as another takes were given already.
-void serve_sender(worker_state& w, const http_exchange_ptr& x, user sender, std::size_t granted = 0) {
-  if (!impersonates(x->request)) return serve_user(w, x, std::move(sender));
-  std::size_t asked = 0;
-  std::optional<authorization::attributes> lacking;
-  auto who = impersonate(x->request, sender, [&](auto& wanted) {
-    auto ok = ++asked <= granted ? api::result<void>() : w.allow(wanted);
-    if (!ok) lacking = wanted;
-    return ok;
-  });
-  if (who) return serve_user(w, x, std::move(*who));
-  if (!lacking) return respond_status(x->responder, who.error());
-  w.decide(*lacking, sender, [=, &w](const api::result<void>& ok) {
-    ok ? serve_sender(w, x, sender, asked) : respond_status(x->responder, ok.error());
-  });
+api::result<authorization::attributes> attributes_of_extension(const http_exchange& x, const user& who) {
+  auto path = net::http::percent_decode(x.request.path);
+  if (!path) return api::failure(api::bad_request("invalid URL escape in path"));
+  policies::authorization::attributes wanted;
+  wanted.who = {who.name, who.uid, who.groups};
+  wanted.verb = policies::routing::verb_of(x.request.method, {}, false);
+  wanted.path = policies::authorization::permission_path(*path);
+  return wanted;
 }
 
 } // namespace
 
-void worker_state::handle(const http_exchange_ptr& x) {
-  auto found = authenticate(x->request, *context);
-  if (found && !found->token) {
-    begin_trail(*context, x, found->who);
-    return serve_sender(*this, x, std::move(found->who));
-  }
-  auto conclude = [=, this](const api::result<user>& sender) {
-    if (!sender) {
-      note_stranger(*context, x);
-      return respond_status(x->responder, sender.error());
-    }
-    begin_trail(*context, x, *sender);
-    serve_sender(*this, x, *sender);
-  };
-  if (found)
-    return check_token(*this, *found->token, [=, who = found->who](token_state state) {
-      if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
-      state == token_state::valid ? conclude(who) : conclude(api::failure(api::unauthorized()));
-    });
-  const auto token = bearer_token(x->request);
-  if (token.empty() || !providers.knows_users()) return conclude(api::failure(found.error()));
-  providers.identify(token, [=](const tl::expected<user, std::string>& who) {
-    who ? conclude(*who) : conclude(api::failure(api::unauthorized()));
+filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_client& providers,
+                           token_validator& tokens, authorizer& access, flow_gate& gate, request_meter& meter,
+                           remote_client& remote, resource_registry& registry, session_factory& sessions)
+    : env_(env), providers_(providers), tokens_(tokens), authorizer_(access), gate_(gate), meter_(meter),
+      remote_(remote), registry_(registry), sessions_(sessions) {
+  needs.watch(extension_role, [this](const caf::strong_actor_ptr& provider) {
+    // Connections stay in their process, so a registrar on another host cannot serve them.
+    const bool local = provider && provider->node() == env_.self()->node();
+    registrar_ = caf::actor_cast<extension_actor>(local ? provider : nullptr);
   });
+}
+
+// This is not a task, because a request that does not wait must not pay for a coroutine frame.
+void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
+  switch (from) {
+  case stage::authenticate: {
+    auto found = authenticate(x->request, env_.config());
+    if (!found) return authenticate_externally(x, found.error());
+    if (found->token) return validate_token(x, *found->token, found->who);
+    c.what.who = std::move(found->who);
+    [[fallthrough]];
+  }
+  case stage::audit:
+    begin_trail(env_.config(), x, c.what.who);
+    if (impersonates(x->request)) return authorize_impersonation(x, c.what.who, 0);
+    [[fallthrough]];
+  case stage::authorize: {
+    note_sender(x->trail, c.what.who);
+    if (x->request.path.starts_with(extension_prefix)) return serve_extension(x, c.what.who);
+    auto parsed = read_request(*x, std::move(c.what.who));
+    if (!parsed) return respond_status(x->responder, parsed.error());
+    c = std::move(*parsed);
+    auto wanted = attributes_of(c.what, policies::routing::verb_of(x->request.method, c.path, c.watch));
+    if (!c.path.is_resource) wanted.path = c.raw_path;
+    note_decision(x->trail, wanted, authorizer_.rules());
+    note_request(x->trail, c.what, env_.config());
+    c.flow = gate_.classify(wanted);
+    if (!authorizer_.allow(wanted)) return authorize_by_webhook(x, std::move(c), wanted);
+    [[fallthrough]];
+  }
+  case stage::route: {
+    const auto types = env_.types();
+    if (const auto* group = remote_group_of(*types, c)) return remote_.proxy(*group, std::move(c), *x);
+    const auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
+    // After a 404, clients would assume that the type was deleted.
+    if (!types->complete() && !type && c.raw_path.starts_with("/apis"))
+      return respond_status(x->responder, types_unread());
+    if (!c.path.is_resource) {
+      if (!answer_static(c, *x, env_.config(), ready())) respond_status(x->responder, api::unknown_resource());
+      return;
+    }
+    auto ok = policies::pipeline::check_route(type.get(), c.path, x->request.method);
+    if (ok) ok = negotiate_custom_encoding(c, type.get(), x->request.fields.find("accept"));
+    if (!ok) return respond_status(x->responder, ok.error());
+    if (c.what.what != verb::watch && c.what.what != verb::connect) return await_seats(x, std::move(c), type);
+    meter_.answered(type, c.what, 200, {});
+    if (c.what.what == verb::connect) return sessions_.connect(std::move(c), type, x);
+    sessions_.watch(std::move(c), type->storage, x);
+  }
+  }
+}
+
+caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
+  auto trail = begin_trail(env_.config(), *request, authorizer_.rules());
+  auto audited = [this, trail, request](reply result) {
+    end_trail(env_.config(), trail, *request, result);
+    return share(std::move(result));
+  };
+  if (auto ok = authorizer_.allow(attributes_of(*request)); !ok) return audited(failed(ok.error()));
+  auto promise = env_.self()->make_promise<shared<reply>>();
+  registry_.execute(
+      request, [=](reply result) { promise.deliver(audited(std::move(result))); }, false, trail);
+  return promise;
+}
+
+void filter_chain::resume_as(const http_exchange_ptr& x, user who, stage from) {
+  http_call c;
+  c.what.who = std::move(who);
+  run(x, std::move(c), from);
+}
+
+void filter_chain::validate_token(const http_exchange_ptr& x, const token_identity& token, const user& who) {
+  tokens_.validate(token, [this, x, who](token_state state) {
+    if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
+    state == token_state::valid ? resume_as(x, who, stage::audit) : reject_credentials(x, api::unauthorized());
+  });
+}
+
+void filter_chain::authenticate_externally(const http_exchange_ptr& x, const api::status& error) {
+  const auto token = bearer_token(x->request);
+  if (token.empty() || !providers_.knows_users()) return reject_credentials(x, error);
+  providers_.identify(token, [this, x](const tl::expected<user, std::string>& who) {
+    who ? resume_as(x, *who, stage::audit) : reject_credentials(x, api::unauthorized());
+  });
+}
+
+void filter_chain::reject_credentials(const http_exchange_ptr& x, const api::status& error) {
+  note_stranger(env_.config(), x);
+  respond_status(x->responder, error);
+}
+
+/// Impersonation needs several permissions, of which the first `granted` have already been checked.
+void filter_chain::authorize_impersonation(const http_exchange_ptr& x, const user& sender, std::size_t granted) {
+  std::size_t checked = 0;
+  std::optional<authorization::attributes> denied;
+  auto who = impersonate(x->request, sender, [&](auto& wanted) {
+    auto ok = ++checked <= granted ? api::result<void>() : authorizer_.allow(wanted);
+    if (!ok) denied = wanted;
+    return ok;
+  });
+  if (who) return resume_as(x, std::move(*who), stage::authorize);
+  if (!denied) return respond_status(x->responder, who.error());
+  authorizer_.decide(*denied, sender, [=, this](const api::result<void>& ok) {
+    ok ? authorize_impersonation(x, sender, checked) : respond_status(x->responder, ok.error());
+  });
+}
+
+void filter_chain::authorize_by_webhook(const http_exchange_ptr& x, http_call&& c,
+                                        const authorization::attributes& wanted) {
+  const auto held = std::make_shared<http_call>(std::move(c));
+  authorizer_.decide(wanted, held->what.who, [this, x, held](const api::result<void>& ok) {
+    if (!ok) return respond_status(x->responder, ok.error());
+    note_webhook_consent(x->trail);
+    run(x, std::move(*held), stage::route);
+  });
+}
+
+void filter_chain::serve_extension(const http_exchange_ptr& x, const user& who) {
+  auto forward = [this, x, who](api::result<void> allowed) {
+    x->allowed = std::move(allowed);
+    if (!registrar_) return respond_status(x->responder, api::service_unavailable("the registrar is starting"));
+    env_.self()->send(registrar_, http_atom::value, x, who);
+  };
+  const auto wanted = attributes_of_extension(*x, who);
+  wanted ? authorizer_.decide(*wanted, who, forward) : forward(api::failure(wanted.error()));
+}
+
+/// Sending is most of the work of a long response, so it keeps its seats until it is sent or `send_timeout` passes.
+std::shared_ptr<const std::string> filter_chain::release_when_sent(const std::shared_ptr<const std::string>& body,
+                                                                   const callback& release_seats) {
+  const auto timer = env_.start_timer(send_timeout, release_seats);
+  return {body.get(), [body, worker = env_.self()->address(), timer](const std::string*) {
+            if (auto alive = caf::actor_cast<caf::actor>(worker)) actors::notify(alive, retry_atom::value, timer);
+          }};
+}
+
+/// `release_seats` is empty for an exempt request.
+void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type,
+                           std::chrono::steady_clock::time_point begun, const callback& release_seats) {
+  const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
+  auto what = share(std::move(c.what));
+  auto respond = [=, this, how = std::move(c.how), flow = std::move(c.flow)](reply r) {
+    meter_.answered(type, *what, r.code, env_.steady_now() - begun);
+    if (auto warning = deprecation_warning(*type); !warning.empty()) r.warnings.emplace(r.warnings.begin(), warning);
+    auto fields = answer_headers(r.ok() ? how.form.content_type() : "application/json", r.warnings);
+    if (release_seats) name_flow(fields, flow);
+    if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
+    auto body = render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, env_.now());
+    const bool is_long = release_seats && body->size() > short_response_max;
+    if (release_seats && is_list && r.ok()) gate_.note_length(list_key(*what), r.items.size());
+    x->responder.respond(r.code, std::move(fields), is_long ? release_when_sent(body, release_seats) : std::move(body));
+    if (release_seats && !is_long) release_seats();
+  };
+  registry_.execute(what, std::move(respond), true, x->trail, release_seats);
+}
+
+void filter_chain::schedule_queue_expiry() {
+  if (!gate_.has_waiting() || std::exchange(gate_.expiry_armed, true)) return;
+  env_.after(std::chrono::seconds(1), [this] {
+    gate_.expiry_armed = false;
+    gate_.expire(env_.steady_now());
+    schedule_queue_expiry();
+  });
+}
+
+void filter_chain::await_seats(const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type) {
+  const auto begun = env_.steady_now();
+  if (c.flow.rule->in.exempt) return execute(x, std::move(c), type, begun, {});
+  const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
+  const auto objects = is_list ? gate_.expected_length(list_key(c.what)) : 1;
+  const auto held = std::make_shared<http_call>(std::move(c));
+  auto seated = [=, this](const callback& release_seats) {
+    x->responder.closed() ? release_seats() : execute(x, std::move(*held), type, begun, release_seats);
+  };
+  gate_.enter(flow_control::flow(held->flow), objects, begun, std::move(seated), [=, this] {
+    const auto rejection = api::too_many_requests("Too many requests, please try again later.");
+    meter_.answered(type, held->what, rejection.code, env_.steady_now() - begun);
+    auto fields = answer_headers("application/json");
+    name_flow(fields, held->flow);
+    set_retry_after(fields, rejection.code, rejection.details.retry_after_seconds);
+    x->responder.respond(rejection.code, std::move(fields), api::json::serialize(rejection.document()));
+  });
+  schedule_queue_expiry();
 }
 
 } // namespace troupe::actors::apiserver

@@ -1,8 +1,138 @@
 #include "actors/apiserver/operation.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
+#include <caf/sec.hpp>
 
 namespace troupe::actors::apiserver {
+
+namespace {
+
+task<> fail_on_error(operation_ptr op, task<> steps) {
+  try {
+    co_await steps;
+  } catch (const status_error& error) {
+    op->fail(error.status);
+  } catch (const request_error& error) {
+    op->fail(error.cause());
+  }
+}
+
+} // namespace
+
+void run_task(operation_ptr op, task<> steps) { start_task(fail_on_error(std::move(op), std::move(steps))); }
+
+void operation::finish(reply result) { queue->finish(*this, std::move(result)); }
+
+void operation::fail(const api::status& status) { finish(failed(status)); }
+
+void operation::fail(const caf::error& error) {
+  switch (code_of(error)) {
+  case errc::compacted:
+    return fail(api::expired("The resourceVersion for the provided list is too old."));
+  case errc::future_revision: {
+    auto s = api::timeout("Too large resource version", 1);
+    s.details.causes.push_back({"ResourceVersionTooLarge", "Too large resource version", ""});
+    return fail(s);
+  }
+  case errc::may_have_happened:
+    return fail(api::timeout("request did not complete within the allotted timeout"));
+  case errc::overloaded:
+    return fail(api::too_many_requests(text_of(error)));
+  case errc::not_leader:
+  case errc::did_not_happen:
+  case errc::unavailable:
+    return fail(api::service_unavailable(text_of(error)));
+  default:
+    break;
+  }
+  if (error == caf::sec::request_timeout)
+    return fail(api::timeout("request did not complete within the allotted timeout"));
+  fail(api::internal_error(text_of(error)));
+}
+
+void operation_queue::track(operation& op) {
+  op.queue = this;
+  ++in_progress_;
+}
+
+void operation_queue::enqueue(const operation_ptr& op) {
+  if (op->order_key.empty()) return start(op);
+  queues_.add(op->order_key, op, [this](auto& next) { start(next); });
+}
+
+void operation_queue::start(const operation_ptr& op) { op->resume ? std::exchange(op->resume, {})() : dispatch_(op); }
+
+void operation_queue::start_next(const std::string& key) {
+  queues_.end(key, [this](auto& next) { start(next); });
+}
+
+void operation_queue::yield_turn(const operation_ptr& op) {
+  if (op->release_seats) op->release_seats();
+  // An operation that has lost a race for addresses keeps its turn, so that it cannot starve.
+  if (op->order_key != op->type->storage.text() || op->collisions > 0) return;
+  op->left_order = std::exchange(op->order_key, {});
+  start_next(op->left_order);
+}
+
+void operation_queue::regain_turn(const operation_ptr& op, std::function<void()> then) {
+  if (op->left_order.empty()) return then();
+  op->resume = std::move(then);
+  op->order_key = std::exchange(op->left_order, {});
+  enqueue(op);
+}
+
+void operation_queue::finish(operation& op, reply result) {
+  --in_progress_;
+  if (result.warnings.empty()) result.warnings = api::fit_warnings(std::move(op.notes.warnings));
+  if (op.trail) op.trail->about().annotations.merge(op.notes.annotations);
+  const auto done = std::move(op.done);
+  done(std::move(result));
+  if (!op.order_key.empty()) start_next(op.order_key);
+}
+
+api::json::value operation_queue::describe() const {
+  return listed(queues_.all(), [](auto& each) {
+    return api::json::object{{"key", each.first}, {"operations", each.second.size()}};
+  });
+}
+
+api::result<api::json::object> decode_body(const server_context& context, operation& op) {
+  namespace schema = policies::schema;
+  auto& c = *op.what;
+  auto& kind = op.sub ? op.sub->kind : op.type->gvk;
+  auto* type = op.sub && op.sub->type ? op.sub->type : op.type->type;
+  if (c.object) return policies::pipeline::to_stored(*op.type, schema::to_wire(c.object->body(), *type));
+  auto validation = schema::parse_field_validation(query(c, "fieldValidation"));
+  if (!validation) return api::failure(validation.error());
+  auto format = schema::parse_content_type(c.content_type);
+  if (!format) return api::failure(format.error());
+  auto decoded = type->custom ? schema::decode_custom(*format, c.body, *op.type, *validation)
+                              : schema::decode(*format, c.body, kind, *validation, {}, *context.env->types());
+  if (!decoded) return api::failure(decoded.error());
+  op.notes.warnings = std::move(decoded->warnings);
+  // A scale, an eviction or a binding does not pass through the write stage that does this for objects.
+  if (kind != op.type->gvk)
+    if (auto ok = policies::pipeline::take_namespace(*op.type, c.ns, api::ensure_object(decoded->body, {"metadata"}));
+        !ok)
+      return api::failure(ok.error());
+  return policies::pipeline::to_stored(*op.type, std::move(decoded->body));
+}
+
+api::status invalid_payload(const operation& op, const api::field_errors& errors) {
+  return api::invalid(op.sub->kind.group, op.sub->kind.kind, op.what->name, errors);
+}
+
+reply created() {
+  return succeeded(api::object::make({{"kind", "Status"},
+                                      {"apiVersion", "v1"},
+                                      {"metadata", api::json::object{}},
+                                      {"status", "Success"},
+                                      {"code", 201}}),
+                   201);
+}
 
 std::string_view query(const call& c, const std::string& name) {
   auto found = c.query.find(name);
@@ -40,8 +170,11 @@ reply removed(const policies::schema::descriptor& type, const api::object& objec
   if (!type.resource.group.empty()) details["group"] = type.resource.group;
   details["kind"] = type.resource.resource;
   if (!object.uid().empty()) details["uid"] = object.uid();
-  return succeeded(api::object::make({{"kind", "Status"}, {"apiVersion", "v1"}, {"metadata", api::json::object{}},
-                                      {"status", "Success"}, {"details", std::move(details)}}));
+  return succeeded(api::object::make({{"kind", "Status"},
+                                      {"apiVersion", "v1"},
+                                      {"metadata", api::json::object{}},
+                                      {"status", "Success"},
+                                      {"details", std::move(details)}}));
 }
 
 } // namespace troupe::actors::apiserver

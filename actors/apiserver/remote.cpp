@@ -1,4 +1,5 @@
 #include "actors/apiserver/remote.hpp"
+#include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/sessions/proxy_fields.hpp"
 #include "actors/framework/base/error.hpp"
 #include "net/http/target.hpp"
@@ -51,10 +52,11 @@ reply reply_of(const outbound::answer& got) {
   return out;
 }
 
-using on_reply = std::function<void(reply)>;
 using policies::routing::destination;
 
-void ask_remote(worker_state& w, const destination& where, const call& c, on_reply done) {
+} // namespace
+
+void remote_client::send_call(const destination& where, const call& c, on_reply done) {
   outbound::call out{
       where, {.target = target_of(c), .fields = {{"Accept", "application/json"}}, .timeout = std::chrono::seconds(10)}};
   if (c.what == verb::remove || c.what == verb::remove_collection) {
@@ -63,27 +65,26 @@ void ask_remote(worker_state& w, const destination& where, const call& c, on_rep
     out.request.body = std::make_shared<const std::string>(c.body);
   }
   name_sender(out.request.fields, c.who);
-  w.call_out(std::move(out), [done = std::move(done)](const outbound::answer& got) { done(reply_of(got)); });
+  send(std::move(out), [done = std::move(done)](const outbound::answer& got) { done(reply_of(got)); });
 }
 
 /// For a type without deletecollection: one after the other, up to the first that fails.
-void remove_singly(worker_state& w, const destination& where, call c, const std::shared_ptr<reply>& listed,
-                   const on_reply& done) {
+void remote_client::remove_singly(const destination& where, call c, const std::shared_ptr<reply>& listed,
+                                  const on_reply& done) {
   if (listed->items.empty()) return done(std::move(*listed));
   c.what = verb::remove;
   c.name = listed->items.back()->name();
   listed->items.pop_back();
-  ask_remote(w, where, c, [&w, where, c, listed, done](reply got) {
-    got.ok() || got.code == 404 ? remove_singly(w, where, c, listed, done) : done(std::move(got));
+  send_call(where, c, [this, where, c, listed, done](reply got) {
+    got.ok() || got.code == 404 ? remove_singly(where, c, listed, done) : done(std::move(got));
   });
 }
 
-} // namespace
-
-void worker_state::call_out(outbound::call what, std::function<void(const outbound::answer&)> then) {
-  if (!outside) return then({0, "the server is starting"});
-  const auto patience = outbound::patience_for(what);
-  self->request(outside, patience, call_atom::value, std::move(what))
+void remote_client::send(outbound::call request, const std::function<void(const outbound::answer&)>& then) {
+  if (!outbound_) return then({0, "the server is starting"});
+  const auto timeout = outbound::patience_for(request);
+  env_.self()
+      ->request(outbound_, timeout, call_atom::value, std::move(request))
       .then([then](const outbound::answer& got) { then(got); },
             [then](caf::error& e) {
               then({0, text_of(e)});
@@ -101,8 +102,8 @@ const remote_group* remote_group_of(const policies::schema::registry& types, con
   return slash == rest.npos ? nullptr : types.remote(rest.substr(0, slash), rest.substr(slash + 1));
 }
 
-void pass_on(worker_state& w, const remote_group& to, http_call c, const http_exchange& x) {
-  if (!to.resources || !w.outside) {
+void remote_client::proxy(const remote_group& to, http_call c, const http_exchange& x) {
+  if (!to.resources || !outbound_) {
     // Without Retry-After, at which clients would ask ten times.
     x.responder.respond(503, answer_headers("application/json"), api::json::serialize(remote_unavailable().document()));
     return;
@@ -118,22 +119,22 @@ void pass_on(worker_state& w, const remote_group& to, http_call c, const http_ex
   if (!upgrade) out.request.fields.remove("connection");
   name_sender(out.request.fields, c.what.who);
   if (!c.what.body.empty()) out.request.body = std::make_shared<const std::string>(std::move(c.what.body));
-  w.self->send(w.outside, http_atom::value, std::move(out), x.responder);
+  env_.self()->send(outbound_, http_atom::value, std::move(out), x.responder);
 }
 
-void call_remote(worker_state& w, const remote_group& to, const call& c, on_reply done) {
+void remote_client::forward(const remote_group& to, const call& c, on_reply done) {
   if (c.what != verb::get && c.what != verb::list && c.what != verb::remove_collection)
     return done(failed(method_refused()));
   if (!to.resources) return done(failed(remote_unavailable()));
   auto where = policies::routing::destination_of(*to.service);
-  if (c.what != verb::remove_collection) return ask_remote(w, where, c, std::move(done));
-  ask_remote(w, where, c, [&w, where, c, done = std::move(done)](reply got) {
+  if (c.what != verb::remove_collection) return send_call(where, c, std::move(done));
+  send_call(where, c, [this, where, c, done = std::move(done)](reply got) {
     if (got.code != 404 && got.code != 405) return done(std::move(got));
     auto list = c;
     list.what = verb::list;
-    ask_remote(w, where, list, [&w, where, c, done](reply listed) {
+    send_call(where, list, [this, where, c, done](reply listed) {
       if (!listed.ok()) return done(std::move(listed));
-      remove_singly(w, where, c, std::make_shared<reply>(std::move(listed)), done);
+      remove_singly(where, c, std::make_shared<reply>(std::move(listed)), done);
     });
   });
 }

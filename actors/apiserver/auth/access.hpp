@@ -1,7 +1,6 @@
 #pragma once
-#include "actors/framework/informer/dated.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "policies/apiserver/authorization/role_index.hpp"
-#include <map>
 #include <set>
 #include <vector>
 
@@ -18,7 +17,6 @@ struct access_view {
 
   policies::authorization::role_index roles;
   std::set<api::group_resource> known;
-  std::map<api::group_resource, informer::dated_informer_actor> informers; ///< to be asked how far they are
 };
 
 } // namespace troupe::actors::apiserver

@@ -1,9 +1,8 @@
-#include "actors/apiserver/handlers/verbs.hpp"
+#include "actors/apiserver/auth/review.hpp"
 #include "policies/apiserver/authorization/access_review.hpp"
 #include "policies/apiserver/validation/access_review.hpp"
 #include "policies/apiserver/validation/report.hpp"
 
-/// Kinds that are asked, not stored: access, rules, token and self reviews, and the older form of bindings.
 namespace troupe::actors::apiserver {
 
 namespace {
@@ -13,7 +12,8 @@ api::json::object user_document(const user& who) {
   if (!who.uid.empty()) out["uid"] = who.uid;
   if (!who.groups.empty()) out["groups"] = api::json::array(who.groups.begin(), who.groups.end());
   api::json::object extra;
-  for (auto& [name, values] : who.extra) extra[name] = api::json::array(values.begin(), values.end());
+  for (auto& [name, values] : who.extra)
+    extra[name] = api::json::array(values.begin(), values.end());
   if (!extra.empty()) out["extra"] = std::move(extra);
   return out;
 }
@@ -25,83 +25,81 @@ api::result<api::json::object> review_rules(const user& sender, const api::json:
   return authorization::rules_status(authorization::rules_for({sender.name, sender.uid, sender.groups}, ns, rights));
 }
 
-void conclude_review(worker_state& w, const operation_ptr& op, api::json::object body, api::json::object status) {
+void conclude_review(const operation_ptr& op, api::json::object body, api::json::object status) {
   body["status"] = std::move(status);
   api::set_at(body, {"metadata", "creationTimestamp"}, api::json::value());
-  w.finish(op, succeeded(api::object::make(std::move(body)), 201));
+  op->finish(succeeded(api::object::make(std::move(body)), 201));
 }
 
-void review_access(worker_state& w, const operation_ptr& op, const api::json::object& review) {
+} // namespace
+
+void review_handler::review_access(const operation_ptr& op, const api::json::object& review) {
   auto& kind = op->type->gvk.kind;
   if (auto errors = policies::validation::validate_access_review(kind, review); !errors.empty())
-    return w.fail(op, api::invalid("authorization.k8s.io", "", "", errors));
+    return op->fail(api::invalid("authorization.k8s.io", "", "", errors));
   auto& spec = *api::object_at(review, {"spec"});
   const bool own = kind == "SelfSubjectAccessReview";
   auto who = own ? op->what->who : user{};
-  const auto wanted = authorization::asked_by(
-      spec, own ? authorization::user{who.name, who.uid, who.groups} : authorization::subject_of(spec));
-  const auto verdict = authorization::authorize(wanted, w.rights());
-  if (verdict.outcome == authorization::decision::allow || !w.providers.knows_rights())
-    return conclude_review(w, op, review, authorization::review_status(verdict));
+  const auto wanted = authorization::asked_by(spec, own ? authorization::user{who.name, who.uid, who.groups}
+                                                        : authorization::subject_of(spec));
+  const auto verdict = authorization::authorize(wanted, authorizer_.rules());
+  if (verdict.outcome == authorization::decision::allow || !providers_.knows_rights())
+    return conclude_review(op, review, authorization::review_status(verdict));
   if (auto* extra = api::object_at(spec, {"extra"}))
     for (auto& member : *extra)
       policies::validation::for_each_string(member.value().if_array(), [&](std::size_t, std::string_view value) {
         who.extra[std::string(member.key())].emplace_back(value);
       });
-  w.providers.authorize(wanted, who, [=, &w](const authorization::verdict& said) {
-    conclude_review(w, op, review, authorization::review_status(said));
+  providers_.authorize(wanted, who, [=](const authorization::verdict& said) {
+    conclude_review(op, review, authorization::review_status(said));
   });
 }
 
-void review_token(worker_state& w, const operation_ptr& op, api::json::object body) {
+void review_handler::review_token(const operation_ptr& op, api::json::object body) {
   std::vector<std::string> wanted;
   if (auto* given = api::array_at(body, {"spec", "audiences"}))
     for (auto& a : *given)
       if (auto* text = a.if_string()) wanted.emplace_back(*text);
   auto token = api::string_at(body, {"spec", "token"});
-  auto found = w.context->tokens ? w.context->tokens->verify(token, wanted, w.context->env->now()) : std::nullopt;
-  auto conclude = [=, &w](api::json::object status) { conclude_review(w, op, body, std::move(status)); };
+  auto found = env_.config().tokens ? env_.config().tokens->verify(token, wanted, env_.now()) : std::nullopt;
+  auto conclude = [=](api::json::object status) { conclude_review(op, body, std::move(status)); };
   auto refuse = [=](std::string_view why) { conclude({{"error", why}, {"user", api::json::object{}}}); };
   // Tokens of others are for the API server alone.
-  const auto own = w.context->tokens ? w.context->tokens->issuer() : std::string();
-  if (!found && w.providers.knows_users() && (wanted.empty() || std::ranges::count(wanted, own) > 0))
-    return w.providers.identify(token, [=](const tl::expected<user, std::string>& who) {
+  const auto own = env_.config().tokens ? env_.config().tokens->issuer() : std::string();
+  if (!found && providers_.knows_users() && (wanted.empty() || std::ranges::count(wanted, own) > 0))
+    return providers_.identify(token, [=](const tl::expected<user, std::string>& who) {
       if (!who) return refuse(who.error());
       conclude({{"authenticated", true},
                 {"user", user_document(*who)},
                 {"audiences", api::json::array(1, api::json::value(own))}});
     });
   if (!found) return refuse("invalid bearer token");
-  check_token(w, *found, [=, &w, identity = *found](token_state state) {
-    if (state == token_state::unknown) return w.finish(op, failed(token_unknown()));
-    if (state == token_state::ended)
+  tokens_.validate(*found, [=, identity = *found](token_state state) {
+    if (state == token_state::unknown) return op->finish(failed(token_unknown()));
+    if (state == token_state::revoked)
       return refuse("[invalid bearer token, service account token has been invalidated]");
     api::json::array audiences(identity.audiences.begin(), identity.audiences.end());
     conclude({{"authenticated", true}, {"user", user_document(identity.who)}, {"audiences", std::move(audiences)}});
   });
 }
 
-} // namespace
-
-void verbs::review(worker_state& w, const operation_ptr& op) {
+void review_handler::review(const operation_ptr& op) {
   auto& kind = op->type->gvk.kind;
-  if (kind == "Binding") return verbs::bind(w, op);
-  auto decoded = decode_body(*w.context, op);
-  if (!decoded) return w.fail(op, decoded.error());
+  auto decoded = decode_body(env_.config(), *op);
+  if (!decoded) return op->fail(decoded.error());
   auto body = std::move(*decoded);
   auto& sender = op->what->who;
-  if (kind == "SelfSubjectReview")
-    return conclude_review(w, op, std::move(body), {{"userInfo", user_document(sender)}});
-  if (kind == "TokenReview") return review_token(w, op, std::move(body));
+  if (kind == "SelfSubjectReview") return conclude_review(op, std::move(body), {{"userInfo", user_document(sender)}});
+  if (kind == "TokenReview") return review_token(op, std::move(body));
   if (auto given = api::string_at(body, {"metadata", "namespace"}); op->type->namespaced && given != op->what->ns) {
     if (!given.empty())
-      return w.fail(op, api::bad_request("the namespace of the provided object does not match the namespace sent on "
-                                         "the request"));
+      return op->fail(api::bad_request("the namespace of the provided object does not match the namespace sent on "
+                                       "the request"));
     api::set_at(body, {"metadata", "namespace"}, api::json::value(op->what->ns));
   }
-  if (kind != "SelfSubjectRulesReview") return review_access(w, op, body);
-  auto status = review_rules(sender, body, w.rights());
-  status ? conclude_review(w, op, std::move(body), std::move(*status)) : w.fail(op, status.error());
+  if (kind != "SelfSubjectRulesReview") return review_access(op, body);
+  auto status = review_rules(sender, body, authorizer_.rules());
+  status ? conclude_review(op, std::move(body), std::move(*status)) : op->fail(status.error());
 }
 
 } // namespace troupe::actors::apiserver

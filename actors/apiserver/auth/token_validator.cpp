@@ -1,72 +1,72 @@
-#include "actors/apiserver/worker.hpp"
+#include "actors/apiserver/auth/token_validator.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "policies/api/legacy_token.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/text/base64.hpp"
 
-/// A signed token is believed only while the objects that it speaks of are there.
 namespace troupe::actors::apiserver {
 
 namespace {
 
-/// A token outlives the beginning of its object's deletion by a moment, so that what winds down can still speak.
+/// A token stays valid this long after its object's deletionTimestamp, so that a terminating pod can still use it.
 constexpr auto leeway = std::chrono::seconds(60);
 
-bool still_there(const object_handle& object, std::string_view uid, api::time_point now) {
+bool exists(const object_handle& object, std::string_view uid, api::time_point now) {
   if (!object || object->uid() != uid) return false;
   auto deleted = api::parse_time(api::string_at(object->metadata(), {"deletionTimestamp"}));
   return !deleted || *deleted + leeway > now;
 }
 
-/// So that the cluster can tell which tokens nobody uses: once a day.
-void note_use(worker_state& w, const api::object& secret) {
-  auto today = policies::controllers::date_of(w.context->env->now());
+bool holds_token(const object_handle& secret, const token_identity& token) {
+  if (!secret || secret->deleting()) return false;
+  if (!api::string_at(secret->labels(), {policies::controllers::invalid_since_label}).empty()) return false;
+  return troupe::text::decode_base64(corev1::secret(*secret).data()["token"]) == token.kept;
+}
+
+} // namespace
+
+/// Updates the label at most once a day. The controller manager uses it to find unused tokens.
+void token_validator::record_use(const api::object& secret) {
+  auto today = policies::controllers::date_of(env_.now());
   if (api::string_at(secret.labels(), {policies::controllers::last_used_label}) == today) return;
   api::json::object patch{
       {"metadata", {{"labels", {{policies::controllers::last_used_label, today}}}, {"uid", secret.uid()}}}};
   auto who = component("system:apiserver");
   who.groups.emplace_back("system:masters");
-  auto self = caf::actor_cast<apiserver_actor>(w.self);
-  w.self->request(self, w.context->store_timeout, call_atom::value,
-                  merge_patch(who, {"", "v1", "secrets"}, secret.key(), patch))
+  auto self = caf::actor_cast<apiserver_actor>(env_.self());
+  env_.self()
+      ->request(self, env_.config().store_timeout, call_atom::value,
+                merge_patch(who, {"", "v1", "secrets"}, secret.key(), patch))
       .then([](const shared<reply>&) {}, [](caf::error&) {});
 }
 
-bool is_kept(const object_handle& secret, const token_identity& token) {
-  if (!secret || secret->deleting()) return false;
-  if (!api::string_at(secret->labels(), {policies::controllers::invalid_since_label}).empty()) return false;
-  return policies::defaulting::decode_base64(api::string_at(secret->body(), {"data", "token"})) == token.kept;
-}
-
-void check_bound(worker_state& w, const token_identity& token, std::function<void(token_state)> then) {
+void token_validator::validate_bound_object(const token_identity& token, const on_state& then) {
   if (token.bound_name.empty()) return then(token_state::valid);
-  auto& cache = w.caches[token.bound_type];
+  auto& cache = caches_[token.bound_type];
   if (!cache) return then(token_state::unknown);
   auto ns = token.bound_type == "nodes" ? std::string{} : token.ns;
-  w.self->request(cache, w.context->read_timeout, read_atom::value, ns, token.bound_name, std::int64_t{0})
+  caches_.get(cache, ns, token.bound_name, 0)
       .then(
-          [=, &w](const object_handle& found) {
+          [=, this](const object_handle& found) {
             const bool kept = !token.kept.empty();
-            if (!(kept ? is_kept(found, token) : still_there(found, token.bound_uid, w.context->env->now())))
-              return then(token_state::ended);
-            if (kept) note_use(w, *found);
+            if (!(kept ? holds_token(found, token) : exists(found, token.bound_uid, env_.now())))
+              return then(token_state::revoked);
+            if (kept) record_use(*found);
             then(token_state::valid);
           },
           [=](caf::error&) { then(token_state::unknown); });
 }
 
-} // namespace
-
 api::status token_unknown() { return api::service_unavailable("the token cannot be verified yet; retry in a moment"); }
 
-void check_token(worker_state& w, const token_identity& token, std::function<void(token_state)> then) {
-  auto& accounts = w.caches["serviceaccounts"];
+void token_validator::validate(const token_identity& token, const on_state& then) {
+  auto& accounts = caches_["serviceaccounts"];
   if (!accounts) return then(token_state::unknown);
-  w.self->request(accounts, w.context->read_timeout, read_atom::value, token.ns, token.service_account, std::int64_t{0})
+  caches_.get(accounts, token.ns, token.service_account, 0)
       .then(
-          [=, &w](const object_handle& account) {
-            if (!still_there(account, token.service_account_uid, w.context->env->now()))
-              return then(token_state::ended);
-            check_bound(w, token, then);
+          [=, this](const object_handle& account) {
+            if (!exists(account, token.service_account_uid, env_.now())) return then(token_state::revoked);
+            validate_bound_object(token, then);
           },
           [=](caf::error&) { then(token_state::unknown); });
 }

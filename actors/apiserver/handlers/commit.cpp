@@ -1,6 +1,4 @@
 #include "actors/apiserver/handlers/commit.hpp"
-#include "actors/apiserver/type_hooks.hpp"
-#include "actors/apiserver/versions.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/store/interface/error.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
@@ -8,7 +6,6 @@
 #include "policies/framework/mutations.hpp"
 #include <caf/actor_clock.hpp>
 
-/// The transaction that every write ends with.
 namespace troupe::actors::apiserver {
 
 namespace {
@@ -16,10 +13,10 @@ namespace {
 namespace mvcc = store::mvcc;
 using policies::mutations::bug;
 
-/// Side writes are shared by many writers of a namespace, each of whom may be faster some times.
+/// All writers in a namespace compete for its side writes, so they get more retries.
 constexpr int collisions_max = 64;
-/// A write waits so long for a type that moves to another shard, and looks so often.
-constexpr std::chrono::seconds moved_patience{5};
+/// How long a write waits for a type that moves to another shard, and how often it retries.
+constexpr std::chrono::seconds move_timeout{5};
 constexpr caf::timespan moved_delay{std::chrono::milliseconds(20)};
 
 /// The bytes of the store carry no resourceVersion: the store's own revision is that.
@@ -37,8 +34,7 @@ mvcc::compare unchanged(const std::string& key, std::int64_t revision) {
   return out;
 }
 
-/// How values are written.
-struct scribe {
+struct value_encoder {
   const shards::cipher_ptr& cipher;
   const shards::shard_map* map;
 
@@ -59,7 +55,7 @@ mvcc::range_request revision_of(const std::string& key) {
 }
 
 /// `home`: the namespace that must not change meanwhile; empty for none.
-mvcc::txn_request transaction(const scribe& with, const api::group_resource& type, const write_intent& intent,
+mvcc::txn_request transaction(const value_encoder& with, const api::group_resource& type, const write_intent& intent,
                               const std::vector<side_write>& also, const std::string& home) {
   auto key = api::storage_key(type, intent.key);
   mvcc::txn_request txn;
@@ -77,7 +73,7 @@ mvcc::txn_request transaction(const scribe& with, const api::group_resource& typ
     txn.compares.push_back(unchanged(side_key, side.expected_revision));
     txn.success.emplace_back(with.put(side.type, side_key, side.body));
   }
-  // Tells whose condition it was that failed.
+  // These reads show which condition failed.
   if (!also.empty() || !home.empty()) txn.failure.emplace_back(revision_of(key));
   if (!home.empty()) txn.failure.emplace_back(revision_of(home));
   return txn;
@@ -90,7 +86,7 @@ bool held(const mvcc::txn_response& done, std::size_t condition, std::int64_t ex
   return (!found || found->kvs.empty() ? 0 : found->kvs.front()->mod_revision) == expected;
 }
 
-/// For who follows the way of the object.
+/// Records the write in the object's timeline.
 void note_commit(environment& env, const operation& op, const write_intent& intent, std::int64_t revision) {
   using policies::inspection::stage;
   auto key = api::storage_key(op.type->storage, intent.key);
@@ -103,201 +99,204 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
                    binds ? api::string_at(*intent.body, {"spec", "nodeName"}) : std::string_view());
 }
 
-/// What is to be written, and who waits for it.
-struct commitment {
+void on_conflict(const operation_ptr& op) {
+  if (op->versioned || ++op->attempts >= attempts_max)
+    return op->fail(api::conflict(op->type->resource, op->what->name));
+  op->queue->start(op);
+}
+
+} // namespace
+
+struct committer::commitment {
   operation_ptr op;
   write_intent intent;
   on_written then;
-  std::chrono::steady_clock::time_point until; ///< what failed because its type is moving is tried again until then
+  std::chrono::steady_clock::time_point until; ///< The deadline for retries while the type moves.
 };
-using commitment_ptr = std::shared_ptr<commitment>;
 
-void attempt(worker_state& w, const commitment_ptr& c);
-
-void lost_race(worker_state& w, const operation_ptr& op) {
-  if (op->versioned || ++op->attempts >= attempts_max)
-    return w.fail(op, api::conflict(op->type->resource, op->what->name));
-  w.start(op);
-}
-
-void lost_side_race(worker_state& w, const operation_ptr& op) {
-  if (auto forget = hooks_of(op->type->storage).uncertain) forget(w);
+void committer::on_side_conflict(const operation_ptr& op) {
+  addresses_.invalidate(op->type->storage);
   auto& side = op->also.front();
-  if (++op->collisions >= collisions_max) return w.fail(op, api::conflict(side.type, side.key.name));
-  if (!op->holds_quota) return w.start(op);
-  auto& cache = w.caches[quota_type.text()];
-  if (!cache) return w.fail(op, api::service_unavailable("the cache of resourcequotas is not ready"));
-  w.self
-      ->request(cache, w.context->read_timeout, list_atom::value,
-                share(watch_cache::list_query{{op->what->ns, ""}, -1}))
+  if (++op->collisions >= collisions_max) return op->fail(api::conflict(side.type, side.key.name));
+  if (!op->holds_quota) return op->queue->start(op);
+  auto& cache = caches_[quota_type.text()];
+  if (!cache) return op->fail(cache_not_ready(quota_type.text()));
+  caches_.list(cache, {{op->what->ns, ""}, -1})
       .then(
-          [=, &w](const shared<watch_cache::list_result>& found) {
+          [=, this](const shared<watch_cache::list_result>& found) {
             for (auto& quota : found->items)
-              w.view.put(quota_type, quota);
-            w.start(op);
+              view_.put(quota_type, quota);
+            op->queue->start(op);
           },
-          [=, &w](caf::error& e) { w.fail(op, e); });
+          [=](caf::error& e) { op->fail(e); });
 }
 
-/// The namespace of a new object is not as admission saw it.
-void lost_namespace(worker_state& w, const operation_ptr& op) {
+/// The namespace of a new object has changed since admission.
+void committer::on_namespace_conflict(const operation_ptr& op) {
   const api::object_key home{"", op->what->ns};
-  if (++op->attempts >= attempts_max) return w.fail(op, api::conflict(namespaces_type, home.name));
-  w.fetch(op, namespaces_type, home, -1, [=, &w](const object_handle& found) {
-    found ? w.view.put(namespaces_type, found) : w.view.forget(namespaces_type, home);
-    w.start(op);
+  if (++op->attempts >= attempts_max) return op->fail(api::conflict(namespaces_type, home.name));
+  reader_.fetch(op, namespaces_type, home, -1, [=, this](const object_handle& found) {
+    found ? view_.put(namespaces_type, found) : view_.forget(namespaces_type, home);
+    op->queue->start(op);
   });
 }
 
-/// A new object must not outlive its definition, nor miss a change of it. Elsewhere than in its shard, the finalizer
-/// of the definition has the last look.
-std::optional<mvcc::compare> same_definition(const worker_state& w, const operation& op, const write_intent& intent) {
+/// A new object must not outlive its CRD or miss a change to it. If they are in different shards, the CRD's
+/// finalizer makes the last check.
+std::optional<mvcc::compare> committer::same_definition(const operation& op, const write_intent& intent) {
   using policies::controllers::definitions_type;
-  if (!op.type->custom || intent.before || w.shard_of(definitions_type) != w.shard_of(op.type->storage))
+  if (!op.type->custom || intent.before || stores_.shard_of(definitions_type) != stores_.shard_of(op.type->storage))
     return std::nullopt;
   auto& definition = policies::custom_resources::version_of(*op.type).definition();
   return unchanged(api::storage_key(definitions_type, definition.key()), definition.revision());
 }
 
-/// The definition of a new object is not as the operation saw it.
-void lost_definition(worker_state& w, const operation_ptr& op) {
+/// The CRD of a new object has changed since the operation started.
+void committer::on_definition_conflict(const operation_ptr& op) {
   if (++op->attempts >= attempts_max)
-    return w.fail(op, api::service_unavailable("the CustomResourceDefinition is being updated; retry in a moment"));
-  await_definitions(w, policies::custom_resources::version_of(*op->type).definition().revision() + 1, [=, &w] {
+    return op->fail(api::service_unavailable("the CustomResourceDefinition is being updated; retry in a moment"));
+  await_definitions(policies::custom_resources::version_of(*op->type).definition().revision() + 1, [=, this] {
     // Several changes may be on their way.
-    w.after(moved_delay * (op->attempts - 1), [=, &w] {
-      auto now = type_of(*w.context, op->what->group, op->what->version, op->what->resource);
-      if (!now) return w.fail(op, api::unknown_resource());
+    env_.after(moved_delay * (op->attempts - 1), [=, this] {
+      auto now = type_of(env_.config(), op->what->group, op->what->version, op->what->resource);
+      if (!now) return op->fail(api::unknown_resource());
       op->type = std::move(now);
-      w.start(op);
+      op->queue->start(op);
     });
   });
 }
 
-/// For an object in another shard than its namespace: takes it back if the namespace went meanwhile.
-void confirm_namespace(worker_state& w, const commitment_ptr& c, std::int64_t revision) {
+/// Deletes a new object again if its namespace, which is in another shard, was deleted during the write.
+void committer::confirm_namespace(const commitment_ptr& c, std::int64_t revision) {
   auto& op = c->op;
   auto& key = c->intent.key;
-  w.fetch(op, namespaces_type, {"", key.ns}, -1, [=, &w](const object_handle& found) {
-    // Who empties the namespace looks for content after it was marked, and that comes later than the object.
+  reader_.fetch(op, namespaces_type, {"", key.ns}, -1, [=, this](const object_handle& found) {
+    // The namespace controller lists the content only after the namespace is marked, so it will see the object.
     if (found && !found->deleting()) return c->then(revision);
-    auto to = w.store_of(c->op->type->storage);
-    if (!to) return w.fail(c->op, api::service_unavailable("the store is not available"));
+    auto to = stores_.of(c->op->type->storage);
+    if (!to) return c->op->fail(api::service_unavailable("the store is not available"));
     auto name = api::storage_key(c->op->type->storage, c->intent.key);
     mvcc::txn_request txn;
     txn.compares.push_back(unchanged(name, revision));
     mvcc::delete_range_request del;
     del.keys = {name, {}};
     txn.success.emplace_back(std::move(del));
-    if (auto forget = hooks_of(c->op->type->storage).uncertain) forget(w);
-    w.self->request(to, w.context->store_timeout, write_atom::value, share(std::move(txn)))
-        .then([=, &w](const shared<mvcc::txn_response>&) { lost_namespace(w, c->op); },
-              [=, &w](caf::error& e) { w.fail(c->op, e); });
+    addresses_.invalidate(c->op->type->storage);
+    env_.self()
+        ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
+        .then([=, this](const shared<mvcc::txn_response>&) { on_namespace_conflict(c->op); },
+              [=](caf::error& e) { c->op->fail(e); });
   });
 }
 
-void failed_commit(worker_state& w, const commitment_ptr& c, const caf::error& e) {
+void committer::on_error(const commitment_ptr& c, const caf::error& e) {
   auto& type = c->op->type->storage;
-  const bool moving = store::reason_of(e) == mvcc::errc::moved || !w.store_of(type);
-  if (moving && w.self->clock().now() < c->until) return w.after(moved_delay, [=, &w] { attempt(w, c); });
-  if (auto forget = hooks_of(type).uncertain) forget(w);
+  const bool moving = store::reason_of(e) == mvcc::errc::moved || !stores_.of(type);
+  if (moving && env_.steady_now() < c->until) return env_.after(moved_delay, [=, this] { attempt(c); });
+  addresses_.invalidate(type);
   if (store::reason_of(e) == mvcc::errc::moved)
-    return w.fail(c->op, api::service_unavailable(type.text() + " is being moved to another shard of the store"));
-  w.fail(c->op, e);
+    return c->op->fail(api::service_unavailable(type.text() + " is being moved to another shard of the store"));
+  c->op->fail(e);
 }
 
-/// What was charged is known at once, whatever the informers show.
-void note_side(worker_state& w, side_write& side, std::int64_t revision) {
-  if (admission_view::follows(side.type)) w.view.put(side.type, api::object::make(std::move(side.body), revision));
+/// The next write must see a charge before the informer delivers it.
+void committer::cache_side_write(side_write& side, std::int64_t revision) {
+  if (admission_view::follows(side.type)) view_.put(side.type, api::object::make(std::move(side.body), revision));
 }
 
-/// A side write of a type in another shard.
-void write_aside(worker_state& w, const commitment_ptr& c, std::size_t side) {
+void committer::write_other_shard(const commitment_ptr& c, std::size_t side) {
   auto& what = c->op->also[side];
-  auto to = w.store_of(what.type);
-  if (!to) return failed_commit(w, c, make_error(errc::unavailable, "the store is not available"));
+  auto to = stores_.of(what.type);
+  if (!to) return on_error(c, make_error(errc::unavailable, "the store is not available"));
   auto key = api::storage_key(what.type, what.key);
   mvcc::txn_request txn;
   txn.compares.push_back(unchanged(key, what.expected_revision));
-  txn.success.emplace_back(scribe{w.context->cipher, w.map.pointer().get()}.put(what.type, key, what.body));
-  w.self->request(to, w.context->store_timeout, write_atom::value, share(std::move(txn)))
+  txn.success.emplace_back(value_encoder{env_.config().cipher, stores_.map()}.put(what.type, key, what.body));
+  env_.self()
+      ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
       .then(
-          [=, &w](const shared<mvcc::txn_response>& done) {
-            if (!done->succeeded) return lost_side_race(w, c->op);
-            note_side(w, c->op->also[side], done->header_revision);
+          [=, this](const shared<mvcc::txn_response>& done) {
+            if (!done->succeeded) return on_side_conflict(c->op);
+            cache_side_write(c->op->also[side], done->header_revision);
             c->op->also.erase(c->op->also.begin() + static_cast<std::ptrdiff_t>(side));
-            attempt(w, c);
+            attempt(c);
           },
-          [=, &w](caf::error& e) { failed_commit(w, c, e); });
+          [=, this](caf::error& e) { on_error(c, e); });
 }
 
-void succeeded_commit(worker_state& w, const commitment_ptr& c, std::int64_t revision) {
-  note_commit(*w.context->env, *c->op, c->intent, revision);
-  if (auto tell = hooks_of(c->op->type->storage).written) tell(w, c->intent, *c->op, revision);
+void committer::on_success(const commitment_ptr& c, std::int64_t revision) {
+  note_commit(*env_.config().env, *c->op, c->intent, revision);
+  addresses_.on_commit(*c->op, c->intent, revision);
   for (auto& side : c->op->also)
-    note_side(w, side, revision);
+    cache_side_write(side, revision);
 }
 
-void attempt(worker_state& w, const commitment_ptr& c) {
+void committer::attempt(const commitment_ptr& c) {
   auto& [op, intent, then, until] = *c;
-  auto shard = w.shard_of(op->type->storage);
+  auto shard = stores_.shard_of(op->type->storage);
   for (std::size_t side = 0; side < op->also.size(); ++side)
-    if (w.shard_of(op->also[side].type) != shard) return write_aside(w, c, side);
-  auto to = w.store_of(op->type->storage);
-  // Without the map nobody knows what must be encrypted.
-  if (!to || (w.context->cipher && !w.map))
-    return failed_commit(w, c, make_error(errc::unavailable, "the store is not available"));
-  const bool housed = intent.namespace_revision > 0, together = housed && w.shard_of(namespaces_type) == shard;
+    if (stores_.shard_of(op->also[side].type) != shard) return write_other_shard(c, side);
+  auto to = stores_.of(op->type->storage);
+  // The shard map says which types are encrypted.
+  if (!to || (env_.config().cipher && !stores_.map()))
+    return on_error(c, make_error(errc::unavailable, "the store is not available"));
+  const bool housed = intent.namespace_revision > 0, together = housed && stores_.shard_of(namespaces_type) == shard;
   auto home = together ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();
-  auto txn = transaction({w.context->cipher, w.map.pointer().get()}, op->type->storage, intent, op->also, home);
-  const auto defined = same_definition(w, *op, intent);
+  auto txn = transaction({env_.config().cipher, stores_.map()}, op->type->storage, intent, op->also, home);
+  const auto defined = same_definition(*op, intent);
   if (defined) {
     txn.compares.push_back(*defined);
     if (txn.failure.empty()) txn.failure.emplace_back(revision_of(api::storage_key(op->type->storage, intent.key)));
     txn.failure.emplace_back(revision_of(defined->keys.key));
   }
   if (op->attempts > 0 && active(bug::lost_update)) txn.compares.clear();
-  op->sent = w.context->env->now();
-  w.self->request(to, w.context->store_timeout, write_atom::value, share(std::move(txn)))
+  op->sent = env_.now();
+  env_.self()
+      ->request(to, env_.config().store_timeout, write_atom::value, share(std::move(txn)))
       .then(
-          [=, &w](const shared<mvcc::txn_response>& done) {
+          [=, this](const shared<mvcc::txn_response>& done) {
             auto& x = c->intent;
             if (done->succeeded) {
-              succeeded_commit(w, c, done->header_revision);
-              if (housed && !together) return confirm_namespace(w, c, done->header_revision);
+              on_success(c, done->header_revision);
+              if (housed && !together) return confirm_namespace(c, done->header_revision);
               return c->then(done->header_revision);
             }
-            if (defined && !held(*done, together ? 2 : 1, defined->number)) return lost_definition(w, c->op);
+            if (defined && !held(*done, together ? 2 : 1, defined->number)) return on_definition_conflict(c->op);
             if (held(*done, 0, x.expected_revision)) {
-              if (together && !held(*done, 1, x.namespace_revision)) return lost_namespace(w, c->op);
-              return lost_side_race(w, c->op);
+              if (together && !held(*done, 1, x.namespace_revision)) return on_namespace_conflict(c->op);
+              return on_side_conflict(c->op);
             }
-            // Who applies wants the object to be there, whoever made it.
-            if (x.expected_revision != 0 || c->op->what->what == verb::patch) return lost_race(w, c->op);
+            // An apply that lost a race to create the object is retried as an update.
+            if (x.expected_revision != 0 || c->op->what->what == verb::patch) return on_conflict(c->op);
             // A generated name that exists already is drawn again (API conventions, generateName).
-            if (c->op->generated_name && ++c->op->attempts < attempts_max) return w.start(c->op);
-            w.fail(c->op, api::already_exists(c->op->type->resource, x.key.name));
+            if (c->op->generated_name && ++c->op->attempts < attempts_max) return c->op->queue->start(c->op);
+            c->op->fail(api::already_exists(c->op->type->resource, x.key.name));
           },
-          [=, &w](caf::error& e) { failed_commit(w, c, e); });
+          [=, this](caf::error& e) { on_error(c, e); });
 }
 
-} // namespace
+/// Continues when this server has loaded the CRDs up to `revision`, or after about two seconds.
+void committer::await_definitions(std::int64_t revision, const callback& then, caf::timespan backoff) {
+  constexpr caf::timespan backoff_max = std::chrono::seconds(1);
+  if (env_.types()->revision() >= revision || backoff > backoff_max) return then();
+  env_.after(backoff, [=, this] { await_definitions(revision, then, backoff * 2); });
+}
 
-void commit(worker_state& w, const operation_ptr& op, write_intent intent, on_written then) {
-  auto until = w.self->clock().now() + moved_patience;
-  // Who has changed a definition meets it with the next request.
+void committer::commit(const operation_ptr& op, write_intent intent, on_written then) {
+  auto until = env_.steady_now() + move_timeout;
+  // Reply only after the registry has the new CRD, so the client's next request sees it.
   if (op->type->storage == policies::controllers::definitions_type)
-    then = [&w, next = std::move(then)](std::int64_t revision) {
-      await_definitions(w, revision, [=] { next(revision); });
+    then = [this, next = std::move(then)](std::int64_t revision) {
+      await_definitions(revision, [=] { next(revision); });
     };
   auto c = std::make_shared<commitment>(commitment{op, std::move(intent), std::move(then), until});
-  if (!op->type->custom || !c->intent.body || op->type->storage_version) return attempt(w, c);
-  auto types = w.context->env->types();
+  if (!op->type->custom || !c->intent.body || op->type->storage_version) return attempt(c);
+  auto types = env_.types();
   const policies::schema::descriptor_ptr stored(types, types->find_stored(op->type->storage));
-  if (!stored) return w.fail(op, api::unknown_resource());
-  convert(w, op, stored, {api::object::make(*c->intent.body)}, [c, &w](const std::vector<object_handle>& one) {
+  if (!stored) return op->fail(api::unknown_resource());
+  reader_.convert(op, stored, {api::object::make(*c->intent.body)}, [c, this](const std::vector<object_handle>& one) {
     c->intent.body = {one[0].pointer(), &one[0]->body()};
-    attempt(w, c);
+    attempt(c);
   });
 }
 

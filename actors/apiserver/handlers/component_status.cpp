@@ -1,33 +1,24 @@
 #include "policies/apiserver/component_status.hpp"
-#include "actors/apiserver/handlers/verbs.hpp"
+#include "actors/apiserver/registry.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
 
 namespace troupe::actors::apiserver {
 
-void verbs::component_status(worker_state& w, const operation_ptr& op) {
+void resource_registry::component_status(const operation_ptr& op) {
   static const api::group_resource leases{"coordination.k8s.io", "leases"};
-  auto conclude = [&w, op](const std::vector<object_handle>* held) {
+  caches_.try_list(leases, {{"kube-system", ""}}, [this, op](const watch_cache::list_result* held) {
     auto filter = policies::pipeline::list_filter::parse(*op->type, op->what->query);
-    if (!filter) return w.fail(op, filter.error());
+    if (!filter) return op->fail(filter.error());
     std::optional<api::object_table> read;
     if (held) read.emplace();
-    for (auto& each : held ? *held : std::vector<object_handle>())
+    for (auto& each : held ? held->items : std::vector<object_handle>())
       read->put(each.pointer());
     reply all;
-    for (auto& each : policies::cluster::component_statuses(read, w.context->env->now())) {
-      if (each->name() == op->what->name) return w.finish(op, succeeded(each));
+    for (auto& each : policies::cluster::component_statuses(read, env_.now())) {
+      if (each->name() == op->what->name) return op->finish(succeeded(each));
       if (filter->matches(*op->type, *each)) all.items.emplace_back(each);
     }
-    op->what->name.empty() ? w.finish(op, std::move(all))
-                           : w.fail(op, api::not_found(op->type->resource, op->what->name));
-  };
-  w.follower.when_there(leases, [=, &w] {
-    auto& cache = w.caches[leases.text()];
-    if (!cache) return conclude(nullptr);
-    w.self
-        ->request(cache, w.context->read_timeout, list_atom::value, share(watch_cache::list_query{{"kube-system", ""}}))
-        .then([=](const shared<watch_cache::list_result>& found) { conclude(&found->items); },
-              [=](caf::error&) { conclude(nullptr); });
+    op->what->name.empty() ? op->finish(std::move(all)) : op->fail(api::not_found(op->type->resource, op->what->name));
   });
 }
 

@@ -1,16 +1,12 @@
-#include "actors/apiserver/admission/webhook_calls.hpp"
-#include "actors/apiserver/handlers/commit.hpp"
-#include "actors/apiserver/handlers/verbs.hpp"
-#include "actors/apiserver/handlers/write.hpp"
-#include "actors/framework/base/error.hpp"
+#include "actors/apiserver/registry.hpp"
 #include "policies/api/schema/decode.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/strategy/deletion.hpp"
 #include "policies/apiserver/validation/options.hpp"
 #include <charconv>
+#include <deque>
 #include <utility>
 
-/// Delete and deletecollection.
 namespace troupe::actors::apiserver {
 
 namespace {
@@ -46,7 +42,7 @@ api::status unreadable_options(api::status s) {
   return s;
 }
 
-api::result<api::json::object> delete_options_of(const worker_state& w, const operation_ptr& op) {
+api::result<api::json::object> delete_options_of(const worker_env& env, const operation_ptr& op) {
   namespace schema = policies::schema;
   auto& c = *op->what;
   api::json::object options;
@@ -57,7 +53,7 @@ api::result<api::json::object> delete_options_of(const worker_state& w, const op
     // The options may be those of any group; generated clients name that of their custom resource.
     if (!decoded)
       if (auto own = schema::decode(*format, c.body, {op->type->gvk.group, op->type->gvk.version, "DeleteOptions"},
-                                    schema::field_validation::ignore, {}, *w.context->env->types()))
+                                    schema::field_validation::ignore, {}, *env.types()))
         decoded = std::move(own);
     if (!decoded)
       if (auto other = schema::decode_any(*format, c.body, schema::field_validation::ignore);
@@ -72,49 +68,48 @@ api::result<api::json::object> delete_options_of(const worker_state& w, const op
   return options;
 }
 
-void remove_admitted(worker_state& w, const operation_ptr& op, const object_handle& current,
-                     const api::json::object& options) {
+} // namespace
+
+void resource_registry::remove_admitted(const operation_ptr& op, const object_handle& current,
+                                        const api::json::object& options) {
   auto plan = strategy::plan_delete(op->type->storage_kind, op->type->resource, *current,
-                                    strategy::delete_options::parse(options), w.context->env->now());
-  if (!plan) return w.fail(op, plan.error());
+                                    strategy::delete_options::parse(options), env_.now());
+  if (!plan) return op->fail(plan.error());
   using action = strategy::deletion_plan::action;
   auto object_reply = [type = op->type](api::json::object body, std::int64_t revision) {
     return succeeded(served(*type, api::object::make(std::move(body), revision)));
   };
-  if (plan->what == action::nothing) return w.finish(op, object_reply(current->body(), 0));
+  if (plan->what == action::nothing) return op->finish(object_reply(current->body(), 0));
   bool removal = plan->what == action::remove;
   bool with_object = !removal || strategy::is_answered_with_itself(op->type->storage);
   auto body = std::make_shared<api::json::object>(std::move(plan->body));
-  auto answer = [=, &w](std::int64_t revision) {
-    w.finish(op, with_object ? object_reply(std::move(*body), revision) : removed(*op->type, *current));
+  auto respond = [=](std::int64_t revision) {
+    op->finish(with_object ? object_reply(std::move(*body), revision) : removed(*op->type, *current));
   };
-  if (op->dry_run) return answer(0);
-  commit(w, op, {current->key(), current->revision(), removal ? nullptr : body, current}, answer);
+  if (op->dry_run) return respond(0);
+  commits_.commit(op, {current->key(), current->revision(), removal ? nullptr : body, current}, respond);
 }
 
-void remove_current(worker_state& w, const operation_ptr& op, const object_handle& current) {
-  auto options = delete_options_of(w, op);
-  if (!options) return w.fail(op, options.error());
+void resource_registry::remove_current(const operation_ptr& op, const object_handle& current) {
+  auto options = delete_options_of(env_, op);
+  if (!options) return op->fail(options.error());
   warn_of_orphans(*op, *options);
-  if (auto ok = policies::pipeline::check_delete(write(w, op, current, {}).context, *current); !ok)
-    return w.fail(op, ok.error());
-  // Webhooks have seen an eviction as what it is.
-  if (w.hooks.empty() || op->evicts) return remove_admitted(w, op, current, *options);
-  call_webhooks(w, op, {policies::admission::operation::remove, {}, served(*op->type, current), *options},
-                [=, &w](auto&) { remove_admitted(w, op, current, *options); });
+  if (auto ok = writes_.check_delete(op, current); !ok) return op->fail(ok.error());
+  // Webhooks have already admitted an eviction.
+  if (admitters().empty() || op->evicts) return remove_admitted(op, current, *options);
+  admission_.admit(op, {policies::admission::operation::remove, {}, served(*op->type, current), *options},
+                   [=, this](auto&) { remove_admitted(op, current, *options); });
 }
 
-} // namespace
-
-void verbs::remove(worker_state& w, const operation_ptr& op) {
-  // A body that cannot be read is refused whether or not the object is there.
-  if (auto options = delete_options_of(w, op); !options) return w.fail(op, options.error());
-  w.fetch_current(op, [=, &w](const object_handle& current) { remove_current(w, op, current); });
+void resource_registry::remove(const operation_ptr& op) {
+  // Invalid options are rejected even if the object does not exist.
+  if (auto options = delete_options_of(env_, op); !options) return op->fail(options.error());
+  reader_.fetch_current(op, [=, this](const object_handle& current) { remove_current(op, current); });
 }
 
-void verbs::remove_collection(worker_state& w, const operation_ptr& op) {
-  auto options = delete_options_of(w, op);
-  if (!options) return w.fail(op, options.error());
+void resource_registry::remove_collection(const operation_ptr& op) {
+  auto options = delete_options_of(env_, op);
+  if (!options) return op->fail(options.error());
   warn_of_orphans(*op, *options);
   struct progress {
     std::deque<api::object_key> left;
@@ -126,7 +121,7 @@ void verbs::remove_collection(worker_state& w, const operation_ptr& op) {
   auto p = std::make_shared<progress>();
   auto step = std::make_shared<std::function<void()>>();
   // The function holds itself only while deletions are under way.
-  *step = [=, &w, weak = std::weak_ptr(step)] {
+  *step = [=, this, weak = std::weak_ptr(step)] {
     if (std::exchange(p->stepping, true)) return;
     auto again = weak.lock();
     while (!p->left.empty() && p->open < collection_window) {
@@ -136,7 +131,7 @@ void verbs::remove_collection(worker_state& w, const operation_ptr& op) {
       one->name = p->left.front().name;
       p->left.pop_front();
       ++p->open;
-      w.execute(shared<call>{std::move(one)}, [=](reply r) {
+      execute(shared<call>{std::move(one)}, [=](reply r) {
         --p->open;
         if (!r.ok() && r.code != 404 && p->first_failure.ok()) p->first_failure = std::move(r);
         (*again)();
@@ -144,14 +139,14 @@ void verbs::remove_collection(worker_state& w, const operation_ptr& op) {
     }
     p->stepping = false;
     if (p->open > 0 || !p->left.empty() || !op->done) return;
-    w.finish(op, p->first_failure.ok() ? std::move(p->r) : std::move(p->first_failure));
+    op->finish(p->first_failure.ok() ? std::move(p->r) : std::move(p->first_failure));
   };
   // Exactly what a list with the same query shows is removed: with a limit, one page.
   auto wanted = std::make_shared<call>(*op->what);
   wanted->what = verb::list;
   wanted->body.clear();
-  w.execute(shared<call>{std::move(wanted)}, [=, &w](reply found) {
-    if (!found.ok()) return w.finish(op, std::move(found));
+  execute(shared<call>{std::move(wanted)}, [=](reply found) {
+    if (!found.ok()) return op->finish(std::move(found));
     for (auto& item : found.items)
       p->left.push_back(item->key());
     p->r = std::move(found);

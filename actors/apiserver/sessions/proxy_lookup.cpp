@@ -1,6 +1,8 @@
+#include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/sessions/proxy_session.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/node/kubelet.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/pipeline/route.hpp"
 #include <fmt/format.h>
 
@@ -33,75 +35,72 @@ void proxy_session_state::open() {
   auto asked = routing::split_proxy_name(c.name);
   if (!asked) return fail(api::bad_request(fmt::format("invalid {} request \"{}\"", kind, c.name)));
   secure = asked->secure();
-  if (c.resource == "pods") return find_pod(*asked);
-  if (c.resource == "services") return find_service(*asked);
-  find_node(*asked);
+  start_task(resolve(*asked));
 }
 
-void proxy_session_state::read(const char* type, const std::string& name, on_object then) {
-  auto& cache = config.caches[type];
-  if (!cache) return fail(api::service_unavailable(fmt::format("the cache of {} is not ready", type)));
-  auto& s = config.session;
-  auto ns = s.request.what.resource == "nodes" ? std::string() : s.request.what.ns;
-  self->request(cache, s.context->read_timeout, read_atom::value, ns, name, std::int64_t{-1})
-      .then(
-          [=, this](const object_handle& found) {
-            if (!found) return fail(api::not_found({"", type}, name));
-            then(found);
-          },
-          [this](caf::error& e) { fail(api::internal_error(text_of(e))); });
+task<> proxy_session_state::resolve(routing::proxy_name asked) {
+  const auto& resource = config.session.request.what.resource;
+  try {
+    if (resource == "pods")
+      co_await find_pod(asked);
+    else if (resource == "services")
+      co_await find_service(asked);
+    else
+      co_await find_node(asked);
+  } catch (const status_error& error) {
+    fail(error.status);
+  } catch (const request_error& error) {
+    fail(api::internal_error(text_of(error.cause())));
+  }
 }
 
-void proxy_session_state::find_pod(const routing::proxy_name& asked) {
-  read("pods", asked.name, [=, this](const object_handle& pod) {
-    auto to = routing::proxy_address_of_pod(*pod, asked);
-    to ? reach(*to) : fail(to.error());
-  });
+task<object_handle> proxy_session_state::read(const char* type, const std::string& name) {
+  const auto& cache = config.caches[type];
+  if (!cache) throw status_error{api::service_unavailable(fmt::format("the cache of {} is not ready", type))};
+  const auto& s = config.session;
+  const auto ns = s.request.what.resource == "nodes" ? std::string() : s.request.what.ns;
+  const auto pending = self->request(cache, s.context->read_timeout, read_atom::value, ns, name, std::int64_t{-1});
+  auto found = co_await pending;
+  if (!found) throw status_error{api::not_found({"", type}, name)};
+  co_return found;
 }
 
-void proxy_session_state::find_service(const routing::proxy_name& asked) {
-  // A name of a port is the same in the endpoints; a number is the service's own.
-  if (asked.port.empty() || asked.port.find_first_not_of("0123456789") != std::string::npos)
-    return find_endpoints(asked, asked.port);
-  read("services", asked.name, [=, this](const object_handle& service) {
-    auto port = routing::port_name_of(*service, asked);
-    port ? find_endpoints(asked, *port) : fail(port.error());
-  });
+task<> proxy_session_state::find_pod(const routing::proxy_name& asked) {
+  const auto pod = co_await read("pods", asked.name);
+  const auto to = routing::proxy_address_of_pod(*pod, asked);
+  to ? reach(*to) : fail(to.error());
 }
 
-void proxy_session_state::find_endpoints(const routing::proxy_name& asked, const std::string& port_name) {
-  read("endpoints", asked.name, [=, this](const object_handle& endpoints) {
-    try_addresses(routing::proxy_addresses_of(*endpoints, port_name, config.session.context->env->random()()));
-  });
+task<> proxy_session_state::find_service(const routing::proxy_name& asked) {
+  const auto& s = config.session;
+  std::string port_name = asked.port;
+  // Endpoints have the names of a Service's ports, but not their numbers.
+  if (!asked.port.empty() && asked.port.find_first_not_of("0123456789") == std::string::npos) {
+    const auto service = co_await read("services", asked.name);
+    const auto port = routing::port_name_of(*service, asked);
+    if (!port) co_return fail(port.error());
+    port_name = *port;
+  }
+  const auto endpoints = co_await read("endpoints", asked.name);
+  const auto addresses = routing::proxy_addresses_of(*endpoints, port_name, s.context->env->random()());
+  for (const auto& to : addresses) {
+    const auto pending = self->request(config.caches["pods"], s.context->read_timeout, read_atom::value,
+                                       s.request.what.ns, to.pod, std::int64_t{0});
+    const auto pod = co_await pending;
+    if (pod && routing::has_address(*pod, to.ip)) co_return reach(to);
+  }
+  fail(api::service_unavailable(fmt::format("no endpoints available for service \"{}\"", s.request.what.name)));
 }
 
-void proxy_session_state::try_addresses(std::vector<routing::proxy_address> left) {
-  if (left.empty())
-    return fail(api::service_unavailable(
-        fmt::format("no endpoints available for service \"{}\"", config.session.request.what.name)));
-  auto to = std::move(left.front());
-  left.erase(left.begin());
-  auto& s = config.session;
-  self->request(config.caches["pods"], s.context->read_timeout, read_atom::value, s.request.what.ns, to.pod,
-                std::int64_t{0})
-      .then(
-          [=, this](const object_handle& pod) {
-            if (pod && routing::has_address(*pod, to.ip)) return reach(to);
-            try_addresses(left);
-          },
-          [this](caf::error& e) { fail(api::internal_error(text_of(e))); });
-}
-
-void proxy_session_state::find_node(const routing::proxy_name& asked) {
-  read("nodes", asked.name, [=, this](const object_handle& node) {
-    auto own = api::int_at(node->status(), {"daemonEndpoints", "kubeletEndpoint", "Port"});
-    if (asked.port.empty() || asked.port == kubelet_port || asked.port == std::to_string(own))
-      return answer_for_kubelet(node);
-    auto to = routing::proxy_address_of_node(*node, asked);
-    if (!to) return fail(to.error());
-    to->pod = asked.name;
-    reach(*to, true);
-  });
+task<> proxy_session_state::find_node(const routing::proxy_name& asked) {
+  const auto node = co_await read("nodes", asked.name);
+  const auto own = corev1::node(*node).status().daemon_endpoints().kubelet_endpoint().port();
+  if (asked.port.empty() || asked.port == kubelet_port || asked.port == std::to_string(own))
+    co_return answer_for_kubelet(node);
+  auto to = routing::proxy_address_of_node(*node, asked);
+  if (!to) co_return fail(to.error());
+  to->pod = asked.name;
+  reach(*to, true);
 }
 
 /// What the kubelet itself answers takes the way of its messages: nobody needs a route to its port.

@@ -28,14 +28,12 @@ struct proxy_session_state {
 
   // proxy_lookup.cpp: what the path names.
   void open();
-  void find_pod(const policies::routing::proxy_name& asked);
-  void find_service(const policies::routing::proxy_name& asked);
-  void find_endpoints(const policies::routing::proxy_name& asked, const std::string& port_name);
-  void try_addresses(std::vector<policies::routing::proxy_address> left);
-  void find_node(const policies::routing::proxy_name& asked);
-  using on_object = std::function<void(const object_handle&)>;
-  /// Answers 404 by itself where there is none.
-  void read(const char* type, const std::string& name, on_object then);
+  task<> resolve(policies::routing::proxy_name asked);
+  task<> find_pod(const policies::routing::proxy_name& asked);
+  task<> find_service(const policies::routing::proxy_name& asked);
+  task<> find_node(const policies::routing::proxy_name& asked);
+  /// Throws `status_error` if the object does not exist.
+  task<object_handle> read(const char* type, const std::string& name);
   void answer_for_kubelet(const object_handle& node);
 
   // proxy_session.cpp: the exchange.
@@ -48,7 +46,6 @@ struct proxy_session_state {
   void read_head(std::string_view& plain);
   void read_body(std::string_view& plain);
   void begin_answer();
-  void begin_page();
   void join_client(std::string_view early);
   void node_ended();
   void drained();

@@ -1,3 +1,4 @@
+#include "actors/apiserver/operation.hpp"
 #include "actors/apiserver/sessions/watch_session.hpp"
 #include "actors/apiserver/versions.hpp"
 #include "actors/framework/base/error.hpp"

@@ -64,6 +64,21 @@ TEST_F(token_request_test, a_token_ends_with_the_pod_that_it_is_bound_to) {
   EXPECT_FALSE(api::bool_at(review(token), {"authenticated"})) << "another pod of the same name";
 }
 
+TEST_F(token_request_test, a_request_fails_if_admission_removes_its_bound_object) {
+  auto policy = call(create(admin(), {"admissionregistration.k8s.io", "v1", "mutatingadmissionpolicies"}, object(R"({
+    "metadata":{"name":"unbind"},"spec":{"reinvocationPolicy":"Never","matchConstraints":{"resourceRules":[
+      {"apiGroups":[""],"apiVersions":["v1"],"operations":["CREATE"],"resources":["serviceaccounts/token"]}]},
+    "mutations":[{"patchType":"JSONPatch",
+      "jsonPatch":{"expression":"[JSONPatch{op: 'remove', path: '/spec/boundObjectRef'}]"}}]}})")));
+  ASSERT_EQ(policy.code, 201) << policy.message();
+  auto binding = call(create(admin(), {"admissionregistration.k8s.io", "v1", "mutatingadmissionpolicybindings"},
+                             object(R"({"metadata":{"name":"unbind"},"spec":{"policyName":"unbind"}})")));
+  ASSERT_EQ(binding.code, 201) << binding.message();
+  pass(500ms);
+  auto response = request(bound());
+  EXPECT_EQ(response.code, 500) << response.message();
+}
+
 TEST_F(token_request_test, a_token_is_not_refused_while_its_account_cannot_be_read) {
   auto token = token_of(request("{}"));
   self->send(dir, lookup_atom::value, std::string("watch_cache/serviceaccounts"));

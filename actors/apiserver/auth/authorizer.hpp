@@ -1,0 +1,46 @@
+#pragma once
+#include "actors/apiserver/auth/access.hpp"
+#include "actors/apiserver/auth/authorize.hpp"
+#include "actors/apiserver/auth/providers.hpp"
+#include "actors/apiserver/auth/references.hpp"
+#include "actors/apiserver/worker_env.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/dated.hpp"
+
+namespace troupe::actors::apiserver {
+
+namespace authorization = policies::authorization;
+
+/// Authorizes requests with RBAC, the node authorizer and the authorization webhook.
+class authorizer {
+public:
+  authorizer(worker_env& env, provider_client& providers) : env_(env), providers_(providers) {}
+
+  /// Subscribes to the informers of the types that `takes` accepts.
+  void follow(const dependencies& needs);
+  [[nodiscard]] static bool takes(const api::group_resource& type) {
+    return access_view::takes(type) || reference_view::takes(type);
+  }
+  void apply(const informer::update& update) {
+    access_view::takes(update.type) ? rbac_.apply(update) : references_.apply(update);
+  }
+  [[nodiscard]] bool ready() const { return references_.complete() && rbac_.complete(); }
+  [[nodiscard]] authorization::authorization_view rules() const { return {&rbac_.roles, &references_.graph}; }
+
+  /// Asks the built-in authorizers. A denial is 403, or 503 until all RBAC rules are loaded.
+  [[nodiscard]] api::result<void> allow(const authorization::attributes& wanted) const;
+  /// As `allow`, but asks the webhook about a request that they deny.
+  void decide(const authorization::attributes& wanted, const user& who,
+              const std::function<void(api::result<void>)>& then);
+  /// Continues when `rules` includes every acknowledged RBAC change, or with the error that prevented that.
+  void await_current_rules(const std::function<void(const caf::error&)>& then);
+
+private:
+  worker_env& env_;
+  provider_client& providers_;
+  access_view rbac_;
+  reference_view references_;
+  std::map<api::group_resource, informer::dated_informer_actor> rbac_informers_;
+};
+
+} // namespace troupe::actors::apiserver

@@ -1,0 +1,26 @@
+#pragma once
+#include "actors/apiserver/cache_client.hpp"
+
+namespace troupe::actors::apiserver {
+
+/// `unknown` means that the objects cannot be read yet. A 401 would make clients discard a valid token.
+enum class token_state : std::uint8_t { valid, revoked, unknown };
+[[nodiscard]] api::status token_unknown();
+
+/// Checks that the ServiceAccount of a signed token, and the object that it is bound to, still exist.
+class token_validator {
+public:
+  using on_state = std::function<void(token_state)>;
+
+  token_validator(worker_env& env, cache_client& caches) : env_(env), caches_(caches) {}
+  void validate(const token_identity& token, const on_state& then);
+
+private:
+  void validate_bound_object(const token_identity& token, const on_state& then);
+  void record_use(const api::object& secret);
+
+  worker_env& env_;
+  cache_client& caches_;
+};
+
+} // namespace troupe::actors::apiserver

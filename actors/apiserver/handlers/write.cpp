@@ -1,0 +1,44 @@
+#include "actors/apiserver/handlers/write.hpp"
+#include "net/certificates/base64.hpp"
+#include "net/certificates/key_pair.hpp"
+#include <filesystem>
+
+namespace troupe::actors::apiserver {
+
+namespace {
+
+/// Controllers use their host's time zone database. A host without one accepts every name.
+bool knows_zone(std::string_view name) {
+  const std::string all = "/usr/share/zoneinfo/";
+  std::error_code none;
+  return name == "UTC" || !std::filesystem::is_directory(all, none) ||
+         std::filesystem::is_regular_file(all + std::string(name), none);
+}
+
+std::string pair_complaint(std::string_view certificate, std::string_view key) {
+  namespace certificates = net::certificates;
+  auto bytes = [](std::string_view text) { return certificates::base64_decode(text).value_or(""); };
+  return certificates::pair_complaint(bytes(certificate), bytes(key));
+}
+
+} // namespace
+
+write::write(operation_ptr o, object_handle before, api::json::object b, const admission_view& view,
+             api::time_point now, const policies::strategy::random_source& random, policies::admission::permission may)
+    : op(std::move(o)), current(std::move(before)), body(std::make_shared<api::json::object>(std::move(b))),
+      found(view), context{.type = *op->type,
+                           .subresource = op->sub ? op->sub->name : std::string(),
+                           .ns = op->ns(),
+                           .name = op->what->name,
+                           .by = {op->what->who.name, op->what->who.groups, op->what->who.uid, op->what->who.extra},
+                           .dry_run = op->dry_run,
+                           .now = now,
+                           .random = random,
+                           .view = found,
+                           .notes = &op->notes,
+                           .may = std::move(may),
+                           .host = {knows_zone, pair_complaint},
+                           .advise = op->advise,
+                           .manager = op->owners_noted ? std::string() : op->manager} {}
+
+} // namespace troupe::actors::apiserver
