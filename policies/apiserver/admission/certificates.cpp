@@ -19,13 +19,13 @@ bool may_with_signer(const request& req, std::string_view verb, std::string_view
 /// The DER bytes of a signing request: base64 of a PEM block.
 std::optional<std::string> decode_request(std::string_view text) {
   constexpr std::string_view begin = "-----BEGIN CERTIFICATE REQUEST-----", end = "-----END";
-  auto pem = defaulting::decode_base64(text);
+  auto pem = troupe::text::decode_base64(text);
   if (!pem) return {};
   auto from = pem->find(begin), to = from == std::string::npos ? from : pem->find(end, from + begin.size());
   if (to == std::string::npos) return {};
   auto body = pem->substr(from + begin.size(), to - from - begin.size());
   std::erase_if(body, [](char c) { return c == '\n' || c == '\r' || c == ' ' || c == '\t'; });
-  return defaulting::decode_base64(body);
+  return troupe::text::decode_base64(body);
 }
 
 /// True if the subject has that organization: object identifier 2.5.4.10, and a text of any kind.

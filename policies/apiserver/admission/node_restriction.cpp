@@ -1,5 +1,7 @@
 #include "policies/apiserver/admission/node_restriction.hpp"
 #include "policies/api/pod_references.hpp"
+#include "policies/api/views/authentication_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -28,47 +30,39 @@ bool same(const request& req, std::initializer_list<std::string_view> where) {
 /// The operation as Kubernetes writes it.
 std::string_view word(operation what) {
   switch (what) {
-    case operation::create: return "CREATE";
-    case operation::update: return "UPDATE";
-    case operation::remove: return "DELETE";
-    case operation::connect: return "CONNECT";
+  case operation::create:
+    return "CREATE";
+  case operation::update:
+    return "UPDATE";
+  case operation::remove:
+    return "DELETE";
+  case operation::connect:
+    return "CONNECT";
   }
   return "";
 }
 
-std::string_view node_of(const json::object* pod) {
-  return pod ? api::string_at(*pod, {"spec", "nodeName"}) : std::string_view();
-}
+std::string_view node_of(corev1::pod pod) { return pod.spec().node_name(); }
 
 /// A mirror pod belongs to its node, so that it goes with it.
 outcome check_owner(const request& req, const lookup& view, std::string_view node) {
-  auto* owners = api::array_at(*req.object, {"metadata", "ownerReferences"});
-  if (owners && owners->size() > 1)
+  const auto owners = corev1::pod(req.object).metadata().owner_references();
+  if (owners.size() > 1)
     return refuse(req,
                   fmt::format("node \"{}\" can only create pods with a single owner reference set to itself", node));
-  auto* owner = owners && !owners->empty() ? owners->front().if_object() : nullptr;
-  if (!owner || api::string_at(*owner, {"apiVersion"}) != "v1" || api::string_at(*owner, {"kind"}) != "Node" ||
-      api::string_at(*owner, {"name"}) != node)
+  const auto owner = owners[0];
+  if (owner.api_version() != "v1" || owner.kind() != "Node" || owner.name() != node)
     return refuse(req, fmt::format("node \"{}\" can only create pods with an owner reference set to itself", node));
-  if (!api::bool_at(*owner, {"controller"}))
+  if (!owner.controller().value_or(false))
     return refuse(
         req, fmt::format("node \"{}\" can only create pods with a controller owner reference set to itself", node));
-  if (api::bool_at(*owner, {"blockOwnerDeletion"}))
+  if (owner.block_owner_deletion().value_or(false))
     return refuse(req, fmt::format("node \"{}\" must not set blockOwnerDeletion on an owner reference", node));
   auto object = view.find(types::nodes, {"", std::string(node)});
   if (!object) return api::failure(api::not_found({"", "nodes"}, node));
-  if (auto uid = api::string_at(*owner, {"uid"}); uid != object->uid())
+  if (auto uid = owner.uid(); uid != object->uid())
     return refuse(req, fmt::format("node {} UID mismatch: expected {} got {}", node, uid, object->uid()));
   return {};
-}
-
-bool projects(const json::object& pod, std::string_view kind) {
-  if (auto* volumes = api::array_at(pod, {"spec", "volumes"}))
-    for (auto& volume : *volumes)
-      if (auto* sources = api::array_at(volume, {"projected", "sources"}))
-        for (auto& source : *sources)
-          if (api::find(source, {kind})) return true;
-  return false;
 }
 
 /// A node must not make itself readers of objects.
@@ -77,17 +71,19 @@ outcome check_new_references(const request& req, std::string_view node) {
     return refuse(req, fmt::format("node \"{}\" can not create pods that reference {}", node, what));
   };
   auto& pod = *req.object;
-  if (!api::string_at(pod, {"spec", "serviceAccountName"}).empty()) return no("a service account");
+  const auto spec = corev1::pod(pod).spec();
+  if (!spec.service_account_name().empty()) return no("a service account");
   bool found = false;
   on_name note = [&](std::string_view) { found = true; };
   authorization::visit_secrets(pod, note);
   if (found) return no("secrets");
   authorization::visit_config_maps(pod, note);
   if (found) return no("configmaps");
-  if (projects(pod, "clusterTrustBundle")) return no("clustertrustbundles");
-  if (auto* volumes = api::array_at(pod, {"spec", "volumes"}))
-    for (auto& volume : *volumes)
-      if (api::find(volume, {"persistentVolumeClaim"})) return no("persistentvolumeclaims");
+  for (const auto volume : spec.volumes())
+    for (const auto source : volume.projected().sources())
+      if (source.cluster_trust_bundle()) return no("clustertrustbundles");
+  for (const auto volume : spec.volumes())
+    if (volume.persistent_volume_claim()) return no("persistentvolumeclaims");
   return {};
 }
 
@@ -120,7 +116,7 @@ outcome check_pod(const request& req, const lookup& view, std::string_view node)
   if (req.subresource == "eviction") {
     auto pod = view.find(types::pods, {req.ns, req.name});
     if (!pod) return api::failure(api::not_found({"", "pods"}, req.name));
-    if (api::string_at(pod->spec(), {"nodeName"}) != node)
+    if (node_of(*pod) != node)
       return refuse(req, fmt::format("node {} can only evict pods with spec.nodeName set to itself", node));
     return {};
   }
@@ -144,19 +140,12 @@ std::string_view asked_name(const request& req) {
 }
 
 /// Reserved labels that the request sets, changes or removes.
-std::vector<std::string> changed_labels(const json::object& now, const json::object* old) {
+std::vector<std::string> changed_labels(corev1::node now, corev1::node old) {
   std::vector<std::string> out;
-  auto *labels = api::object_at(now, {"metadata", "labels"}),
-       *before = old ? api::object_at(*old, {"metadata", "labels"}) : nullptr;
-  if (labels)
-    for (auto& label : *labels)
-      if (is_restricted_node_label(label.key()) &&
-          (!before || !before->contains(label.key()) || *before->if_contains(label.key()) != label.value()))
-        out.emplace_back(label.key());
-  if (before)
-    for (auto& label : *before)
-      if (is_restricted_node_label(label.key()) && (!labels || !labels->contains(label.key())))
-        out.emplace_back(label.key());
+  for (const auto [key, value] : now.labels())
+    if (is_restricted_node_label(key) && old.labels().find(key) != value) out.emplace_back(key);
+  for (const auto [key, value] : old.labels())
+    if (is_restricted_node_label(key) && !now.labels().contains(key)) out.emplace_back(key);
   std::sort(out.begin(), out.end());
   return out;
 }
@@ -178,8 +167,8 @@ outcome check_node(const request& req, std::string_view node) {
   }
   if (req.what != operation::update || !req.old) return {};
   if (configured && !same(req, {"spec", "configSource"}))
-    return refuse(
-        req, fmt::format("node \"{}\" is not allowed to update configSource to a new non-nil configSource", node));
+    return refuse(req,
+                  fmt::format("node \"{}\" is not allowed to update configSource to a new non-nil configSource", node));
   if (!same(req, {"spec", "taints"}))
     return refuse(req, fmt::format("node \"{}\" is not allowed to modify taints", node));
   if (!labels.empty()) return refuse(req, fmt::format("is not allowed to modify labels: {}", fmt::join(labels, ", ")));
@@ -223,20 +212,18 @@ outcome check_lease(const request& req, std::string_view node) {
 
 outcome check_token(const request& req, const lookup& view, std::string_view node) {
   if (!req.object) return {};
-  auto* reference = api::object_at(*req.object, {"spec", "boundObjectRef"});
-  if (!reference || api::string_at(*reference, {"apiVersion"}) != "v1" ||
-      api::string_at(*reference, {"kind"}) != "Pod" || api::string_at(*reference, {"name"}).empty())
+  const auto bound = authenticationv1::token_request(req.object).spec().bound_object_ref();
+  if (bound.api_version() != "v1" || bound.kind() != "Pod" || bound.name().empty())
     return refuse(req, "node requested token not bound to a pod");
-  auto uid = api::string_at(*reference, {"uid"});
+  auto uid = bound.uid();
   if (uid.empty()) return refuse(req, "node requested token with a pod binding without a uid");
-  auto pod = view.find(types::pods, {req.ns, std::string(api::string_at(*reference, {"name"}))});
-  if (!pod) return api::failure(api::not_found({"", "pods"}, api::string_at(*reference, {"name"})));
+  auto pod = view.find(types::pods, {req.ns, std::string(bound.name())});
+  if (!pod) return api::failure(api::not_found({"", "pods"}, bound.name()));
   if (pod->uid() != uid)
     return refuse(req, fmt::format("the UID in the bound object reference ({}) does not match the UID in record. The "
                                    "object might have been deleted and then recreated",
                                    uid));
-  if (api::string_at(pod->spec(), {"nodeName"}) != node)
-    return refuse(req, "node requested token bound to a pod scheduled on a different node");
+  if (node_of(*pod) != node) return refuse(req, "node requested token bound to a pod scheduled on a different node");
   return check_token_audience(req, view, *pod);
 }
 

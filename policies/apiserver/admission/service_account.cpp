@@ -1,4 +1,6 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <set>
 
@@ -10,9 +12,7 @@ constexpr std::string_view mount_path = "/var/run/secrets/kubernetes.io/servicea
                            volume_prefix = "kube-api-access-";
 constexpr int token_seconds = 3607; ///< an hour and a bit, which tells it from tokens that pods ask for themselves
 
-bool mirror(const json::object& pod) {
-  return api::find(pod, {"metadata", "annotations", "kubernetes.io/config.mirror"});
-}
+bool mirror(corev1::pod pod) { return pod.annotations().contains("kubernetes.io/config.mirror"); }
 
 std::string random_volume_name(const request& req) {
   constexpr std::string_view alphabet = "bcdfghjklmnpqrstvwxz2456789";
@@ -37,11 +37,8 @@ json::object token_volume(std::string_view name) {
   return {{"name", name}, {"projected", json::object{{"defaultMode", 0644}, {"sources", std::move(sources)}}}};
 }
 
-bool mounted(const json::object& container) {
-  if (auto* mounts = api::array_at(container, {"volumeMounts"}))
-    for (auto& mount : *mounts)
-      if (api::string_at(mount, {"mountPath"}) == mount_path) return true;
-  return false;
+bool mounted(corev1::container container) {
+  return std::ranges::any_of(container.volume_mounts(), [](auto mount) { return mount.mount_path() == mount_path; });
 }
 
 json::array& list_in(json::object& parent, std::string_view name) {
@@ -54,10 +51,8 @@ void mount_token(request& req) {
   auto& spec = api::ensure_object(*req.object, {"spec"});
   constexpr std::size_t name_bytes_max = 64; // Every container gets a copy before validation rejects a longer name.
   std::string name;
-  if (auto* volumes = api::array_at(spec, {"volumes"}))
-    for (auto& volume : *volumes)
-      if (auto given = api::string_at(volume, {"name"}); given.starts_with(volume_prefix))
-        name = given.substr(0, name_bytes_max);
+  for (const auto volume : corev1::pod_spec(spec).volumes())
+    if (volume.name().starts_with(volume_prefix)) name = volume.name().substr(0, name_bytes_max);
   bool made = name.empty();
   if (made) name = random_volume_name(req);
   bool needed = false;
@@ -75,17 +70,15 @@ void mount_token(request& req) {
   if (needed && made) list_in(spec, "volumes").push_back(token_volume(name));
 }
 
-bool wants_token(const json::object& pod, const api::object& account) {
-  if (auto* flag = api::find(pod, {"spec", "automountServiceAccountToken"}); flag && flag->is_bool())
-    return flag->get_bool();
-  return api::bool_at(account.body(), {"automountServiceAccountToken"}, true);
+bool wants_token(corev1::pod pod, corev1::service_account account) {
+  return pod.spec().automount_service_account_token().value_or(
+      account.automount_service_account_token().value_or(true));
 }
 
-std::set<std::string_view> names_in(const json::array* list) {
+template <class Reference> std::set<std::string_view> names_in(api::list_view<Reference> list) {
   std::set<std::string_view> out;
-  if (list)
-    for (auto& entry : *list)
-      out.insert(api::string_at(entry, {"name"}));
+  for (const auto entry : list)
+    out.insert(entry.name());
   return out;
 }
 
@@ -96,8 +89,8 @@ bool confines(const api::object& account) {
 
 struct secret_check {
   const request& req;
-  const api::object& account;
-  std::set<std::string_view> allowed = names_in(api::array_at(account.body(), {"secrets"}));
+  corev1::service_account account;
+  std::set<std::string_view> allowed = names_in(account.secrets());
 
   outcome reference(std::string_view what, std::string_view secret) const {
     if (secret.empty() || allowed.contains(secret)) return {};
@@ -106,43 +99,35 @@ struct secret_check {
                  "{} secret.secretName=\"{}\" is not allowed because service account {} does not reference that secret",
                  what, secret, account.name()));
   }
-  /// Of the containers in one list of the pod, which error texts call by `word`.
-  outcome containers(std::string_view list, std::string_view word) const {
-    auto* found = api::array_at(*req.object, {"spec", list});
-    if (!found) return {};
-    for (auto& container : *found) {
-      auto name = api::string_at(container, {"name"});
-      if (auto* variables = api::array_at(container, {"env"}))
-        for (auto& variable : *variables) {
-          auto what = fmt::format("{} {} with envVar {} referencing", word, name, api::string_at(variable, {"name"}));
-          if (auto ok = reference(what, api::string_at(variable, {"valueFrom", "secretKeyRef", "name"})); !ok)
-            return ok;
-        }
-      if (auto* imports = api::array_at(container, {"envFrom"}))
-        for (auto& import : *imports) {
-          auto what = fmt::format("{} {} with envFrom referencing", word, name);
-          if (auto ok = reference(what, api::string_at(import, {"secretRef", "name"})); !ok) return ok;
-        }
+  /// `word` is how error messages name a container of this list.
+  template <class Container> outcome containers(api::list_view<Container> list, std::string_view word) const {
+    for (const auto container : list) {
+      for (const auto variable : container.env()) {
+        auto what = fmt::format("{} {} with envVar {} referencing", word, container.name(), variable.name());
+        if (auto ok = reference(what, variable.value_from().secret_key_ref().name()); !ok) return ok;
+      }
+      for (const auto source : container.env_from()) {
+        auto what = fmt::format("{} {} with envFrom referencing", word, container.name());
+        if (auto ok = reference(what, source.secret_ref().name()); !ok) return ok;
+      }
     }
     return {};
   }
 };
 
-outcome check_secrets(const request& req, const api::object& account) {
+outcome check_secrets(const request& req, corev1::pod_spec spec, const api::object& account) {
   if (!confines(account)) return {};
-  secret_check check{req, account};
-  if (auto* volumes = api::array_at(*req.object, {"spec", "volumes"}))
-    for (auto& volume : *volumes)
-      if (auto ok = check.reference("volume with", api::string_at(volume, {"secret", "secretName"})); !ok) return ok;
-  if (auto ok = check.containers("initContainers", "init container"); !ok) return ok;
-  if (auto ok = check.containers("containers", "container"); !ok) return ok;
-  auto pulls = names_in(api::array_at(account.body(), {"imagePullSecrets"}));
-  if (auto* wanted = api::array_at(*req.object, {"spec", "imagePullSecrets"}))
-    for (std::size_t i = 0; i < wanted->size(); ++i)
-      if (auto name = api::string_at((*wanted)[i], {"name"}); !pulls.contains(name))
-        return refuse(req, fmt::format("imagePullSecrets[{}].name=\"{}\" is not allowed because service account {} "
-                                       "does not reference that imagePullSecret",
-                                       i, name, account.name()));
+  const secret_check check{req, account};
+  for (const auto volume : spec.volumes())
+    if (auto ok = check.reference("volume with", volume.secret().secret_name()); !ok) return ok;
+  if (auto ok = check.containers(spec.init_containers(), "init container"); !ok) return ok;
+  if (auto ok = check.containers(spec.containers(), "container"); !ok) return ok;
+  const auto allowed = names_in(check.account.image_pull_secrets());
+  for (std::size_t i = 0; i < spec.image_pull_secrets().size(); ++i)
+    if (const auto name = spec.image_pull_secrets()[i].name(); !allowed.contains(name))
+      return refuse(req, fmt::format("imagePullSecrets[{}].name=\"{}\" is not allowed because service account {} "
+                                     "does not reference that imagePullSecret",
+                                     i, name, account.name()));
   return {};
 }
 
@@ -152,17 +137,14 @@ bool debugs(const request& req) {
          req.what == operation::update;
 }
 
-outcome check_mirror(const request& req) {
-  if (!api::string_at(*req.object, {"spec", "serviceAccountName"}).empty())
-    return refuse(req, "a mirror pod may not reference service accounts");
-  if (auto* volumes = api::array_at(*req.object, {"spec", "volumes"}))
-    for (auto& volume : *volumes) {
-      if (api::find(volume, {"secret"})) return refuse(req, "a mirror pod may not reference secrets");
-      if (auto* sources = api::array_at(volume, {"projected", "sources"}))
-        for (auto& source : *sources)
-          if (api::find(source, {"serviceAccountToken"}))
-            return refuse(req, "a mirror pod may not use ServiceAccountToken volume projections");
-    }
+outcome check_mirror(const request& req, corev1::pod_spec spec) {
+  if (!spec.service_account_name().empty()) return refuse(req, "a mirror pod may not reference service accounts");
+  for (const auto volume : spec.volumes()) {
+    if (volume.secret()) return refuse(req, "a mirror pod may not reference secrets");
+    for (const auto source : volume.projected().sources())
+      if (source.service_account_token())
+        return refuse(req, "a mirror pod may not use ServiceAccountToken volume projections");
+  }
   return {};
 }
 
@@ -170,7 +152,7 @@ outcome check_mirror(const request& req) {
 
 void find_service_account(const request& req, references& out) {
   if (!debugs(req) && (!about_pod(req) || req.what != operation::create || mirror(*req.object))) return;
-  auto name = api::string_at(*req.object, {"spec", "serviceAccountName"}, "default");
+  auto name = corev1::pod(req.object).spec().service_account_name();
   out.push_back({types::service_accounts, {req.ns, std::string(name.empty() ? "default" : name)}});
 }
 
@@ -187,27 +169,26 @@ outcome apply_service_account(request& req, const lookup& view) {
     return refuse(req, fmt::format("error looking up service account {}/{}: serviceaccount \"{}\" not found", req.ns,
                                    name, name));
   if (wants_token(*req.object, *account)) mount_token(req);
-  auto* given = api::array_at(spec, {"imagePullSecrets"});
-  auto* pulls = api::array_at(account->body(), {"imagePullSecrets"});
-  if ((!given || given->empty()) && pulls && !pulls->empty()) spec["imagePullSecrets"] = *pulls;
+  if (const auto secrets = corev1::service_account(*account).image_pull_secrets();
+      !secrets.empty() && corev1::pod_spec(spec).image_pull_secrets().empty())
+    spec["imagePullSecrets"] = secrets.document();
   return {};
 }
 
 outcome check_service_account(const request& req, const lookup& view) {
   const bool debugging = debugs(req);
   if (!debugging && (!about_pod(req) || req.what != operation::create)) return {};
-  if (!debugging && mirror(*req.object)) return check_mirror(req);
-  auto name = api::string_at(*req.object, {"spec", "serviceAccountName"});
-  if (name.empty())
-    return refuse(req, fmt::format("no service account specified for pod {}/{}", req.ns,
-                                   api::string_at(*req.object, {"metadata", "name"})));
+  const corev1::pod pod(req.object);
+  if (!debugging && mirror(pod)) return check_mirror(req, pod.spec());
+  const auto name = pod.spec().service_account_name();
+  if (name.empty()) return refuse(req, fmt::format("no service account specified for pod {}/{}", req.ns, pod.name()));
   auto account = view.find(types::service_accounts, {req.ns, std::string(name)});
   if (!account)
     return refuse(
         req, fmt::format("error looking up service account {0}/{1}: serviceaccount \"{1}\" not found", req.ns, name));
-  if (!debugging) return check_secrets(req, *account);
-  return confines(*account) ? secret_check{req, *account}.containers("ephemeralContainers", "ephemeral container")
-                            : outcome{};
+  if (!debugging) return check_secrets(req, pod.spec(), *account);
+  if (!confines(*account)) return {};
+  return secret_check{req, *account}.containers(pod.spec().ephemeral_containers(), "ephemeral container");
 }
 
 } // namespace troupe::policies::admission

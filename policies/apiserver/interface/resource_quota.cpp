@@ -1,3 +1,4 @@
+#include "policies/api/pod.hpp"
 #include "policies/apiserver/admission/amounts.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include "policies/apiserver/interface/resource_quota.hpp"
@@ -9,6 +10,8 @@
 namespace troupe::policies::admission {
 
 namespace {
+
+using scope_selector = corev1::scoped_resource_selector_requirement;
 
 constexpr std::array<std::string_view, 7> named_counts{
     "pods", "services", "replicationcontrollers", "resourcequotas", "secrets", "configmaps", "persistentvolumeclaims"};
@@ -32,8 +35,7 @@ bool is(const api::group_resource& type, std::string_view resource) {
 
 /// Pods that have ended, or whose time to end is over, hold no compute.
 bool holds_compute(const json::object& pod, api::time_point now) {
-  auto phase = api::string_at(pod, {"status", "phase"});
-  if (phase == "Succeeded" || phase == "Failed") return false;
+  if (api::is_terminal(pod)) return false;
   auto end = api::parse_time(api::string_at(pod, {"metadata", "deletionTimestamp"}));
   auto grace = std::chrono::seconds(api::int_at(pod, {"metadata", "deletionGracePeriodSeconds"}));
   return !end || now <= *end + grace;
@@ -79,15 +81,12 @@ void add_pod(resource_amounts& out, const json::object& pod, api::time_point now
     if (name == "cpu" || name == "memory" || name == "ephemeral-storage") out["limits." + name] = amount;
 }
 
-void add_service(resource_amounts& out, const json::object& service) {
-  auto type = api::string_at(service, {"spec", "type"});
-  std::int64_t ports = 0;
-  if (auto* list = api::array_at(service, {"spec", "ports"})) ports = static_cast<std::int64_t>(list->size());
-  bool balanced = type == "LoadBalancer";
+void add_service(resource_amounts& out, corev1::service service) {
+  const auto spec = service.spec();
+  const bool balanced = spec.type() == "LoadBalancer";
   out["services.loadbalancers"] = api::quantity::from_units(balanced ? 1 : 0);
-  bool on_nodes =
-      type == "NodePort" || (balanced && api::bool_at(service, {"spec", "allocateLoadBalancerNodePorts"}, true));
-  out["services.nodeports"] = api::quantity::from_units(on_nodes ? ports : 0);
+  const bool on_nodes = spec.type() == "NodePort" || (balanced && spec.allocate_load_balancer_node_ports().value_or(true));
+  out["services.nodeports"] = api::quantity::from_units(on_nodes ? std::ssize(spec.ports()) : 0);
 }
 
 void add_claim(resource_amounts& out, const json::object& claim) {
@@ -100,18 +99,15 @@ void add_claim(resource_amounts& out, const json::object& claim) {
 }
 
 /// Whether a class name, which may be empty, satisfies a scope selector. No selector means `Exists`.
-bool selects_class(const json::object* selector, std::string_view name) {
-  auto operation = selector ? api::string_at(*selector, {"operator"}) : "Exists";
+bool selects_class(scope_selector selector, std::string_view name) {
+  const auto operation = selector ? selector.operator_() : "Exists";
   if (operation == "Exists") return !name.empty();
   if (operation == "DoesNotExist") return name.empty();
-  auto* values = selector ? api::array_at(*selector, {"values"}) : nullptr;
-  bool listed = values && std::any_of(values->begin(), values->end(),
-                                      [&](const json::value& v) { return v.is_string() && v.get_string() == name; });
-  return operation == "In" ? listed : operation == "NotIn" && !listed;
+  return selector.values().contains(name) ? operation == "In" : operation == "NotIn";
 }
 
 /// While a volume is being modified, its PVC counts for the old class and for the new one.
-bool claim_in_scope(std::string_view scope, const json::object* selector, const json::object& claim) {
+bool claim_in_scope(std::string_view scope, scope_selector selector, const json::object& claim) {
   if (scope != "VolumeAttributesClass") return false;
   std::vector<std::string_view> names{
       api::string_at(claim, {"spec", "volumeAttributesClassName"}),
@@ -122,7 +118,7 @@ bool claim_in_scope(std::string_view scope, const json::object* selector, const 
   return std::ranges::any_of(names, [&](auto name) { return selects_class(selector, name); });
 }
 
-bool pod_in_scope(std::string_view scope, const json::object* selector, const json::object& pod) {
+bool pod_in_scope(std::string_view scope, scope_selector selector, const json::object& pod) {
   static const json::object none;
   auto* spec = api::object_at(pod, {"spec"});
   auto best_effort = strategy::qos_class(spec ? *spec : none) == "BestEffort";
@@ -227,20 +223,13 @@ bool counts_for(const api::group_resource& type, std::string_view quota_name) {
 }
 
 bool in_scopes(const json::object& quota, const api::group_resource& type, const json::object& body) {
-  auto *scopes = api::array_at(quota, {"spec", "scopes"}),
-       *selectors = api::array_at(quota, {"spec", "scopeSelector", "matchExpressions"});
-  bool scoped = (scopes && !scopes->empty()) || (selectors && !selectors->empty());
-  if (!scoped) return true;
+  const auto spec = corev1::resource_quota(quota).spec();
+  const auto selectors = spec.scope_selector().match_expressions();
+  if (spec.scopes().empty() && selectors.empty()) return true;
   if (!is(type, "pods") && !is(type, "persistentvolumeclaims")) return false;
   auto* in_scope = is(type, "pods") ? pod_in_scope : claim_in_scope;
-  if (scopes)
-    for (auto& scope : *scopes)
-      if (!scope.is_string() || !in_scope(scope.get_string(), nullptr, body)) return false;
-  if (selectors)
-    for (auto& selector : *selectors)
-      if (!selector.is_object() || !in_scope(api::string_at(selector, {"scopeName"}), &selector.get_object(), body))
-        return false;
-  return true;
+  return std::ranges::all_of(spec.scopes(), [&](auto scope) { return in_scope(scope, {}, body); }) &&
+         std::ranges::all_of(selectors, [&](auto selector) { return in_scope(selector.scope_name(), selector, body); });
 }
 
 api::result<std::vector<quota_charge>> charge_quota(const request& req, const lookup& view) {

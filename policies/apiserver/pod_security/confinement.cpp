@@ -9,24 +9,17 @@ namespace {
 
 constexpr std::string_view app_armor_annotation = "container.apparmor.security.beta.kubernetes.io/";
 
-/// True if the holder sets an AppArmor profile that turns confinement off.
-bool unconfined(const json::object& holder, names& types) {
-  auto* profile = api::object_at(holder, {"securityContext", "appArmorProfile"});
-  if (!profile) return false;
-  auto type = api::string_at(*profile, {"type"});
-  if (type == "RuntimeDefault" || type == "Localhost") return false;
-  types.emplace_back(type);
+/// Whether the profile turns confinement off. If so, adds its type to `types`.
+bool unconfined(corev1::app_armor_profile profile, sorted_names& types) {
+  if (!profile || profile.type() == "RuntimeDefault" || profile.type() == "Localhost") return false;
+  types.emplace(profile.type());
   return true;
 }
 
 /// Annotations from before there was a field, as `key="value"`.
 sorted_names unconfined_annotations(const subject& pod) {
   sorted_names out;
-  auto* annotations = api::object_at(pod.metadata, {"annotations"});
-  if (!annotations) return out;
-  for (auto& entry : *annotations) {
-    std::string_view key = entry.key(), value;
-    if (auto* text = entry.value().if_string()) value = *text;
+  for (const auto [key, value] : pod.metadata.annotations()) {
     if (!key.starts_with(app_armor_annotation)) continue;
     if (value.empty() || value == "runtime/default" || value.starts_with("localhost/")) continue;
     out.insert(fmt::format("{}={}", key, api::quoted(value)));
@@ -39,14 +32,11 @@ struct selinux_options {
   sorted_names types;
   bool user = false, role = false;
 
-  bool bad(const json::object& holder, int version) {
-    auto* options = api::object_at(holder, {"securityContext", "seLinuxOptions"});
-    if (!options) return false;
-    auto type = api::string_at(*options, {"type"});
+  bool bad(corev1::se_linux_options options, int version) {
+    const auto type = options.type();
     bool known = type.empty() || type == "container_t" || type == "container_init_t" || type == "container_kvm_t" ||
                  (type == "container_engine_t" && version >= 31);
-    bool sets_user = !api::string_at(*options, {"user"}).empty(),
-         sets_role = !api::string_at(*options, {"role"}).empty();
+    const bool sets_user = !options.user().empty(), sets_role = !options.role().empty();
     if (!known) types.emplace(type);
     user |= sets_user;
     role |= sets_role;
@@ -63,11 +53,9 @@ struct selinux_options {
 
 verdict check_selinux(const subject& pod, int version) {
   selinux_options set;
-  bool whole = set.bad(pod.spec, version);
-  names containers;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    if (set.bad(container, version)) containers.emplace_back(name);
-  });
+  bool whole = set.bad(pod.spec.security_context().se_linux_options(), version);
+  const auto containers = pod.containers_where(
+      [&](corev1::container container) { return set.bad(container.security_context().se_linux_options(), version); });
   auto who = setters(whole, containers);
   if (who.empty()) return {};
   return violation{"seLinuxOptions",
@@ -77,18 +65,16 @@ verdict check_selinux(const subject& pod, int version) {
 } // namespace
 
 verdict app_armor(const subject& pod) {
-  names types, containers;
-  bool whole = unconfined(pod.spec, types);
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    if (unconfined(container, types)) containers.emplace_back(name);
-  });
+  sorted_names types;
+  bool whole = unconfined(pod.spec.security_context().app_armor_profile(), types);
+  const auto containers = pod.containers_where(
+      [&](corev1::container container) { return unconfined(container.security_context().app_armor_profile(), types); });
   auto annotations = unconfined_annotations(pod);
   auto who = setters(whole, containers);
   if (!annotations.empty())
     who += fmt::format("{}{}", who.empty() ? "" : " and ", annotations.size() == 1 ? "annotation" : "annotations");
   if (who.empty()) return {};
-  sorted_names distinct(types.begin(), types.end());
-  names values(distinct.begin(), distinct.end());
+  names values(types.begin(), types.end());
   values.insert(values.end(), annotations.begin(), annotations.end());
   return violation{values.size() == 1 ? "forbidden AppArmor profile" : "forbidden AppArmor profiles",
                    fmt::format("{} must not set AppArmor profile type to {}", who, in_quotes(values))};

@@ -7,36 +7,38 @@ namespace troupe::policies::pod_security {
 namespace {
 
 /// Hosts that a probe or a lifecycle handler is sent to instead of the pod.
-void collect_hosts(const json::object& container, api::path handler, sorted_names& out) {
-  auto* action = api::object_at(container, handler);
-  if (!action) return;
-  for (auto way : {"httpGet", "tcpSocket"})
-    if (auto host = api::string_at(*action, {way, "host"}); !host.empty()) out.emplace(host);
+template <class Handler> bool collect_hosts(std::initializer_list<Handler> handlers, sorted_names& out) {
+  bool found = false;
+  for (const auto handler : handlers)
+    for (const auto host : {handler.http_get().host(), handler.tcp_socket().host()})
+      if (!host.empty()) {
+        out.emplace(host);
+        found = true;
+      }
+  return found;
 }
 
 } // namespace
 
 verdict host_namespaces(const subject& pod) {
   names set;
-  for (auto field : {"hostNetwork", "hostPID", "hostIPC"})
-    if (api::bool_at(pod.spec, {field})) set.push_back(fmt::format("{}=true", field));
+  if (pod.spec.host_network()) set.emplace_back("hostNetwork=true");
+  if (pod.spec.host_pid()) set.emplace_back("hostPID=true");
+  if (pod.spec.host_ipc()) set.emplace_back("hostIPC=true");
   if (set.empty()) return {};
   return violation{"host namespaces", fmt::format("{}", fmt::join(set, ", "))};
 }
 
 verdict host_ports(const subject& pod) {
-  names containers;
   sorted_names ports; // sorted as texts, as Kubernetes does
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    auto* list = api::array_at(container, {"ports"});
+  const auto containers = pod.containers_where([&](corev1::container container) {
     bool uses = false;
-    if (list)
-      for (auto& port : *list)
-        if (auto number = api::int_at(port, {"hostPort"}); number != 0) {
-          ports.insert(std::to_string(number));
-          uses = true;
-        }
-    if (uses) containers.emplace_back(name);
+    for (const auto port : container.ports())
+      if (port.host_port() != 0) {
+        ports.insert(std::to_string(port.host_port()));
+        uses = true;
+      }
+    return uses;
   });
   if (containers.empty()) return {};
   return violation{"hostPort", fmt::format("{} {} {} {}", counted("container", "containers", containers),
@@ -45,17 +47,12 @@ verdict host_ports(const subject& pod) {
 }
 
 verdict host_probes(const subject& pod) {
-  sorted_names containers, hosts;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    sorted_names found;
-    for (auto probe : {"livenessProbe", "readinessProbe", "startupProbe"})
-      collect_hosts(container, {probe}, found);
-    for (auto moment : {"postStart", "preStop"})
-      collect_hosts(container, {"lifecycle", moment}, found);
-    if (found.empty()) return;
-    containers.emplace(name);
-    hosts.merge(found);
+  sorted_names hosts;
+  const auto found = pod.containers_where([&](corev1::container c) {
+    const bool in_probes = collect_hosts({c.liveness_probe(), c.readiness_probe(), c.startup_probe()}, hosts);
+    return collect_hosts({c.lifecycle().post_start(), c.lifecycle().pre_stop()}, hosts) || in_probes;
   });
+  const sorted_names containers(found.begin(), found.end());
   if (containers.empty()) return {};
   names listed(containers.begin(), containers.end());
   return violation{
@@ -65,11 +62,10 @@ verdict host_probes(const subject& pod) {
 }
 
 verdict windows_host_process(const subject& pod) {
-  names containers;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    if (api::bool_at(container, {"securityContext", "windowsOptions", "hostProcess"})) containers.emplace_back(name);
-  });
-  auto who = setters(api::bool_at(pod.spec, {"securityContext", "windowsOptions", "hostProcess"}), containers);
+  const auto is_host_process = [](auto holder) {
+    return holder.security_context().windows_options().host_process().value_or(false);
+  };
+  auto who = setters(is_host_process(pod.spec), pod.containers_where(is_host_process));
   if (who.empty()) return {};
   return violation{"hostProcess", who + " must not set securityContext.windowsOptions.hostProcess=true"};
 }

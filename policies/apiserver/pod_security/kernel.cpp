@@ -22,11 +22,9 @@ constexpr std::pair<std::string_view, int> safe_sysctls[] = {{"kernel.shm_rmid_f
                                                              {"net.ipv4.tcp_wmem", 32}};
 
 verdict check_sysctls(const subject& pod, int version) {
-  auto* set = api::array_at(pod.spec, {"securityContext", "sysctls"});
-  if (!set) return {};
   names forbidden;
-  for (auto& entry : *set) {
-    auto name = api::string_at(entry, {"name"});
+  for (const auto sysctl : pod.spec.security_context().sysctls()) {
+    const auto name = sysctl.name();
     bool safe = std::any_of(std::begin(safe_sysctls), std::end(safe_sysctls),
                             [&](auto& known) { return known.first == name && known.second <= version; });
     if (!safe) forbidden.emplace_back(name);
@@ -38,13 +36,11 @@ verdict check_sysctls(const subject& pod, int version) {
 } // namespace
 
 verdict proc_mount(const subject& pod) {
-  names containers;
   sorted_names types;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    auto* type = api::find(container, {"securityContext", "procMount"});
-    if (!type || !type->is_string() || type->get_string() == "Default") return;
-    containers.emplace_back(name);
-    types.emplace(type->get_string());
+  const auto containers = pod.containers_where([&](corev1::container container) {
+    const auto type = container.security_context().proc_mount().value_or("Default");
+    if (type != "Default") types.emplace(type);
+    return type != "Default";
   });
   if (containers.empty()) return {};
   return violation{"procMount", fmt::format("{} must not set securityContext.procMount to {}",

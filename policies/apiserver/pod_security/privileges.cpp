@@ -10,29 +10,20 @@ constexpr std::string_view usual_capabilities[] = {"AUDIT_WRITE", "CHOWN",  "DAC
                                                    "KILL",        "MKNOD",  "NET_BIND_SERVICE", "SETFCAP", "SETGID",
                                                    "SETPCAP",     "SETUID", "SYS_CHROOT"};
 
-bool lists_capability(const json::object& container, std::string_view list, std::string_view name) {
-  auto* found = api::array_at(container, {"securityContext", "capabilities", list});
-  return found && std::any_of(found->begin(), found->end(),
-                              [&](auto& entry) { return entry.is_string() && entry.get_string() == name; });
-}
-
 /// Containers that add capabilities besides the allowed ones, and which.
 struct additions {
   names containers;
   sorted_names capabilities;
 
   template <class Allowed> additions(const subject& pod, Allowed allowed) {
-    pod.each_container([&](std::string_view name, const json::object& container) {
-      auto* added = api::array_at(container, {"securityContext", "capabilities", "add"});
+    containers = pod.containers_where([&](corev1::container container) {
       bool bad = false;
-      if (added)
-        for (auto& entry : *added)
-          if (std::string_view capability = entry.is_string() ? std::string_view(entry.get_string()) : "";
-              !allowed(capability)) {
-            capabilities.emplace(capability);
-            bad = true;
-          }
-      if (bad) containers.emplace_back(name);
+      for (const auto capability : container.security_context().capabilities().add())
+        if (!allowed(capability)) {
+          capabilities.emplace(capability);
+          bad = true;
+        }
+      return bad;
     });
   }
   std::string text() const {
@@ -44,19 +35,16 @@ struct additions {
 } // namespace
 
 verdict privileged(const subject& pod) {
-  names containers;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    if (api::bool_at(container, {"securityContext", "privileged"})) containers.emplace_back(name);
-  });
+  const auto containers = pod.containers_where(
+      [](corev1::container container) { return container.security_context().privileged().value_or(false); });
   if (containers.empty()) return {};
   return violation{"privileged",
                    counted("container", "containers", containers) + " must not set securityContext.privileged=true"};
 }
 
 verdict privilege_escalation(const subject& pod) {
-  names containers;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    if (api::bool_at(container, {"securityContext", "allowPrivilegeEscalation"}, true)) containers.emplace_back(name);
+  const auto containers = pod.containers_where([](corev1::container container) {
+    return container.security_context().allow_privilege_escalation().value_or(true);
   });
   if (containers.empty()) return {};
   return violation{"allowPrivilegeEscalation != false", counted("container", "containers", containers) +
@@ -75,10 +63,8 @@ verdict baseline_capabilities(const subject& pod) {
 }
 
 verdict restricted_capabilities(const subject& pod) {
-  names keeping;
-  pod.each_container([&](std::string_view name, const json::object& container) {
-    if (!lists_capability(container, "drop", "ALL")) keeping.emplace_back(name);
-  });
+  const auto keeping = pod.containers_where(
+      [](corev1::container container) { return !container.security_context().capabilities().drop().contains("ALL"); });
   additions bad(pod, [](std::string_view capability) { return capability == "NET_BIND_SERVICE"; });
   if (keeping.empty() && bad.containers.empty()) return {};
   std::string detail;

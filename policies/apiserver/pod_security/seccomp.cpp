@@ -1,4 +1,5 @@
 #include "policies/api/label_syntax.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/apiserver/pod_security/checks.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -17,21 +18,18 @@ struct profiles {
   sorted_names types;
 
   explicit profiles(const subject& pod) {
-    if (auto* profile = api::object_at(pod.spec, {"securityContext", "seccompProfile"})) {
-      pod_good = confines(*profile);
+    if (const auto profile = pod.spec.security_context().seccomp_profile()) {
+      pod_good = confines(profile.type());
       pod_bad = !pod_good;
     }
-    pod.each_container([&](std::string_view name, const json::object& container) {
-      auto* profile = api::object_at(container, {"securityContext", "seccompProfile"});
-      if (!profile)
-        unset.emplace_back(name);
-      else if (!confines(*profile))
-        bad.emplace_back(name);
+    bad = pod.containers_where([&](corev1::container container) {
+      const auto profile = container.security_context().seccomp_profile();
+      if (!profile) unset.emplace_back(container.name());
+      return profile && !confines(profile.type());
     });
   }
-  /// Notes the type if it does not.
-  bool confines(const json::object& profile) {
-    auto type = api::string_at(profile, {"type"});
+  /// Records the type if it does not confine.
+  bool confines(std::string_view type) {
     if (type == "RuntimeDefault" || type == "Localhost") return true;
     types.emplace(type);
     return false;
@@ -47,19 +45,18 @@ struct profiles {
 } // namespace
 
 verdict seccomp_annotations(const subject& pod) {
-  auto* annotations = api::object_at(pod.metadata, {"annotations"});
-  if (!annotations) return {};
+  const auto annotations = pod.metadata.annotations();
+  if (annotations.empty()) return {};
   sorted_names forbidden;
   auto look_at = [&](const std::string& key) {
-    auto* value = annotations->if_contains(key);
-    if (!value || !value->is_string()) return;
-    std::string_view profile = value->get_string();
+    if (!annotations.contains(key)) return;
+    const auto profile = annotations[key];
     if (profile == "runtime/default" || profile == "docker/default" || profile.starts_with("localhost/")) return;
     forbidden.insert(fmt::format("{}={}", key, api::quoted(profile)));
   };
   look_at(std::string(pod_annotation));
-  pod.each_container(
-      [&](std::string_view name, const json::object&) { look_at(fmt::format("{}{}", container_annotation, name)); });
+  for (const auto container : api::all_containers(pod.spec))
+    look_at(fmt::format("{}{}", container_annotation, container.name()));
   if (forbidden.empty()) return {};
   return violation{
       "seccompProfile",

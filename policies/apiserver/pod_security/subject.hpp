@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <optional>
 #include <set>
 #include <string>
@@ -13,18 +13,20 @@ namespace json = api::json;
 
 /// A pod, or the template of one.
 struct subject {
-  const json::object& metadata;
-  const json::object& spec;
+  metav1::object_meta metadata;
+  corev1::pod_spec spec;
 
-  [[nodiscard]] bool of_windows() const { return api::string_at(spec, {"os", "name"}) == "windows"; }
-  /// Its root is nobody on the host.
-  [[nodiscard]] bool own_users() const { return !api::bool_at(spec, {"hostUsers"}, true); }
-  /// Calls `act(name, container)` with init containers, containers and ephemeral ones.
-  template <class Act> void each_container(Act act) const {
-    for (auto list : {"initContainers", "containers", "ephemeralContainers"})
-      if (auto* containers = api::array_at(spec, {list}))
-        for (auto& entry : *containers)
-          if (auto* container = entry.if_object()) act(api::string_at(*container, {"name"}), *container);
+  [[nodiscard]] bool of_windows() const { return spec.os().name() == "windows"; }
+  /// Whether the pod has its own user namespace.
+  [[nodiscard]] bool own_users() const { return !spec.host_users().value_or(true); }
+  /// Returns the names of the init, regular and ephemeral containers that satisfy `predicate`, in that order.
+  template <class Predicate> std::vector<std::string> containers_where(Predicate predicate) const {
+    std::vector<std::string> found;
+    for (const auto* list :
+         {&spec.init_containers().document(), &spec.containers().document(), &spec.ephemeral_containers().document()})
+      for (const corev1::container container : *list)
+        if (container && predicate(container)) found.emplace_back(container.name());
+    return found;
   }
 };
 

@@ -37,19 +37,12 @@ bool has_source(const json::object& volume, std::string_view type) {
   return source && !source->is_null();
 }
 
-template <class Act> void each_volume(const subject& pod, Act act) {
-  if (auto* volumes = api::array_at(pod.spec, {"volumes"}))
-    for (auto& entry : *volumes)
-      if (auto* volume = entry.if_object()) act(api::string_at(*volume, {"name"}), *volume);
-}
-
 } // namespace
 
 verdict host_path_volumes(const subject& pod) {
   names volumes;
-  each_volume(pod, [&](std::string_view name, const json::object& volume) {
-    if (has_source(volume, "hostPath")) volumes.emplace_back(name);
-  });
+  for (const auto volume : pod.spec.volumes())
+    if (volume.host_path()) volumes.emplace_back(volume.name());
   if (volumes.empty()) return {};
   return violation{"hostPath volumes", counted("volume", "volumes", volumes)};
 }
@@ -57,13 +50,13 @@ verdict host_path_volumes(const subject& pod) {
 verdict restricted_volumes(const subject& pod) {
   names volumes;
   sorted_names types;
-  each_volume(pod, [&](std::string_view name, const json::object& volume) {
-    auto there = [&](std::string_view type) { return has_source(volume, type); };
-    if (std::any_of(std::begin(harmless_types), std::end(harmless_types), there)) return;
-    volumes.emplace_back(name);
+  for (const auto volume : pod.spec.volumes()) {
+    auto there = [&](std::string_view type) { return has_source(volume.document(), type); };
+    if (std::any_of(std::begin(harmless_types), std::end(harmless_types), there)) continue;
+    volumes.emplace_back(volume.name());
     auto type = std::find_if(std::begin(restricted_types), std::end(restricted_types), there);
     types.emplace(type == std::end(restricted_types) ? "unknown" : *type);
-  });
+  }
   if (volumes.empty()) return {};
   return violation{
       "restricted volume types",

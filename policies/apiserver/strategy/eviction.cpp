@@ -1,5 +1,7 @@
 #include "policies/apiserver/strategy/eviction.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/policy_v1.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::strategy {
@@ -18,24 +20,12 @@ api::status too_many(std::string cause, int retry_after_seconds) {
   return out;
 }
 
-bool ready(const api::object& pod) {
-  if (auto* conditions = api::array_at(pod.status(), {"conditions"}))
-    for (auto& condition : *conditions)
-      if (api::string_at(condition, {"type"}) == "Ready") return api::string_at(condition, {"status"}) == "True";
-  return false;
-}
-
-bool ended(const api::object& pod) {
-  auto phase = api::string_at(pod.status(), {"phase"});
-  return phase == "Succeeded" || phase == "Failed";
-}
-
-/// A pod that serves nobody can go without asking, if the budget allows that for pods that are not ready.
-bool exempt(const api::object& pod, const api::object& budget) {
-  if (ready(pod)) return false;
-  if (api::string_at(budget.spec(), {"unhealthyPodEvictionPolicy"}) == "AlwaysAllow") return true;
-  auto desired = api::int_at(budget.status(), {"desiredHealthy"});
-  return desired > 0 && api::int_at(budget.status(), {"currentHealthy"}) >= desired;
+/// A pod that is not ready can be evicted without using the budget, if the budget's policy allows that.
+bool exempt(corev1::pod pod, policyv1::pod_disruption_budget budget) {
+  if (api::is_pod_ready(pod)) return false;
+  if (budget.spec().unhealthy_pod_eviction_policy() == "AlwaysAllow") return true;
+  return budget.status().desired_healthy() > 0 &&
+         budget.status().current_healthy() >= budget.status().desired_healthy();
 }
 
 void set_condition(json::object& body, json::object condition) {
@@ -49,16 +39,11 @@ void set_condition(json::object& body, json::object condition) {
   status["conditions"].get_array().push_back(std::move(condition));
 }
 
-std::string why_none_is_allowed(const api::object& budget) {
-  auto desired = api::int_at(budget.status(), {"desiredHealthy"}),
-       healthy = api::int_at(budget.status(), {"currentHealthy"});
-  std::string_view reason, message;
-  if (auto* conditions = api::array_at(budget.status(), {"conditions"}))
-    for (auto& c : *conditions)
-      if (api::string_at(c, {"type"}) == "DisruptionAllowed" && api::string_at(c, {"status"}) == "False") {
-        reason = api::string_at(c, {"reason"});
-        message = api::string_at(c, {"message"});
-      }
+std::string why_none_is_allowed(policyv1::pod_disruption_budget budget) {
+  const auto desired = budget.status().desired_healthy(), healthy = budget.status().current_healthy();
+  auto condition = api::find_condition(budget.status().conditions(), "DisruptionAllowed");
+  if (condition.status() != "False") condition = {};
+  const auto reason = condition.reason(), message = condition.message();
   // After a failed sync the numbers mean nothing.
   if (!message.empty() && reason == "SyncFailed")
     return fmt::format("The disruption budget {} does not allow evicting pods currently because it failed sync: {}",
@@ -71,15 +56,14 @@ std::string why_none_is_allowed(const api::object& budget) {
 }
 
 api::result<json::object> take_disruption(const api::object& pod, const api::object& budget, api::time_point now) {
-  auto& status = budget.status();
-  if (api::int_at(status, {"observedGeneration"}) < budget.generation())
+  const auto status = policyv1::pod_disruption_budget(budget).status();
+  if (status.observed_generation() < budget.generation())
     return api::failure(
         too_many(fmt::format("The disruption budget {} is still being processed by the server.", budget.name()), 10));
-  auto allowed = api::int_at(status, {"disruptionsAllowed"});
+  auto allowed = status.disruptions_allowed();
   if (allowed < 0)
     return api::failure(api::forbidden(budgets_type, budget.name(), "pdb disruptions allowed is negative"));
-  auto* pending = api::object_at(status, {"disruptedPods"});
-  if (pending && pending->size() > unconfirmed_max)
+  if (status.disrupted_pods().size() > unconfirmed_max)
     return api::failure(api::forbidden(
         budgets_type, budget.name(), "DisruptedPods map too big - too many evictions not confirmed by PDB controller"));
   if (allowed == 0) return api::failure(too_many(why_none_is_allowed(budget), 0));
@@ -93,7 +77,7 @@ api::result<json::object> take_disruption(const api::object& pod, const api::obj
                          {"reason", "InsufficientPods"},
                          {"message", ""},
                          {"lastTransitionTime", time},
-                         {"observedGeneration", api::int_at(status, {"observedGeneration"})}});
+                         {"observedGeneration", status.observed_generation()}});
   return body;
 }
 
@@ -102,8 +86,8 @@ api::result<json::object> take_disruption(const api::object& pod, const api::obj
 api::result<eviction_plan> plan_eviction(const api::object& pod, const std::vector<api::object_ptr>& budgets,
                                          api::time_point now) {
   eviction_plan plan;
-  bool pending = api::string_at(pod.status(), {"phase"}) == "Pending";
-  if (!ended(pod) && !pod.deleting() && !pending) {
+  bool pending = corev1::pod(pod).status().phase() == "Pending";
+  if (api::is_active(pod) && !pending) {
     const api::object* match = nullptr;
     for (auto& budget : budgets) {
       auto selector = api::label_selector::from_document(api::object_at(budget->spec(), {"selector"}));
@@ -123,7 +107,7 @@ api::result<eviction_plan> plan_eviction(const api::object& pod, const std::vect
       plan.budget = std::move(*taken);
     }
   }
-  if (!ended(pod) && !pod.deleting()) {
+  if (api::is_active(pod)) {
     plan.pod = pod.body();
     set_condition(*plan.pod, {{"type", "DisruptionTarget"},
                               {"status", "True"},

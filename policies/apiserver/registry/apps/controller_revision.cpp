@@ -1,6 +1,6 @@
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/strings.hpp"
-#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::kinds {
@@ -18,22 +18,21 @@ void check_controller_revision_update(report& out, const json::object& body, con
   check_immutable(out, field_path("data"), body.if_contains("data"), old.if_contains("data"));
 }
 
-json::value owner(const row& r) {
-  if (auto* owners = array_at(r.body, {"metadata", "ownerReferences"}))
-    for (auto& o : *owners) {
-      if (!api::bool_at(o, {"controller"})) continue;
-      auto gvk = api::group_version_kind::parse(string_at(o, {"apiVersion"}), string_at(o, {"kind"}));
-      auto type = gvk.group.empty() ? gvk.kind : gvk.kind + "." + gvk.group;
-      return json::value(fmt::format("{}/{}", text::lower(type), string_at(o, {"name"})));
-    }
+json::value controller_cell(const row& r) {
+  for (const auto owner : appsv1::controller_revision(r.body).metadata().owner_references()) {
+    if (!owner.controller().value_or(false)) continue;
+    const auto gvk = api::group_version_kind::parse(owner.api_version(), owner.kind());
+    const auto type = text::lower(gvk.group.empty() ? gvk.kind : gvk.kind + "." + gvk.group);
+    return json::value(fmt::format("{}/{}", type, owner.name()));
+  }
   return "<none>";
 }
 
 constexpr column revision_columns[] = {
     name_column,
-    {"Controller", "string", "", 0, "Controller that owns the revision.", owner},
+    {"Controller", "string", "", 0, "Controller that owns the revision.", controller_cell},
     {"Revision", "string", "", 0, "Number of the revision.",
-     [](const row& r) -> json::value { return int_at(r.body, {"revision"}); }},
+     cell([](appsv1::controller_revision revision) { return revision.revision(); })},
     age_column,
 };
 

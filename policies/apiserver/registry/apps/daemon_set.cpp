@@ -1,3 +1,4 @@
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -114,25 +115,15 @@ void check_daemon_set_status(report& out, const json::object& body, const json::
 constexpr column daemon_set_columns[] = {
     name_column,
     {"Desired", "integer", "", 0, "Nodes that should run the pod.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "desiredNumberScheduled"});
-     }},
+     cell([](appsv1::daemon_set set) { return set.status().desired_number_scheduled(); })},
     {"Current", "integer", "", 0, "Eligible nodes that run the pod.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "currentNumberScheduled"});
-     }},
+     cell([](appsv1::daemon_set set) { return set.status().current_number_scheduled(); })},
     {"Ready", "integer", "", 0, "Nodes on which the pod is ready.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "numberReady"});
-     }},
+     cell([](appsv1::daemon_set set) { return set.status().number_ready(); })},
     {"Up-to-date", "integer", "", 0, "Nodes whose pod uses the current template.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "updatedNumberScheduled"});
-     }},
+     cell([](appsv1::daemon_set set) { return set.status().updated_number_scheduled(); })},
     {"Available", "integer", "", 0, "Nodes whose pod has been ready for minReadySeconds.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "numberAvailable"});
-     }},
+     cell([](appsv1::daemon_set set) { return set.status().number_available(); })},
     {"Node Selector", "string", "", 0, "Labels of the nodes that should run the pod.",
      [](const row& r) {
        return json::value(label_pairs(object_at(r.body, {"spec", "template", "spec", "nodeSelector"})));

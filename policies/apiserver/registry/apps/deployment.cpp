@@ -1,3 +1,4 @@
+#include "policies/api/views/apps_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -87,13 +88,9 @@ constexpr column deployment_columns[] = {
     name_column,
     {"Ready", "string", "", 0, "Ready replicas out of desired replicas.", ready_of_wanted},
     {"Up-to-date", "string", "", 0, "Replicas that use the current template.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "updatedReplicas"});
-     }},
+     cell([](appsv1::deployment deployment) { return deployment.status().updated_replicas(); })},
     {"Available", "string", "", 0, "Replicas that have been ready for minReadySeconds.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "availableReplicas"});
-     }},
+     cell([](appsv1::deployment deployment) { return deployment.status().available_replicas(); })},
     age_column,
     containers_column,
     images_column,

@@ -1,3 +1,4 @@
+#include "policies/api/views/autoscaling_v2.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include <algorithm>
@@ -255,13 +256,9 @@ constexpr column autoscaler_columns[] = {
        return json::value(scalar_text(find(r.body, {"spec", "minReplicas"}), "<unset>"));
      }},
     {"MaxPods", "string", "", 0, "Maximum number of replicas.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"spec", "maxReplicas"});
-     }},
+     cell([](autoscalingv2::horizontal_pod_autoscaler hpa) { return hpa.spec().max_replicas(); })},
     {"Replicas", "string", "", 0, "Current number of replicas.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "currentReplicas"});
-     }},
+     cell([](autoscalingv2::horizontal_pod_autoscaler hpa) { return hpa.status().current_replicas(); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/autoscaling_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
 
@@ -9,9 +10,7 @@ constexpr column scale_columns[] = {
     {"Name", "string", "", 0, "Name of the object.", name_cell},
     desired_column,
     {"Available", "integer", "", 0, "Current number of replicas.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "replicas"});
-     }},
+     cell([](autoscalingv1::scale scale) { return scale.status().replicas(); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/batch_v1.hpp"
 #include "policies/apiserver/registry/batch/job/job.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -118,13 +119,9 @@ const json::object* cron_pod(const row& r) {
 constexpr column cron_job_columns[] = {
     name_column,
     {"Schedule", "string", "", 0, "Schedule, in cron format.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "schedule"}));
-     }},
+     cell([](batchv1::cron_job job) { return job.spec().schedule(); })},
     {"Timezone", "string", "", 0, "Time zone of the schedule.",
-     [](const row& r) {
-       return text_or(r.body, {"spec", "timeZone"}, "<none>");
-     }},
+     cell([](batchv1::cron_job job) { return non_empty_or(job.spec().time_zone(), "<none>"); })},
     {"Suspend", "boolean", "", 0, "Whether new Jobs are suspended.", suspended},
     {"Active", "integer", "", 0, "Number of running Jobs.",
      [](const row& r) -> json::value {

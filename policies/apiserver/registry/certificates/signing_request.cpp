@@ -1,3 +1,5 @@
+#include "policies/api/conditions.hpp"
+#include "policies/api/views/certificates_v1.hpp"
 #include "policies/apiserver/admission/requester.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
@@ -84,7 +86,7 @@ void check_signing_request(report& out, const json::object& body) {
   if (out.updates()) return;
   constexpr std::int64_t seconds_min = 600;
   auto& spec = spec_of(body);
-  auto pem = defaulting::decode_base64(api::string_at(spec, {"request"}));
+  auto pem = troupe::text::decode_base64(api::string_at(spec, {"request"}));
   if (!pem || !holds_request(*pem))
     out.invalid(spec_at / "request", spec.if_contains("request"), "PEM block type must be CERTIFICATE REQUEST");
   auto list = spec_at / "usages";
@@ -126,22 +128,16 @@ void check_signing_conditions(report& out, const json::object& body, const json:
   });
   auto issued = api::string_at(body, {"status", "certificate"});
   if (issued.empty() || issued == api::string_at(old, {"status", "certificate"})) return;
-  auto pem = defaulting::decode_base64(issued);
+  auto pem = troupe::text::decode_base64(issued);
   if (!pem || pem->find("-----BEGIN CERTIFICATE-----") == std::string::npos)
     out.invalid(status_at / "certificate", "<certificate data>", "must contain at least one CERTIFICATE PEM block");
 }
 
 json::value request_condition(const row& r) {
-  bool approved = false, denied = false, failed = false;
-  if (auto* conditions = array_at(r.body, {"status", "conditions"}))
-    for (auto& c : *conditions) {
-      auto type = string_at(c, {"type"});
-      approved |= type == "Approved";
-      denied |= type == "Denied";
-      failed |= type == "Failed";
-    }
-  std::string out = denied ? "Denied" : approved ? "Approved" : "Pending";
-  if (failed) out += ",Failed";
+  const auto conditions = certificatesv1::certificate_signing_request(r.body).status().conditions();
+  const auto has_type = [&](std::string_view type) { return static_cast<bool>(api::find_condition(conditions, type)); };
+  std::string out = has_type("Denied") ? "Denied" : has_type("Approved") ? "Approved" : "Pending";
+  if (has_type("Failed")) out += ",Failed";
   if (!string_at(r.body, {"status", "certificate"}).empty()) out += ",Issued";
   return json::value(out);
 }
@@ -156,13 +152,11 @@ constexpr column request_columns[] = {
     name_column,
     age_column,
     {"SignerName", "string", "", 0, "Name of the requested signer.",
-     [](const row& r) {
-       return text_or(r.body, {"spec", "signerName"}, "<none>");
-     }},
+     cell([](certificatesv1::certificate_signing_request csr) {
+       return non_empty_or(csr.spec().signer_name(), "<none>");
+     })},
     {"Requestor", "string", "", 0, "User who created the request.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "username"}));
-     }},
+     cell([](certificatesv1::certificate_signing_request csr) { return csr.spec().username(); })},
     {"RequestedDuration", "string", "", 0, "Requested validity of the certificate.", requested_duration},
     {"Condition", "string", "", 0, "Approval state, and whether a certificate was issued.", request_condition},
 };

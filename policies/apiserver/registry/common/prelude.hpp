@@ -21,6 +21,15 @@ template <const auto& Columns> inline constexpr columns column_span = Columns;
 /// The value of `kind::columns` for an array of columns.
 template <const auto& Columns> inline constexpr const columns* table_columns = &column_span<Columns>;
 
+/// Turns a lambda that takes a typed view into the function of a column.
+template <class Read> constexpr auto cell(Read) {
+  return [](const row& r) { return json::value(Read{}(r.body)); };
+}
+
+inline std::string_view non_empty_or(std::optional<std::string_view> value, std::string_view fallback) {
+  return value && !value->empty() ? *value : fallback;
+}
+
 inline constexpr column name_and_age[] = {name_column, age_column};
 
 } // namespace troupe::policies::kinds

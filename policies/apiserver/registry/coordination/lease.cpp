@@ -1,3 +1,4 @@
+#include "policies/api/views/coordination_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -37,9 +38,7 @@ void check_lease(report& out, const json::object& body) {
 constexpr column lease_columns[] = {
     name_column,
     {"Holder", "string", "", 0, "Holder of the Lease.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "holderIdentity"}));
-     }},
+     cell([](coordinationv1::lease lease) { return lease.spec().holder_identity().value_or(""); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -10,17 +11,13 @@ json::value component_health(const row& r) {
   return string_at(conditions->front(), {"status"}) == "True" ? "Healthy" : "Unhealthy";
 }
 
-json::value component_text(const row& r, std::string_view member) {
-  auto* conditions = array_at(r.body, {"conditions"});
-  return json::value(conditions && !conditions->empty() ? string_at(conditions->front(), {member}) : "");
-}
-
 constexpr column component_columns[] = {
     name_column,
     {"Status", "string", "", 0, "Whether the component is healthy.", component_health},
     {"Message", "string", "", 0, "Message from the health check.",
-     [](const row& r) { return component_text(r, "message"); }},
-    {"Error", "string", "", 0, "Error from the health check.", [](const row& r) { return component_text(r, "error"); }},
+     cell([](corev1::component_status status) { return status.conditions()[0].message(); })},
+    {"Error", "string", "", 0, "Error from the health check.",
+     cell([](corev1::component_status status) { return status.conditions()[0].error(); })},
 };
 
 } // namespace

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
 #include "policies/text/ip.hpp"
@@ -71,22 +72,17 @@ void warn_endpoints(texts& out, const change& c) {
 }
 
 json::value endpoint_addresses(const row& r) {
-  auto* subsets = array_at(r.body, {"subsets"});
-  if (!subsets || subsets->empty()) return "<none>";
+  const auto subsets = corev1::endpoints(r.body).subsets();
+  if (subsets.empty()) return "<none>";
   std::vector<std::string> out;
-  for (auto& subset : *subsets) {
-    auto *addresses = array_at(subset, {"addresses"}), *ports = array_at(subset, {"ports"});
-    if (!addresses) continue;
-    for (auto& a : *addresses) {
-      auto ip = string_at(a, {"ip"});
-      if (!ports || ports->empty())
-        out.emplace_back(ip);
-      else
-        for (auto& p : *ports)
-          out.push_back(text::join_host_port(ip, int_at(p, {"port"})));
+  for (const auto subset : subsets)
+    for (const auto address : subset.addresses()) {
+      const auto ip = address.ip();
+      if (subset.ports().empty()) out.emplace_back(ip);
+      for (const auto port : subset.ports())
+        out.push_back(text::join_host_port(ip, port.port()));
     }
-  }
-  return json::value(out.empty() ? "" : clipped(out, 3, ","));
+  return json::value(clipped(out, 3, ","));
 }
 
 constexpr column endpoints_columns[] = {

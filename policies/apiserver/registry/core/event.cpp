@@ -124,13 +124,7 @@ json::value event_source(const row& r) {
   return json::value(out);
 }
 
-json::value event_message(const row& r) {
-  auto text = either(r.body, {"message"}, {"note"});
-  constexpr std::string_view blank = " \t\r\n";
-  auto first = text.find_first_not_of(blank);
-  if (first == text.npos) return "";
-  return json::value(text.substr(first, text.find_last_not_of(blank) - first + 1));
-}
+json::value event_message(const row& r) { return json::value(text::trim(either(r.body, {"message"}, {"note"}))); }
 
 json::value event_count(const row& r) {
   if (object_at(r.body, {"series"})) return int_at(r.body, {"series", "count"});

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <algorithm>
 
@@ -52,9 +53,7 @@ void check_namespace_status(report& out, const json::object& body, const json::o
 constexpr column namespace_columns[] = {
     name_column,
     {"Status", "string", "", 0, "Whether the namespace is Active or Terminating.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"status", "phase"}));
-     }},
+     cell([](corev1::namespace_ object) { return object.status().phase(); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -159,16 +160,14 @@ json::value node_roles(const row& r) {
 }
 
 json::value node_address(const row& r, std::string_view type) {
-  if (auto* addresses = array_at(r.body, {"status", "addresses"}))
-    for (auto& a : *addresses)
-      if (string_at(a, {"type"}) == type) return json::value(string_at(a, {"address"}));
+  for (const auto address : corev1::node(r.body).status().addresses())
+    if (address.type() == type) return json::value(address.address());
   return "<none>";
 }
 
 json::value kernel_version(const row& r) {
-  auto version = string_at(r.body, {"status", "nodeInfo", "kernelVersion"});
-  if (version.empty()) version = "<unknown>";
-  auto machine = string_at(r.body, {"status", "nodeInfo", "architecture"});
+  const auto info = corev1::node(r.body).status().node_info();
+  const auto version = non_empty_or(info.kernel_version(), "<unknown>"), machine = info.architecture();
   return json::value(machine.empty() ? std::string(version) : fmt::format("{} ({})", version, machine));
 }
 
@@ -178,22 +177,17 @@ constexpr column node_columns[] = {
     {"Roles", "string", "", 0, "Roles of the node.", node_roles},
     age_column,
     {"Version", "string", "", 0, "Version of the kubelet.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"status", "nodeInfo", "kubeletVersion"}));
-     }},
+     cell([](corev1::node node) { return node.status().node_info().kubelet_version(); })},
     {"Internal-IP", "string", "", 1, "Address inside the cluster.",
      [](const row& r) { return node_address(r, "InternalIP"); }},
     {"External-IP", "string", "", 1, "Address for clients outside the cluster.",
      [](const row& r) { return node_address(r, "ExternalIP"); }},
     {"OS-Image", "string", "", 1, "Operating system.",
-     [](const row& r) {
-       return text_or(r.body, {"status", "nodeInfo", "osImage"}, "<unknown>");
-     }},
+     cell([](corev1::node node) { return non_empty_or(node.status().node_info().os_image(), "<unknown>"); })},
     {"Kernel-Version", "string", "", 1, "Kernel version and architecture.", kernel_version},
-    {"Container-Runtime", "string", "", 1, "Name and version of the container runtime.",
-     [](const row& r) {
-       return text_or(r.body, {"status", "nodeInfo", "containerRuntimeVersion"}, "<unknown>");
-     }},
+    {"Container-Runtime", "string", "", 1, "Name and version of the container runtime.", cell([](corev1::node node) {
+       return non_empty_or(node.status().node_info().container_runtime_version(), "<unknown>");
+     })},
 };
 
 } // namespace

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
@@ -219,17 +220,13 @@ constexpr column volume_columns[] = {
        return json::value(access_modes(array_at(r.body, {"spec", "accessModes"})));
      }},
     {"Reclaim Policy", "string", "", 0, "Reclaim policy of the volume.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "persistentVolumeReclaimPolicy"}));
-     }},
+     cell([](corev1::persistent_volume volume) { return volume.spec().persistent_volume_reclaim_policy(); })},
     {"Status", "string", "", 0, "Phase of the volume.", volume_phase},
     {"Claim", "string", "", 0, "Claim that the volume is bound to.", volume_claim},
     class_column,
     attributes_column,
     {"Reason", "string", "", 0, "Reason for the volume's phase.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"status", "reason"}));
-     }},
+     cell([](corev1::persistent_volume volume) { return volume.status().reason(); })},
     age_column,
     mode_column,
 };

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/core/persistent_volume_claim.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
@@ -124,9 +125,7 @@ constexpr column claim_columns[] = {
     name_column,
     {"Status", "string", "", 0, "Phase of the claim.", volume_phase},
     {"Volume", "string", "", 0, "Volume that the claim is bound to.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "volumeName"}));
-     }},
+     cell([](corev1::persistent_volume_claim claim) { return claim.spec().volume_name(); })},
     {"Capacity", "string", "", 0, "Size of the volume.",
      [](const row& r) {
        return json::value(bound(r) ? scalar_text(find(r.body, {"status", "capacity", "storage"}), "0") : std::string());

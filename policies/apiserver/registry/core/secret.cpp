@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/config_data.hpp"
 #include "policies/text/base64.hpp"
@@ -13,7 +14,8 @@ void set_secret(json::object& body) {
     auto copy = *texts;
     if (auto* data = need_object(body, "data"))
       for (auto& text : copy)
-        if (auto* value = text.value().if_string()) (*data)[text.key()] = encode_base64({value->data(), value->size()});
+        if (auto* value = text.value().if_string())
+          (*data)[text.key()] = troupe::text::encode_base64({value->data(), value->size()});
   }
   body.erase("stringData");
 }
@@ -23,7 +25,7 @@ void check_json_member(report& out, const json::object* data, std::string_view k
   auto* member = data ? data->if_contains(key) : nullptr;
   auto* text = member ? member->if_string() : nullptr;
   if (!text) return out.required(data_at.key(key));
-  auto bytes = defaulting::decode_base64({text->data(), text->size()});
+  auto bytes = troupe::text::decode_base64({text->data(), text->size()});
   boost::system::error_code error;
   auto document = json::parse(bytes.value_or(std::string()), error);
   constexpr std::string_view redacted = "<secret contents redacted>";
@@ -41,7 +43,7 @@ void check_secret(report& out, const json::object& body) {
   std::size_t bytes = 0;
   for_each_member(data, [&](std::string_view key, std::string_view value) {
     out.invalid(data_at.key(key), key, is_config_key(key));
-    bytes += defaulting::decoded_size(value);
+    bytes += troupe::text::decoded_size(value);
   });
   if (bytes > bytes_max) out.too_long(data_at, bytes_max);
   auto type = api::string_at(body, {"type"});
@@ -78,7 +80,7 @@ std::string unusable_key_pair(const host_questions& host, const json::object& bo
 constexpr column secret_columns[] = {
     name_column,
     {"Type", "string", "", 0, "Type of the Secret, which determines its expected keys.",
-     [](const row& r) { return json::value(string_at(r.body, {"type"})); }},
+     cell([](corev1::secret secret) { return secret.type(); })},
     {"Data", "string", "", 0, "Number of entries.",
      [](const row& r) -> json::value { return count_at(r.body, {"data"}); }},
     age_column,

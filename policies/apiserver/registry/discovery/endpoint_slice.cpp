@@ -1,3 +1,4 @@
+#include "policies/api/views/discovery_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
 #include <fmt/format.h>
@@ -123,29 +124,23 @@ void warn_endpoint_slice(texts& out, const change& c) {
 
 json::value slice_ports(const row& r) {
   std::vector<std::string> out;
-  if (auto* ports = array_at(r.body, {"ports"}))
-    for (auto& p : *ports) {
-      auto text = scalar_text(find(p, {"port"}), "");
-      if (text.empty()) text = string_at(p, {"name"});
-      out.push_back(text.empty() ? "*" : text);
-    }
+  for (const auto port : discoveryv1::endpoint_slice(r.body).ports())
+    out.push_back(port.port() ? std::to_string(port.port().value_or(0)) : std::string(non_empty_or(port.name(), "*")));
   return json::value(out.empty() ? "<unset>" : clipped(out, 3, ","));
 }
 
 json::value slice_addresses(const row& r) {
   std::vector<std::string> out;
-  if (auto* endpoints = array_at(r.body, {"endpoints"}))
-    for (auto& e : *endpoints)
-      if (auto* addresses = array_at(e, {"addresses"}))
-        for (auto& a : *addresses)
-          out.push_back(scalar_text(&a, ""));
+  for (const auto endpoint : discoveryv1::endpoint_slice(r.body).endpoints())
+    for (const auto address : endpoint.addresses())
+      out.emplace_back(address);
   return json::value(out.empty() ? "<unset>" : clipped(out, 3, ","));
 }
 
 constexpr column slice_columns[] = {
     name_column,
     {"AddressType", "string", "", 0, "Address type.",
-     [](const row& r) { return json::value(string_at(r.body, {"addressType"})); }},
+     cell([](discoveryv1::endpoint_slice slice) { return slice.address_type(); })},
     {"Ports", "string", "", 0, "Ports on every endpoint.", slice_ports},
     {"Endpoints", "string", "", 0, "Addresses of the endpoints.", slice_addresses},
     age_column,

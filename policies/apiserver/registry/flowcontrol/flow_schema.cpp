@@ -1,3 +1,4 @@
+#include "policies/api/views/flowcontrol_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/flowcontrol/conditions.hpp"
 #include <algorithm>
@@ -162,17 +163,15 @@ json::value dangles(const row& r) {
 constexpr column flow_columns[] = {
     name_column,
     {"PriorityLevel", "string", "", 0, "Priority level of matching requests.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "priorityLevelConfiguration", "name"}));
-     }},
+     cell([](flowcontrolv1::flow_schema flow) { return flow.spec().priority_level_configuration().name(); })},
     {"MatchingPrecedence", "string", "", 0, "The matching schema with the lowest value is used.",
      [](const row& r) {
        return json::value(scalar_text(find(r.body, {"spec", "matchingPrecedence"}), "0"));
      }},
     {"DistinguisherMethod", "string", "", 0, "How requests are grouped into flows.",
-     [](const row& r) {
-       return text_or(r.body, {"spec", "distinguisherMethod", "type"}, "<none>");
-     }},
+     cell([](flowcontrolv1::flow_schema flow) {
+       return non_empty_or(flow.spec().distinguisher_method().type(), "<none>");
+     })},
     age_column,
     {"MissingPL", "string", "", 0, "Whether the priority level is missing.", dangles},
 };

@@ -1,3 +1,4 @@
+#include "policies/api/views/flowcontrol_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/flowcontrol/conditions.hpp"
 #include <cmath>
@@ -97,9 +98,7 @@ template <char member> json::value queuing_cell(const row& r) {
 constexpr column level_columns[] = {
     name_column,
     {"Type", "string", "", 0, "Exempt or Limited.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "type"}));
-     }},
+     cell([](flowcontrolv1::priority_level_configuration level) { return level.spec().type(); })},
     {"NominalConcurrencyShares", "string", "", 0, "The level's share of the server's concurrency limit.",
      [](const row& r) {
        return json::value(scalar_text(find(r.body, {"spec", "limited", "nominalConcurrencyShares"}), "<none>"));

@@ -1,5 +1,7 @@
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/networking/object_reference.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -139,29 +141,23 @@ void warn_ingress(texts& out, const change& c) {
 
 json::value ingress_hosts(const row& r) {
   std::vector<std::string> hosts;
-  if (auto* rules = array_at(r.body, {"spec", "rules"}))
-    for (auto& rule : *rules)
-      if (auto host = string_at(rule, {"host"}); !host.empty()) hosts.emplace_back(host);
+  for (const auto rule : networkingv1::ingress(r.body).spec().rules())
+    if (!rule.host().empty()) hosts.emplace_back(rule.host());
   return json::value(hosts.empty() ? "*" : clipped(hosts, 3, ","));
 }
 
 json::value ingress_addresses(const row& r) {
-  std::set<std::string> out;
-  if (auto* list = array_at(r.body, {"status", "loadBalancer", "ingress"}))
-    for (auto& i : *list) {
-      auto ip = string_at(i, {"ip"});
-      out.emplace(ip.empty() ? string_at(i, {"hostname"}) : ip);
-    }
+  std::set<std::string_view> out;
+  for (const auto entry : networkingv1::ingress(r.body).status().load_balancer().ingress())
+    out.insert(non_empty_or(entry.ip(), entry.hostname()));
   out.erase("");
-  return json::value(fmt::format("{}", fmt::join(out, ",")));
+  return json::value(text::join(out, ","));
 }
 
 constexpr column ingress_columns[] = {
     name_column,
     {"Class", "string", "", 0, "IngressClass, which selects the controller.",
-     [](const row& r) {
-       return text_or(r.body, {"spec", "ingressClassName"}, "<none>");
-     }},
+     cell([](networkingv1::ingress ingress) { return non_empty_or(ingress.spec().ingress_class_name(), "<none>"); })},
     {"Hosts", "string", "", 0, "Hostnames that the rules match.", ingress_hosts},
     {"Address", "string", "", 0, "Addresses for clients.", ingress_addresses},
     {"Ports", "string", "", 0, "Ports for clients.",

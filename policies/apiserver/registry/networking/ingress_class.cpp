@@ -1,3 +1,4 @@
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/networking/object_reference.hpp"
 #include <fmt/format.h>
@@ -59,9 +60,7 @@ json::value ingress_class_name(const row& r) {
 constexpr column ingress_class_columns[] = {
     {"Name", "string", "name", 0, "Name of the object.", ingress_class_name},
     {"Controller", "string", "", 0, "Controller that implements the class.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "controller"}));
-     }},
+     cell([](networkingv1::ingress_class object) { return object.spec().controller(); })},
     {"Parameters", "string", "", 0, "Object with the controller's settings.", parameters},
     age_column,
 };

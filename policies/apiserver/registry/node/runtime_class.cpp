@@ -1,3 +1,4 @@
+#include "policies/api/views/node_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -46,7 +47,7 @@ void warn_runtime_class(texts& out, const change& c) {
 constexpr column runtime_class_columns[] = {
     name_column,
     {"Handler", "string", "", 0, "Configuration of the container runtime.",
-     [](const row& r) { return json::value(string_at(r.body, {"handler"})); }},
+     cell([](nodev1::runtime_class object) { return object.handler(); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/policy_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 
@@ -51,9 +52,7 @@ constexpr column budget_columns[] = {
        return json::value(scalar_text(find(r.body, {"spec", "maxUnavailable"}), "N/A"));
      }},
     {"Allowed Disruptions", "integer", "", 0, "Pods that may be evicted now.",
-     [](const row& r) -> json::value {
-       return int_at(r.body, {"status", "disruptionsAllowed"});
-     }},
+     cell([](policyv1::pod_disruption_budget budget) { return budget.status().disruptions_allowed(); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/resource_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -295,17 +296,11 @@ void check_resource_slice_update(report& out, const json::object& body, const js
 constexpr column device_slice_columns[] = {
     name_column,
     {"Node", "string", "", 0, "Node of the devices.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "nodeName"}));
-     }},
+     cell([](resourcev1::resource_slice slice) { return slice.spec().node_name().value_or(""); })},
     {"Driver", "string", "", 0, "Driver of the devices.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "driver"}));
-     }},
+     cell([](resourcev1::resource_slice slice) { return slice.spec().driver(); })},
     {"Pool", "string", "", 0, "Pool of the devices.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "pool", "name"}));
-     }},
+     cell([](resourcev1::resource_slice slice) { return slice.spec().pool().name(); })},
     age_column,
 };
 

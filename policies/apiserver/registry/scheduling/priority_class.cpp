@@ -1,3 +1,4 @@
+#include "policies/api/views/scheduling_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 
 namespace troupe::policies::kinds {
@@ -35,12 +36,12 @@ void check_priority_class_update(report& out, const json::object& body, const js
 constexpr column priority_columns[] = {
     name_column,
     {"Value", "integer", "", 0, "Priority of the class's pods; higher values are scheduled first.",
-     [](const row& r) -> json::value { return int_at(r.body, {"value"}); }},
+     cell([](schedulingv1::priority_class object) { return object.value(); })},
     {"Global-Default", "boolean", "", 0, "Whether this is the default class for pods.",
-     [](const row& r) { return json::value(bool_at(r.body, {"globalDefault"})); }},
+     cell([](schedulingv1::priority_class object) { return object.global_default(); })},
     age_column,
     {"PreemptionPolicy", "string", "", 0, "Whether the class's pods may preempt other pods.",
-     [](const row& r) { return json::value(string_at(r.body, {"preemptionPolicy"})); }},
+     cell([](schedulingv1::priority_class object) { return object.preemption_policy().value_or(""); })},
 };
 
 } // namespace

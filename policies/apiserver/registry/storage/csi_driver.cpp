@@ -1,5 +1,7 @@
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -72,32 +74,21 @@ json::value audiences(const row& r) {
 }
 
 json::value lifecycle_modes(const row& r) {
-  std::vector<std::string> out;
-  if (auto* modes = array_at(r.body, {"spec", "volumeLifecycleModes"}))
-    for (auto& mode : *modes)
-      out.push_back(scalar_text(&mode, ""));
-  return json::value(out.empty() ? "<none>" : fmt::format("{}", fmt::join(out, ",")));
+  const auto modes = storagev1::csi_driver(r.body).spec().volume_lifecycle_modes();
+  return json::value(modes.empty() ? "<none>" : text::join(modes, ","));
 }
 
 constexpr column driver_columns[] = {
     name_column,
     {"AttachRequired", "boolean", "", 0, "Whether volumes are attached to a node first.",
-     [](const row& r) {
-       return json::value(bool_at(r.body, {"spec", "attachRequired"}, true));
-     }},
+     cell([](storagev1::csi_driver driver) { return driver.spec().attach_required().value_or(true); })},
     {"PodInfoOnMount", "boolean", "", 0, "Whether the driver receives pod information on mount.",
-     [](const row& r) {
-       return json::value(bool_at(r.body, {"spec", "podInfoOnMount"}));
-     }},
+     cell([](storagev1::csi_driver driver) { return driver.spec().pod_info_on_mount().value_or(false); })},
     {"StorageCapacity", "boolean", "", 0, "Whether the scheduler considers the driver's capacity.",
-     [](const row& r) {
-       return json::value(bool_at(r.body, {"spec", "storageCapacity"}));
-     }},
+     cell([](storagev1::csi_driver driver) { return driver.spec().storage_capacity().value_or(false); })},
     {"TokenRequests", "string", "", 0, "Audiences of the tokens that the driver gets.", audiences},
     {"RequiresRepublish", "boolean", "", 0, "Whether volumes are republished periodically.",
-     [](const row& r) {
-       return json::value(bool_at(r.body, {"spec", "requiresRepublish"}));
-     }},
+     cell([](storagev1::csi_driver driver) { return driver.spec().requires_republish().value_or(false); })},
     {"Modes", "string", "", 0, "Volume lifecycle modes that the driver supports.", lifecycle_modes},
     age_column,
 };

@@ -1,3 +1,4 @@
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/storage/class_parameters.hpp"
 #include <set>
@@ -64,13 +65,13 @@ json::value class_name(const row& r) {
 constexpr column storage_class_columns[] = {
     {"Name", "string", "name", 0, "Name of the object.", class_name},
     {"Provisioner", "string", "", 0, "Provisioner that creates the volumes.",
-     [](const row& r) { return json::value(string_at(r.body, {"provisioner"})); }},
+     cell([](storagev1::storage_class object) { return object.provisioner(); })},
     {"ReclaimPolicy", "string", "", 0, "Reclaim policy of new volumes.",
-     [](const row& r) { return text_or(r.body, {"reclaimPolicy"}, "Delete"); }},
+     cell([](storagev1::storage_class object) { return non_empty_or(object.reclaim_policy(), "Delete"); })},
     {"VolumeBindingMode", "string", "", 0, "When claims are provisioned and bound.",
-     [](const row& r) { return text_or(r.body, {"volumeBindingMode"}, "Immediate"); }},
+     cell([](storagev1::storage_class object) { return non_empty_or(object.volume_binding_mode(), "Immediate"); })},
     {"AllowVolumeExpansion", "string", "", 0, "Whether volumes can be expanded.",
-     [](const row& r) { return json::value(bool_at(r.body, {"allowVolumeExpansion"})); }},
+     cell([](storagev1::storage_class object) { return object.allow_volume_expansion().value_or(false); })},
     age_column,
 };
 

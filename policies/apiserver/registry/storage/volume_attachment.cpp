@@ -1,3 +1,4 @@
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
@@ -52,21 +53,14 @@ void check_volume_attachment_status(report& out, const json::object& body, const
 constexpr column attachment_columns[] = {
     name_column,
     {"Attacher", "string", "name", 0, "Driver that attaches the volume.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "attacher"}));
-     }},
-    {"PV", "string", "", 0, "Volume.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "source", "persistentVolumeName"}));
-     }},
+     cell([](storagev1::volume_attachment attachment) { return attachment.spec().attacher(); })},
+    {"PV", "string", "", 0, "Volume.", cell([](storagev1::volume_attachment attachment) {
+       return attachment.spec().source().persistent_volume_name().value_or("");
+     })},
     {"Node", "string", "", 0, "Node to which it is attached.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "nodeName"}));
-     }},
+     cell([](storagev1::volume_attachment attachment) { return attachment.spec().node_name(); })},
     {"Attached", "boolean", "", 0, "Whether it is attached.",
-     [](const row& r) {
-       return json::value(bool_at(r.body, {"status", "attached"}));
-     }},
+     cell([](storagev1::volume_attachment attachment) { return attachment.status().attached(); })},
     age_column,
 };
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/storage/class_parameters.hpp"
 
@@ -21,7 +22,7 @@ void check_volume_attributes_class_update(report& out, const json::object& body,
 constexpr column attributes_class_columns[] = {
     name_column,
     {"DriverName", "string", "", 0, "Driver that the attributes apply to.",
-     [](const row& r) { return json::value(string_at(r.body, {"driverName"})); }},
+     cell([](storagev1::volume_attributes_class object) { return object.driver_name(); })},
     age_column,
 };
 

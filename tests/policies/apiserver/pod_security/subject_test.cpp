@@ -22,9 +22,8 @@ TEST(subject_test, containers_of_all_kinds_are_visited_init_containers_first) {
   auto spec = json::parse(R"({"containers":[{"name":"b"}],"initContainers":[{"name":"a"}],
                               "ephemeralContainers":[{"name":"c"}]})")
                   .as_object();
-  std::string seen;
-  subject{spec, spec}.each_container([&](std::string_view name, const json::object&) { seen += name; });
-  EXPECT_EQ(seen, "abc");
+  const subject pod{spec, spec};
+  EXPECT_EQ(pod.containers_where([](corev1::container) { return true; }), (names{"a", "b", "c"}));
 }
 
 } // namespace

@@ -1,4 +1,6 @@
 #include "policies/apiserver/registry/batch/job/job.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/views/batch_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
 #include <fmt/format.h>
@@ -60,16 +62,12 @@ void warn_job(texts& out, const change& c) {
 }
 
 json::value job_status(const row& r) {
-  auto holds = [&](std::string_view type) {
-    auto* c = condition(r.body, type);
-    return c && string_at(*c, {"status"}) == "True";
-  };
-  if (holds("Complete")) return "Complete";
-  if (holds("Failed")) return "Failed";
-  if (find(r.body, {"metadata", "deletionTimestamp"})) return "Terminating";
-  if (holds("Suspended")) return "Suspended";
-  for (auto type : {"FailureTarget", "SuccessCriteriaMet"})
-    if (holds(type)) return type;
+  const batchv1::job job(r.body);
+  for (const auto* type : {"Complete", "Failed"})
+    if (api::is_condition_true(job.status().conditions(), type)) return type;
+  if (job.deleting()) return "Terminating";
+  for (const auto* type : {"Suspended", "FailureTarget", "SuccessCriteriaMet"})
+    if (api::is_condition_true(job.status().conditions(), type)) return type;
   return "Running";
 }
 
@@ -95,18 +93,9 @@ constexpr column job_columns[] = {
     {"Completions", "string", "", 0, "Succeeded pods out of desired completions.", job_completions},
     {"Duration", "string", "", 0, "How long the Job ran or has been running.", job_duration},
     age_column,
-    {"Containers", "string", "", 1, "Names of the containers in the template.",
-     [](const row& r) {
-       return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "name"));
-     }},
-    {"Images", "string", "", 1, "Images of the containers in the template.",
-     [](const row& r) {
-       return json::value(container_list(object_at(r.body, {"spec", "template", "spec"}), "image"));
-     }},
-    {"Selector", "string", "", 1, "Label selector for the object's pods.",
-     [](const row& r) {
-       return json::value(selector_text(object_at(r.body, {"spec", "selector"})));
-     }},
+    containers_column,
+    images_column,
+    selector_column,
 };
 
 } // namespace

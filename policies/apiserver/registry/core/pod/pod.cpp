@@ -1,5 +1,6 @@
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/api/list_index.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/pod_rules.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include <algorithm>
@@ -15,7 +16,7 @@ void warn_pod(texts& out, const change& c) {
   about_pod(out, top, c.body);
 }
 
-const pod_status& pod(const row& r) {
+const pod_status& summary_of(const row& r) {
   if (!r.pod) r.pod = summarize_pod(r.body, r.now);
   return *r.pod;
 }
@@ -31,30 +32,21 @@ json::value readiness_gates(const row& r) {
   return json::value(fmt::format("{}/{}", met, gates->size()));
 }
 
-json::value pod_ip(const row& r) {
-  auto* ips = array_at(r.body, {"status", "podIPs"});
-  if (ips && !ips->empty()) return text_or(*r.body.at("status").if_object(), {"podIP"}, "<none>");
-  return text_or(r.body, {"status", "podIP"}, "<none>");
-}
-
 constexpr column pod_columns[] = {
     name_column,
     {"Ready", "string", "", 0, "Ready containers out of all containers.",
-     [](const row& r) { return json::value(fmt::format("{}/{}", pod(r).ready, pod(r).total)); }},
+     [](const row& r) { return json::value(fmt::format("{}/{}", summary_of(r).ready, summary_of(r).total)); }},
     {"Status", "string", "", 0, "Status of the pod, summarized from its containers.",
-     [](const row& r) { return json::value(pod(r).word); }},
+     [](const row& r) { return json::value(summary_of(r).word); }},
     {"Restarts", "string", "", 0, "Number of container restarts, and the time since the last one.",
-     [](const row& r) { return json::value(pod(r).restarts); }},
+     [](const row& r) { return json::value(summary_of(r).restarts); }},
     age_column,
-    {"IP", "string", "", 1, "IP address of the pod.", pod_ip},
+    {"IP", "string", "", 1, "IP address of the pod.",
+     cell([](corev1::pod pod) { return non_empty_or(pod.status().pod_ip(), "<none>"); })},
     {"Node", "string", "", 1, "Node on which the pod runs.",
-     [](const row& r) {
-       return text_or(r.body, {"spec", "nodeName"}, "<none>");
-     }},
+     cell([](corev1::pod pod) { return non_empty_or(pod.spec().node_name(), "<none>"); })},
     {"Nominated Node", "string", "", 1, "Node on which pods are preempted for this pod.",
-     [](const row& r) {
-       return text_or(r.body, {"status", "nominatedNodeName"}, "<none>");
-     }},
+     cell([](corev1::pod pod) { return non_empty_or(pod.status().nominated_node_name(), "<none>"); })},
     {"Readiness Gates", "string", "", 1, "Readiness gates that pass, out of all gates.", readiness_gates},
 };
 

@@ -1,5 +1,7 @@
 #include "policies/apiserver/registry/core/service/service.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -79,26 +81,20 @@ void warn_service(texts& out, const change& c) {
 }
 
 json::value external_ips(const row& r) {
-  std::vector<std::string> addresses;
-  auto type = string_at(r.body, {"spec", "type"});
-  if (type == "ExternalName") return json::value(string_at(r.body, {"spec", "externalName"}));
-  if (type == "LoadBalancer") {
-    std::set<std::string> ingress;
-    if (auto* list = array_at(r.body, {"status", "loadBalancer", "ingress"}))
-      for (auto& i : *list) {
-        auto ip = string_at(i, {"ip"});
-        ingress.emplace(ip.empty() ? string_at(i, {"hostname"}) : ip);
-      }
-    ingress.erase("");
-    addresses.assign(ingress.begin(), ingress.end());
-  } else if (type != "ClusterIP" && type != "NodePort") {
-    return "<unknown>";
-  }
-  if (auto* list = array_at(r.body, {"spec", "externalIPs"}))
-    for (auto& ip : *list)
-      addresses.push_back(scalar_text(&ip, ""));
+  const corev1::service service(r.body);
+  const auto type = service.spec().type();
+  if (type == "ExternalName") return json::value(service.spec().external_name());
+  if (type != "LoadBalancer" && type != "ClusterIP" && type != "NodePort") return "<unknown>";
+  std::set<std::string_view> ingress;
+  if (type == "LoadBalancer")
+    for (const auto entry : service.status().load_balancer().ingress())
+      ingress.insert(non_empty_or(entry.ip(), entry.hostname()));
+  ingress.erase("");
+  std::vector<std::string_view> addresses(ingress.begin(), ingress.end());
+  for (const auto ip : service.spec().external_ips())
+    addresses.push_back(ip);
   if (addresses.empty()) return type == "LoadBalancer" ? "<pending>" : "<none>";
-  return json::value(fmt::format("{}", fmt::join(addresses, ",")));
+  return json::value(text::join(addresses, ","));
 }
 
 json::value cluster_ip(const row& r) {
@@ -122,9 +118,7 @@ json::value service_ports(const row& r) {
 constexpr column service_columns[] = {
     name_column,
     {"Type", "string", "", 0, "Type of the Service.",
-     [](const row& r) {
-       return json::value(string_at(r.body, {"spec", "type"}));
-     }},
+     cell([](corev1::service service) { return service.spec().type(); })},
     {"Cluster-IP", "string", "", 0, "Virtual IP address inside the cluster.", cluster_ip},
     {"External-IP", "string", "", 0, "Addresses for clients outside the cluster.", external_ips},
     {"Port(s)", "string", "", 0, "Ports, node ports and protocols.", service_ports},
