@@ -1,8 +1,8 @@
 #include "policies/api/views/batch_v1.hpp"
+#include "policies/apiserver/registry/batch/cron_schedule.hpp"
 #include "policies/apiserver/registry/batch/job/job.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
-#include "policies/apiserver/validation/cron_schedule.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 

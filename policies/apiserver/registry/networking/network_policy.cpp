@@ -1,6 +1,6 @@
+#include "policies/apiserver/registry/common/network_limits.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
-#include "policies/apiserver/validation/network_limits.hpp"
 
 namespace troupe::policies::kinds {
 

@@ -1,7 +1,7 @@
+#include "policies/apiserver/registry/common/network_limits.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
-#include "policies/apiserver/validation/network_limits.hpp"
 #include <fmt/format.h>
 #include <set>
 

@@ -1,4 +1,4 @@
-#include "policies/apiserver/validation/network_limits.hpp"
+#include "policies/apiserver/registry/common/network_limits.hpp"
 #include "policies/api/services/rule_limits.hpp"
 #include <algorithm>
 #include <fmt/format.h>

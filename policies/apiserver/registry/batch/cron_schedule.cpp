@@ -1,4 +1,4 @@
-#include "policies/apiserver/validation/cron_schedule.hpp"
+#include "policies/apiserver/registry/batch/cron_schedule.hpp"
 #include "policies/text/cron.hpp"
 #include <fmt/format.h>
 

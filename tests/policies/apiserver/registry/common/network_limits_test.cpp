@@ -1,4 +1,4 @@
-#include "policies/apiserver/validation/network_limits.hpp"
+#include "policies/apiserver/registry/common/network_limits.hpp"
 #include "tests/policies/apiserver/validation/rule_table.hpp"
 
 namespace troupe::policies::validation {
