@@ -85,7 +85,8 @@ void add_service(resource_amounts& out, corev1::service service) {
   const auto spec = service.spec();
   const bool balanced = spec.type() == "LoadBalancer";
   out["services.loadbalancers"] = api::quantity::from_units(balanced ? 1 : 0);
-  const bool on_nodes = spec.type() == "NodePort" || (balanced && spec.allocate_load_balancer_node_ports().value_or(true));
+  const bool on_nodes =
+      spec.type() == "NodePort" || (balanced && spec.allocate_load_balancer_node_ports().value_or(true));
   out["services.nodeports"] = api::quantity::from_units(on_nodes ? std::ssize(spec.ports()) : 0);
 }
 
