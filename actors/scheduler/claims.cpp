@@ -1,5 +1,6 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/scheduler/scheduler.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/scheduler/pod_claims.hpp"
 #include <algorithm>
@@ -32,19 +33,19 @@ void scheduler_state::reserve(const scheduling::pod_ptr& pod, const std::string&
 /// was faster.
 void scheduler_state::choose(const scheduling::pod_ptr& pod, const std::string& node,
                              const scheduling::volume_choice& choice) {
-  namespace json = api::json;
   auto& object = choice.volume ? choice.volume : choice.claim;
-  json::object annotations, patch;
+  api::json::object patch;
+  const auto version = metav1::object_meta(object->metadata()).resource_version();
   if (choice.volume) {
     if (volumes::belongs_to(*choice.volume, *choice.claim)) return; // The controller binds it.
-    annotations[volumes::bound_by_controller] = "yes";
-    patch["spec"] = json::object{{"claimRef", volumes::reference_to(*choice.claim)}};
+    const corev1::persistent_volume_editor volume(patch);
+    volume.spec().set_claim_ref(volumes::reference_to(*choice.claim));
+    volume.metadata().set_resource_version(version).set_in_annotations(volumes::bound_by_controller, "yes");
   } else {
     if (volumes::annotation(*choice.claim, volumes::selected_node) == node) return;
-    annotations[volumes::selected_node] = node;
+    const corev1::persistent_volume_claim_editor claim(patch);
+    claim.metadata().set_resource_version(version).set_in_annotations(volumes::selected_node, node);
   }
-  patch["metadata"] = json::object{{"resourceVersion", api::string_at(object->metadata(), {"resourceVersion"})},
-                                   {"annotations", std::move(annotations)}};
   auto& mine = reserved[pod->key];
   ++mine.open;
   mine.written[object->key()] = object->revision();

@@ -1,7 +1,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/scheduler/scheduler.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/editors/resource_v1.hpp"
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <algorithm>
 
@@ -16,6 +16,10 @@ namespace dra = policies::dra;
 namespace {
 
 const apiserver::resource_path resource_claims_path{"resource.k8s.io", "v1", "resourceclaims"};
+
+bool has_claim_finalizer(resourcev1::resource_claim claim) {
+  return claim.metadata().finalizers().contains(dra::finalizer);
+}
 
 std::string refused_by_devices(std::string_view why) {
   return std::string("running PreBind plugin \"DynamicResources\": ").append(why);
@@ -65,8 +69,9 @@ void scheduler_state::reserve_devices(const scheduling::pod_ptr& pod, const std:
     }
     // Many pods may join at once: the list is merged.
     api::json::object patch;
-    api::ensure_object(patch, {"metadata"})["uid"] = claim->uid();
-    api::ensure_object(patch, {"status"})["reservedFor"].emplace_array().push_back(dra::user_reference(*pod->object));
+    const resourcev1::resource_claim_editor edit(patch);
+    edit.metadata().set_uid(claim->uid());
+    edit.status().add_to_reserved_for(dra::user_reference(*pod->object));
     write_claim(mine, apiserver::strategic_patch(identity(), resource_claims_path, claim->key(), patch, "status"), {});
   }
   look_at_devices();
@@ -76,16 +81,15 @@ void scheduler_state::reserve_devices(const scheduling::pod_ptr& pod, const std:
 void scheduler_state::allocate_claim(const device_reservation_ptr& mine, const api::object_ptr& claim,
                                      api::json::object allocation) {
   api::json::object body(claim->body(), api::json::storage_ptr());
-  if (!api::has_finalizer(claim->metadata(), dra::finalizer)) {
-    auto& names = api::ensure_object(body, {"metadata"})["finalizers"];
-    (names.is_array() ? names.get_array() : names.emplace_array()).emplace_back(dra::finalizer);
+  const resourcev1::resource_claim_editor edit(body);
+  if (!has_claim_finalizer(*claim)) {
+    edit.metadata().add_to_finalizers(dra::finalizer);
     return write_claim(mine, apiserver::update(identity(), resource_claims_path, std::move(body)),
                        std::move(allocation));
   }
-  allocation["allocationTimestamp"] = api::format_time(env->now());
-  auto& status = api::ensure_object(body, {"status"});
-  status["allocation"] = std::move(allocation);
-  status["reservedFor"].emplace_array().push_back(dra::user_reference(*mine->pod->object));
+  resourcev1::allocation_result_editor(allocation).set_allocation_timestamp(env->now());
+  edit.status().set_allocation(allocation).set_reserved_for({});
+  edit.status().add_to_reserved_for(dra::user_reference(*mine->pod->object));
   write_claim(mine, apiserver::update(identity(), resource_claims_path, std::move(body), "status"), {});
 }
 
@@ -97,7 +101,7 @@ void scheduler_state::write_claim(const device_reservation_ptr& mine, shared<api
     if (!reply || !reply->ok() || !reply->object)
       return release(mine->pod, mine->node,
                      refused_by_devices(reply ? reply->message() : "timed out waiting for the API server"));
-    if (to_allocate && !api::has_finalizer(reply->object->metadata(), dra::finalizer))
+    if (to_allocate && !has_claim_finalizer(*reply->object))
       return release(mine->pod, mine->node,
                      refused_by_devices("the finalizer could not be added to the ResourceClaim"));
     if (to_allocate && !api)
@@ -146,7 +150,7 @@ void scheduler_state::forget_devices(const api::object_key& pod, bool freed) {
 void scheduler_state::deallocate_claims(const scheduling::pod_ptr& pod, const scheduling::diagnosis& why) {
   for (auto& claim : scheduling::claims_to_deallocate(*pod, all, why)) {
     api::json::object body(claim->body(), api::json::storage_ptr());
-    body["status"].emplace_object();
+    resourcev1::resource_claim_editor(body).set_status({});
     // What fails is tried again with the pod's next attempt.
     write(apiserver::update(identity(), resource_claims_path, std::move(body), "status"),
           [](const apiserver::reply*) {});

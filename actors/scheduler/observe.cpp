@@ -1,19 +1,11 @@
 #include "actors/scheduler/scheduler.hpp"
+#include "policies/api/pod.hpp"
 #include <algorithm>
 #include <set>
 
 namespace troupe::actors::scheduler {
 
 namespace scheduling = policies::scheduling;
-
-namespace {
-
-bool finished(const api::object& pod) {
-  auto phase = api::string_at(pod.status(), {"phase"});
-  return phase == "Succeeded" || phase == "Failed";
-}
-
-} // namespace
 
 void scheduler_state::changed(const informer::update& u) {
   if (u.type.resource == "poddisruptionbudgets")
@@ -65,24 +57,25 @@ void scheduler_state::pods_changed(const informer::update& u) {
 
 void scheduler_state::pod_seen(const api::object_ptr& object) {
   auto key = object->key();
-  if (finished(*object)) return pod_gone(key);
+  if (api::is_terminal(*object)) return pod_gone(key);
   auto on_node = all.find_pod(key);
   if (on_node && on_node->uid != object->uid()) {
     pod_gone(key); // A new pod under an old name.
     on_node = nullptr;
   }
-  if (!api::string_at(object->spec(), {"nodeName"}).empty()) {
+  const corev1::pod_spec spec = object->spec();
+  if (!spec.node_name().empty()) {
     bool news = assumed.erase(key) != 0 || !on_node || on_node->object->labels() != object->labels();
     queue.erase(key);
     reserved.erase(key);
     forget_devices(key, true);
     all.withdraw(key);
     all.put_pod(scheduling::make_pod_info(object));
-    if (news) pod_came(std::string(api::string_at(object->spec(), {"nodeName"})));
+    if (news) pod_came(std::string(spec.node_name()));
     return;
   }
   if (on_node) return; // Assumed, and this version is from before the binding.
-  if (api::string_at(object->spec(), {"schedulerName"}, "default-scheduler") != config.scheduler_name) return;
+  if ((spec.scheduler_name().empty() ? "default-scheduler" : spec.scheduler_name()) != config.scheduler_name) return;
   if (object->deleting()) {
     queue.erase(key);
     all.withdraw(key);
@@ -91,7 +84,7 @@ void scheduler_state::pod_seen(const api::object_ptr& object) {
   if (policies::dra::has_claims(*object)) {
     follow_devices();
     // It comes again when the controller has made its claims.
-    auto claims = policies::dra::claims_of(object->body());
+    auto claims = policies::dra::claims_of(*object);
     if (std::ranges::any_of(claims, [](auto& each) { return each.claim.empty(); })) return queue.erase(key);
   }
   auto pod = scheduling::make_pod_info(object);

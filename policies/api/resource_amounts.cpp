@@ -1,5 +1,5 @@
 #include "policies/api/resource_amounts.hpp"
-#include "policies/api/quantity.hpp"
+#include "policies/api/pod.hpp"
 #include <algorithm>
 #include <functional>
 
@@ -24,30 +24,21 @@ void combine(decltype(resource_amounts::scalars)& to, const decltype(resource_am
   std::inplace_merge(to.begin(), middle, to.end());
 }
 
-api::quantity quantity_of(const api::json::value& v) {
-  if (auto* s = v.if_string()) return api::quantity::parse(std::string_view(*s)).value_or(api::quantity{});
-  if (auto* i = v.if_int64()) return api::quantity::from_units(*i);
-  return {};
-}
-
-resource_amounts container_requests(const api::json::value& container, missing_requests missing) {
-  auto* list = api::object_at(container, {"resources", "requests"});
+resource_amounts container_requests(corev1::container container, missing_requests missing) {
+  const auto list = container.resources().requests();
   auto r = resource_amounts::from_list(list);
   if (missing == missing_requests::count_as_default) {
-    if (!list || !list->contains("cpu")) r.milli_cpu = default_milli_cpu;
-    if (!list || !list->contains("memory")) r.memory = default_memory;
+    if (!list.contains("cpu")) r.milli_cpu = default_milli_cpu;
+    if (!list.contains("memory")) r.memory = default_memory;
   }
   return r;
 }
 
 } // namespace
 
-resource_amounts resource_amounts::from_list(const api::json::object* list) {
+resource_amounts resource_amounts::from_list(api::resource_list list) {
   resource_amounts r;
-  if (!list) return r;
-  for (auto& [key, value] : *list) {
-    std::string_view name = key;
-    auto q = quantity_of(value);
+  for (const auto& [name, q] : list) {
     if (name == "cpu")
       r.milli_cpu = q.milli();
     else if (name == "memory")
@@ -100,33 +91,31 @@ void resource_amounts::raise_to(const resource_amounts& o) {
   combine(scalars, o.scalars, std::ranges::max);
 }
 
-resource_amounts pod_requests(const api::json::object& spec, missing_requests missing) {
+resource_amounts pod_requests(corev1::pod_spec spec, missing_requests missing) {
   resource_amounts total, sidecars, init;
-  if (auto* list = api::array_at(spec, {"containers"}))
-    for (auto& c : *list)
-      total.add(container_requests(c, missing));
-  if (auto* list = api::array_at(spec, {"initContainers"}))
-    for (auto& c : *list) {
-      auto r = container_requests(c, missing);
-      if (api::string_at(c, {"restartPolicy"}) == "Always") {
-        total.add(r);
-        sidecars.add(r);
-        r = sidecars;
-      } else {
-        r.add(sidecars);
-      }
-      init.raise_to(r);
+  for (const auto container : spec.containers())
+    total.add(container_requests(container, missing));
+  for (const auto container : spec.init_containers()) {
+    auto requests = container_requests(container, missing);
+    if (api::is_sidecar(container)) {
+      total.add(requests);
+      sidecars.add(requests);
+      requests = sidecars;
+    } else {
+      requests.add(sidecars);
     }
+    init.raise_to(requests);
+  }
   total.raise_to(init);
   // Requests of the pod as a whole go before those of its containers.
-  if (auto* whole = api::object_at(spec, {"resources", "requests"})) {
+  if (const auto whole = spec.resources().requests()) {
     auto own = resource_amounts::from_list(whole);
-    if (whole->contains("cpu")) total.milli_cpu = own.milli_cpu;
-    if (whole->contains("memory")) total.memory = own.memory;
+    if (whole.contains("cpu")) total.milli_cpu = own.milli_cpu;
+    if (whole.contains("memory")) total.memory = own.memory;
     for (auto& [name, amount] : own.scalars)
       if (name.starts_with("hugepages-")) total.set_scalar(name, amount);
   }
-  total.add(resource_amounts::from_list(api::object_at(spec, {"overhead"})));
+  total.add(resource_amounts::from_list(spec.overhead()));
   return total;
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,8 +16,8 @@ struct resource_amounts {
   std::int64_t pods = 0;                                     ///< only of nodes
   std::vector<std::pair<std::string, std::int64_t>> scalars; ///< extended resources and huge pages, sorted by name
 
-  /// From a resource list (`{"cpu": "100m", …}`); null gives nothing. Quantities that do not parse count as zero.
-  [[nodiscard]] static resource_amounts from_list(const api::json::object* list);
+  /// Quantities that do not parse count as zero.
+  [[nodiscard]] static resource_amounts from_list(api::resource_list list);
 
   [[nodiscard]] std::int64_t scalar(std::string_view name) const noexcept;
   void set_scalar(std::string_view name, std::int64_t amount);
@@ -37,6 +37,6 @@ enum class missing_requests : std::uint8_t { count_as_zero, count_as_default };
 
 /// What a pod needs of its node: the larger one of what its app containers and sidecars need together and what any of
 /// its init containers needs beside the sidecars started before it, plus the overhead (`resource.PodRequests`).
-[[nodiscard]] resource_amounts pod_requests(const api::json::object& spec, missing_requests missing);
+[[nodiscard]] resource_amounts pod_requests(corev1::pod_spec spec, missing_requests missing);
 
 } // namespace troupe::policies::scheduling

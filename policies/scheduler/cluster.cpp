@@ -7,8 +7,8 @@ namespace {
 
 bool same_rules(const pod_info& a, const pod_info& b) {
   if (!a.neighbours || !b.neighbours) return a.neighbours == b.neighbours;
-  auto *x = api::find(a.object->spec(), {"affinity"}), *y = api::find(b.object->spec(), {"affinity"});
-  return x && y && *x == *y;
+  return corev1::pod_spec(a.object->spec()).affinity().document() ==
+         corev1::pod_spec(b.object->spec()).affinity().document();
 }
 
 /// A new version of a pod that differs only in what nobody counts it by, as most do.
@@ -130,9 +130,9 @@ const topology& cluster::topology_of(const std::string& label) const {
   std::unordered_map<std::string_view, std::int32_t> numbers;
   out.domains.assign(slots_.size(), topology::none);
   for (auto* node : order()) {
-    auto* value = node->object()->labels().if_contains(label);
-    if (!value || !value->is_string()) continue;
-    auto number = numbers.try_emplace(value->get_string(), static_cast<std::int32_t>(numbers.size())).first->second;
+    const auto value = api::string_map(node->object()->labels()).find(label);
+    if (!value) continue;
+    auto number = numbers.try_emplace(*value, static_cast<std::int32_t>(numbers.size())).first->second;
     out.domains[node->slot()] = number;
   }
   out.size = static_cast<std::int32_t>(numbers.size());

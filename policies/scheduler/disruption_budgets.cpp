@@ -1,15 +1,15 @@
 #include "policies/scheduler/disruption_budgets.hpp"
+#include "policies/api/views/policy_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::scheduling {
 
 void disruption_budgets::put(const api::object& object) {
-  auto selector = api::label_selector::from_document(api::object_at(object.spec(), {"selector"}));
-  budget b{
-      selector ? *selector : api::label_selector::nothing(), api::int_at(object.status(), {"disruptionsAllowed"}), {}};
-  if (auto* pods = api::object_at(object.status(), {"disruptedPods"}))
-    for (auto& p : *pods)
-      b.leaving.emplace(p.key());
+  const policyv1::pod_disruption_budget pdb = object;
+  budget b{api::label_selector::from(pdb.spec().selector()).value_or(api::label_selector::nothing()),
+           pdb.status().disruptions_allowed()};
+  for (const auto& [pod, time] : pdb.status().disrupted_pods())
+    b.leaving.emplace(pod);
   all_.insert_or_assign(object.key(), std::move(b));
 }
 

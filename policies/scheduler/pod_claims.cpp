@@ -1,6 +1,7 @@
 #include "policies/scheduler/pod_claims.hpp"
 #include "policies/api/storage/match.hpp"
 #include "policies/api/storage/storage_room.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -18,12 +19,12 @@ status usable(const pod_info& pod, const pod_claim& wanted, const api::object_pt
                                      "\"{}\"",
                                      wanted.name)
                        : fmt::format("persistentvolumeclaim \"{}\" not found", wanted.name));
-  if (api::string_at(claim->status(), {"phase"}) == "Lost")
+  if (corev1::persistent_volume_claim(*claim).status().phase() == "Lost")
     return no_node(fmt::format("persistentvolumeclaim \"{}\" bound to non-existent persistentvolume \"{}\"",
-                               wanted.name, api::string_at(claim->spec(), {"volumeName"})));
+                               wanted.name, corev1::persistent_volume_claim(*claim).spec().volume_name()));
   if (claim->deleting()) return no_node(fmt::format("persistentvolumeclaim \"{}\" is being deleted", wanted.name));
-  auto* owner = claim->controller_owner();
-  if (wanted.own && (!owner || api::string_at(*owner, {"uid"}) != pod.uid))
+  const metav1::owner_reference owner = claim->controller_owner();
+  if (wanted.own && (!owner || owner.uid() != pod.uid))
     return no_node(fmt::format("PVC {}/{} was not created for pod {} (pod is not owner)", pod.key.ns, wanted.name,
                                pod.key.text()));
   return {};
@@ -37,7 +38,7 @@ claims_view look_at_claims(const pod_info& pod, const storage_tables& tables) {
       out.refused = std::move(s);
       return out;
     }
-    auto volume = api::string_at(claim->spec(), {"volumeName"});
+    auto volume = corev1::persistent_volume_claim(*claim).spec().volume_name();
     if (volumes::is_bound(*claim)) {
       out.bound.push_back(volume_with_nodes(tables.volumes.find({"", std::string(volume)})));
     } else if (!volume.empty() || !volumes::waits_for_consumer(*claim, tables.classes)) {
@@ -45,7 +46,7 @@ claims_view look_at_claims(const pod_info& pod, const storage_tables& tables) {
       return out;
     } else {
       auto type = tables.classes.find({"", std::string(volumes::class_of(*claim))});
-      auto provisioner = type ? api::string_at(type->body(), {"provisioner"}) : std::string_view();
+      auto provisioner = type ? storagev1::storage_class(*type).provisioner() : std::string_view();
       auto driver = tables.drivers.find({"", std::string(provisioner)});
       out.waiting.push_back({claim, {}, volumes::places_with_room(*claim, driver.get(), tables.capacities)});
       for (auto& candidate : volumes::candidates(*claim, tables.volumes))
@@ -69,8 +70,9 @@ bool claims_view::waiting_claim::has_room(const node_info& node) const {
 
 claims_view::bound_volume volume_with_nodes(const api::object_ptr& volume) {
   claims_view::bound_volume out{volume, {}};
-  if (auto* nodes = volume ? api::object_at(volume->spec(), {"nodeAffinity", "required"}) : nullptr)
-    out.nodes = node_terms_of(*nodes);
+  if (!volume) return out;
+  if (const auto nodes = corev1::persistent_volume(*volume).spec().node_affinity().required())
+    out.nodes = node_terms_of(nodes);
   return out;
 }
 

@@ -12,7 +12,7 @@ struct refusal {
 };
 
 /// Strategic merge patch of the status; empty if the pod says all of it already.
-[[nodiscard]] std::optional<api::json::object> condition_patch(const api::object& pod, const refusal& why,
+[[nodiscard]] std::optional<api::json::object> condition_patch(corev1::pod pod, const refusal& why,
                                                                api::time_point now);
 /// Patch that tells a victim of preemption by whom: condition DisruptionTarget.
 [[nodiscard]] api::json::object victim_patch(api::time_point now);

@@ -13,13 +13,11 @@ struct candidate {
   std::size_t violations = 0;   ///< victims for which a disruption budget has no room
 };
 
-std::string_view start_of(const pod_info& pod) { return api::string_at(pod.object->status(), {"startTime"}); }
-
 /// Higher priority first, then the one that runs longer.
 bool more_important(const pod_ptr& a, const pod_ptr& b) {
   if (a->priority != b->priority) return a->priority > b->priority;
-  auto sa = start_of(*a), sb = start_of(*b);
-  if (sa.empty() != sb.empty()) return sb.empty();
+  auto sa = a->start_time, sb = b->start_time;
+  if (sa.has_value() != sb.has_value()) return !sb;
   return sa != sb ? sa < sb : a->key < b->key;
 }
 
@@ -58,10 +56,10 @@ std::int64_t priority_sum(const candidate& c) {
 }
 
 /// The earliest start among the victims of the highest priority.
-std::string_view earliest_start(const candidate& c) {
-  auto out = start_of(*c.victims.front());
+std::optional<api::time_point> earliest_start(const candidate& c) {
+  auto out = c.victims.front()->start_time;
   for (auto& v : c.victims)
-    if (v->priority == c.victims.front()->priority) out = std::min(out, start_of(*v));
+    if (v->priority == c.victims.front()->priority) out = std::min(out, v->start_time);
   return out;
 }
 

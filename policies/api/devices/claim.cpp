@@ -1,18 +1,17 @@
 #include "policies/api/devices/claim.hpp"
-#include "policies/api/list_at.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::dra {
 
-std::vector<pod_claim> claims_of(const json::object& pod) {
+std::vector<pod_claim> claims_of(corev1::pod pod) {
   std::vector<pod_claim> out;
-  for (auto& entry : list_at(pod, {"spec", "resourceClaims"})) {
-    pod_claim next{api::string_at(entry, {"name"}), api::string_at(entry, {"resourceClaimTemplateName"}),
-                   api::string_at(entry, {"resourceClaimName"})};
+  for (const auto entry : pod.spec().resource_claims()) {
+    pod_claim next{entry.name(), entry.resource_claim_template_name().value_or(""),
+                   entry.resource_claim_name().value_or("")};
     bool needed = true;
-    for (auto& made : list_at(pod, {"status", "resourceClaimStatuses"})) {
-      if (next.from_template.empty() || api::string_at(made, {"name"}) != next.name) continue;
-      next.claim = api::string_at(made, {"resourceClaimName"});
+    for (const auto status : pod.status().resource_claim_statuses()) {
+      if (next.from_template.empty() || status.name() != next.name) continue;
+      next.claim = status.resource_claim_name().value_or("");
       needed = !next.claim.empty();
     }
     if (needed) out.push_back(next);
@@ -20,25 +19,25 @@ std::vector<pod_claim> claims_of(const json::object& pod) {
   return out;
 }
 
-bool has_claims(const api::object& pod) noexcept { return !list_at(pod.spec(), {"resourceClaims"}).empty(); }
+bool has_claims(const api::object& pod) noexcept { return !corev1::pod_spec(pod.spec()).resource_claims().empty(); }
 
 std::string foreign_claim(const api::object& pod, const pod_claim& entry, const api::object& claim) {
-  auto* owner = claim.controller_owner();
-  if (entry.from_template.empty() || (owner && api::string_at(*owner, {"uid"}) == pod.uid())) return {};
+  const metav1::owner_reference owner = claim.controller_owner();
+  if (entry.from_template.empty() || (owner && owner.uid() == pod.uid())) return {};
   return fmt::format("ResourceClaim {} was not created for Pod {} (Pod is not owner)", claim.key().text(),
                      pod.key().text());
 }
 
-const json::object* allocation_of(const api::object& claim) noexcept {
-  return api::object_at(claim.status(), {"allocation"});
+resourcev1::allocation_result allocation_of(const api::object& claim) noexcept {
+  return resourcev1::resource_claim_status(claim.status()).allocation();
 }
 
-const json::array& users_of(const api::object& claim) noexcept { return list_at(claim.status(), {"reservedFor"}); }
+const json::array& users_of(resourcev1::resource_claim claim) noexcept {
+  return claim.status().reserved_for().document();
+}
 
-bool is_reserved_for(const api::object& claim, std::string_view uid) noexcept {
-  for (auto& user : users_of(claim))
-    if (api::string_at(user, {"uid"}) == uid) return true;
-  return false;
+bool is_reserved_for(resourcev1::resource_claim claim, std::string_view uid) noexcept {
+  return bool(claim.status().reserved_for().find_if([uid](auto user) { return user.uid() == uid; }));
 }
 
 json::object user_reference(const api::object& pod) {

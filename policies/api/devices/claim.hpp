@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/list_at.hpp"
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/resource_v1.hpp"
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,7 +9,6 @@
 namespace troupe::policies::dra {
 
 namespace json = api::json;
-using api::list_at;
 
 inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"},
     templates_type{"resource.k8s.io", "resourceclaimtemplates"}, slices_type{"resource.k8s.io", "resourceslices"},
@@ -26,15 +25,14 @@ struct pod_claim {
   std::string_view claim;         ///< empty: not made yet
 };
 /// Without those of which the status says that no claim is needed.
-[[nodiscard]] std::vector<pod_claim> claims_of(const json::object& pod);
+[[nodiscard]] std::vector<pod_claim> claims_of(corev1::pod pod);
 [[nodiscard]] bool has_claims(const api::object& pod) noexcept;
 
 /// Why the pod cannot use the claim that has the entry's name; empty if it can.
 [[nodiscard]] std::string foreign_claim(const api::object& pod, const pod_claim& entry, const api::object& claim);
-/// Null while it has none.
-[[nodiscard]] const json::object* allocation_of(const api::object& claim) noexcept;
-[[nodiscard]] const json::array& users_of(const api::object& claim) noexcept;
-[[nodiscard]] bool is_reserved_for(const api::object& claim, std::string_view uid) noexcept;
+[[nodiscard]] resourcev1::allocation_result allocation_of(const api::object& claim) noexcept;
+[[nodiscard]] const json::array& users_of(resourcev1::resource_claim claim) noexcept;
+[[nodiscard]] bool is_reserved_for(resourcev1::resource_claim claim, std::string_view uid) noexcept;
 /// The pod as an entry of `status.reservedFor`.
 [[nodiscard]] json::object user_reference(const api::object& pod);
 

@@ -1,4 +1,5 @@
 #include "policies/api/devices/held_claim.hpp"
+#include "policies/api/list_at.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::dra {
@@ -14,7 +15,7 @@ json::array list_of_names(const std::set<std::string>& names) {
 
 std::set<std::string> names_at(const json::value& in, std::string_view member) {
   std::set<std::string> out;
-  for (auto& each : list_at(in, {member}))
+  for (auto& each : api::list_at(in, {member}))
     if (each.is_string()) out.insert(std::string(each.get_string()));
   return out;
 }
@@ -42,29 +43,29 @@ held_claim held_claim::read(const json::value& document) {
                  names_at(document, "drivers"),
                  names_at(document, "pods"),
                  api::bool_at(document, {"prepared"})};
-  for (auto& each : list_at(document, {"devices"}))
+  for (auto& each : api::list_at(document, {"devices"}))
     out.devices.push_back({names_at(each, "requests"), names_at(each, "cdiDevices")});
   return out;
 }
 
 tl::expected<held_claim, std::string> hold(const api::object& pod, const pod_claim& entry, const api::object& claim) {
   if (auto why = foreign_claim(pod, entry, claim); !why.empty()) return tl::unexpected(why);
-  auto* allocation = allocation_of(claim);
+  const auto allocation = allocation_of(claim);
   if (!allocation || !is_reserved_for(claim, pod.uid()))
     return tl::unexpected(fmt::format("pod {} ({}) is not allowed to use ResourceClaim {} ({})", pod.name(), pod.uid(),
                                       claim.name(), claim.uid()));
   held_claim out{std::string(claim.ns()), std::string(claim.name()), std::string(claim.uid())};
-  for (auto& result : list_at(*allocation, {"devices", "results"}))
-    out.drivers.insert(std::string(api::string_at(result, {"driver"})));
+  for (const auto result : allocation.devices().results())
+    out.drivers.emplace(result.driver());
   out.pods.insert(std::string(pod.uid()));
   return out;
 }
 
-std::set<std::string> cdi_devices_of(const json::object& container, std::string_view entry, const held_claim& held) {
+std::set<std::string> cdi_devices_of(corev1::container container, std::string_view entry, const held_claim& held) {
   std::set<std::string> out;
-  for (auto& use : list_at(container, {"resources", "claims"})) {
-    if (api::string_at(use, {"name"}) != entry) continue;
-    auto wanted = api::string_at(use, {"request"});
+  for (const auto use : container.resources().claims()) {
+    if (use.name() != entry) continue;
+    auto wanted = use.request();
     for (auto& each : held.devices) {
       bool meant = wanted.empty() || each.requests.empty();
       // Containers name a request, whichever of its alternatives was met.

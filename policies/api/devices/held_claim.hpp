@@ -26,7 +26,7 @@ struct held_claim {
                                                          const api::object& claim);
 
 /// The names of the CDI devices that a container gets of the claim that the pod calls `entry`.
-[[nodiscard]] std::set<std::string> cdi_devices_of(const json::object& container, std::string_view entry,
+[[nodiscard]] std::set<std::string> cdi_devices_of(corev1::container container, std::string_view entry,
                                                    const held_claim& held);
 
 } // namespace troupe::policies::dra

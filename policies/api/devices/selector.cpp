@@ -6,10 +6,9 @@ namespace troupe::policies::dra {
 namespace {
 
 /// `inner`: the member of each entry that counts; empty: all of it.
-json::object by_domain(std::string_view driver, const json::object* entries, std::string_view inner) {
+json::object by_domain(std::string_view driver, const json::object& entries, std::string_view inner) {
   json::object out;
-  if (!entries) return out;
-  for (auto& entry : *entries) {
+  for (auto& entry : entries) {
     std::string_view name = entry.key();
     auto slash = name.find('/');
     auto* content = inner.empty() ? &entry.value() : api::find(entry.value(), {inner});
@@ -22,12 +21,12 @@ json::object by_domain(std::string_view driver, const json::object* entries, std
 
 } // namespace
 
-json::value describe_device(std::string_view driver, const json::object& device) {
+json::value describe_device(std::string_view driver, resourcev1::device device) {
   json::object out;
   out["driver"] = driver;
-  out["allowMultipleAllocations"] = api::bool_at(device, {"allowMultipleAllocations"});
-  out["attributes"] = by_domain(driver, api::object_at(device, {"attributes"}), {});
-  out["capacity"] = by_domain(driver, api::object_at(device, {"capacity"}), "value");
+  out["allowMultipleAllocations"] = device.allow_multiple_allocations().value_or(false);
+  out["attributes"] = by_domain(driver, device.attributes().document(), {});
+  out["capacity"] = by_domain(driver, device.capacity().document(), "value");
   return out;
 }
 

@@ -10,7 +10,7 @@ class program;
 namespace troupe::policies::dra {
 
 /// A device of a slice as expressions see it: names without a domain are in that of the driver.
-[[nodiscard]] json::value describe_device(std::string_view driver, const json::object& device);
+[[nodiscard]] json::value describe_device(std::string_view driver, resourcev1::device device);
 
 /// A CEL expression that says of a device whether it will do.
 class selector {

@@ -1,33 +1,38 @@
 #include "policies/api/services/backends.hpp"
 #include "policies/api/plain_text.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/discovery_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::services {
+
+api::object_key service_of_slice(const api::object& slice) {
+  return {std::string(slice.ns()), std::string(api::string_map(slice.labels())[service_name_label])};
+}
 
 backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::string_view node) {
   // Each node starts at its own position, which matters only when a lookup is cut short.
   const std::size_t offset = api::fnv1a(node);
   for (std::size_t i = 0; i < slices.size(); ++i) {
-    auto& slice = slices[(offset + i) % slices.size()]->body();
-    auto *ports = api::array_at(slice, {"ports"}), *endpoints = api::array_at(slice, {"endpoints"});
-    if (api::string_at(slice, {"addressType"}) != "IPv4" || !ports || !endpoints) continue;
-    for (auto& p : *ports)
-      if (auto number = api::int_at(p, {"port"}); number > 0 && number < 65536)
-        ports_[{std::string(api::string_at(p, {"name"})), std::string(api::string_at(p, {"protocol"}, "TCP"))}].emplace(
+    const discoveryv1::endpoint_slice slice = *slices[(offset + i) % slices.size()];
+    const auto endpoints = slice.endpoints();
+    if (slice.address_type() != "IPv4" || endpoints.empty()) continue;
+    for (const auto port : slice.ports())
+      if (const auto number = port.port().value_or(0); number > 0 && number < 65536)
+        ports_[{std::string(port.name().value_or("")), std::string(port_protocol(port))}].emplace(
             slices_.size(), static_cast<std::uint16_t>(number));
     auto& out = slices_.emplace_back();
-    for (std::size_t k = 0; k < endpoints->size(); ++k) {
-      auto& e = (*endpoints)[(offset + k) % endpoints->size()];
-      auto* addresses = api::array_at(e, {"addresses"});
-      if (!addresses || addresses->empty() || !addresses->front().is_string()) continue;
+    for (std::size_t k = 0; k < endpoints.size(); ++k) {
+      const auto entry = endpoints[(offset + k) % endpoints.size()];
       // The addresses of one endpoint are interchangeable; consumers use the first.
-      auto address = parse_ipv4(std::string_view(addresses->front().get_string()));
+      const auto address = parse_ipv4(entry.addresses()[0]);
       if (!address) continue;
-      bool ready = api::bool_at(e, {"conditions", "ready"}, true);
-      bool ending = api::bool_at(e, {"conditions", "terminating"}) && api::bool_at(e, {"conditions", "serving"}, true);
+      const auto conditions = entry.conditions();
+      const bool ready = conditions.ready().value_or(true);
+      const bool ending = conditions.terminating().value_or(false) && conditions.serving().value_or(true);
       if (!ready && !ending) continue;
       (ready ? out.ready : out.ending).push_back(*address);
-      if (!node.empty() && api::string_at(e, {"nodeName"}) == node)
+      if (!node.empty() && entry.node_name() == node)
         (ready ? out.local_ready : out.local_ending).push_back(*address);
     }
   }

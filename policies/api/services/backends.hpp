@@ -25,6 +25,8 @@ struct backends {
 
 /// Label of an EndpointSlice that names its service.
 inline constexpr std::string_view service_name_label = "kubernetes.io/service-name";
+/// Returns the key of the Service that an EndpointSlice belongs to.
+[[nodiscard]] api::object_key service_of_slice(const api::object& slice);
 
 /// The IPv4 endpoints of one Service. The slices are parsed once, so a lookup costs only as much as its result.
 class backend_index {

@@ -1,35 +1,29 @@
 #include "policies/api/services/balanced_service.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/services/backends.hpp"
+#include "policies/api/views/discovery_v1.hpp"
 #include <algorithm>
 #include <set>
 
 namespace troupe::policies::services {
 
-bool is_balanced(const api::object& service) noexcept {
-  return api::string_at(service.spec(), {"type"}) == "LoadBalancer";
+bool is_balanced(corev1::service service) noexcept { return service.spec().type() == "LoadBalancer"; }
+
+bool is_announced(corev1::service service) noexcept {
+  return api::is_condition_true(service.status().conditions(), announced_condition);
 }
 
-bool is_announced(const api::object& service) noexcept {
-  auto* conditions = api::array_at(service.status(), {"conditions"});
-  return conditions && std::ranges::any_of(*conditions, [](auto& each) {
-           return api::string_at(each, {"type"}) == announced_condition && api::string_at(each, {"status"}) == "True";
-         });
+bool keeps_client_addresses(corev1::service service) noexcept {
+  return service.spec().external_traffic_policy() == "Local";
 }
 
-bool keeps_client_addresses(const api::object& service) noexcept {
-  return api::string_at(service.spec(), {"externalTrafficPolicy"}) == "Local";
-}
-
-std::optional<std::vector<address_span>> source_ranges(const api::object& service) {
+std::optional<std::vector<address_span>> source_ranges(corev1::service service) {
   std::vector<std::string_view> texts;
-  if (auto* listed = api::array_at(service.spec(), {"loadBalancerSourceRanges"}))
-    for (auto& each : *listed)
-      if (each.is_string())
-        for (auto text : comma_separated(each.get_string()))
-          texts.push_back(text);
+  for (const auto entry : service.spec().load_balancer_source_ranges())
+    for (const auto text : comma_separated(entry))
+      texts.push_back(text);
   if (texts.empty())
-    texts = comma_separated(
-        api::string_at(service.annotations(), {"service.beta.kubernetes.io/load-balancer-source-ranges"}));
+    texts = comma_separated(service.annotations()["service.beta.kubernetes.io/load-balancer-source-ranges"]);
   if (texts.empty()) return std::nullopt;
   std::vector<address_span> spans;
   for (auto text : texts)
@@ -37,31 +31,26 @@ std::optional<std::vector<address_span>> source_ranges(const api::object& servic
   return merged(std::move(spans));
 }
 
-const api::json::array& ingress_of(const api::object& service) noexcept {
-  static const api::json::array none;
-  auto* entries = api::array_at(service.status(), {"loadBalancer", "ingress"});
-  return entries ? *entries : none;
+api::list_view<corev1::load_balancer_ingress> ingress_of(corev1::service service) noexcept {
+  return service.status().load_balancer().ingress();
 }
 
 std::vector<api::object_ptr> slices_of(const api::object_table& slices, const api::object_key& service) {
   auto out = slices.in_namespace(service.ns);
-  std::erase_if(out,
-                [&](auto& slice) { return api::string_at(slice->labels(), {service_name_label}) != service.name; });
+  std::erase_if(out, [&](auto& slice) { return api::string_map(slice->labels())[service_name_label] != service.name; });
   return out;
 }
 
 std::map<std::string, std::size_t, std::less<>> ready_endpoints_by_node(const std::vector<api::object_ptr>& slices) {
   std::map<std::string, std::size_t, std::less<>> out;
   std::set<std::string_view> counted; // An endpoint may be in several slices.
-  for (auto& slice : slices) {
-    auto* endpoints = api::array_at(slice->body(), {"endpoints"});
-    if (!endpoints || api::string_at(slice->body(), {"addressType"}) != "IPv4") continue;
-    for (auto& each : *endpoints) {
-      auto* addresses = api::array_at(each, {"addresses"});
-      auto node = api::string_at(each, {"nodeName"});
-      if (node.empty() || !addresses || addresses->empty() || !addresses->front().is_string()) continue;
-      if (api::bool_at(each, {"conditions", "ready"}, true) && counted.emplace(addresses->front().get_string()).second)
-        ++out[std::string(node)];
+  for (auto& object : slices) {
+    const discoveryv1::endpoint_slice slice = *object;
+    if (slice.address_type() != "IPv4") continue;
+    for (const auto entry : slice.endpoints()) {
+      const auto node = entry.node_name().value_or(""), address = entry.addresses()[0];
+      if (node.empty() || address.empty()) continue;
+      if (entry.conditions().ready().value_or(true) && counted.insert(address).second) ++out[std::string(node)];
     }
   }
   return out;
@@ -69,7 +58,7 @@ std::map<std::string, std::size_t, std::less<>> ready_endpoints_by_node(const st
 
 std::optional<health_check> health_check_of(const api::object& service, const std::vector<api::object_ptr>& slices,
                                             std::string_view node) {
-  auto port = api::int_at(service.spec(), {"healthCheckNodePort"});
+  auto port = corev1::service(service).spec().health_check_node_port();
   if (port < 1 || port > 65535 || service.labels().contains("service.kubernetes.io/service-proxy-name"))
     return std::nullopt;
   auto all = ready_endpoints_by_node(slices);

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/text/address_span.hpp"
 #include <map>
 
@@ -9,16 +10,16 @@ namespace troupe::policies::services {
 /// The condition of a Service whose addresses the nodes announce on their networks.
 inline constexpr std::string_view announced_condition = "troupe.dev/AnnouncedByNodes";
 
-[[nodiscard]] bool is_balanced(const api::object& service) noexcept;
-[[nodiscard]] bool is_announced(const api::object& service) noexcept;
+[[nodiscard]] bool is_balanced(corev1::service service) noexcept;
+[[nodiscard]] bool is_announced(corev1::service service) noexcept;
 /// Its `externalTrafficPolicy` is Local.
-[[nodiscard]] bool keeps_client_addresses(const api::object& service) noexcept;
+[[nodiscard]] bool keeps_client_addresses(corev1::service service) noexcept;
 
 /// The clients that its load balancer lets in, by `loadBalancerSourceRanges` or the older annotation. Nothing: all.
-[[nodiscard]] std::optional<std::vector<address_span>> source_ranges(const api::object& service);
+[[nodiscard]] std::optional<std::vector<address_span>> source_ranges(corev1::service service);
 
 /// The entries of `status.loadBalancer.ingress`.
-[[nodiscard]] const api::json::array& ingress_of(const api::object& service) noexcept;
+[[nodiscard]] api::list_view<corev1::load_balancer_ingress> ingress_of(corev1::service service) noexcept;
 
 [[nodiscard]] std::vector<api::object_ptr> slices_of(const api::object_table& slices, const api::object_key& service);
 /// How many ready IPv4 endpoints each node has; nodes without any are left out.

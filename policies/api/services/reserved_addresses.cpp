@@ -4,9 +4,9 @@
 
 namespace troupe::policies::services {
 
-std::set<std::uint16_t> ingress_ports_of(const api::object& node) {
+std::set<std::uint16_t> ingress_ports_of(corev1::node node) {
   std::set<std::uint16_t> out;
-  for (auto word : comma_separated(api::string_at(node.annotations(), {ingress_ports_annotation}))) {
+  for (auto word : comma_separated(node.annotations()[ingress_ports_annotation])) {
     std::uint16_t port = 0;
     std::from_chars(word.data(), word.data() + word.size(), port);
     if (port != 0) out.insert(port);
@@ -22,14 +22,12 @@ std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
   return {};
 }
 
-void reserved_addresses::add_node(const api::object& node) {
-  const auto kubelet_port = api::int_at(node.status(), {"daemonEndpoints", "kubeletEndpoint", "Port"});
+void reserved_addresses::add_node(corev1::node node) {
+  const auto kubelet_port = node.status().daemon_endpoints().kubelet_endpoint().port();
   if (kubelet_port > 0 && kubelet_port < 65536) tcp_ports.insert(static_cast<std::uint16_t>(kubelet_port));
-  auto* addresses = api::array_at(node.status(), {"addresses"});
-  if (!addresses) return;
   const auto ports = ingress_ports_of(node);
-  for (auto& each : *addresses)
-    if (auto address = parse_ipv4(api::string_at(each, {"address"}))) {
+  for (const auto each : node.status().addresses())
+    if (auto address = parse_ipv4(each.address())) {
       nodes.insert(*address);
       if (!ports.empty()) ingress_ports[*address].insert(ports.begin(), ports.end());
     }

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/text/address_span.hpp"
 #include <array>
 #include <map>
@@ -9,7 +9,7 @@ namespace troupe::policies::services {
 
 /// A Node has this annotation while it serves Ingresses. The value is a comma-separated list of the ports.
 inline constexpr std::string_view ingress_ports_annotation = "troupe.dev/ingress-ports";
-[[nodiscard]] std::set<std::uint16_t> ingress_ports_of(const api::object& node);
+[[nodiscard]] std::set<std::uint16_t> ingress_ports_of(corev1::node node);
 
 /// VXLAN and LAN discovery.
 inline constexpr std::array<std::uint16_t, 2> cluster_udp_ports{8472, 6442};
@@ -26,7 +26,7 @@ struct reserved_addresses {
   std::set<std::uint16_t> tcp_ports; ///< the API, link, kubelet and etcd ports of all nodes
   std::map<ipv4, std::set<std::uint16_t>> ingress_ports;
 
-  void add_node(const api::object& node);
+  void add_node(corev1::node node);
   /// Why the destination is reserved; empty if it is free. Ingress ports are free for `from_balancer`, because a load
   /// balancer grants them only to a Gateway or before the first Ingress exists.
   [[nodiscard]] std::string_view conflict(ipv4 address, bool tcp, std::uint16_t port, bool from_balancer) const;

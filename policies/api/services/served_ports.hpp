@@ -1,5 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <set>
 
 namespace troupe::policies::services {
@@ -9,20 +10,16 @@ namespace troupe::policies::services {
 class served_ports {
 public:
   /// The entry must outlive this object.
-  explicit served_ports(const api::json::value& entry) {
-    auto* ports = api::array_at(entry, {"ports"});
-    all_ = !ports || ports->empty();
-    if (all_) return;
-    for (auto& each : *ports)
-      if (api::string_at(each, {"error"}).empty())
-        listed_.emplace(api::int_at(each, {"port"}), api::string_at(each, {"protocol"}, "TCP"));
+  explicit served_ports(corev1::load_balancer_ingress entry) : all_(entry.ports().empty()) {
+    for (const auto port : entry.ports())
+      if (port.error().value_or("").empty()) listed_.emplace(port.port(), port_protocol(port));
   }
   [[nodiscard]] bool contains(std::string_view protocol, std::int64_t port) const {
     return all_ || listed_.contains({port, protocol});
   }
 
 private:
-  bool all_ = true;
+  bool all_;
   std::set<std::pair<std::int64_t, std::string_view>> listed_;
 };
 

@@ -1,5 +1,7 @@
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -10,7 +12,7 @@ namespace troupe::policies::volumes {
 bool has_driver(const api::object& volume) noexcept { return !driver_of(volume).empty() && !is_local(volume); }
 
 std::string_view driver_of(const api::object& volume) noexcept {
-  return api::string_at(volume.spec(), {"csi", "driver"});
+  return corev1::persistent_volume_spec(volume.spec()).csi().driver();
 }
 
 std::string hash_of(std::string_view text) {
@@ -40,27 +42,25 @@ std::string unique_name(std::string_view driver, std::string_view handle) {
 std::string unique_name(const api::object& volume) { return unique_name(driver_of(volume), handle_of(volume)); }
 
 bool lists_attached(const api::object& node, std::string_view unique_name) noexcept {
-  auto* all = api::array_at(node.status(), {"volumesAttached"});
-  return all && std::ranges::any_of(*all, [&](auto& each) { return api::string_at(each, {"name"}) == unique_name; });
+  const auto attached = corev1::node(node).status().volumes_attached();
+  return std::ranges::any_of(attached, [&](auto volume) { return volume.name() == unique_name; });
 }
 
 driver_rules rules_of(const api::object* driver) {
   driver_rules out;
   if (!driver) return out;
-  out.attach = api::bool_at(driver->spec(), {"attachRequired"}, true);
-  out.pod_info = api::bool_at(driver->spec(), {"podInfoOnMount"});
-  if (auto* modes = api::array_at(driver->spec(), {"volumeLifecycleModes"}); modes && !modes->empty()) {
-    auto has = [&](std::string_view mode) { return std::ranges::find(*modes, api::json::value(mode)) != modes->end(); };
-    out.persistent = has("Persistent");
-    out.ephemeral = has("Ephemeral");
+  const auto spec = storagev1::csi_driver(*driver).spec();
+  out.attach = spec.attach_required().value_or(true);
+  out.pod_info = spec.pod_info_on_mount().value_or(false);
+  if (const auto modes = spec.volume_lifecycle_modes(); !modes.empty()) {
+    out.persistent = modes.contains("Persistent");
+    out.ephemeral = modes.contains("Ephemeral");
   }
-  out.republish = api::bool_at(driver->spec(), {"requiresRepublish"});
-  out.tokens_in_secrets = api::bool_at(driver->spec(), {"serviceAccountTokenInSecrets"});
-  if (auto* tokens = api::array_at(driver->spec(), {"tokenRequests"}))
-    for (auto& each : *tokens)
-      out.tokens.push_back(
-          {std::string(api::string_at(each, {"audience"})), api::int_at(each, {"expirationSeconds"}, 3600)});
-  auto policy = api::string_at(driver->spec(), {"fsGroupPolicy"});
+  out.republish = spec.requires_republish().value_or(false);
+  out.tokens_in_secrets = spec.service_account_token_in_secrets().value_or(false);
+  for (const auto token : spec.token_requests())
+    out.tokens.push_back({std::string(token.audience()), token.expiration_seconds().value_or(3600)});
+  const auto policy = spec.fs_group_policy();
   using groups = driver_rules::groups;
   out.fs_group = policy == "None" ? groups::none : policy == "File" ? groups::always : groups::by_type;
   return out;
@@ -68,9 +68,9 @@ driver_rules rules_of(const api::object* driver) {
 
 bool takes_group(const driver_rules& rules, const api::object& volume) noexcept {
   if (rules.fs_group != driver_rules::groups::by_type) return rules.fs_group == driver_rules::groups::always;
-  auto* modes = api::array_at(volume.spec(), {"accessModes"});
-  return !api::string_at(volume.spec(), {"csi", "fsType"}).empty() && modes &&
-         std::ranges::any_of(*modes, [](auto& mode) { return mode == "ReadWriteOnce" || mode == "ReadWriteOncePod"; });
+  const auto spec = corev1::persistent_volume(volume).spec();
+  const auto modes = spec.access_modes();
+  return !spec.csi().fs_type().empty() && (modes.contains("ReadWriteOnce") || modes.contains("ReadWriteOncePod"));
 }
 
 } // namespace troupe::policies::volumes

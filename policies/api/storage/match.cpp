@@ -1,5 +1,6 @@
 #include "policies/api/storage/match.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -8,21 +9,19 @@ namespace troupe::policies::volumes {
 
 namespace {
 
+api::string_list modes_of(const api::object& volume) noexcept {
+  return corev1::persistent_volume_spec(volume.spec()).access_modes();
+}
+
 /// Whether the volume has all access modes of the claim.
 bool offers_modes(const api::object& claim, const api::object& volume) noexcept {
-  auto *wanted = api::array_at(claim.spec(), {"accessModes"}), *offered = api::array_at(volume.spec(), {"accessModes"});
-  if (!wanted) return true;
-  return offered &&
-         std::ranges::all_of(*wanted, [&](auto& mode) { return std::ranges::find(*offered, mode) != offered->end(); });
+  return std::ranges::all_of(corev1::persistent_volume_claim_spec(claim.spec()).access_modes(),
+                             [offered = modes_of(volume)](auto mode) { return offered.contains(mode); });
 }
 
-std::size_t modes_of(const api::object& volume) noexcept {
-  auto* modes = api::array_at(volume.spec(), {"accessModes"});
-  return modes ? modes->size() : 0;
-}
-
+/// Claims and volumes have the same field.
 std::string_view attributes_class(const api::object& o) noexcept {
-  return api::string_at(o.spec(), {"volumeAttributesClassName"});
+  return corev1::persistent_volume_spec(o.spec()).volume_attributes_class_name().value_or("");
 }
 
 /// Large enough and of the right kind, whoever has it.
@@ -37,11 +36,12 @@ struct search {
   std::optional<api::label_selector> labels;
 
   explicit search(const api::object& c) : claim(c) {
-    if (auto* wanted = api::object_at(c.spec(), {"selector"}))
-      labels = api::label_selector::from_document(wanted).value_or(api::label_selector::nothing());
+    if (const auto wanted = corev1::persistent_volume_claim_spec(c.spec()).selector())
+      labels = api::label_selector::from(wanted).value_or(api::label_selector::nothing());
   }
   [[nodiscard]] bool accepts(const api::object& volume) const {
-    return !api::find(volume.spec(), {"claimRef"}) && api::string_at(volume.status(), {"phase"}) == "Available" &&
+    return !corev1::persistent_volume_spec(volume.spec()).claim_ref() &&
+           corev1::persistent_volume_status(volume.status()).phase() == "Available" &&
            class_of(volume) == class_of(claim) && offers_modes(claim, volume) && may_serve(claim, volume) &&
            (!labels || labels->matches(volume.labels()));
   }
@@ -66,7 +66,8 @@ api::object_ptr best_match(const api::object& claim, const api::object_table& al
   const search wanted(claim);
   api::object_ptr best;
   auto worse = [](const api::object& a, const api::object& b) {
-    return modes_of(a) != modes_of(b) ? modes_of(a) > modes_of(b) : capacity_of(a) > capacity_of(b);
+    const auto modes_a = modes_of(a).size(), modes_b = modes_of(b).size();
+    return modes_a != modes_b ? modes_a > modes_b : capacity_of(a) > capacity_of(b);
   };
   for (auto& volume : all) {
     if (belongs_to(*volume, claim)) {

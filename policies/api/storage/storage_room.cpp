@@ -1,14 +1,15 @@
 #include "policies/api/storage/storage_room.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/api/views/storage_v1.hpp"
 
 namespace troupe::policies::volumes {
 
 namespace {
 
-/// The size of the largest volume counts, where it is known: free space may be in pieces.
-bool holds(const api::object& capacity, api::quantity wanted) {
-  auto largest = api::string_at(capacity.body(), {"maximumVolumeSize"});
-  auto room = api::quantity::parse(largest.empty() ? api::string_at(capacity.body(), {"capacity"}) : largest);
+/// The maximum volume size takes precedence, because free space may be fragmented.
+bool has_room(storagev1::csi_storage_capacity capacity, api::quantity wanted) {
+  auto room = capacity.maximum_volume_size();
+  if (!room) room = capacity.capacity();
   return room && *room >= wanted;
 }
 
@@ -17,12 +18,12 @@ bool holds(const api::object& capacity, api::quantity wanted) {
 std::optional<std::vector<api::label_selector>> places_with_room(const api::object& claim, const api::object* driver,
                                                                  const api::object_table& capacities) {
   auto wanted = request_of(claim);
-  if (!driver || !api::bool_at(driver->spec(), {"storageCapacity"}) || wanted.zero()) return {};
+  if (!driver || !storagev1::csi_driver(*driver).spec().storage_capacity().value_or(false) || wanted.zero()) return {};
   std::vector<api::label_selector> out;
   for (auto& each : capacities) {
-    if (api::string_at(each->body(), {"storageClassName"}) != class_of(claim) || !holds(*each, wanted)) continue;
-    auto nodes = api::label_selector::from_document(api::object_at(each->body(), {"nodeTopology"}));
-    if (nodes) out.push_back(std::move(*nodes));
+    const storagev1::csi_storage_capacity capacity = *each;
+    if (capacity.storage_class_name() != class_of(claim) || !has_room(capacity, wanted)) continue;
+    if (auto nodes = api::label_selector::from(capacity.node_topology())) out.push_back(std::move(*nodes));
   }
   return out;
 }

@@ -12,12 +12,12 @@ constexpr std::int64_t alternatives_max = 8;
 /// Of all claims of a pod together; it bounds the depth of the search.
 constexpr std::size_t pod_requests_max = 256, pod_devices_max = 1024;
 
-/// Null if the device does not have it. `name` has a domain.
-const json::value* attribute_of(const device& d, std::string_view name) {
-  if (auto* found = api::find(*d.spec, {"attributes", name})) return found;
-  auto slash = name.find('/');
-  if (name.substr(0, slash) != api::string_at(*d.slice, {"driver"})) return nullptr;
-  return api::find(*d.spec, {"attributes", name.substr(slash + 1)});
+/// `name` includes a domain.
+resourcev1::device_attribute attribute_of(const device& d, std::string_view name) {
+  const auto attributes = d.spec.attributes();
+  if (const auto found = attributes[name]) return found;
+  const auto slash = name.find('/');
+  return name.substr(0, slash) == d.slice.driver() ? attributes[name.substr(slash + 1)] : resourcev1::device_attribute();
 }
 
 class device_search {
@@ -27,7 +27,7 @@ public:
       : claims_(claims), all_(all), node_(node), spent_(spent), limit_(spent + work_max), given_(claims.size()) {
     for (auto* p : all.pools_for(node.name))
       for (auto& d : p->devices) {
-        if (!reaches(d.place())) continue;
+        if (!reaches(d)) continue;
         if (p->usable) devices_.push_back(&d);
         unsettled_ |= !p->usable;
       }
@@ -64,9 +64,8 @@ private:
     std::string lack; ///< why they do not suffice, whatever other requests take; empty: they may
   };
 
-  bool reaches(const json::object& place) const {
-    if (auto* terms = api::object_at(place, {"nodeSelector"})) return node_.matches(*terms);
-    return api::bool_at(place, {"allNodes"}) || api::string_at(place, {"nodeName"}) == node_.name;
+  bool reaches(const device& d) const {
+    return d.node_selector ? node_.matches(d.node_selector) : d.all_nodes || d.node_name == node_.name;
   }
 
   bool goes_on() {
@@ -80,7 +79,7 @@ private:
 
   bool is_selected(const step& s, const device& d) {
     if (d.described.is_null() && !s.chosen->selectors.empty())
-      d.described = describe_device(api::string_at(*d.slice, {"driver"}), *d.spec);
+      d.described = describe_device(d.slice.driver(), d.spec);
     for (auto& each : s.chosen->selectors) {
       if (!goes_on()) return false;
       auto matches = each.matches(d.described, spent_);
@@ -114,16 +113,16 @@ private:
   }
 
   bool keeps_constraints(const step& s, const device& d) {
-    for (auto& rule : list_at(claims_[s.claim].claim->spec(), {"devices", "constraints"})) {
-      auto& requests = list_at(rule, {"requests"});
+    for (const auto rule : resourcev1::resource_claim_spec(claims_[s.claim].claim->spec()).devices().constraints()) {
+      const auto requests = rule.requests();
       if (!s.chosen->is_named_in(requests)) continue;
-      auto same = api::string_at(rule, {"matchAttribute"});
-      auto name = same.empty() ? api::string_at(rule, {"distinctAttribute"}) : same;
-      auto* own = attribute_of(d, name);
+      const auto same = rule.match_attribute().value_or("");
+      const auto name = same.empty() ? rule.distinct_attribute().value_or("") : same;
+      const auto own = attribute_of(d, name);
       if (!own) return false;
       spent_ += given_[s.claim].size();
       for (auto& other : given_[s.claim])
-        if (other.to->is_named_in(requests) && (*attribute_of(*other.what, name) == *own) == same.empty()) return false;
+        if (other.to->is_named_in(requests) && (attribute_of(*other.what, name).document() == own.document()) == same.empty()) return false;
     }
     return true;
   }

@@ -9,7 +9,7 @@ inline constexpr std::uint64_t search_work_max = 1'000'000;
 
 struct target_node {
   std::string name;
-  std::function<bool(const json::object& node_selector)> matches;
+  std::function<bool(corev1::node_selector)> matches;
 };
 
 struct allocations {

@@ -7,13 +7,11 @@ namespace troupe::policies::dra {
 namespace {
 
 /// Access of administrators takes a device from nobody.
-std::vector<std::string> devices_taken_by(const json::object* allocation) {
+std::vector<std::string> devices_taken_by(resourcev1::allocation_result allocation) {
   std::vector<std::string> out;
-  if (!allocation) return out;
-  for (auto& result : list_at(*allocation, {"devices", "results"}))
-    if (!api::bool_at(result, {"adminAccess"}))
-      out.push_back(fmt::format("{}/{}/{}", api::string_at(result, {"driver"}), api::string_at(result, {"pool"}),
-                                api::string_at(result, {"device"})));
+  for (const auto result : allocation.devices().results())
+    if (!result.admin_access().value_or(false))
+      out.push_back(fmt::format("{}/{}/{}", result.driver(), result.pool(), result.device()));
   return out;
 }
 
@@ -22,23 +20,30 @@ void count_devices(std::map<std::string, int>& counts, const std::vector<std::st
     if ((counts[id] += by) <= 0) counts.erase(id);
 }
 
+device read_device(const std::string& pool_id, resourcev1::device spec, resourcev1::resource_slice_spec slice) {
+  const auto with_nodes_of = [&](auto source) {
+    return device{fmt::format("{}/{}", pool_id, spec.name()), spec, slice, source.node_name().value_or(""),
+                  source.node_selector(), source.all_nodes().value_or(false)};
+  };
+  return slice.per_device_node_selection().value_or(false) ? with_nodes_of(spec) : with_nodes_of(slice);
+}
+
 void read_pool(const std::string& id, pool& p) {
   p.devices.clear();
   p.nodes.clear();
   std::int64_t newest = 0, found = 0, announced = 0;
   for (auto& [name, slice] : p.slices)
-    newest = std::max(newest, api::int_at(slice->spec(), {"pool", "generation"}));
+    newest = std::max(newest, resourcev1::resource_slice(*slice).spec().pool().generation());
   std::set<std::string_view> names;
   for (auto& [name, slice] : p.slices) {
-    auto& spec = slice->spec();
-    if (api::int_at(spec, {"pool", "generation"}) != newest) continue;
+    const resourcev1::resource_slice_spec spec = slice->spec();
+    if (spec.pool().generation() != newest) continue;
     ++found;
-    announced = api::int_at(spec, {"pool", "resourceSliceCount"});
-    p.nodes.emplace(api::string_at(spec, {"nodeName"}));
-    for (auto& each : list_at(spec, {"devices"})) {
-      if (!each.is_object()) continue;
-      names.insert(api::string_at(each, {"name"}));
-      p.devices.push_back({fmt::format("{}/{}", id, api::string_at(each, {"name"})), &each.get_object(), &spec});
+    announced = spec.pool().resource_slice_count();
+    p.nodes.emplace(spec.node_name().value_or(""));
+    for (const auto each : spec.devices()) {
+      names.insert(each.name());
+      p.devices.push_back(read_device(id, each, spec));
     }
   }
   p.usable = found == announced && names.size() == p.devices.size();
@@ -67,8 +72,8 @@ void inventory::clear(const api::group_resource& type) {
 }
 
 void inventory::change_slice(const api::object& slice, const api::object_ptr& now) {
-  auto& spec = slice.spec();
-  auto id = fmt::format("{}/{}", api::string_at(spec, {"driver"}), api::string_at(spec, {"pool", "name"}));
+  const resourcev1::resource_slice_spec spec = slice.spec();
+  auto id = fmt::format("{}/{}", spec.driver(), spec.pool().name());
   auto& p = pools_[id];
   for (auto& node : p.nodes) {
     pools_of_[node].erase(id);
@@ -91,9 +96,9 @@ void inventory::change_claim(const api::object_key& key, const api::object_ptr& 
   count_devices(held_, devices_taken_by(allocation_of(*now)), 1);
 }
 
-void inventory::assume(const api::object_key& claim, const json::object& allocation) {
+void inventory::assume(const api::object_key& claim, resourcev1::allocation_result allocation) {
   withdraw(claim);
-  count_devices(promised_, assumed_[claim] = devices_taken_by(&allocation), 1);
+  count_devices(promised_, assumed_[claim] = devices_taken_by(allocation), 1);
 }
 
 void inventory::withdraw(const api::object_key& claim) {

@@ -6,17 +6,16 @@
 
 namespace troupe::policies::dra {
 
-/// A device of the newest generation of its pool. Its pointers lead into a slice that the pool holds.
+/// A device of the newest generation of its pool. Its views point into a slice that the pool holds.
 struct device {
   std::string id; ///< "driver/pool/name"
-  const json::object* spec = nullptr;
-  const json::object* slice = nullptr; ///< its `spec`
-  mutable json::value described = {};  ///< for selectors; null until the first one asks
-
-  /// What says which nodes reach it: has `nodeName`, `nodeSelector` or `allNodes`.
-  [[nodiscard]] const json::object& place() const noexcept {
-    return api::bool_at(*slice, {"perDeviceNodeSelection"}) ? *spec : *slice;
-  }
+  resourcev1::device spec;
+  resourcev1::resource_slice_spec slice;
+  /// The nodes that can reach the device, from the device itself or from its slice.
+  std::string_view node_name;
+  corev1::node_selector node_selector;
+  bool all_nodes = false;
+  mutable json::value described = {}; ///< for selectors; null until the first one needs it
 };
 
 struct pool {
@@ -35,7 +34,7 @@ public:
   void clear(const api::group_resource& type);
 
   /// Keeps the devices of an allocation that is on its way to the API from others, until `withdraw`.
-  void assume(const api::object_key& claim, const json::object& allocation);
+  void assume(const api::object_key& claim, resourcev1::allocation_result allocation);
   void withdraw(const api::object_key& claim);
   [[nodiscard]] bool is_assumed(const api::object_key& claim) const { return assumed_.contains(claim); }
 

@@ -8,14 +8,15 @@ namespace troupe::policies::dra {
 struct alternative {
   std::string request; ///< name of the request
   std::string name;    ///< as results have it: "request" or "request/entry"
-  const json::object* spec = nullptr;
+  /// An entry of `firstAvailable` has the same fields, except `adminAccess`.
+  resourcev1::exact_device_request spec;
   api::object_ptr device_class = {};
   std::vector<selector> selectors = {}; ///< those of the class first
   bool all = false, admin = false;
   std::size_t count = 0; ///< unless `all`
 
   /// Whether a list of request names means it; an empty one means all.
-  [[nodiscard]] bool is_named_in(const json::array& names) const;
+  [[nodiscard]] bool is_named_in(api::string_list names) const;
 };
 
 /// What a claim asks for, read once for all nodes.

@@ -7,12 +7,10 @@ namespace troupe::policies::scheduling {
 
 namespace {
 
-namespace json = api::json;
-
-/// A selector that does not parse selects nothing, as one that is not there.
-api::label_selector selector_at(const json::value& from, std::string_view name) {
-  auto read = api::label_selector::from_document(api::object_at(from, {name}));
-  return read ? std::move(*read) : api::label_selector::nothing();
+/// An invalid or missing selector selects nothing.
+api::label_selector parse_selector(metav1::label_selector selector) {
+  auto parsed = api::label_selector::from(selector);
+  return parsed ? std::move(*parsed) : api::label_selector::nothing();
 }
 
 std::string text_of(const api::label_selector& selector) {
@@ -26,63 +24,55 @@ std::string whom_of(const neighbour_term& term) {
   return out + "/" + text_of(term.pods);
 }
 
-neighbour_term term_of(const json::value& from, std::string_view ns, std::int64_t weight) {
-  neighbour_term out{
-      selector_at(from, "labelSelector"), {}, {}, std::string(api::string_at(from, {"topologyKey"})), weight, {}};
-  if (auto* names = api::array_at(from, {"namespaces"}))
-    for (auto& name : *names)
-      if (auto* text = name.if_string()) out.namespaces.emplace_back(*text);
-  if (api::object_at(from, {"namespaceSelector"}))
-    out.namespaces_labelled = selector_at(from, "namespaceSelector");
+neighbour_term term_of(corev1::pod_affinity_term from, std::string_view ns, std::int64_t weight) {
+  neighbour_term out{parse_selector(from.label_selector()), {}, {}, std::string(from.topology_key()), weight, {}};
+  for (const auto name : from.namespaces())
+    out.namespaces.emplace_back(name);
+  if (const auto selector = from.namespace_selector())
+    out.namespaces_labelled = parse_selector(selector);
   else if (out.namespaces.empty())
     out.namespaces.emplace_back(ns);
   out.whom = whom_of(out);
   return out;
 }
 
-void read_terms(const json::object& affinity, std::string_view kind, std::string_view ns, std::int64_t sign,
-                std::vector<neighbour_term>& required, std::vector<neighbour_term>& preferred) {
-  if (auto* list = api::array_at(affinity, {kind, "requiredDuringSchedulingIgnoredDuringExecution"}))
-    for (auto& term : *list)
-      required.push_back(term_of(term, ns, 0));
-  if (auto* list = api::array_at(affinity, {kind, "preferredDuringSchedulingIgnoredDuringExecution"}))
-    for (auto& rule : *list)
-      if (auto* term = api::find(rule, {"podAffinityTerm"}))
-        preferred.push_back(term_of(*term, ns, sign * api::int_at(rule, {"weight"})));
+/// `affinity` is a PodAffinity or a PodAntiAffinity.
+void read_terms(auto affinity, std::string_view ns, std::int64_t sign, std::vector<neighbour_term>& required,
+                std::vector<neighbour_term>& preferred) {
+  for (const auto term : affinity.required_during_scheduling_ignored_during_execution())
+    required.push_back(term_of(term, ns, 0));
+  for (const auto rule : affinity.preferred_during_scheduling_ignored_during_execution())
+    if (const auto term = rule.pod_affinity_term()) preferred.push_back(term_of(term, ns, sign * rule.weight()));
 }
 
 } // namespace
 
-std::shared_ptr<const neighbour_rules> read_neighbours(const json::object& spec, std::string_view ns) {
-  auto* affinity = api::object_at(spec, {"affinity"});
+std::shared_ptr<const neighbour_rules> read_neighbours(corev1::pod_spec spec, std::string_view ns) {
+  const auto affinity = spec.affinity();
   if (!affinity) return nullptr;
   neighbour_rules out;
-  read_terms(*affinity, "podAffinity", ns, 1, out.near, out.preferred);
-  read_terms(*affinity, "podAntiAffinity", ns, -1, out.apart, out.preferred);
+  read_terms(affinity.pod_affinity(), ns, 1, out.near, out.preferred);
+  read_terms(affinity.pod_anti_affinity(), ns, -1, out.apart, out.preferred);
   if (out.near.empty() && out.apart.empty() && out.preferred.empty()) return nullptr;
   for (auto& term : out.near)
     out.near_whom += (out.near_whom.empty() ? "" : " & ") + term.whom;
   return std::make_shared<const neighbour_rules>(std::move(out));
 }
 
-std::vector<spread_rule> read_spread(const json::object& spec, const json::object& labels, std::string_view ns) {
+std::vector<spread_rule> read_spread(corev1::pod_spec spec, api::string_map labels, std::string_view ns) {
   std::vector<spread_rule> out;
-  auto* list = api::array_at(spec, {"topologySpreadConstraints"});
-  if (!list) return out;
-  for (auto& c : *list) {
+  for (const auto constraint : spec.topology_spread_constraints()) {
     spread_rule r;
-    r.topology_key = api::string_at(c, {"topologyKey"});
-    r.pods = selector_at(c, "labelSelector");
-    if (auto* keys = api::array_at(c, {"matchLabelKeys"}))
-      for (auto& key : *keys)
-        if (auto* name = key.if_string())
-          if (auto* value = labels.if_contains(*name); value && value->is_string())
-            r.pods.add({std::string(*name), api::label_selector::op::in, {std::string(value->get_string())}});
-    r.max_skew = api::int_at(c, {"maxSkew"}, 1);
-    r.domains_min = api::int_at(c, {"minDomains"}, 1);
-    r.required = api::string_at(c, {"whenUnsatisfiable"}) != "ScheduleAnyway";
-    r.counts_unwanted = api::string_at(c, {"nodeAffinityPolicy"}) == "Ignore";
-    r.skips_tainted = api::string_at(c, {"nodeTaintsPolicy"}) == "Honor";
+    r.topology_key = constraint.topology_key();
+    r.pods = parse_selector(constraint.label_selector());
+    for (const auto key : constraint.match_label_keys())
+      if (const auto value = labels.find(key))
+        r.pods.add({std::string(key), api::label_selector::op::in, {std::string(*value)}});
+    r.max_skew = std::max<std::int64_t>(constraint.max_skew(), 1);
+    r.domains_min = constraint.min_domains().value_or(1);
+    r.required = constraint.when_unsatisfiable() != "ScheduleAnyway";
+    r.counts_unwanted = constraint.node_affinity_policy() == "Ignore";
+    r.skips_tainted = constraint.node_taints_policy() == "Honor";
     r.whom = fmt::format("living {}/{}", ns, text_of(r.pods));
     out.push_back(std::move(r));
   }

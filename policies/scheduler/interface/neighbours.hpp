@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -29,8 +29,7 @@ struct neighbour_rules {
 };
 
 /// Null where the pod has none, as most pods.
-[[nodiscard]] std::shared_ptr<const neighbour_rules> read_neighbours(const api::json::object& spec,
-                                                                     std::string_view ns);
+[[nodiscard]] std::shared_ptr<const neighbour_rules> read_neighbours(corev1::pod_spec spec, std::string_view ns);
 
 /// One of `topologySpreadConstraints`: how evenly pods are spread over the values of a label of nodes.
 struct spread_rule {
@@ -43,7 +42,6 @@ struct spread_rule {
   std::string whom;             ///< equal texts mean the same pods
 };
 
-[[nodiscard]] std::vector<spread_rule> read_spread(const api::json::object& spec, const api::json::object& labels,
-                                                   std::string_view ns);
+[[nodiscard]] std::vector<spread_rule> read_spread(corev1::pod_spec spec, api::string_map labels, std::string_view ns);
 
 } // namespace troupe::policies::scheduling

@@ -13,9 +13,9 @@ bool port_order(const host_port& a, const host_port& b) {
   return std::tie(a.port, a.protocol, a.ip) < std::tie(b.port, b.protocol, b.ip);
 }
 
-std::string zone_of(const api::json::object& labels) {
-  auto region = api::string_at(labels, {"topology.kubernetes.io/region"});
-  auto zone = api::string_at(labels, {"topology.kubernetes.io/zone"});
+std::string zone_of(api::string_map labels) {
+  auto region = labels["topology.kubernetes.io/region"];
+  auto zone = labels["topology.kubernetes.io/zone"];
   if (region.empty() && zone.empty()) return {};
   return std::string(region) + ":" + std::string(zone);
 }
@@ -25,19 +25,17 @@ std::string zone_of(const api::json::object& labels) {
 void node_info::set_object(const api::object_ptr& node) {
   object_ = node;
   zone_ = zone_of(node->labels());
-  unschedulable_ = api::bool_at(node->spec(), {"unschedulable"});
-  allocatable_ = resource_amounts::from_list(api::object_at(node->status(), {"allocatable"}));
+  const corev1::node_spec spec = node->spec();
+  const corev1::node_status status = node->status();
+  unschedulable_ = spec.unschedulable();
+  allocatable_ = resource_amounts::from_list(status.allocatable());
   taints_.clear();
-  if (auto* list = api::array_at(node->spec(), {"taints"}))
-    for (auto& t : *list)
-      taints_.push_back({std::string(api::string_at(t, {"key"})), std::string(api::string_at(t, {"value"})),
-                         std::string(api::string_at(t, {"effect"}))});
+  for (const auto t : spec.taints())
+    taints_.push_back({std::string(t.key()), std::string(t.value()), std::string(t.effect())});
   images_.clear();
-  if (auto* list = api::array_at(node->status(), {"images"}))
-    for (auto& image : *list)
-      if (auto* names = api::array_at(image, {"names"}))
-        for (auto& n : *names)
-          if (auto* s = n.if_string()) images_[std::string(*s)] = api::int_at(image, {"sizeBytes"});
+  for (const auto image : status.images())
+    for (const auto name : image.names())
+      images_[std::string(name)] = image.size_bytes();
 }
 
 void node_info::clear_object() {

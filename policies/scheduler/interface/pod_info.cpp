@@ -1,26 +1,14 @@
 #include "policies/scheduler/interface/pod_info.hpp"
-#include "policies/api/list_at.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/services/port_protocol.hpp"
 #include <algorithm>
 #include <map>
 
 namespace troupe::policies::scheduling {
 
 namespace {
-using api::json::array;
-using api::json::object;
-using api::json::value;
 
-std::string text_at(const value& v, std::string_view name, std::string_view otherwise = {}) {
-  return std::string(api::string_at(v, {name}, otherwise));
-}
-
-std::vector<std::string> texts_at(const value& v, std::string_view name) {
-  std::vector<std::string> out;
-  if (auto* list = api::array_at(v, {name}))
-    for (auto& x : *list)
-      if (auto* s = x.if_string()) out.emplace_back(*s);
-  return out;
-}
+std::vector<std::string> to_strings(api::string_list list) { return {list.begin(), list.end()}; }
 
 std::optional<api::label_selector::op> operator_of(std::string_view name) {
   using op = api::label_selector::op;
@@ -33,70 +21,52 @@ std::optional<api::label_selector::op> operator_of(std::string_view name) {
   return std::nullopt;
 }
 
-node_term term_of(const value& v, std::int64_t weight) {
+node_term term_of(corev1::node_selector_term term, std::int64_t weight) {
   node_term out;
   out.weight = weight;
-  auto* expressions = api::array_at(v, {"matchExpressions"});
-  auto* fields = api::array_at(v, {"matchFields"});
-  out.never = (!expressions || expressions->empty()) && (!fields || fields->empty());
+  out.never = term.match_expressions().empty() && term.match_fields().empty();
   // In the order of their keys, each requirement is appended instead of inserted.
-  std::multimap<std::string_view, const value*> by_key;
-  for (auto& e : api::list_at(v, {"matchExpressions"}))
-    by_key.emplace(api::string_at(e, {"key"}), &e);
-  for (auto& [key, e] : by_key)
-    if (auto o = operator_of(api::string_at(*e, {"operator"})))
-      out.labels.add({std::string(key), *o, texts_at(*e, "values")});
+  std::multimap<std::string_view, corev1::node_selector_requirement> by_key;
+  for (const auto expression : term.match_expressions())
+    by_key.emplace(expression.key(), expression);
+  for (auto& [key, expression] : by_key)
+    if (const auto op = operator_of(expression.operator_()))
+      out.labels.add({std::string(key), *op, to_strings(expression.values())});
     else
       out.never = true;
-  if (fields)
-    for (auto& f : *fields) {
-      auto o = api::string_at(f, {"operator"});
-      if (api::string_at(f, {"key"}) != "metadata.name" || (o != "In" && o != "NotIn")) out.never = true;
-      out.fields.push_back({o == "NotIn", texts_at(f, "values")});
-    }
+  for (const auto field : term.match_fields()) {
+    const auto op = field.operator_();
+    if (field.key() != "metadata.name" || (op != "In" && op != "NotIn")) out.never = true;
+    out.fields.push_back({op == "NotIn", to_strings(field.values())});
+  }
   return out;
 }
 
-void read_affinity(const object& spec, pod_info& out) {
-  if (auto* selector = api::object_at(spec, {"nodeSelector"}); selector && !selector->empty())
-    out.node_selector = api::label_selector::from_map(*selector);
-  auto* affinity = api::object_at(spec, {"affinity", "nodeAffinity"});
-  if (!affinity) return;
-  if (auto* required = api::object_at(*affinity, {"requiredDuringSchedulingIgnoredDuringExecution"})) {
-    out.required = node_terms_of(*required);
-  }
-  if (auto* preferred = api::array_at(*affinity, {"preferredDuringSchedulingIgnoredDuringExecution"}))
-    for (auto& p : *preferred) {
-      auto* term = api::find(p, {"preference"});
-      auto weight = api::int_at(p, {"weight"});
-      if (term && weight != 0) out.preferred.push_back(term_of(*term, weight));
-    }
+void read_affinity(corev1::pod_spec spec, pod_info& out) {
+  if (const auto selector = spec.node_selector(); !selector.empty())
+    out.node_selector = api::label_selector::from_labels(selector);
+  const auto affinity = spec.affinity().node_affinity();
+  if (const auto required = affinity.required_during_scheduling_ignored_during_execution())
+    out.required = node_terms_of(required);
+  for (const auto term : affinity.preferred_during_scheduling_ignored_during_execution())
+    if (term.preference() && term.weight() != 0) out.preferred.push_back(term_of(term.preference(), term.weight()));
 }
 
-void read_containers(const array& list, bool app, pod_info& out) {
-  for (auto& c : list) {
-    out.images.push_back(image_name(api::string_at(c, {"image"})));
-    auto* ports = api::array_at(c, {"ports"});
-    if (!ports || (!app && api::string_at(c, {"restartPolicy"}) != "Always")) continue;
-    for (auto& p : *ports)
-      if (auto port = api::int_at(p, {"hostPort"}); port > 0)
-        out.ports.push_back({text_at(p, "hostIP", "0.0.0.0"), text_at(p, "protocol", "TCP"), port});
-  }
+void read_container(corev1::container container, bool keeps_running, pod_info& out) {
+  out.images.push_back(image_name(container.image()));
+  if (!keeps_running) return;
+  for (const auto port : container.ports())
+    if (port.host_port() > 0)
+      out.ports.push_back({std::string(port.host_ip().empty() ? "0.0.0.0" : port.host_ip()),
+                           std::string(services::port_protocol(port)), port.host_port()});
 }
 
-void read_claims(const array& volumes, pod_info& out) {
-  for (auto& v : volumes) {
-    if (auto name = text_at(v, "name"); api::object_at(v, {"ephemeral"}))
-      out.claims.push_back({out.key.name + "-" + name, true});
-    else if (auto claim = api::string_at(v, {"persistentVolumeClaim", "claimName"}); !claim.empty())
+void read_claims(corev1::pod_spec spec, pod_info& out) {
+  for (const auto volume : spec.volumes())
+    if (volume.ephemeral())
+      out.claims.push_back({out.key.name + "-" + std::string(volume.name()), true});
+    else if (const auto claim = volume.persistent_volume_claim().claim_name(); !claim.empty())
       out.claims.push_back({std::string(claim), false});
-  }
-}
-
-void read_tolerations(const array& list, pod_info& out) {
-  for (auto& t : list)
-    out.tolerations.push_back(
-        {text_at(t, "key"), text_at(t, "value"), text_at(t, "effect"), api::string_at(t, {"operator"}) == "Exists"});
 }
 
 /// Whether the replicas of such an owner are spread although nobody asks for it.
@@ -117,18 +87,17 @@ bool host_port::conflicts(const host_port& o) const noexcept {
   return ip == o.ip || ip == "0.0.0.0" || o.ip == "0.0.0.0";
 }
 
-bool node_term::matches(std::string_view node_name, const object& node_labels) const {
+bool node_term::matches(std::string_view node_name, const api::json::object& node_labels) const {
   if (never || !labels.matches(node_labels)) return false;
   return std::all_of(fields.begin(), fields.end(), [&](auto& f) {
     return (std::find(f.names.begin(), f.names.end(), node_name) != f.names.end()) != f.negated;
   });
 }
 
-std::vector<node_term> node_terms_of(const object& selector) {
+std::vector<node_term> node_terms_of(corev1::node_selector selector) {
   std::vector<node_term> out;
-  if (auto* terms = api::array_at(selector, {"nodeSelectorTerms"}))
-    for (auto& t : *terms)
-      out.push_back(term_of(t, 0));
+  for (const auto term : selector.node_selector_terms())
+    out.push_back(term_of(term, 0));
   return out;
 }
 
@@ -140,29 +109,34 @@ pod_ptr pod_info::bound_to(std::string node) const {
 
 pod_ptr make_pod_info(const api::object_ptr& pod) {
   auto out = std::make_shared<pod_info>();
-  auto& spec = pod->spec();
+  const corev1::pod_spec spec = pod->spec();
+  const corev1::pod_status status = pod->status();
   out->object = pod;
   out->key = pod->key();
   out->uid = pod->uid();
-  out->node_name = api::string_at(spec, {"nodeName"});
-  out->nominated_node = api::string_at(pod->status(), {"nominatedNodeName"});
-  out->priority = api::int_at(spec, {"priority"});
-  out->preempts = api::string_at(spec, {"preemptionPolicy"}) != "Never";
+  out->node_name = spec.node_name();
+  out->nominated_node = status.nominated_node_name();
+  out->start_time = status.start_time();
+  out->priority = spec.priority().value_or(0);
+  out->preempts = spec.preemption_policy() != "Never";
   out->deleting = pod->deleting();
-  if (auto* gates = api::array_at(spec, {"schedulingGates"}))
-    for (auto& g : *gates)
-      out->scheduling_gates.push_back(text_at(g, "name"));
+  for (const auto gate : spec.scheduling_gates())
+    out->scheduling_gates.emplace_back(gate.name());
   out->requests = pod_requests(spec, missing_requests::count_as_zero);
   out->scored_requests = pod_requests(spec, missing_requests::count_as_default);
-  if (auto* list = api::array_at(spec, {"tolerations"})) read_tolerations(*list, *out);
-  if (auto* list = api::array_at(spec, {"initContainers"})) read_containers(*list, false, *out);
-  if (auto* list = api::array_at(spec, {"containers"})) read_containers(*list, true, *out);
-  if (auto* list = api::array_at(spec, {"volumes"})) read_claims(*list, *out);
+  for (const auto t : spec.tolerations())
+    out->tolerations.push_back(
+        {std::string(t.key()), std::string(t.value()), std::string(t.effect()), t.operator_() == "Exists"});
+  for (const auto container : spec.init_containers())
+    read_container(container, api::is_sidecar(container), *out);
+  for (const auto container : spec.containers())
+    read_container(container, true, *out);
+  read_claims(spec, *out);
   read_affinity(spec, *out);
   out->neighbours = read_neighbours(spec, out->key.ns);
   out->spread = read_spread(spec, pod->labels(), out->key.ns);
-  if (auto* owner = pod->controller_owner(); owner && is_spread(api::string_at(*owner, {"kind"})))
-    out->replicas_of = api::string_at(*owner, {"uid"});
+  if (const metav1::owner_reference owner = pod->controller_owner(); is_spread(owner.kind()))
+    out->replicas_of = owner.uid();
   return out;
 }
 

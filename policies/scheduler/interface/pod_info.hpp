@@ -71,6 +71,7 @@ struct pod_info {
   std::vector<spread_rule> spread;
   std::vector<pod_claim> claims;
   std::string replicas_of; ///< uid of the owner whose pods are replicas of each other; empty for others
+  std::optional<api::time_point> start_time;
 
   /// A copy that is bound to `node`: what the scheduler assumes until it sees the binding.
   [[nodiscard]] std::shared_ptr<const pod_info> bound_to(std::string node) const;
@@ -78,7 +79,7 @@ struct pod_info {
 using pod_ptr = std::shared_ptr<const pod_info>;
 
 /// The terms of a node selector (`nodeSelectorTerms`): one of them must match.
-[[nodiscard]] std::vector<node_term> node_terms_of(const api::json::object& selector);
+[[nodiscard]] std::vector<node_term> node_terms_of(corev1::node_selector selector);
 [[nodiscard]] pod_ptr make_pod_info(const api::object_ptr& pod);
 /// The name under which nodes report an image: ":latest" is added where there is no tag and no digest.
 [[nodiscard]] std::string image_name(std::string_view image);

@@ -21,15 +21,17 @@ constexpr std::string_view claim_elsewhere = "resourceclaim not available on the
 /// When the searches of one attempt have had so much, each further node gets only what an easy case needs.
 constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 5'000;
 
-bool selects_node(const devices_view& view, const api::json::object& selector, const node_info& node) {
-  auto [at, fresh] = view.terms.try_emplace(&selector);
+std::size_t user_count(resourcev1::resource_claim claim) { return claim.status().reserved_for().size(); }
+
+bool selects_node(const devices_view& view, corev1::node_selector selector, const node_info& node) {
+  auto [at, fresh] = view.terms.try_emplace(&selector.document());
   if (fresh) at->second = node_terms_of(selector);
   return std::ranges::any_of(at->second, [&](auto& t) { return t.matches(node.name(), node.object()->labels()); });
 }
 
 bool is_available_on(const devices_view& view, const api::object& claim, const node_info& node) {
-  auto* selector = api::object_at(claim.status(), {"allocation", "nodeSelector"});
-  return !selector || selects_node(view, *selector, node);
+  const auto selector = dra::allocation_of(claim).node_selector();
+  return !selector || selects_node(view, selector, node);
 }
 
 /// Empty, or why no node can do.
@@ -44,7 +46,7 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
     out.allocated.push_back(claim);
     if (all.is_contested(*claim))
       return fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim);
-    bool full = dra::users_of(*claim).size() >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
+    bool full = user_count(*claim) >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
     return full ? "resourceclaim in use" : "";
   }
   if (all.is_assumed(claim->key()))
@@ -58,7 +60,7 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
 devices_view view_devices(const pod_info& pod, const cluster& all) {
   devices_view out;
   std::set<std::string_view> seen;
-  for (auto& entry : dra::claims_of(pod.object->body()))
+  for (auto& entry : dra::claims_of(*pod.object))
     if (out.refused.empty() && seen.insert(entry.claim).second)
       out.refused = add_device_claim(out, pod, entry, all.devices);
   return out;
@@ -75,7 +77,7 @@ tl::expected<dra::allocations, std::string> allocate_on(const devices_view& view
   for (auto& claim : view.allocated)
     if (!is_available_on(view, *claim, node)) return tl::unexpected(std::string(claim_elsewhere));
   if (view.open.empty()) return dra::allocations{};
-  dra::target_node target{node.name(), [&](auto& selector) { return selects_node(view, selector, node); }};
+  dra::target_node target{node.name(), [&](auto selector) { return selects_node(view, selector, node); }};
   auto work = view.spent < attempt_work_max ? dra::search_work_max : easy_search_work;
   auto found = dra::allocate(view.open, all.devices, target, work, view.spent);
   if (!found) return tl::unexpected(fmt::format("cannot allocate all claims ({})", found.error()));
@@ -94,7 +96,7 @@ status filter_devices(const cycle& c, const node_info& node) {
 bool may_bring_devices(const pod_info& pod, const cluster_event& e) {
   if (e.what != cluster_event::kind::devices_changed) return e.what != cluster_event::kind::pod_removed;
   if (!e.storage) return true;
-  auto own = dra::claims_of(pod.object->body());
+  auto own = dra::claims_of(*pod.object);
   return e.storage->ns() == pod.key.ns &&
          std::ranges::any_of(own, [&](auto& entry) { return entry.claim == e.storage->name(); });
 }
@@ -128,7 +130,7 @@ std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const clu
   if (!dra::has_claims(*pod.object)) return out;
   auto view = view_devices(pod, all);
   for (auto& claim : view.allocated) {
-    if (dra::users_of(*claim).size() > (dra::is_reserved_for(*claim, pod.uid) ? 1U : 0U)) continue;
+    if (user_count(*claim) > (dra::is_reserved_for(*claim, pod.uid) ? 1U : 0U)) continue;
     bool hinders = std::ranges::any_of(why.rejected, [&](auto& each) {
       auto& reasons = each.second.reasons();
       return !reasons.empty() && reasons.front() == claim_elsewhere && !is_available_on(view, *claim, *each.first);

@@ -1,5 +1,6 @@
 #include "policies/scheduler/plugins/volume_binding.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include "policies/scheduler/pod_claims.hpp"
 #include <algorithm>
 #include <tl/expected.hpp>
@@ -10,20 +11,21 @@ namespace {
 
 /// Whether somebody makes volumes of the claim's class for this node.
 bool may_provision(const api::object& claim, const storage_tables& tables, const node_info& node) {
-  auto type = tables.classes.find({"", std::string(volumes::class_of(claim))});
-  auto provisioner = type ? api::string_at(type->body(), {"provisioner"}) : std::string_view();
+  const auto found = tables.classes.find({"", std::string(volumes::class_of(claim))});
+  if (!found) return false;
+  const storagev1::storage_class storage_class = *found;
+  const auto provisioner = storage_class.provisioner();
   if (provisioner.empty() || provisioner == "kubernetes.io/no-provisioner") return false;
-  auto* topologies = api::array_at(type->body(), {"allowedTopologies"});
-  if (!topologies || topologies->empty()) return true;
-  auto& labels = node.object()->labels();
-  return std::ranges::any_of(*topologies, [&](auto& topology) {
-    auto* wanted = api::array_at(topology, {"matchLabelExpressions"});
-    return wanted && std::ranges::all_of(*wanted, [&](auto& each) {
-             auto* values = api::array_at(each, {"values"});
-             auto* value = labels.if_contains(api::string_at(each, {"key"}));
-             return values && value && std::ranges::find(*values, *value) != values->end();
-           });
-  });
+  const api::string_map labels = node.object()->labels();
+  const auto matches = [&](corev1::topology_selector_label_requirement requirement) {
+    const auto value = labels.find(requirement.key());
+    return value && requirement.values().contains(*value);
+  };
+  const auto topologies = storage_class.allowed_topologies();
+  return topologies.empty() || std::ranges::any_of(topologies, [&](auto topology) {
+           const auto requirements = topology.match_label_expressions();
+           return !requirements.empty() && std::ranges::all_of(requirements, matches);
+         });
 }
 
 /// The choices, or why the node has none for a claim.

@@ -1,6 +1,7 @@
 #include "policies/scheduler/plugins/volume_limits.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/api/views/storage_v1.hpp"
 #include <algorithm>
 #include <set>
 
@@ -14,24 +15,24 @@ void add_volumes(std::set<std::string>& to, const pod_info& pod, const storage_t
   for (auto& wanted : pod.claims) {
     auto claim = tables.claims.find({pod.key.ns, wanted.name});
     if (!claim) continue;
-    if (auto volume = tables.volumes.find({"", std::string(api::string_at(claim->spec(), {"volumeName"}))})) {
+    const auto volume_name = corev1::persistent_volume_claim_spec(claim->spec()).volume_name();
+    if (auto volume = tables.volumes.find({"", std::string(volume_name)})) {
       if (volumes::driver_of(*volume) == driver) to.emplace(volumes::handle_of(*volume));
       continue;
     }
     auto type = tables.classes.find({"", std::string(volumes::class_of(*claim))});
-    if (type && api::string_at(type->body(), {"provisioner"}) == driver) to.insert(claim->key().text());
+    if (type && storagev1::storage_class(*type).provisioner() == driver) to.insert(claim->key().text());
   }
 }
 
 status filter_full(const cycle& c, const node_info& node) {
   auto& tables = c.all.storage;
   auto known = tables.node_drivers.find({"", std::string(node.name())});
-  auto* drivers = known ? api::array_at(known->spec(), {"drivers"}) : nullptr;
-  if (!drivers) return {};
-  for (auto& each : *drivers) {
-    auto limit = api::int_at(each, {"allocatable", "count"}, -1);
+  if (!known) return {};
+  for (const auto each : storagev1::csi_node_spec(known->spec()).drivers()) {
+    const auto limit = each.allocatable().count().value_or(-1);
     if (limit < 0) continue;
-    auto driver = api::string_at(each, {"name"});
+    auto driver = each.name();
     std::set<std::string> there, all;
     for (auto& [key, pod] : node.pods())
       add_volumes(there, *pod, tables, driver);

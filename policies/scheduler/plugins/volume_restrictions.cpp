@@ -10,8 +10,8 @@ std::vector<api::object_ptr> exclusive_claims(const cycle& c) {
   std::vector<api::object_ptr> out;
   for (auto& wanted : c.pod.claims) {
     auto claim = c.all.storage.claims.find({c.pod.key.ns, wanted.name});
-    auto* modes = claim ? api::array_at(claim->spec(), {"accessModes"}) : nullptr;
-    if (modes && std::ranges::find(*modes, api::json::value("ReadWriteOncePod")) != modes->end()) out.push_back(claim);
+    if (claim && corev1::persistent_volume_claim_spec(claim->spec()).access_modes().contains("ReadWriteOncePod"))
+      out.push_back(claim);
   }
   return out;
 }

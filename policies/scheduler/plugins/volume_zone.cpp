@@ -30,8 +30,8 @@ plugin make() {
   p.filter = [](const cycle& c, const node_info& node) {
     for (auto& each : claims_of(c).bound)
       for (auto label : topology_labels) {
-        auto zones = each.volume ? api::string_at(each.volume->labels(), {label}) : std::string_view();
-        if (!zones.empty() && !names_zone(zones, api::string_at(node.object()->labels(), {label})))
+        auto zones = each.volume ? api::string_map(each.volume->labels())[label] : std::string_view();
+        if (!zones.empty() && !names_zone(zones, api::string_map(node.object()->labels())[label]))
           return status(code::unschedulable_and_unresolvable, "node(s) had no available volume zone");
       }
     return status();

@@ -22,7 +22,7 @@ TEST_F(inventory_test, a_device_is_taken_while_a_claim_has_it_or_is_about_to) {
   auto first = holder_of("first", "a");
   all.change(claims_type, nullptr, holder_of("admin", "a", ",'adminAccess':true"));
   EXPECT_EQ(given({claim_for(exactly("r"))}), "r=a");
-  all.assume(first->key(), *allocation_of(*first));
+  all.assume(first->key(), allocation_of(*first));
   EXPECT_EQ(given({claim_for(exactly("r"))}), "r=b");
   all.change(claims_type, nullptr, first);
   all.withdraw(first->key());
