@@ -51,8 +51,7 @@ void controller_state::changed(const informer::update& u) {
           balancers.contains(object.key()))
         queue.add({task::kind::balancer, object.key()});
     } else {
-      const api::object_key key{std::string(object.ns()),
-                                std::string(api::string_at(object.labels(), {policies::services::service_name_label}))};
+      const auto key = policies::services::service_of_slice(object);
       auto service = balancers.contains(key) ? services.find(key) : nullptr;
       if (service && policies::services::keeps_client_addresses(*service)) queue.add({task::kind::balancer, key});
     }

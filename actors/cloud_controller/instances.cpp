@@ -1,4 +1,5 @@
 #include "actors/cloud_controller/controller.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/cloud_controller/instance.hpp"
 #include <algorithm>
 
@@ -14,7 +15,7 @@ void controller_state::sync_instance(const task& t) {
   if (!node || !rules::has_instance(*node)) return done(t);
   ask(rules::operation::get_instance,
       {{"name", node->name()},
-       {"providerID", api::string_at(node->spec(), {"providerID"})},
+       {"providerID", corev1::node(*node).spec().provider_id()},
        {"address", rules::internal_address(*node)}},
       [this, t, node](const rules::answer& a) { a.ok() ? apply_instance(t, node, a.body) : retry(t, a.error); });
 }
@@ -23,7 +24,7 @@ void controller_state::apply_instance(const task& t, const api::object_ptr& node
   using kind = rules::node_step::kind;
   const auto step = rules::next_node_step(*node, instance);
   if (step.what == kind::wait) return retry(t, fmt::format("the provider has no instance for node {}", node->name()));
-  const auto period = rules::is_ready(*node) ? config.node_period : config.lost_node_period;
+  const auto period = api::is_node_ready(*node) ? config.node_period : config.lost_node_period;
   const auto again = std::chrono::duration_cast<api::duration>(period);
   if (step.what == kind::none) return done(t, again);
   // A node that has reported since the provider was asked stays.

@@ -1,4 +1,5 @@
 #include "policies/cloud_controller/balancer.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
@@ -9,39 +10,37 @@
 
 namespace troupe::policies::cloud {
 
-bool wants_balancer(const api::object& service, const provider_facts& provider) noexcept {
-  auto wanted = api::string_at(service.spec(), {"loadBalancerClass"});
+bool wants_balancer(corev1::service service, const provider_facts& provider) noexcept {
+  auto wanted = service.spec().load_balancer_class().value_or("");
   return services::is_balanced(service) && !service.deleting() && (wanted.empty() || wanted == provider.balancer_class);
 }
 
-bool has_cleanup_finalizer(const api::object& service) noexcept {
-  auto* all = api::array_at(service.metadata(), {"finalizers"});
-  return all && std::ranges::any_of(*all, [](auto& each) { return each == json::value(cleanup_finalizer); });
+bool has_cleanup_finalizer(corev1::service service) noexcept {
+  return service.metadata().finalizers().contains(cleanup_finalizer);
 }
 
-bool needs_cleanup(const api::object& service) noexcept {
+bool needs_cleanup(corev1::service service) noexcept {
   return has_cleanup_finalizer(service) && (service.deleting() || !services::is_balanced(service));
 }
 
 json::object finalizer_patch(const api::object& service, bool present) {
   json::array finalizers;
-  if (auto* all = api::array_at(service.metadata(), {"finalizers"}))
-    for (auto& each : *all)
-      if (each != json::value(cleanup_finalizer)) finalizers.push_back(each);
+  for (const auto name : corev1::service(service).metadata().finalizers())
+    if (name != cleanup_finalizer) finalizers.emplace_back(name);
   if (present) finalizers.emplace_back(cleanup_finalizer);
-  auto out = patch_of(service);
+  auto out = patch_of(service.metadata());
   api::set_at(out, {"metadata", "finalizers"}, finalizers.empty() ? json::value() : json::value(finalizers));
   return out;
 }
 
-std::optional<json::object> balancer_node(const api::object& node) {
-  auto excluded = api::string_at(node.labels(), {"node.kubernetes.io/exclude-from-external-load-balancers"}, "false");
+std::optional<json::object> balancer_node(corev1::node node) {
+  auto excluded = node.labels().find("node.kubernetes.io/exclude-from-external-load-balancers").value_or("false");
   if (excluded != "false" || node.deleting() || has_taint(node, "ToBeDeletedByClusterAutoscaler")) return std::nullopt;
   json::object out{{"name", node.name()},
-                   {"providerID", api::string_at(node.spec(), {"providerID"})},
+                   {"providerID", node.spec().provider_id()},
                    {"address", internal_address(node)},
-                   {"kubeletPort", api::int_at(node.status(), {"daemonEndpoints", "kubeletEndpoint", "Port"})},
-                   {"ready", is_ready(node)}};
+                   {"kubeletPort", node.status().daemon_endpoints().kubelet_endpoint().port()},
+                   {"ready", api::is_node_ready(node)}};
   if (node.labels().contains("troupe.dev/hollow")) out["hollow"] = true;
   if (auto ports = services::ingress_ports_of(node); !ports.empty()) {
     auto& list = out["ingressPorts"].emplace_array();
@@ -81,7 +80,7 @@ json::object ensure_request(const api::object& service, json::array nodes) {
 }
 
 std::uint64_t status_fingerprint(const api::object& service) {
-  return schema::fingerprint(json::serialize(services::ingress_of(service)) +
+  return schema::fingerprint(json::serialize(services::ingress_of(service).document()) +
                              (services::is_announced(service) ? "+" : ""));
 }
 
@@ -92,19 +91,21 @@ std::optional<json::object> status_patch(const api::object& service, const json:
   for (auto& entry : ingress)
     if (!api::string_at(entry, {"ip"}).empty()) entry.as_object().emplace("ipMode", "VIP");
   const bool announce = !ingress.empty() && api::bool_at(answered, {"announce"});
-  if (announce == services::is_announced(service) && api::semantically_equal(ingress, services::ingress_of(service)))
+  if (announce == services::is_announced(service) &&
+      api::semantically_equal(ingress, services::ingress_of(service).document()))
     return std::nullopt;
   json::object status;
-  if (auto* conditions = service.status().if_contains("conditions")) status["conditions"] = *conditions;
+  if (const auto conditions = corev1::service(service).status().conditions(); !conditions.empty())
+    status["conditions"] = conditions.document();
   if (announce)
     controllers::set_condition(status,
                                {std::string(services::announced_condition), "True", "FromPool",
                                 "Each address is announced on its network by one node at a time"},
                                now);
   else if (controllers::remove_condition(status, services::announced_condition))
-    if (auto* left = api::array_at(status, {"conditions"}); !left || left->empty()) status["conditions"] = nullptr;
+    if (corev1::service_status(status).conditions().empty()) status["conditions"] = nullptr;
   api::set_at(status, {"loadBalancer", "ingress"}, ingress.empty() ? json::value() : json::value(ingress));
-  auto out = patch_of(service);
+  auto out = patch_of(service.metadata());
   out["status"] = std::move(status);
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/cloud_controller/protocol.hpp"
 
 /// What the cloud controller asks for and writes about Services of the type LoadBalancer.
@@ -8,15 +9,15 @@ namespace troupe::policies::cloud {
 /// Holds a Service until its load balancer is gone.
 inline constexpr std::string_view cleanup_finalizer = "service.kubernetes.io/load-balancer-cleanup";
 
-[[nodiscard]] bool wants_balancer(const api::object& service, const provider_facts& provider) noexcept;
-[[nodiscard]] bool has_cleanup_finalizer(const api::object& service) noexcept;
+[[nodiscard]] bool wants_balancer(corev1::service service, const provider_facts& provider) noexcept;
+[[nodiscard]] bool has_cleanup_finalizer(corev1::service service) noexcept;
 /// It has the finalizer, and is being deleted or no longer of the type.
-[[nodiscard]] bool needs_cleanup(const api::object& service) noexcept;
+[[nodiscard]] bool needs_cleanup(corev1::service service) noexcept;
 /// A merge patch, for this version of the Service alone.
 [[nodiscard]] json::object finalizer_patch(const api::object& service, bool present);
 
 /// What providers are told of a node; nothing for one that is kept out of load balancers.
-[[nodiscard]] std::optional<json::object> balancer_node(const api::object& node);
+[[nodiscard]] std::optional<json::object> balancer_node(corev1::node node);
 [[nodiscard]] json::array balancer_nodes(const api::object_table& nodes);
 /// Says of each node how many ready endpoints of these slices it has.
 void count_endpoints(json::array& nodes, const std::vector<api::object_ptr>& slices);

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/cloud_controller/protocol.hpp"
 
 /// What becomes of a Node by what a provider says of its instance.
@@ -9,17 +9,16 @@ namespace troupe::policies::cloud {
 inline constexpr std::string_view uninitialized_taint = "node.cloudprovider.kubernetes.io/uninitialized",
                                   shutdown_taint = "node.cloudprovider.kubernetes.io/shutdown";
 
-[[nodiscard]] bool has_taint(const api::object& node, std::string_view key) noexcept;
-[[nodiscard]] bool is_ready(const api::object& node) noexcept;
+[[nodiscard]] bool has_taint(corev1::node node, std::string_view key) noexcept;
 /// The first InternalIP; empty if there is none.
-[[nodiscard]] std::string_view internal_address(const api::object& node) noexcept;
+[[nodiscard]] std::string_view internal_address(corev1::node node) noexcept;
 /// A merge patch that changes nothing yet, and fails on any other version of the object.
-[[nodiscard]] json::object patch_of(const api::object& object);
+[[nodiscard]] json::object patch_of(metav1::object_meta metadata);
 
 /// It waits to be initialized, or has been. Other nodes are no business of the provider.
-[[nodiscard]] bool has_instance(const api::object& node) noexcept;
+[[nodiscard]] bool has_instance(corev1::node node) noexcept;
 /// Whether a change of a node is a reason to ask about its instance.
-[[nodiscard]] bool instance_concerned(const api::object& before, const api::object& after) noexcept;
+[[nodiscard]] bool instance_concerned(corev1::node before, corev1::node after) noexcept;
 
 struct node_step {
   enum class kind : std::uint8_t {
@@ -33,6 +32,6 @@ struct node_step {
   json::object patch{};
 };
 /// The next write; asked again with the written node until it says `none`. The taint goes last.
-[[nodiscard]] node_step next_node_step(const api::object& node, const json::object& instance);
+[[nodiscard]] node_step next_node_step(corev1::node node, const json::object& instance);
 
 } // namespace troupe::policies::cloud

@@ -1,13 +1,13 @@
 #include "policies/cloud_controller/pod_routes.hpp"
-#include "policies/cloud_controller/instance.hpp"
-#include "policies/framework/controller/condition.hpp"
+#include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/text/address_span.hpp"
 #include <map>
 
 namespace troupe::policies::cloud {
 
-std::optional<json::object> route_of(const api::object& node) {
-  auto pods = api::string_at(node.spec(), {"podCIDR"}), id = api::string_at(node.spec(), {"providerID"});
+std::optional<json::object> route_of(corev1::node node) {
+  auto pods = node.spec().pod_cidr(), id = node.spec().provider_id();
   if (pods.empty() || id.empty()) return std::nullopt;
   return json::object{{"destination", pods}, {"node", node.name()}, {"providerID", id}};
 }
@@ -42,20 +42,14 @@ std::vector<route_step> plan_routes(const api::object_table& nodes, const json::
   return out;
 }
 
-std::optional<json::object> network_patch(const api::object& node, bool routed, api::time_point now) {
+std::optional<json::object> network_patch(corev1::node node, bool routed, api::time_point now) {
   const std::string_view status = routed ? "False" : "True";
-  auto* present = controllers::condition(node.status(), "NetworkUnavailable");
-  if (present && api::string_at(*present, {"status"}) == status) return std::nullopt;
-  json::array conditions;
-  conditions.push_back(
-      json::object{{"type", "NetworkUnavailable"},
-                   {"status", status},
-                   {"reason", routed ? "RouteCreated" : "NoRouteCreated"},
-                   {"message", routed ? "RouteController created a route" : "RouteController failed to create a route"},
-                   {"lastHeartbeatTime", api::format_time(now)},
-                   {"lastTransitionTime", api::format_time(now)}});
+  if (api::find_condition(node.status().conditions(), "NetworkUnavailable").status() == status) return std::nullopt;
   json::object out;
-  api::set_at(out, {"status", "conditions"}, std::move(conditions));
+  const auto condition = corev1::node_editor(out).status().add_to_conditions();
+  condition.set_type("NetworkUnavailable").set_status(status).set_reason(routed ? "RouteCreated" : "NoRouteCreated");
+  condition.set_message(routed ? "RouteController created a route" : "RouteController failed to create a route");
+  condition.set_last_heartbeat_time(now).set_last_transition_time(now);
   return out;
 }
 

@@ -1,12 +1,13 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/cloud_controller/protocol.hpp"
 
 /// Routes of a cloud's network that lead to the pods of each node.
 namespace troupe::policies::cloud {
 
 /// The request `createRoute` for a node; nothing while it has no pods' range or has not been initialized.
-[[nodiscard]] std::optional<json::object> route_of(const api::object& node);
+[[nodiscard]] std::optional<json::object> route_of(corev1::node node);
 
 struct route_step {
   std::string_view operation; ///< empty: the route is there
@@ -19,6 +20,6 @@ struct route_step {
                                                   std::string_view cluster_cidr);
 
 /// A strategic merge patch of the node's condition NetworkUnavailable; nothing if it says so already.
-[[nodiscard]] std::optional<json::object> network_patch(const api::object& node, bool routed, api::time_point now);
+[[nodiscard]] std::optional<json::object> network_patch(corev1::node node, bool routed, api::time_point now);
 
 } // namespace troupe::policies::cloud

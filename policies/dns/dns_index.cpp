@@ -1,5 +1,8 @@
 #include "policies/dns/dns_index.hpp"
 #include "policies/api/services/backends.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/discovery_v1.hpp"
 #include <algorithm>
 
 namespace troupe::policies::services {
@@ -13,15 +16,15 @@ std::string lower(std::string_view text) {
 
 namespace {
 
-std::vector<dns_port> ports_of(const api::json::array* ports) {
+/// `ports` are those of a Service or an EndpointSlice.
+std::vector<dns_port> ports_of(auto ports) {
   std::vector<dns_port> out;
-  if (!ports) return out;
-  for (auto& p : *ports) {
-    auto name = api::string_at(p, {"name"});
-    auto number = api::int_at(p, {"port"});
+  for (const auto p : ports) {
+    const auto name = std::optional<std::string_view>(p.name()).value_or("");
+    const auto number = std::optional<std::int64_t>(p.port()).value_or(0);
     if (number < 1 || number > 65535) continue;
     // Ports without a name have no SRV record of their own, but count where all ports are asked for.
-    auto key = name.empty() ? std::string() : "_" + lower(name) + "._" + lower(api::string_at(p, {"protocol"}, "TCP"));
+    auto key = name.empty() ? std::string() : "_" + lower(name) + "._" + lower(port_protocol(p));
     out.push_back({std::move(key), static_cast<std::uint16_t>(number)});
   }
   return out;
@@ -33,18 +36,16 @@ std::string dashed(ipv4 address) {
   return out;
 }
 
-void add_endpoints(std::vector<dns_endpoint>& out, const api::object& slice) {
-  auto* endpoints = api::array_at(slice.body(), {"endpoints"});
-  if (!endpoints || api::string_at(slice.body(), {"addressType"}) != "IPv4") return;
-  auto ports = std::make_shared<std::vector<dns_port>>(ports_of(api::array_at(slice.body(), {"ports"})));
+void add_endpoints(std::vector<dns_endpoint>& out, discoveryv1::endpoint_slice slice) {
+  if (slice.address_type() != "IPv4") return;
+  auto ports = std::make_shared<std::vector<dns_port>>(ports_of(slice.ports()));
   std::ranges::stable_sort(*ports, {}, &dns_port::key);
-  for (auto& e : *endpoints) {
-    auto* addresses = api::array_at(e, {"addresses"});
-    if (!addresses || !api::bool_at(e, {"conditions", "ready"}, true)) continue;
-    for (auto& a : *addresses) {
-      auto address = a.is_string() ? parse_ipv4(std::string_view(a.get_string())) : std::nullopt;
+  for (const auto e : slice.endpoints()) {
+    if (!e.conditions().ready().value_or(true)) continue;
+    for (const auto text : e.addresses()) {
+      const auto address = parse_ipv4(text);
       if (!address) continue;
-      auto host = lower(api::string_at(e, {"hostname"}));
+      auto host = lower(e.hostname().value_or(""));
       out.push_back({host.empty() ? dashed(*address) : host, *address, ports});
     }
   }
@@ -55,16 +56,16 @@ void add_endpoints(std::vector<dns_endpoint>& out, const api::object& slice) {
 std::shared_ptr<const dns_service> dns_service_of(const api::object& service,
                                                   const std::vector<api::object_ptr>& slices) {
   auto out = std::make_shared<dns_service>();
-  auto& spec = service.spec();
-  if (api::string_at(spec, {"type"}) == "ExternalName") {
-    auto name = api::string_at(spec, {"externalName"});
+  const corev1::service_spec spec = service.spec();
+  if (spec.type() == "ExternalName") {
+    auto name = spec.external_name();
     while (!name.empty() && name.back() == '.')
       name.remove_suffix(1);
     out->external_name = name;
     return out;
   }
-  out->ports = ports_of(api::array_at(spec, {"ports"}));
-  out->cluster_ip = parse_ipv4(api::string_at(spec, {"clusterIP"}));
+  out->ports = ports_of(spec.ports());
+  out->cluster_ip = parse_ipv4(spec.cluster_ip());
   if (out->cluster_ip) return out;
   for (auto& s : slices)
     add_endpoints(out->endpoints, *s);
@@ -78,8 +79,7 @@ std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const a
   out->domain = lower(domain);
   std::map<api::object_key, std::vector<api::object_ptr>> by_service;
   for (auto& slice : slices)
-    by_service[{std::string(slice->ns()), std::string(api::string_at(slice->labels(), {service_name_label}))}]
-      .push_back(slice);
+    by_service[service_of_slice(*slice)].push_back(slice);
   const std::vector<api::object_ptr> none;
   for (auto& service : services) {
     auto key = service->key();

@@ -34,8 +34,7 @@ bool speaker_state::concerns(const informer::update& u, const informer::change& 
     return !c.before || !c.after ||
            policies::cloud::balancer_node(*c.before) != policies::cloud::balancer_node(*c.after);
   auto& slice = c.after ? *c.after : *c.before;
-  auto service = services.find(
-      {std::string(slice.ns()), std::string(api::string_at(slice.labels(), {policies::services::service_name_label}))});
+  auto service = services.find(policies::services::service_of_slice(slice));
   return service && policies::services::keeps_client_addresses(*service);
 }
 

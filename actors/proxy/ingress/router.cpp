@@ -9,6 +9,7 @@
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "net/certificates/base64.hpp"
+#include "policies/api/view.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/proxy/ingress/translation.hpp"
@@ -71,9 +72,8 @@ bool router_state::concerns_routes(const informer::update& u) const {
   if (u.type == node_type || wanted.services.empty()) return false;
   auto is_used = [&](const object_handle& object) {
     if (!object) return false;
-    auto service = u.type == service_type ? object->name()
-                                          : api::string_at(object->labels(), {policies::services::service_name_label});
-    return wanted.services.contains({std::string(object->ns()), std::string(service)});
+    return wanted.services.contains(u.type == service_type ? object->key()
+                                                           : policies::services::service_of_slice(*object));
   };
   return std::ranges::any_of(u.changes, [&](auto& c) { return is_used(c.before) || is_used(c.after); });
 }
@@ -213,7 +213,7 @@ void router_state::announce() {
   if (!outcome || !server || announcing) return;
   auto node = tables[node_type].find({"", config.node_name});
   auto ports = outcome->running && has_ports ? model::ports_text(config.http_port, config.https_port) : std::string();
-  if (!node || api::string_at(node->annotations(), {model::ports_annotation}) == ports) return;
+  if (!node || api::string_map(node->annotations())[model::ports_annotation] == ports) return;
   api::json::object patch;
   api::set_at(patch, {"metadata", "annotations", model::ports_annotation},
               ports.empty() ? api::json::value() : api::json::value(ports));

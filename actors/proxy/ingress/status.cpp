@@ -1,4 +1,5 @@
 #include "actors/proxy/ingress/status.hpp"
+#include "policies/api/editors/networking_v1.hpp"
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 
@@ -27,9 +28,8 @@ controller::binding status_controller() {
         object ? policies::ingress::next_addresses(*object, view.of(classes_type), view.of(nodes)) : std::nullopt;
     if (!next) return plan;
     auto body = policies::controllers::editable(*object);
-    auto& balancer = api::ensure_object(body, {"status", "loadBalancer"});
-    balancer.clear();
-    if (!next->empty()) balancer["ingress"] = std::move(*next);
+    const auto balancer = networkingv1::ingress_editor(body).status().set_load_balancer({}).load_balancer();
+    if (!next->empty()) balancer.set_ingress(*next);
     plan.then(policies::controllers::update(ingresses_type, std::move(body), "status"));
     return plan;
   };

@@ -2,9 +2,9 @@
 #include "actors/framework/informer/apply.hpp"
 #include "net/certificates/base64.hpp"
 #include "net/certificates/key_pair.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
-#include "policies/framework/controller/condition.hpp"
 #include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/gateway/reconciliation.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
@@ -16,8 +16,10 @@ namespace {
 
 bool is_in_use(const controller::tables& view, const api::group_resource& type) {
   auto definition = view.of(policies::controllers::definitions_type).find({"", type.text()});
-  auto* established = definition ? policies::controllers::condition(definition->status(), "Established") : nullptr;
-  return established && api::string_at(*established, {"status"}) == "True" && !definition->deleting();
+  if (!definition || definition->deleting()) return false;
+  // CRDs have no typed view, but their conditions have the usual fields.
+  const api::list_view<metav1::condition> conditions = api::find(definition->status(), {"conditions"});
+  return api::is_condition_true(conditions, "Established");
 }
 
 policies::controllers::plan plan_gateways(policies::gateway::resolver& resolver, const controller::tables& view,

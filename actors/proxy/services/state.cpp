@@ -14,11 +14,6 @@ namespace {
 namespace services_policy = policies::services;
 namespace nft = net::nftables;
 
-api::object_key service_of(const object_handle& slice) {
-  return {std::string(slice->ns()),
-          std::string(api::string_at(slice->labels(), {services_policy::service_name_label}))};
-}
-
 /// 0 if the URL has no port.
 std::uint16_t port_in_url(std::string_view url) {
   std::uint16_t port = 0;
@@ -49,7 +44,7 @@ void proxy_state::touch_service(const informer::change& c) { dirty.insert((c.aft
 
 void proxy_state::touch_slice(const informer::change& c) {
   if (c.before) {
-    auto service = service_of(c.before);
+    auto service = services_policy::service_of_slice(*c.before);
     auto at = slices_of.find(service);
     if (at != slices_of.end()) {
       at->second.erase(c.before->key());
@@ -58,7 +53,7 @@ void proxy_state::touch_slice(const informer::change& c) {
     dirty.insert(service);
   }
   if (c.after) {
-    auto service = service_of(c.after);
+    auto service = services_policy::service_of_slice(*c.after);
     if (service.name.empty()) return;
     slices_of[service].insert(c.after->key());
     dirty.insert(service);

@@ -36,19 +36,16 @@ template <class Test> std::optional<any_ip> first_of(const address_pool& pool, b
 
 } // namespace
 
-address_book::claim address_book::claim_of(const api::object& service) {
+address_book::claim address_book::claim_of(corev1::service service) {
   claim out{.service = service.key()};
-  if (auto* ports = api::array_at(service.spec(), {"ports"}))
-    for (auto& each : *ports)
-      out.ports.insert({std::string(api::string_at(each, {"protocol"}, "TCP")), api::int_at(each, {"port"})});
-  out.sharing = api::string_at(service.annotations(), {sharing_annotation});
+  for (const auto each : service.spec().ports())
+    out.ports.insert({std::string(services::port_protocol(each)), each.port()});
+  out.sharing = service.annotations()[sharing_annotation];
   if (out.sharing.empty() || !services::keeps_client_addresses(service)) return out;
   // The one node that has the address needs endpoints of all who share it.
-  auto* selector = api::object_at(service.spec(), {"selector"});
   std::set<std::string> terms;
-  if (selector)
-    for (auto& term : *selector)
-      terms.insert(fmt::format("{}={}", std::string_view(term.key()), api::string_at(*selector, {term.key()})));
+  for (const auto& [key, value] : service.spec().selector())
+    terms.insert(fmt::format("{}={}", key, value));
   out.sharing += fmt::format("\n{}\n{}", service.ns(), fmt::join(terms, ","));
   return out;
 }
@@ -60,15 +57,15 @@ bool address_book::clash(const claim& one, const claim& other) {
          (!one.on_nodes && !other.on_nodes && (one.sharing.empty() || one.sharing != other.sharing));
 }
 
-void address_book::observe(const api::object& service) {
+void address_book::observe(corev1::service service) {
   auto now = claim_of(service);
-  for (auto& entry : services::ingress_of(service)) {
-    if (auto address = services::parse_any_ip(api::string_at(entry, {"ip"}))) now.addresses.push_back(*address);
+  for (const auto entry : services::ingress_of(service)) {
+    if (auto address = services::parse_any_ip(entry.ip())) now.addresses.push_back(*address);
     const services::served_ports served(entry);
     std::erase_if(now.ports, [&](auto& p) { return !served.contains(p.protocol, p.number); });
   }
-  now.on_nodes = !services::is_announced(service) &&
-                 api::string_at(service.spec(), {"loadBalancerClass"}, builtin_class) == builtin_class;
+  now.on_nodes =
+      !services::is_announced(service) && service.spec().load_balancer_class().value_or(builtin_class) == builtin_class;
   if (auto before = seen_.find(service.uid()); before != seen_.end()) {
     if (before->second == now) return;
     seen_.erase(before);
@@ -140,21 +137,19 @@ std::string address_book::reserved_port(const claim& wanted, const api::json::ar
 
 /// A Service that had the port before the first Ingress keeps it. Otherwise anyone who may create an Ingress could take
 /// the ports from another ingress controller.
-std::string address_book::ingress_port(const api::object& service, const api::json::array& nodes) const {
+std::string address_book::ingress_port(corev1::service service, const api::json::array& nodes) const {
   std::set<std::int64_t> in_use;
   for (auto& node : nodes)
     if (auto* ports = api::array_at(node, {"ingressPorts"}))
       for (auto& each : *ports)
         if (each.is_int64()) in_use.insert(each.get_int64());
-  auto* ports = api::array_at(service.spec(), {"ports"});
-  if (!ports) return {};
   auto* own = held_by(service.uid());
-  for (auto& each : *ports) {
-    const auto number = api::int_at(each, {"port"});
-    if (api::string_at(each, {"protocol"}, "TCP") != "TCP" || !in_use.contains(number)) continue;
+  for (const auto each : service.spec().ports()) {
+    const auto number = each.port();
+    if (services::port_protocol(each) != "TCP" || !in_use.contains(number)) continue;
     if (own && own->on_nodes && own->ports.contains({"TCP", number})) continue;
     // A Gateway passes the requests that it has no route for to the Ingresses. Its node port cannot be forged.
-    auto gateway = gateway_ports_.find(api::int_at(each, {"nodePort"}));
+    auto gateway = gateway_ports_.find(each.node_port());
     if (gateway != gateway_ports_.end() &&
         ((gateway->second == "HTTP" && number != 443) || (gateway->second == "HTTPS" && number != 80)))
       continue;
@@ -165,12 +160,12 @@ std::string address_book::ingress_port(const api::object& service, const api::js
   return {};
 }
 
-address_book::outcome address_book::from_nodes(const api::object& service, const api::json::array& nodes) const {
+address_book::outcome address_book::from_nodes(corev1::service service, const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   wanted.on_nodes = true;
   if (auto why = reserved_port(wanted, nodes); !why.empty()) return tl::unexpected(why);
   if (auto why = ingress_port(service, nodes); !why.empty()) return tl::unexpected(why);
-  const auto asked = api::string_at(service.spec(), {"loadBalancerIP"});
+  const auto asked = service.spec().load_balancer_ip();
   for (bool with_endpoints : {true, false}) {
     if (!wanted.addresses.empty()) break;
     for (auto& node : nodes) {
@@ -197,7 +192,7 @@ address_book::outcome address_book::from_nodes(const api::object& service, const
   return wanted;
 }
 
-address_book::outcome address_book::from_pool(const api::object& service, const address_pool& pool,
+address_book::outcome address_book::from_pool(corev1::service service, const address_pool& pool,
                                               const api::json::array& nodes) const {
   auto wanted = claim_of(service);
   auto of_nodes = member_addresses_;
@@ -219,7 +214,7 @@ address_book::outcome address_book::from_pool(const api::object& service, const 
     });
   };
   auto in_pool = [&](const any_ip& a) { return std::ranges::any_of(pool, [&](auto& s) { return s.contains(a); }); };
-  if (auto text = api::string_at(service.spec(), {"loadBalancerIP"}); !text.empty()) {
+  if (auto text = service.spec().load_balancer_ip(); !text.empty()) {
     auto asked = services::parse_any_ip(text);
     if (!asked || !in_pool(*asked)) return tl::unexpected(fmt::format("loadBalancerIP {} is not in the pool", text));
     if (auto user = users.find(*asked); !is_free(*asked))
@@ -243,7 +238,7 @@ address_book::outcome address_book::from_pool(const api::object& service, const 
 }
 
 /// What the Service has stays unless it must not have that either.
-api::json::object address_book::refuse(const api::object& service, const api::json::array& nodes,
+api::json::object address_book::refuse(corev1::service service, const api::json::array& nodes,
                                        const std::string& why) {
   api::json::object out{{"error", why}, {"final", true}};
   auto* own = held_by(service.uid());
@@ -257,20 +252,19 @@ api::json::object address_book::refuse(const api::object& service, const api::js
 }
 
 api::json::object address_book::ensure(const api::json::object& request) {
-  auto* body = api::object_at(request, {"service"});
+  const corev1::service service = api::object_at(request, {"service"});
   auto* nodes = api::array_at(request, {"nodes"});
-  if (!body || !nodes) return {{"error", "the request has no service or no nodes"}, {"final", true}};
-  const auto service = api::object::make(*body);
+  if (!service || !nodes) return {{"error", "the request has no service or no nodes"}, {"final", true}};
   auto pool = pool_;
   // A control-plane node that was started without the pool must not take addresses from their users.
-  if (auto* own = held_by(service->uid()); pool.empty() && own && !own->on_nodes)
+  if (auto* own = held_by(service.uid()); pool.empty() && own && !own->on_nodes)
     for (auto& address : own->addresses)
       pool.push_back({address, address});
-  auto found = pool.empty() ? from_nodes(*service, *nodes) : from_pool(*service, pool, *nodes);
-  if (!found) return refuse(*service, *nodes, found.error());
-  erase_uid(waiting_, service->uid());
-  if (auto* own = held_by(service->uid()); own && *own != *found) wake_waiting();
-  granted_.insert_or_assign(std::string(service->uid()), *found);
+  auto found = pool.empty() ? from_nodes(service, *nodes) : from_pool(service, pool, *nodes);
+  if (!found) return refuse(service, *nodes, found.error());
+  erase_uid(waiting_, service.uid());
+  if (auto* own = held_by(service.uid()); own && *own != *found) wake_waiting();
+  granted_.insert_or_assign(std::string(service.uid()), *found);
   api::json::array ports, ingress;
   for (auto& each : found->ports)
     ports.push_back(api::json::object{{"port", each.number}, {"protocol", each.protocol}});

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/cloud_controller/load_balancer/address_pool.hpp"
 #include <map>
 #include <set>
@@ -25,7 +26,7 @@ public:
   explicit address_book(address_pool pool = {}) : pool_(std::move(pool)) {}
 
   /// What the status of a Service says, whoever wrote it. All are observed before the first request.
-  void observe(const api::object& service);
+  void observe(corev1::service service);
   /// The Service is gone.
   void forget(std::string_view uid);
   /// The addresses and TCP ports that members of the cluster use themselves.
@@ -54,7 +55,7 @@ private:
   using claims = std::map<std::string, claim, std::less<>>; ///< by uid
   using outcome = tl::expected<claim, std::string>;
 
-  static claim claim_of(const api::object& service);
+  static claim claim_of(corev1::service service);
   static bool clash(const claim& one, const claim& other);
   [[nodiscard]] const claim* held_by(std::string_view uid) const;
   /// The claims that this Service has to give way to.
@@ -62,11 +63,11 @@ private:
   /// Why it cannot have these ports of the nodes; empty if it can.
   [[nodiscard]] std::string reserved_port(const claim& wanted, const api::json::array& nodes) const;
   /// Why it cannot have a port on which the nodes serve Ingresses; empty if it needs none or may have it.
-  [[nodiscard]] std::string ingress_port(const api::object& service, const api::json::array& nodes) const;
-  [[nodiscard]] outcome from_nodes(const api::object& service, const api::json::array& nodes) const;
-  [[nodiscard]] outcome from_pool(const api::object& service, const address_pool& pool,
+  [[nodiscard]] std::string ingress_port(corev1::service service, const api::json::array& nodes) const;
+  [[nodiscard]] outcome from_nodes(corev1::service service, const api::json::array& nodes) const;
+  [[nodiscard]] outcome from_pool(corev1::service service, const address_pool& pool,
                                   const api::json::array& nodes) const;
-  [[nodiscard]] api::json::object refuse(const api::object& service, const api::json::array& nodes,
+  [[nodiscard]] api::json::object refuse(corev1::service service, const api::json::array& nodes,
                                          const std::string& why);
   void wake_waiting();
 

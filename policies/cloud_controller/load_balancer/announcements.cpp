@@ -21,17 +21,17 @@ template <class Test> void prefer(std::vector<candidate>& all, Test passes) {
   if (std::ranges::any_of(all, passes)) std::erase_if(all, [&](auto& each) { return !passes(each); });
 }
 
-void add_relayed(std::vector<relayed_port>& out, const api::object& service, const api::json::value& entry) {
-  auto target = services::parse_ipv4(api::string_at(service.spec(), {"clusterIP"}));
-  auto* ports = api::array_at(service.spec(), {"ports"});
-  if (!target || !ports) return;
+void add_relayed(std::vector<relayed_port>& out, corev1::service service, corev1::load_balancer_ingress entry) {
+  auto target = services::parse_ipv4(service.spec().cluster_ip());
+  const auto ports = service.spec().ports();
+  if (!target) return;
   const services::served_ports served(entry);
   const auto sources = services::source_ranges(service);
   // The Service proxy does not serve such a Service either, and reports it.
-  if (sources && ports->size() * sources->size() > services::service_entries_max) return;
-  for (auto& each : *ports) {
-    auto protocol = api::string_at(each, {"protocol"}, "TCP");
-    auto number = api::int_at(each, {"port"});
+  if (sources && ports.size() * sources->size() > services::service_entries_max) return;
+  for (const auto each : ports) {
+    auto protocol = services::port_protocol(each);
+    auto number = each.port();
     if (protocol != "SCTP" && served.contains(protocol, number))
       out.push_back({protocol == "UDP", static_cast<std::uint16_t>(number), *target, sources});
   }
@@ -46,8 +46,8 @@ std::uint64_t speaker_id(std::string_view cluster_id, std::string_view node) noe
 std::map<services::any_ip, announcement> announcements_of(const speaker_view& view) {
   std::map<services::any_ip, announcement> out;
   for (auto& service : view.services)
-    for (auto& entry : services::ingress_of(*service))
-      if (auto address = services::parse_any_ip(api::string_at(entry, {"ip"}))) {
+    for (const auto entry : services::ingress_of(*service))
+      if (auto address = services::parse_any_ip(entry.ip())) {
         out[*address].services.push_back(service);
         if (!services::as_ipv4(*address)) add_relayed(out[*address].relayed, *service, entry);
       }

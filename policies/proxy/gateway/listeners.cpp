@@ -1,4 +1,5 @@
 #include "policies/proxy/gateway/entrance.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include "policies/proxy/interface/routing_table.hpp"
 #include <algorithm>
 
@@ -127,8 +128,8 @@ resolved_gateway resolver::read_gateway(const cluster_view& view, const api::obj
   const auto key = service_key(*object);
   services_.insert(key);
   if (auto service = view(services_type).find(key)) {
-    auto* owner = service->controller_owner();
-    out.name_taken = !owner || api::string_at(*owner, {"uid"}) != object->uid();
+    const metav1::owner_reference owner = service->controller_owner();
+    out.name_taken = !owner || owner.uid() != object->uid();
     if (!out.name_taken) out.service = service;
   }
   return out;

@@ -1,5 +1,7 @@
 #include "policies/proxy/gateway/resolver.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/gateway/route_rule.hpp"
 #include "policies/proxy/interface/routes.hpp"
@@ -89,8 +91,8 @@ std::vector<api::object_ptr> abandoned_services(const cluster_view& view, const 
     if (resolved.gateways.contains(each->key()) || api::string_at(each->spec(), {"gatewayClassName"}) == own_class_name)
       continue;
     auto service = view(services_type).find(service_key(*each));
-    auto* owner = service ? service->controller_owner() : nullptr;
-    if (owner && api::string_at(*owner, {"uid"}) == each->uid() && !service->deleting() &&
+    const metav1::owner_reference owner = service ? service->controller_owner() : nullptr;
+    if (owner && owner.uid() == each->uid() && !service->deleting() &&
         service->labels().contains(services::node_proxy_label))
       out.push_back(service);
   }
@@ -148,14 +150,14 @@ objection resolver::judge_backend(const cluster_view& view, const resolved_route
   services_.insert(key);
   auto service = view(services_type).find(key);
   if (!service) return {"BackendNotFound", name + " does not exist"};
-  if (api::string_at(service->spec(), {"type"}) == "ExternalName")
+  const corev1::service_spec spec = service->spec();
+  if (spec.type() == "ExternalName")
     return {"InvalidKind", name + " is of type ExternalName, which has no endpoints"};
   const auto number = api::int_at(ref, {"port"});
-  for (auto& port : list_at(service->spec(), {"ports"})) {
-    if (api::int_at(port, {"port"}) != number || api::string_at(port, {"protocol"}, "TCP") != "TCP") continue;
-    auto speaks = api::string_at(port, {"appProtocol"});
+  for (const auto port : spec.ports()) {
+    if (port.port() != number || services::port_protocol(port) != "TCP") continue;
     const bool http = route.kind.kind == "HTTPRoute" || route.kind.kind == "GRPCRoute";
-    if ((http && speaks == "kubernetes.io/wss") || needs_tls(view, key, api::string_at(port, {"name"})))
+    if ((http && port.app_protocol() == "kubernetes.io/wss") || needs_tls(view, key, port.name()))
       return {"UnsupportedProtocol", name + " requires TLS, which is not supported for backends"};
     return {};
   }

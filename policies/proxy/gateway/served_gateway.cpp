@@ -50,9 +50,9 @@ http_routes::backend copy_reader::read_backend(const json::value& ref, const std
   const api::object_key key{std::string(api::string_at(ref, {"namespace"})),
                             std::string(api::string_at(ref, {"name"}))};
   to_.services.insert(key);
-  auto* port = lookup_.tcp_port(key, std::to_string(api::int_at(ref, {"port"})));
+  const auto port = lookup_.tcp_port(key, std::to_string(api::int_at(ref, {"port"})));
   if (!port) return {};
-  auto backend = lookup_.backend_of(key, *port, route);
+  auto backend = lookup_.backend_of(key, port, route);
   if (lookup_.exhausted(route))
     to_.problems.insert({copy_.key(), "TooManyEndpoints", fmt::format("{}: {}", route, ingress::too_many_endpoints)});
   return backend;
@@ -123,9 +123,9 @@ http_routes::listener copy_reader::read_listener(const json::value& listener) {
 
 bool copy_reader::has_node_address() const {
   if (view_.node)
-    for (auto& own : list_at(view_.node->status(), {"addresses"}))
+    for (const auto own : corev1::node(*view_.node).status().addresses())
       for (auto& each : list_at(copy_.body(), {"balancer"}))
-        if (api::string_at(each, {"ip"}) == api::string_at(own, {"address"}, "none")) return true;
+        if (!own.address().empty() && corev1::load_balancer_ingress(each).ip() == own.address()) return true;
   return false;
 }
 
@@ -142,8 +142,8 @@ std::optional<json::object> served_copy(const resolution& resolved, const resolv
     json::array certificates, attached;
     for (auto& secret : listener->certificates)
       certificates.push_back(json::object{{"name", secret->key().text()},
-                                          {"tls.crt", api::string_at(secret->body(), {"data", "tls.crt"})},
-                                          {"tls.key", api::string_at(secret->body(), {"data", "tls.key"})}});
+                                          {"tls.crt", corev1::secret(*secret).data()["tls.crt"]},
+                                          {"tls.key", corev1::secret(*secret).data()["tls.key"]}});
     for (auto& [place, hosts] : listener->routes) {
       auto& route = resolved.routes[place];
       auto name = fmt::format("{} {}", route.kind.kind, route.object->key().text());
@@ -162,7 +162,7 @@ std::optional<json::object> served_copy(const resolution& resolved, const resolv
   json::object out{{"apiVersion", object.api_version()}, {"kind", "Gateway"}};
   out["metadata"] = json::object{
       {"namespace", object.ns()}, {"name", std::string(copy_prefix).append(object.name())}, {"uid", object.uid()}};
-  out["balancer"] = services::ingress_of(*gateway.service);
+  out["balancer"] = services::ingress_of(*gateway.service).document();
   out["listeners"] = std::move(listeners);
   out["routes"] = std::move(routes);
   return out;

@@ -1,4 +1,5 @@
 #include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/api/view.hpp"
 #include "policies/text/address_span.hpp"
 #include <algorithm>
 
@@ -35,11 +36,10 @@ bool restricts_access(std::string_view name, std::string_view value) {
 } // namespace
 
 std::string_view unenforced_access_annotation(const api::object& ingress) {
-  for (auto& annotation : ingress.annotations()) {
-    const std::string_view key = annotation.key();
+  for (const auto& [key, value] : api::string_map(ingress.annotations())) {
     const auto slash = key.find('/');
-    if (slash != key.npos && is_ingress_controller_prefix(key.substr(0, slash)) && annotation.value().is_string() &&
-        restricts_access(key.substr(slash + 1), annotation.value().get_string()))
+    if (slash != key.npos && is_ingress_controller_prefix(key.substr(0, slash)) &&
+        restricts_access(key.substr(slash + 1), value))
       return key;
   }
   return {};

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/interface/routing_table.hpp"
 #include <set>
 
@@ -16,16 +17,16 @@ public:
   service_lookup(const api::object_table& all_services, const api::object_table& slices)
       : services_(all_services), slices_(slices) {}
 
-  /// The TCP port with this name or decimal number; null if the Service or the port does not exist.
-  [[nodiscard]] const api::json::value* tcp_port(const api::object_key& service, std::string_view name_or_number);
+  /// The TCP port with this name or decimal number; absent if the Service or the port does not exist.
+  [[nodiscard]] corev1::service_port tcp_port(const api::object_key& service, std::string_view name_or_number);
   /// The endpoints of a port count toward the limit of `route`.
-  [[nodiscard]] http_routes::backend backend_of(const api::object_key& service, const api::json::value& port,
+  [[nodiscard]] http_routes::backend backend_of(const api::object_key& service, corev1::service_port port,
                                                 const std::string& route);
   [[nodiscard]] bool exhausted(const std::string& route) { return used_[route] >= route_endpoints_max; }
 
 private:
   const api::object_table &services_, &slices_;
-  std::map<api::object_key, std::map<std::string, const api::json::value*, std::less<>>> ports_;
+  std::map<api::object_key, std::map<std::string, corev1::service_port, std::less<>>> ports_;
   std::set<std::string> indexed_; ///< namespaces whose slices are in `slices_of_`
   std::map<api::object_key, std::vector<api::object_ptr>> slices_of_;
   std::map<api::object_key, services::backend_index> endpoints_;

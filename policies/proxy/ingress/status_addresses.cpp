@@ -1,4 +1,5 @@
 #include "policies/proxy/ingress/status_addresses.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/served_ports.hpp"
 #include "policies/proxy/interface/routes.hpp"
@@ -11,23 +12,16 @@ namespace troupe::policies::ingress {
 
 namespace {
 
-/// `member` of the entry with this `type` in a list of a node's status.
-std::string_view typed_entry(const api::object& node, std::string_view list, std::string_view type,
-                             std::string_view member) {
-  if (auto* entries = api::array_at(node.status(), {list}))
-    for (auto& entry : *entries)
-      if (api::string_at(entry, {"type"}) == type) return api::string_at(entry, {member});
-  return {};
+std::string_view node_address(corev1::node node, std::string_view type) {
+  return node.status().addresses().find_if([type](auto entry) { return entry.type() == type; }).address();
 }
 
 /// Another controller may write the same addresses and ports, so only the field manager tells the two apart.
-bool status_written_by_us(const api::object& ingress) {
-  auto* managers = api::array_at(ingress.metadata(), {"managedFields"});
-  if (!managers) return false;
+bool status_written_by_us(networkingv1::ingress ingress) {
   bool ours = false;
-  for (auto& entry : *managers) {
-    if (api::string_at(entry, {"subresource"}) != "status") continue;
-    if (api::string_at(entry, {"manager"}) != "kube-controller-manager") return false;
+  for (const auto entry : ingress.metadata().managed_fields()) {
+    if (entry.subresource() != "status") continue;
+    if (entry.manager() != "kube-controller-manager") return false;
     ours = true;
   }
   return ours;
@@ -43,10 +37,10 @@ std::string ports_text(std::uint16_t http, std::uint16_t https) {
 }
 
 api::json::value status_entry(const api::object& node) {
-  auto text = api::string_at(node.annotations(), {ports_annotation});
-  if (text.empty() || typed_entry(node, "conditions", "Ready", "status") != "True") return nullptr;
-  auto address = typed_entry(node, "addresses", "ExternalIP", "address");
-  if (address.empty()) address = typed_entry(node, "addresses", "InternalIP", "address");
+  auto text = corev1::node(node).annotations()[ports_annotation];
+  if (text.empty() || !api::is_node_ready(node)) return nullptr;
+  auto address = node_address(node, "ExternalIP");
+  if (address.empty()) address = node_address(node, "InternalIP");
   api::json::array ports;
   while (!text.empty() && ports.size() < 2) {
     std::uint16_t port = 0;
@@ -63,30 +57,27 @@ api::json::value status_entry(const api::object& node) {
 
 std::optional<api::json::array> next_addresses(const api::object& ingress, const api::object_table& classes,
                                                const api::object_table& nodes) {
-  const api::json::array none;
-  auto* found = api::array_at(ingress.status(), {"loadBalancer", "ingress"});
-  auto& present = found ? *found : none;
-  if (std::ranges::any_of(present, [](auto& entry) { return !api::array_at(entry, {"ports"}); })) return std::nullopt;
+  const auto present = networkingv1::ingress(ingress).status().load_balancer().ingress();
+  if (std::ranges::any_of(present, [](auto entry) { return entry.ports().empty(); })) return std::nullopt;
   bool served = is_served(ingress, classes);
-  if (!served) return !present.empty() && status_written_by_us(ingress) ? std::optional(none) : std::nullopt;
+  if (!served) return !present.empty() && status_written_by_us(ingress) ? std::optional(api::json::array()) : std::nullopt;
   api::json::array ours;
   for (auto& node : nodes)
     if (auto entry = status_entry(*node); !entry.is_null()) ours.push_back(std::move(entry));
-  if (present == ours) return std::nullopt;
+  if (present.document() == ours) return std::nullopt;
   return ours;
 }
 
 std::uint16_t port_taken_by(const api::object& service, const api::object& node,
                             std::initializer_list<std::uint16_t> ports) {
   if (!services::is_balanced(service) || service.labels().contains(services::node_proxy_label)) return 0;
-  auto* declared = api::array_at(service.spec(), {"ports"});
-  for (auto& entry : services::ingress_of(service)) {
-    if (!declared || api::string_at(entry, {"ip"}, "none") != typed_entry(node, "addresses", "InternalIP", "address"))
-      continue;
+  const auto declared = corev1::service(service).spec().ports();
+  for (const auto entry : services::ingress_of(service)) {
+    if (entry.ip().empty() || entry.ip() != node_address(node, "InternalIP")) continue;
     const services::served_ports served(entry);
     for (auto port : ports)
-      if (served.contains("TCP", port) && std::ranges::any_of(*declared, [port](auto& each) {
-            return api::int_at(each, {"port"}) == port && api::string_at(each, {"protocol"}, "TCP") == "TCP";
+      if (served.contains("TCP", port) && std::ranges::any_of(declared, [port](auto each) {
+            return each.port() == port && services::port_protocol(each) == "TCP";
           }))
         return port;
   }

@@ -1,4 +1,5 @@
 #include "policies/proxy/ingress/translation.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/proxy/ingress/service_lookup.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -12,34 +13,23 @@ using http_routes::path_match;
 /// HAProxy's start time grows with the square of the number of backends, and all Ingresses wait for it.
 constexpr std::size_t ingress_backends_max = 1'000;
 
-const api::json::array& entries_at(const api::json::object& root, api::path where) {
-  static const api::json::array none;
-  auto* found = api::array_at(root, where);
-  return found ? *found : none;
-}
-
-const api::json::array& entries_at(const api::json::value& root, api::path where) {
-  static const api::json::object nothing;
-  return entries_at(root.is_object() ? root.get_object() : nothing, where);
-}
-
 class translator {
 public:
   translator(const api::object_table& all_services, const api::object_table& slices, const decoder& decode)
       : services_(all_services), lookup_(all_services, slices), decode_(decode) {}
 
-  void add_rules(const api::object& ingress);
-  void add_certificates(const api::object& ingress);
-  void add_default(const api::object& ingress);
+  void add_rules(networkingv1::ingress ingress);
+  void add_certificates(networkingv1::ingress ingress);
+  void add_default(networkingv1::ingress ingress);
   translation out;
 
 private:
-  void complain(const api::object& ingress, std::string_view reason, std::string message) {
+  void complain(networkingv1::ingress ingress, std::string_view reason, std::string message) {
     out.problems.insert({ingress.key(), std::string(reason), std::move(message)});
   }
-  bool valid_host(const api::object& ingress, std::string_view host);
-  void add_route(const api::object& ingress, const http_routes::match& what, const api::json::value* backend);
-  std::string backend_name(const api::object& ingress, const api::json::value* backend);
+  bool valid_host(networkingv1::ingress ingress, std::string_view host);
+  void add_route(networkingv1::ingress ingress, const http_routes::match& what, networkingv1::ingress_backend backend);
+  std::string backend_name(networkingv1::ingress ingress, networkingv1::ingress_backend backend);
 
   const api::object_table& services_;
   service_lookup lookup_;
@@ -49,10 +39,10 @@ private:
 };
 
 /// A backend that cannot be found has no endpoints: its requests must not get to another route.
-std::string translator::backend_name(const api::object& ingress, const api::json::value* backend) {
-  auto* wanted = backend ? api::object_at(*backend, {"service"}) : nullptr;
+std::string translator::backend_name(networkingv1::ingress ingress, networkingv1::ingress_backend backend) {
+  const auto wanted = backend.service();
   if (!wanted) {
-    if (auto annotation = api::string_at(ingress.body(), {"unenforcedAnnotation"}); !annotation.empty())
+    if (auto annotation = api::string_at(ingress.document(), {"unenforcedAnnotation"}); !annotation.empty())
       complain(ingress, "AccessControlNotEnforced",
                fmt::format("requests get the status 503, because the annotation {} may restrict access and the "
                            "built-in proxy does not enforce it; use the ingress controller that it is meant for, or "
@@ -63,9 +53,9 @@ std::string translator::backend_name(const api::object& ingress, const api::json
     out.table.backends[""];
     return {};
   }
-  const api::object_key key{std::string(ingress.ns()), std::string(api::string_at(*wanted, {"name"}))};
-  auto port_name = api::string_at(*wanted, {"port", "name"});
-  auto number = api::int_at(*wanted, {"port", "number"});
+  const api::object_key key{std::string(ingress.ns()), std::string(wanted.name())};
+  auto port_name = wanted.port().name();
+  auto number = wanted.port().number();
   auto port_text = port_name.empty() ? std::to_string(number) : std::string(port_name);
   auto name = key.text() + ':' + port_text;
   if (!out.table.backends.contains(name) && ++backends_added_[ingress.key()] > ingress_backends_max) {
@@ -82,13 +72,13 @@ std::string translator::backend_name(const api::object& ingress, const api::json
     complain(ingress, "ServiceNotFound", fmt::format("service \"{}\" not found", key.name));
     return name;
   }
-  if (api::string_at(service->spec(), {"type"}) == "ExternalName") {
+  if (corev1::service(*service).spec().type() == "ExternalName") {
     complain(ingress, "UnsupportedBackend",
              fmt::format("service \"{}\" is of type ExternalName, which has no endpoints", key.name));
     return name;
   }
-  if (auto* port = lookup_.tcp_port(key, port_text)) {
-    if (fresh) entry->second = lookup_.backend_of(key, *port, ingress.key().text());
+  if (const auto port = lookup_.tcp_port(key, port_text)) {
+    if (fresh) entry->second = lookup_.backend_of(key, port, ingress.key().text());
     if (lookup_.exhausted(ingress.key().text())) complain(ingress, "TooManyEndpoints", std::string(too_many_endpoints));
     return name;
   }
@@ -96,14 +86,14 @@ std::string translator::backend_name(const api::object& ingress, const api::json
   return name;
 }
 
-bool translator::valid_host(const api::object& ingress, std::string_view host) {
+bool translator::valid_host(networkingv1::ingress ingress, std::string_view host) {
   if (host.empty() || http_routes::is_host(host)) return true;
   complain(ingress, "InvalidHost", fmt::format("\"{}\" is not a valid hostname", host.substr(0, 253)));
   return false;
 }
 
-void translator::add_route(const api::object& ingress, const http_routes::match& what,
-                           const api::json::value* backend) {
+void translator::add_route(networkingv1::ingress ingress, const http_routes::match& what,
+                           networkingv1::ingress_backend backend) {
   auto [owner, fresh] = owners_.try_emplace(what, ingress.key());
   if (fresh) {
     out.table.routes[what] = backend_name(ingress, backend);
@@ -119,17 +109,17 @@ void translator::add_route(const api::object& ingress, const http_routes::match&
   }
 }
 
-void translator::add_rules(const api::object& ingress) {
-  auto* fallback = api::find(ingress.spec(), {"defaultBackend"});
-  for (auto& rule : entries_at(ingress.spec(), {"rules"})) {
-    auto host = api::string_at(rule, {"host"});
+void translator::add_rules(networkingv1::ingress ingress) {
+  const auto fallback = ingress.spec().default_backend();
+  for (const auto rule : ingress.spec().rules()) {
+    auto host = rule.host();
     if (!valid_host(ingress, host)) continue;
-    for (auto& path : entries_at(rule, {"http", "paths"})) {
-      auto type = api::string_at(path, {"pathType"}), text = api::string_at(path, {"path"});
+    for (const auto path : rule.http().paths()) {
+      auto type = path.path_type().value_or(""), text = path.path();
       auto how = type == "Exact" ? path_match::exact : type == "Prefix" ? path_match::segments : path_match::text;
       auto what = http_routes::match_of(host, text.empty() ? "/" : text, how);
       if (what.path.size() <= http_routes::path_bytes_max)
-        add_route(ingress, what, api::find(path, {"backend"}));
+        add_route(ingress, what, path.backend());
       else
         complain(
             ingress, "PathTooLong",
@@ -140,26 +130,26 @@ void translator::add_rules(const api::object& ingress) {
 }
 
 /// An ingress with rules has its default backend for its own hosts: that others get another one is no conflict.
-void translator::add_default(const api::object& ingress) {
+void translator::add_default(networkingv1::ingress ingress) {
   const http_routes::match rest{{}, {}, path_match::text};
-  auto* fallback = api::find(ingress.spec(), {"defaultBackend"});
-  if (fallback && (!owners_.contains(rest) || entries_at(ingress.spec(), {"rules"}).empty()))
+  const auto fallback = ingress.spec().default_backend();
+  if (fallback && (!owners_.contains(rest) || ingress.spec().rules().empty()))
     add_route(ingress, rest, fallback);
 }
 
-void translator::add_certificates(const api::object& ingress) {
+void translator::add_certificates(networkingv1::ingress ingress) {
   std::string_view for_rules; // The first Secret without hosts gets those of all rules.
-  for (auto& entry : entries_at(ingress.spec(), {"tls"})) {
-    auto secret_name = api::string_at(entry, {"secretName"});
+  for (const auto entry : ingress.spec().tls()) {
+    auto secret_name = entry.secret_name();
     if (secret_name.empty()) continue;
-    auto* secret = api::object_at(ingress.body(), {"secrets", secret_name});
+    auto* secret = api::object_at(ingress.document(), {"secrets", secret_name});
     if (!secret) {
       complain(ingress, "SecretNotFound", fmt::format("secret \"{}\" not found", secret_name));
       continue;
     }
     std::set<std::string_view> hosts;
-    for (auto& host : entries_at(entry, {"hosts"}))
-      if (host.is_string()) hosts.insert(std::string_view(host.get_string()));
+    for (const auto host : entry.hosts())
+      hosts.insert(host);
     if (hosts.empty() && !for_rules.empty()) {
       if (secret_name != for_rules)
         complain(ingress, "CertificateConflict",
@@ -169,8 +159,8 @@ void translator::add_certificates(const api::object& ingress) {
     }
     if (hosts.empty()) {
       for_rules = secret_name;
-      for (auto& rule : entries_at(ingress.spec(), {"rules"}))
-        hosts.insert(api::string_at(rule, {"host"}));
+      for (const auto rule : ingress.spec().rules())
+        hosts.insert(rule.host());
     }
     if (hosts.empty()) hosts.insert("");
     auto name = fmt::format("{}/{}", ingress.ns(), secret_name);
@@ -197,7 +187,8 @@ translation translate(const api::object_table& served, const api::object_table& 
   std::vector<api::object_ptr> by_age;
   for (auto& ingress : served)
     by_age.push_back(ingress);
-  std::ranges::stable_sort(by_age, {}, [](auto& x) { return api::string_at(x->metadata(), {"creationTimestamp"}); });
+  std::ranges::stable_sort(by_age, {},
+                           [](auto& x) { return metav1::object_meta(x->metadata()).creation_timestamp(); });
   translator all(services, slices, decode);
   for (auto& ingress : by_age) {
     all.add_rules(*ingress);
@@ -206,7 +197,7 @@ translation translate(const api::object_table& served, const api::object_table& 
   // An ingress that has nothing but a default backend is meant for all hosts, and goes first.
   for (bool with_rules : {false, true})
     for (auto& ingress : by_age)
-      if (entries_at(ingress->spec(), {"rules"}).empty() != with_rules) all.add_default(*ingress);
+      if (networkingv1::ingress(*ingress).spec().rules().empty() != with_rules) all.add_default(*ingress);
   return std::move(all.out);
 }
 

@@ -1,57 +1,53 @@
 #include "policies/proxy/interface/peer.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/services/port_protocol.hpp"
 
 namespace troupe::policies::network_policy {
 
 namespace {
 
-std::vector<const api::json::value*> all_named_ports(const api::object& pod) {
-  std::vector<const api::json::value*> out;
-  for (std::string_view list : {"containers", "initContainers"}) {
-    auto* containers = api::array_at(pod.spec(), {list});
-    if (!containers) continue;
-    for (auto& container : *containers) {
-      auto* ports = api::array_at(container, {"ports"});
-      if (!ports || (list != "containers" && api::string_at(container, {"restartPolicy"}) != "Always")) continue;
-      for (auto& port : *ports)
-        if (!api::string_at(port, {"name"}).empty()) out.push_back(&port);
-    }
-  }
+std::vector<corev1::container_port> all_named_ports(corev1::pod pod) {
+  std::vector<corev1::container_port> out;
+  const auto add = [&](corev1::container container) {
+    for (const auto port : container.ports())
+      if (!port.name().empty()) out.push_back(port);
+  };
+  for (const auto container : pod.spec().containers())
+    add(container);
+  for (const auto container : pod.spec().init_containers())
+    if (api::is_sidecar(container)) add(container);
   return out;
 }
 
 } // namespace
 
-std::optional<ipv4> address_of(const api::object& pod) {
-  auto phase = api::string_at(pod.status(), {"phase"});
-  if (phase == "Succeeded" || phase == "Failed" || api::bool_at(pod.spec(), {"hostNetwork"})) return std::nullopt;
-  return services::parse_ipv4(api::string_at(pod.status(), {"podIP"}));
+std::optional<ipv4> address_of(corev1::pod pod) {
+  if (api::is_terminal(pod) || pod.spec().host_network()) return std::nullopt;
+  return services::parse_ipv4(pod.status().pod_ip());
 }
 
-port_numbers named_ports_of(const api::object& pod) {
+port_numbers named_ports_of(corev1::pod pod) {
   port_numbers out;
-  for (auto* port : all_named_ports(pod))
-    if (auto number = api::int_at(*port, {"containerPort"}); number > 0 && number < 65536)
-      out[{api::string_at(*port, {"name"}), protocol_of(api::string_at(*port, {"protocol"}))}].push_back(
-          static_cast<std::uint16_t>(number));
+  for (const auto port : all_named_ports(pod))
+    if (const auto number = port.container_port_(); number > 0 && number < 65536)
+      out[{port.name(), protocol_of(port.protocol())}].push_back(static_cast<std::uint16_t>(number));
   return out;
 }
 
-std::optional<api::json::object> peer_of(const api::object& pod) {
+std::optional<api::json::object> peer_of(corev1::pod pod) {
   if (!address_of(pod)) return std::nullopt;
   api::json::object out{{"apiVersion", "troupe.dev/v1"}, {"kind", "PodPeer"}};
-  auto& metadata = api::ensure_object(out, {"metadata"});
-  metadata["name"] = pod.name();
-  metadata["namespace"] = pod.ns();
-  metadata["labels"] = pod.labels();
-  api::ensure_object(out, {"status"})["podIP"] = api::string_at(pod.status(), {"podIP"});
-  api::json::array ports;
-  for (auto* port : all_named_ports(pod))
-    ports.push_back(api::json::object{{"name", api::string_at(*port, {"name"})},
-                                      {"containerPort", api::int_at(*port, {"containerPort"})},
-                                      {"protocol", api::string_at(*port, {"protocol"}, "TCP")}});
-  if (!ports.empty())
-    api::ensure_object(out, {"spec"})["containers"].emplace_array().push_back(
-        api::json::object{{"ports", std::move(ports)}});
+  const corev1::pod_editor peer(out);
+  peer.metadata().set_name(pod.name()).set_namespace(pod.ns()).set_labels(pod.labels());
+  peer.status().set_pod_ip(pod.status().pod_ip());
+  const auto ports = all_named_ports(pod);
+  if (ports.empty()) return out;
+  const auto container = peer.spec().add_to_containers();
+  for (const auto port : ports) {
+    const auto copy = container.add_to_ports();
+    copy.set_name(port.name()).set_container_port(port.container_port_()).set_protocol(services::port_protocol(port));
+  }
   return out;
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/api/object.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/interface/ruleset.hpp"
 
 namespace troupe::policies::network_policy {
@@ -9,14 +9,14 @@ inline const api::group_resource peers_type{"troupe.dev", "podpeers"};
 inline const api::group_resource policies_type{"networking.k8s.io", "networkpolicies"};
 
 /// Nothing for a pod that has no address of its own: not yet, not any more, or only that of its host.
-[[nodiscard]] std::optional<ipv4> address_of(const api::object& pod);
+[[nodiscard]] std::optional<ipv4> address_of(corev1::pod pod);
 
 /// The numbers that the pod's containers and sidecars give to port names. The names point into the pod.
 using port_numbers = std::map<std::pair<std::string_view, protocol>, std::vector<std::uint16_t>>;
-[[nodiscard]] port_numbers named_ports_of(const api::object& pod);
+[[nodiscard]] port_numbers named_ports_of(corev1::pod pod);
 
 /// What other nodes may know of a pod: name, labels, address and named ports, each where a pod has it. Nothing for a
 /// pod without an address.
-[[nodiscard]] std::optional<api::json::object> peer_of(const api::object& pod);
+[[nodiscard]] std::optional<api::json::object> peer_of(corev1::pod pod);
 
 } // namespace troupe::policies::network_policy

@@ -15,9 +15,9 @@ constexpr std::size_t endpoints_max = 32768;
 
 constexpr std::int64_t affinity_default = 10'800, affinity_max = 86'400; // Kubernetes' limits.
 
-std::uint32_t affinity_seconds(const api::json::object& spec) {
-  if (api::string_at(spec, {"sessionAffinity"}) != "ClientIP") return 0;
-  auto seconds = api::int_at(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"}, affinity_default);
+std::uint32_t affinity_seconds(corev1::service_spec spec) {
+  if (spec.session_affinity() != "ClientIP") return 0;
+  auto seconds = spec.session_affinity_config().client_ip().timeout_seconds().value_or(affinity_default);
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(seconds, 1, affinity_max));
 }
 
@@ -31,26 +31,24 @@ struct port_rules {
   [[nodiscard]] std::string_view protocol_name() const { return proto == protocol::tcp ? "TCP" : "UDP"; }
 };
 
-std::vector<ipv4> strings_to_addresses(const api::json::array* all) {
+std::vector<ipv4> strings_to_addresses(api::string_list all) {
   std::vector<ipv4> out;
-  if (!all) return out;
-  for (auto& one : *all)
-    if (one.is_string())
-      if (auto a = parse_ipv4(std::string_view(one.get_string()))) out.push_back(*a);
+  for (const auto text : all)
+    if (const auto address = parse_ipv4(text)) out.push_back(*address);
   return out;
 }
 
 /// The load balancer's addresses that are not served by the balancer itself (ipMode Proxy).
-std::vector<std::pair<ipv4, served_ports>> balancer_addresses(const api::object& service) {
+std::vector<std::pair<ipv4, served_ports>> balancer_addresses(corev1::service service) {
   std::vector<std::pair<ipv4, served_ports>> out;
   if (!is_balanced(service)) return out;
-  for (auto& entry : ingress_of(service))
-    if (api::string_at(entry, {"ipMode"}, "VIP") != "Proxy")
-      if (auto a = parse_ipv4(api::string_at(entry, {"ip"})); a && *a != 0) out.emplace_back(*a, served_ports(entry));
+  for (const auto entry : ingress_of(service))
+    if (entry.ip_mode() != "Proxy")
+      if (auto a = parse_ipv4(entry.ip()); a && *a != 0) out.emplace_back(*a, served_ports(entry));
   return out;
 }
 
-std::optional<std::vector<std::pair<ipv4, ipv4>>> ipv4_sources(const api::object& service) {
+std::optional<std::vector<std::pair<ipv4, ipv4>>> ipv4_sources(corev1::service service) {
   auto spans = source_ranges(service);
   if (!spans) return std::nullopt;
   std::vector<std::pair<ipv4, ipv4>> out;
@@ -70,17 +68,15 @@ route local_only(const backends& b, std::uint32_t sticky) {
   return to(b.local, sticky, false, b.cluster.empty() ? when_empty::reject : when_empty::drop);
 }
 
-std::vector<port_rules> ports_of(const api::object& service) {
+std::vector<port_rules> ports_of(corev1::service service) {
   std::vector<port_rules> out;
-  auto* ports = api::array_at(service.spec(), {"ports"});
-  if (!ports) return out;
-  for (auto& p : *ports) {
-    auto proto = api::string_at(p, {"protocol"}, "TCP");
-    auto number = api::int_at(p, {"port"}), node_port = api::int_at(p, {"nodePort"});
+  for (const auto p : service.spec().ports()) {
+    const auto proto = port_protocol(p);
+    const auto number = p.port(), node_port = p.node_port();
     if ((proto != "TCP" && proto != "UDP") || number < 1 || number > 65535 || node_port < 0 || node_port > 65535)
       continue;
     out.push_back({proto == "TCP" ? protocol::tcp : protocol::udp, static_cast<std::uint16_t>(number),
-                   static_cast<std::uint16_t>(node_port), api::string_at(p, {"name"})});
+                   static_cast<std::uint16_t>(node_port), p.name()});
   }
   return out;
 }
@@ -89,14 +85,14 @@ std::vector<port_rules> ports_of(const api::object& service) {
 class outside_frontends {
 public:
   /// Leaves out the addresses that exceed a limit. Validation rejects most such Services, but older ones may be stored.
-  outside_frontends(const api::object& service, std::size_t ports, const routes_view& view, service_routes& out)
+  outside_frontends(corev1::service service, std::size_t ports, const routes_view& view, service_routes& out)
       : view_(view), out_(out), sticky_(affinity_seconds(service.spec())), local_(keeps_client_addresses(service)),
-        external_(strings_to_addresses(api::array_at(service.spec(), {"externalIPs"}))),
+        external_(strings_to_addresses(service.spec().external_ips())),
         balancers_(balancer_addresses(service)), sources_(ipv4_sources(service)) {
-    if (ports * external_.size() > services::network_product_max) {
+    if (ports * external_.size() > network_product_max) {
       out_.problems["TooManyExternalIPs"] =
           fmt::format("the external IPs are not served: {} ports times {} addresses exceeds the limit of {}", ports,
-                      external_.size(), services::network_product_max);
+                      external_.size(), network_product_max);
       external_.clear();
     }
     if (auto entries = ports * balancers_.size() * (1 + (sources_ ? sources_->size() : 0));
@@ -154,14 +150,14 @@ private:
 service_routes routes_of(const api::object& service, const std::vector<api::object_ptr>& slices,
                          const routes_view& view) {
   service_routes out;
-  auto& spec = service.spec();
-  if (api::string_at(spec, {"type"}) == "ExternalName") return out;
+  const corev1::service_spec spec = service.spec();
+  if (spec.type() == "ExternalName") return out;
   if (service.labels().contains("service.kubernetes.io/service-proxy-name")) return out;
-  auto vip = parse_ipv4(api::string_at(spec, {"clusterIP"}));
+  auto vip = parse_ipv4(spec.cluster_ip());
   auto ports = ports_of(service);
   if (!vip || ports.empty()) return out;
   auto sticky = affinity_seconds(spec);
-  bool inside_local = api::string_at(spec, {"internalTrafficPolicy"}) == "Local";
+  bool inside_local = spec.internal_traffic_policy() == "Local";
   outside_frontends outside(service, ports.size(), view, out);
   std::size_t frontends = 0;
   for (auto& p : ports)

@@ -1,4 +1,5 @@
 #include "policies/proxy/interface/served_ingress.hpp"
+#include "policies/api/editors/networking_v1.hpp"
 #include "policies/proxy/ingress/access_annotations.hpp"
 #include <algorithm>
 
@@ -7,75 +8,74 @@ namespace troupe::policies::ingress {
 namespace {
 
 /// Nodes of every release respond with 503 for a backend that names no Service.
-void remove_backends(api::json::object& spec) {
-  if (spec.contains("defaultBackend")) spec["defaultBackend"].emplace_object();
-  if (!api::array_at(spec, {"rules"})) return;
-  for (auto& rule : spec["rules"].get_array()) {
-    if (!api::array_at(rule, {"http", "paths"})) continue;
-    for (auto& entry : rule.at("http").at("paths").get_array()) {
-      auto* path = entry.if_object();
-      if (!path) continue;
-      (*path)["backend"].emplace_object();
-      if (api::string_at(*path, {"pathType"}) != "ImplementationSpecific") continue;
+void remove_backends(networkingv1::ingress_spec original, networkingv1::ingress_spec_editor copy) {
+  if (original.default_backend()) copy.set_default_backend({});
+  if (!original.rules().empty()) copy.set_rules({});
+  for (const auto rule : original.rules()) {
+    const auto rule_copy = copy.add_to_rules();
+    rule_copy.document() = rule.document();
+    if (rule.http()) rule_copy.http().set_paths({});
+    for (const auto path : rule.http().paths()) {
+      const auto path_copy = rule_copy.http().add_to_paths();
+      path_copy.document() = path.document();
+      path_copy.set_backend({});
       // The other controller may read it as a regular expression, so everything that it could match is closed.
-      const std::string text(api::string_at(*path, {"path"}));
-      (*path)["path"] = text.substr(0, text.find_first_of("()[]{}.*+?|$\\"));
+      if (path.path_type() == "ImplementationSpecific")
+        path_copy.set_path(path.path().substr(0, path.path().find_first_of("()[]{}.*+?|$\\")));
     }
   }
 }
 
 } // namespace
 
-bool is_default(const api::object& ingress_class) {
-  return api::string_at(ingress_class.annotations(), {default_mark}) == "true";
+bool is_default(networkingv1::ingress_class ingress_class) {
+  return ingress_class.annotations()[default_mark] == "true";
 }
 
 api::json::object own_class(bool as_default) {
   api::json::object out{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "IngressClass"}};
-  api::ensure_object(out, {"metadata"})["name"] = "troupe";
-  if (as_default) api::ensure_object(out, {"metadata", "annotations"})[default_mark] = "true";
-  api::ensure_object(out, {"spec"})["controller"] = controller_name;
+  const networkingv1::ingress_class_editor edit(out);
+  edit.metadata().set_name("troupe");
+  if (as_default) edit.metadata().set_in_annotations(default_mark, "true");
+  edit.spec().set_controller(controller_name);
   return out;
 }
 
-bool is_served(const api::object& ingress, const api::object_table& classes) {
-  auto name = api::string_at(ingress.spec(), {"ingressClassName"},
-                             api::string_at(ingress.annotations(), {"kubernetes.io/ingress.class"}));
+bool is_served(networkingv1::ingress ingress, const api::object_table& classes) {
+  const auto name = ingress.spec().ingress_class_name().value_or(ingress.annotations()["kubernetes.io/ingress.class"]);
   api::object_ptr chosen;
   if (!name.empty()) {
     chosen = classes.find({"", std::string(name)});
   } else {
     // The newest, as admission chooses for new ingresses.
-    auto made = [](const api::object_ptr& c) { return api::string_at(c->metadata(), {"creationTimestamp"}); };
+    auto created = [](networkingv1::ingress_class c) { return c.metadata().creation_timestamp(); };
     for (auto& each : classes)
-      if (is_default(*each) && (!chosen || made(each) > made(chosen))) chosen = each;
+      if (is_default(*each) && (!chosen || created(*each) > created(*chosen))) chosen = each;
   }
-  return chosen && api::string_at(chosen->spec(), {"controller"}) == controller_name;
+  return chosen && networkingv1::ingress_class(*chosen).spec().controller() == controller_name;
 }
 
-bool uses_secret(const api::object& ingress, std::string_view name) {
-  auto* tls = api::array_at(ingress.spec(), {"tls"});
-  return tls && std::ranges::any_of(*tls, [&](auto& entry) { return api::string_at(entry, {"secretName"}) == name; });
+bool uses_secret(networkingv1::ingress ingress, std::string_view name) {
+  return std::ranges::any_of(ingress.spec().tls(), [&](auto entry) { return entry.secret_name() == name; });
 }
 
 std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
                                              const api::object_table& secrets) {
   if (!is_served(ingress, classes)) return std::nullopt;
   api::json::object out{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "Ingress"}};
-  for (std::string_view member : {"name", "namespace", "uid", "creationTimestamp"})
-    api::ensure_object(out, {"metadata"})[member] = api::string_at(ingress.metadata(), {member});
-  out["spec"] = ingress.spec();
+  const networkingv1::ingress original = ingress;
+  const networkingv1::ingress_editor copy(out);
+  copy.metadata().set_name(ingress.name()).set_namespace(ingress.ns()).set_uid(ingress.uid());
+  if (const auto created = original.metadata().creation_timestamp()) copy.metadata().set_creation_timestamp(*created);
+  copy.set_spec(original.spec());
   if (auto annotation = unenforced_access_annotation(ingress); !annotation.empty()) {
-    remove_backends(out["spec"].get_object());
+    remove_backends(original.spec(), copy.spec());
     out["unenforcedAnnotation"] = annotation;
   }
-  if (auto* tls = api::array_at(ingress.spec(), {"tls"}))
-    for (auto& entry : *tls)
-      if (auto secret = secrets.find({std::string(ingress.ns()), std::string(api::string_at(entry, {"secretName"}))});
-          secret && !api::find(out, {"secrets", secret->name()}))
-        for (std::string_view member : {"tls.crt", "tls.key"})
-          api::ensure_object(out, {"secrets", secret->name()})[member] =
-              api::string_at(secret->body(), {"data", member});
+  for (const auto entry : original.spec().tls())
+    if (const auto secret = secrets.find({std::string(ingress.ns()), std::string(entry.secret_name())}))
+      for (std::string_view key : {"tls.crt", "tls.key"})
+        api::ensure_object(out, {"secrets", secret->name()})[key] = corev1::secret(*secret).data()[key];
   return out;
 }
 

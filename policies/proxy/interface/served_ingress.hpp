@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include <optional>
 
 namespace troupe::policies::ingress {
@@ -13,14 +14,14 @@ inline const api::group_resource served_type{"troupe.dev", "servedingresses"};
 inline constexpr std::string_view controller_name = "troupe.dev/ingress";
 inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-default-class";
 
-[[nodiscard]] bool is_default(const api::object& ingress_class);
+[[nodiscard]] bool is_default(networkingv1::ingress_class ingress_class);
 /// The class that every cluster has.
 [[nodiscard]] api::json::object own_class(bool as_default);
 
 /// Whether it names a class of ours, or none while the default class is ours.
-[[nodiscard]] bool is_served(const api::object& ingress, const api::object_table& classes);
+[[nodiscard]] bool is_served(networkingv1::ingress ingress, const api::object_table& classes);
 
-[[nodiscard]] bool uses_secret(const api::object& ingress, std::string_view name);
+[[nodiscard]] bool uses_secret(networkingv1::ingress ingress, std::string_view name);
 
 /// What a node needs of an ingress: identity, `spec`, and below `secrets` the members "tls.crt" and "tls.key" of each
 /// Secret that it names and that exists. Nothing if it is not served.

@@ -1,4 +1,5 @@
 #include "policies/proxy/network/nodes.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -6,22 +7,18 @@ namespace troupe::policies::network {
 
 namespace {
 
-std::optional<ipv4> internal_address(const api::object& node) {
-  auto* addresses = api::array_at(node.status(), {"addresses"});
-  if (!addresses) return std::nullopt;
-  for (auto& a : *addresses)
-    if (api::string_at(a, {"type"}) == "InternalIP")
-      if (auto found = services::parse_ipv4(api::string_at(a, {"address"}))) return found;
+std::optional<ipv4> internal_address(corev1::node node) {
+  for (const auto entry : node.status().addresses())
+    if (entry.type() == "InternalIP")
+      if (auto found = services::parse_ipv4(entry.address())) return found;
   return std::nullopt;
 }
 
 /// The IPv4 one of a node's ranges.
-std::optional<subnet> pod_range(const api::object& node) {
-  if (auto* ranges = api::array_at(node.spec(), {"podCIDRs"}))
-    for (auto& r : *ranges)
-      if (r.is_string())
-        if (auto found = parse_subnet(std::string_view(r.get_string()))) return found;
-  return parse_subnet(api::string_at(node.spec(), {"podCIDR"}));
+std::optional<subnet> pod_range(corev1::node node) {
+  for (const auto cidr : node.spec().pod_cidrs())
+    if (auto found = parse_subnet(cidr)) return found;
+  return parse_subnet(node.spec().pod_cidr());
 }
 
 /// Who of the earlier ones stands in the way, and with what; empty if nobody.

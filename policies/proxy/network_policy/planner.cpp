@@ -1,4 +1,5 @@
 #include "policies/proxy/network_policy/planner.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/interface/peer.hpp"
 #include <utility>
 
@@ -8,9 +9,7 @@ namespace {
 
 /// Of two pods that claim one address, the later one has it.
 bool took_over(const api::object& pod, const api::object& from) {
-  auto rank = [](const api::object& p) {
-    return std::pair(!p.deleting(), api::string_at(p.metadata(), {"creationTimestamp"}));
-  };
+  auto rank = [](corev1::pod p) { return std::pair(!p.deleting(), p.metadata().creation_timestamp()); };
   return rank(pod) > rank(from);
 }
 

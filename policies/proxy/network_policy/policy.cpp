@@ -38,16 +38,15 @@ void merge_ranges(std::vector<range>& all) {
   all = std::move(out);
 }
 
-void add_block(std::vector<range>& to, const api::json::object& block) {
-  auto rest = range_of_cidr(api::string_at(block, {"cidr"}));
+void add_block(std::vector<range>& to, networkingv1::ip_block block) {
+  auto rest = range_of_cidr(block.cidr());
   if (!rest) return;
   std::vector<range> holes;
-  if (auto* except = api::array_at(block, {"except"}))
-    for (auto& text : *except) {
-      auto hole = text.is_string() ? range_of_cidr(text.get_string()) : std::nullopt;
-      if (!hole) return;
-      if (hole->last >= rest->first && hole->first <= rest->last) holes.push_back(*hole);
-    }
+  for (const auto text : block.except()) {
+    auto hole = range_of_cidr(text);
+    if (!hole) return;
+    if (hole->last >= rest->first && hole->first <= rest->last) holes.push_back(*hole);
+  }
   merge_ranges(holes);
   for (auto& hole : holes) {
     if (hole.first > rest->first) to.push_back({rest->first, hole.first - 1});
@@ -57,37 +56,36 @@ void add_block(std::vector<range>& to, const api::json::object& block) {
   to.push_back(*rest);
 }
 
-void add_peer(policy_rule& to, const api::json::value& peer, std::string_view ns) {
-  if (auto* block = api::object_at(peer, {"ipBlock"})) return add_block(to.addresses, *block);
-  auto *namespaces = api::object_at(peer, {"namespaceSelector"}), *pods = api::object_at(peer, {"podSelector"});
+void add_peer(policy_rule& to, networkingv1::network_policy_peer peer, std::string_view ns) {
+  if (const auto block = peer.ip_block()) return add_block(to.addresses, block);
+  const auto namespaces = peer.namespace_selector(), pods = peer.pod_selector();
   if (!namespaces && !pods) return;
-  const api::json::object everything;
-  auto by_namespace = api::label_selector::from_document(namespaces ? namespaces : &everything),
-       by_pod = api::label_selector::from_document(pods ? pods : &everything);
+  // The document of a missing selector is empty, so it selects everything.
+  auto by_namespace = api::label_selector::from(namespaces.document()),
+       by_pod = api::label_selector::from(pods.document());
   if (by_namespace && by_pod) to.pods.push_back({namespaces ? std::string() : std::string(ns), *by_namespace, *by_pod});
 }
 
-void add_port(policy_rule& to, const api::json::value& entry) {
-  auto transport = protocol_of(api::string_at(entry, {"protocol"}));
-  auto* port = api::find(entry, {"port"});
-  if (port && port->is_string()) return to.named_ports.push_back({transport, std::string(port->get_string())});
-  bool all = !port || port->is_null();
-  auto first = api::int_at(entry, {"port"}), last = all ? port_max : api::int_at(entry, {"endPort"}, first);
+void add_port(policy_rule& to, networkingv1::network_policy_port entry) {
+  const auto transport = protocol_of(entry.protocol().value_or(""));
+  const auto port = entry.port();
+  if (port && port->is_string()) return to.named_ports.push_back({transport, std::string(port->string())});
+  const auto first = port ? port->number() : 0, last = port ? entry.end_port().value_or(first) : port_max;
   if (first >= 0 && first <= last && last <= port_max)
     to.ports[transport].push_back({static_cast<std::uint32_t>(first), static_cast<std::uint32_t>(last)});
 }
 
-policy_rule read_rule(const api::json::value& entry, direction way, std::string_view ns) {
+using peer_list = api::list_view<networkingv1::network_policy_peer>;
+using port_list = api::list_view<networkingv1::network_policy_port>;
+
+policy_rule read_rule(peer_list peers, port_list ports, std::string_view ns) {
   policy_rule out;
-  auto *peers = api::array_at(entry, {way == inbound ? "from" : "to"}), *ports = api::array_at(entry, {"ports"});
-  out.any_peer = !peers || peers->empty();
-  out.any_port = !ports || ports->empty();
-  if (peers)
-    for (auto& peer : *peers)
-      add_peer(out, peer, ns);
-  if (ports)
-    for (auto& port : *ports)
-      add_port(out, port);
+  out.any_peer = peers.empty();
+  out.any_port = ports.empty();
+  for (const auto peer : peers)
+    add_peer(out, peer, ns);
+  for (const auto port : ports)
+    add_port(out, port);
   merge_ranges(out.addresses);
   for (auto& [transport, ranges] : out.ports)
     merge_ranges(ranges);
@@ -96,31 +94,32 @@ policy_rule read_rule(const api::json::value& entry, direction way, std::string_
 
 } // namespace
 
-policy read_policy(const api::object& object) {
+policy read_policy(networkingv1::network_policy object) {
+  const auto spec = object.spec();
   policy out;
-  if (auto* document = api::object_at(object.spec(), {"podSelector"}))
-    out.pods = api::label_selector::from_document(document).value_or(api::label_selector::nothing());
-  auto* types = api::array_at(object.spec(), {"policyTypes"});
+  if (const auto selector = spec.pod_selector())
+    out.pods = api::label_selector::from(selector).value_or(api::label_selector::nothing());
   std::size_t budget = services::network_product_max;
-  for (auto way : directions) {
-    auto* entries = api::array_at(object.spec(), {way == inbound ? "ingress" : "egress"});
-    const api::json::value type(way == inbound ? "Ingress" : "Egress");
-    bool isolates = types && !types->empty() ? std::find(types->begin(), types->end(), type) != types->end()
-                                             : way == inbound || (entries && !entries->empty());
-    if (!isolates) continue;
-    auto& rules = out.rules[way].emplace();
-    if (!entries) continue;
-    for (auto& entry : *entries) {
-      // Validation rejects such a policy, but an older one may be stored. Skipping a rule only allows less traffic.
-      const auto cost = services::policy_rule_combinations(api::find(entry, {way == inbound ? "from" : "to"}),
-                                                           api::find(entry, {"ports"}));
-      if (cost > budget) {
-        ++out.skipped_rules;
-        continue;
-      }
-      budget -= cost;
-      rules.push_back(read_rule(entry, way, object.ns()));
+  const auto add_rule = [&](direction way, peer_list peers, port_list ports) {
+    // Validation rejects such a policy, but an older one may be stored. Skipping a rule only allows less traffic.
+    const auto cost = services::policy_rule_combinations(peers, ports);
+    if (cost > budget) {
+      ++out.skipped_rules;
+      return;
     }
+    budget -= cost;
+    out.rules[way]->push_back(read_rule(peers, ports, object.ns()));
+  };
+  const auto types = spec.policy_types();
+  if (types.empty() || types.contains("Ingress")) {
+    out.rules[inbound].emplace();
+    for (const auto entry : spec.ingress())
+      add_rule(inbound, entry.from(), entry.ports());
+  }
+  if (types.empty() ? !spec.egress().empty() : types.contains("Egress")) {
+    out.rules[outbound].emplace();
+    for (const auto entry : spec.egress())
+      add_rule(outbound, entry.to(), entry.ports());
   }
   return out;
 }

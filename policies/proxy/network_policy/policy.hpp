@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/object.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/proxy/interface/ruleset.hpp"
 #include <string>
 
@@ -35,6 +35,6 @@ struct policy {
 };
 
 /// A peer that cannot be understood allows nothing. So do blocks of IPv6 addresses, which no pod has.
-[[nodiscard]] policy read_policy(const api::object& object);
+[[nodiscard]] policy read_policy(networkingv1::network_policy object);
 
 } // namespace troupe::policies::network_policy

@@ -145,7 +145,7 @@ struct cloud_cluster : api_fixture {
       ++wanted;
       auto& made = cloud->balancers[std::string(service->uid())];
       EXPECT_EQ(made["ports"], service->spec().at("ports"));
-      EXPECT_EQ(made["hostname"], policies::services::ingress_of(*service).at(0).at("hostname"));
+      EXPECT_EQ(made["hostname"], policies::services::ingress_of(*service).document().at(0).at("hostname"));
     }
     EXPECT_EQ(cloud->balancers.size(), wanted);
     for (auto& node : call(apiserver::list(apiserver::admin(), nodes)).items) {

@@ -70,8 +70,7 @@ struct load_balancer_test : api_fixture {
   }
   std::string address_of(const std::string& name) {
     auto service = call(apiserver::get(apiserver::admin(), services, {"a", name})).object;
-    auto& ingress = policies::services::ingress_of(*service);
-    return std::string(ingress.empty() ? "" : api::string_at(ingress.front(), {"ip"}));
+    return std::string(policies::services::ingress_of(*service)[0].ip());
   }
   std::string holders() const {
     std::string out;

@@ -10,8 +10,7 @@ TEST(service_lookup, finds_tcp_ports_by_name_or_number) {
   const api::object_table no_slices;
   service_lookup lookup(all, no_slices);
   auto number = [&](const char* service, std::string_view reference) {
-    auto* port = lookup.tcp_port({"a", service}, reference);
-    return port ? api::int_at(*port, {"port"}) : 0;
+    return lookup.tcp_port({"a", service}, reference).port();
   };
   EXPECT_EQ(number("web", "admin"), 81);
   EXPECT_EQ(number("web", "81"), 81);

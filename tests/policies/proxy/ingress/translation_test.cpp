@@ -15,7 +15,7 @@ std::string one_rule(const std::string& path, const std::string& backend) {
 }
 api::object_ptr made_in(int year, const std::string& key, const std::string& spec, const std::string& secrets = "") {
   return named(key, R"("spec": {)" + spec + R"(}, "secrets": {)" + secrets + "}",
-               R"("creationTimestamp": ")" + std::to_string(year) + "\"");
+               R"("creationTimestamp": ")" + std::to_string(year) + "-01-01T00:00:00Z\"");
 }
 translation translated(std::initializer_list<api::object_ptr> ingresses) {
   return translate(table_of(ingresses),
