@@ -1,4 +1,5 @@
 #include "policies/dns/dns_answer.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::policies::services {
@@ -142,7 +143,7 @@ dns_answer answer_reverse(const dns_index& index, std::string_view asked, const 
 } // namespace
 
 dns_answer answer_dns(const dns_index& index, std::string_view asked, std::uint16_t type) {
-  auto name = lower(asked);
+  auto name = text::lower(asked);
   if (name.ends_with(reverse)) return answer_reverse(index, asked, name, type);
   asking q{index, std::string(asked), type};
   if (name == index.domain) {

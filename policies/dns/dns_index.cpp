@@ -3,16 +3,10 @@
 #include "policies/api/services/port_protocol.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/discovery_v1.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::policies::services {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (auto& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
 
 namespace {
 
@@ -24,7 +18,7 @@ std::vector<dns_port> ports_of(auto ports) {
     const auto number = std::optional<std::int64_t>(p.port()).value_or(0);
     if (number < 1 || number > 65535) continue;
     // Ports without a name have no SRV record of their own, but count where all ports are asked for.
-    auto key = name.empty() ? std::string() : "_" + lower(name) + "._" + lower(port_protocol(p));
+    auto key = name.empty() ? std::string() : "_" + text::lower(name) + "._" + text::lower(port_protocol(p));
     out.push_back({std::move(key), static_cast<std::uint16_t>(number)});
   }
   return out;
@@ -45,7 +39,7 @@ void add_endpoints(std::vector<dns_endpoint>& out, discoveryv1::endpoint_slice s
     for (const auto text : e.addresses()) {
       const auto address = parse_ipv4(text);
       if (!address) continue;
-      auto host = lower(e.hostname().value_or(""));
+      auto host = text::lower(e.hostname().value_or(""));
       out.push_back({host.empty() ? dashed(*address) : host, *address, ports});
     }
   }
@@ -76,7 +70,7 @@ std::shared_ptr<const dns_service> dns_service_of(const api::object& service,
 std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const api::object_table& services,
                                                 const api::object_table& slices, const api::object_table& namespaces) {
   auto out = std::make_shared<dns_index>();
-  out->domain = lower(domain);
+  out->domain = text::lower(domain);
   std::map<api::object_key, std::vector<api::object_ptr>> by_service;
   for (auto& slice : slices)
     by_service[service_of_slice(*slice)].push_back(slice);
@@ -85,14 +79,14 @@ std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const a
     auto key = service->key();
     auto found = by_service.find(key);
     auto made = dns_service_of(*service, found == by_service.end() ? none : found->second);
-    auto name = lower(key.name) + "." + lower(key.ns) + ".svc." + out->domain;
+    auto name = text::lower(key.name) + "." + text::lower(key.ns) + ".svc." + out->domain;
     if (made->cluster_ip) out->names.emplace(*made->cluster_ip, name);
     for (auto& e : made->endpoints)
       out->names.emplace(e.address, e.host + "." + name);
-    out->services[lower(key.ns)].emplace(lower(key.name), std::move(made));
+    out->services[text::lower(key.ns)].emplace(text::lower(key.name), std::move(made));
   }
   for (auto& ns : namespaces)
-    out->namespaces.insert(lower(ns->name()));
+    out->namespaces.insert(text::lower(ns->name()));
   return out;
 }
 

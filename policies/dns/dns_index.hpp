@@ -11,9 +11,6 @@
 
 namespace troupe::policies::services {
 
-/// With small letters instead of the capital ones of ASCII: names compare without regard to case.
-[[nodiscard]] std::string lower(std::string_view text);
-
 /// A named port of a service or endpoint; `key` is "_name._protocol" in lower case.
 struct dns_port {
   std::string key;

@@ -1,6 +1,7 @@
 #include "policies/diagnostics/inspector/gather.hpp"
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/schema/registry.hpp"
+#include "policies/api/views/admissionregistration_v1.hpp"
 #include "policies/diagnostics/inspector/taint_trouble.hpp"
 #include "policies/diagnostics/inspector/webhook_trouble.hpp"
 #include <algorithm>
@@ -17,10 +18,12 @@ constexpr std::size_t nodes_max = 500;   ///< looked through for taints
 constexpr std::size_t tainted_max = 5;   ///< of those, named for one pod
 
 bool owned_by(const json::object& o, std::string_view uid) {
-  auto* owners = api::array_at(o, {"metadata", "ownerReferences"});
-  return owners && std::any_of(owners->begin(), owners->end(),
-                               [&](auto& r) { return api::string_at(r, {"uid"}) == uid; });
+  const metav1::object_meta metadata = api::find(o, {"metadata"});
+  return std::ranges::any_of(metadata.owner_references(), [&](auto owner) { return owner.uid() == uid; });
 }
+
+/// A mutating webhook has all fields of a validating one.
+using webhook_configuration = admissionregistrationv1::validating_webhook_configuration;
 
 struct reader {
   notebook& notes;
@@ -45,7 +48,7 @@ struct reader {
   }
 
   std::vector<json::object> children(const json::object& o, const std::string& ns) {
-    auto kind = api::string_at(o, {"kind"}), uid = api::string_at(o, {"metadata", "uid"});
+    auto kind = api::string_at(o, {"kind"}), uid = api::object_view(o).uid();
     if (kind == "Deployment") return owned("replicasets.apps", ns, uid);
     if (kind == "CronJob") return owned("jobs.batch", ns, uid);
     for (auto* owner : {"ReplicaSet", "StatefulSet", "DaemonSet", "Job", "ReplicationController"})
@@ -54,69 +57,61 @@ struct reader {
     if (kind == "PersistentVolumeClaim") return volume(o);
     if (kind == "Service") return backends(o, ns);
     if (kind.ends_with("WebhookConfiguration")) return servers(o);
-    if (kind == "Namespace" && api::find(o, {"metadata", "deletionTimestamp"}))
-      return content(std::string(api::string_at(o, {"metadata", "name"})));
+    if (kind == "Namespace" && api::object_view(o).deleting())
+      return content(std::string(api::object_view(o).name()));
     return {};
   }
 
   /// The pods that a Service selects; for one without a selector what somebody has written instead.
-  std::vector<json::object> backends(const json::object& service, const std::string& ns) {
-    std::string labels;
-    if (auto* selector = api::object_at(service, {"spec", "selector"}))
-      for (auto& l : *selector)
-        labels += fmt::format("{}{}={}", labels.empty() ? "" : ",", std::string_view(l.key()),
-                              api::string_at(*selector, {l.key()}));
+  std::vector<json::object> backends(corev1::service service, const std::string& ns) {
+    const auto labels = selector_text(service);
     if (!labels.empty()) return list({find_type("pods"), ns, {}, labels, {}});
-    auto name = fmt::format("kubernetes.io/service-name={}", api::string_at(service, {"metadata", "name"}));
+    auto name = fmt::format("kubernetes.io/service-name={}", service.name());
     return list({find_type("endpointslices"), ns, {}, name, {}});
   }
 
-  std::optional<json::object> service_of(const json::value& webhook) {
-    auto* named = api::object_at(webhook, {"clientConfig", "service"});
-    if (!named) return std::nullopt;
-    return object("services", std::string(api::string_at(*named, {"namespace"})), api::string_at(*named, {"name"}));
+  std::optional<json::object> service_of(admissionregistrationv1::validating_webhook webhook) {
+    const auto service = webhook.client_config().service();
+    return service ? object("services", std::string(service.ns()), service.name()) : std::nullopt;
   }
 
   /// The Services of a configuration's webhooks, and the workloads behind them.
-  std::vector<json::object> servers(const json::object& configuration) {
+  std::vector<json::object> servers(webhook_configuration configuration) {
     std::vector<json::object> out;
-    if (auto* webhooks = api::array_at(configuration, {"webhooks"}))
-      for (auto& each : *webhooks) {
-        const auto service = service_of(each);
-        if (!service || std::find(out.begin(), out.end(), *service) != out.end()) continue;
-        out.push_back(*service);
-        const std::string ns(api::string_at(*service, {"metadata", "namespace"}));
-        for (auto* type : {"deployments.apps", "daemonsets.apps", "statefulsets.apps"})
-          for (auto& workload : list({find_type(type), ns, {}, {}, {}}))
-            if (runs_pods_of(workload, *service)) out.push_back(workload);
-      }
+    for (const auto each : configuration.webhooks()) {
+      const auto service = service_of(each);
+      if (!service || std::find(out.begin(), out.end(), *service) != out.end()) continue;
+      out.push_back(*service);
+      const std::string ns(corev1::service(*service).ns());
+      for (auto* type : {"deployments.apps", "daemonsets.apps", "statefulsets.apps"})
+        for (auto& workload : list({find_type(type), ns, {}, {}, {}}))
+          if (runs_pods_of(workload, *service)) out.push_back(workload);
+    }
     return out;
   }
 
   std::optional<webhook_evidence> webhook(const std::string& name) {
     for (auto* type : {"mutatingwebhookconfigurations", "validatingwebhookconfigurations"})
       for (auto& configuration : list({find_type(type), {}, {}, {}, {}}))
-        if (auto* webhooks = api::array_at(configuration, {"webhooks"}))
-          for (auto& each : *webhooks)
-            if (api::string_at(each, {"name"}) == name)
-              return webhook_evidence{name, name_of(configuration), service_of(each).value_or(json::object())};
+        for (const auto each : webhook_configuration(configuration).webhooks())
+          if (each.name() == name)
+            return webhook_evidence{name, name_of(configuration), service_of(each).value_or(json::object())};
     return std::nullopt;
   }
 
-  std::vector<json::object> claims(const json::object& pod, const std::string& ns) {
+  std::vector<json::object> claims(corev1::pod pod, const std::string& ns) {
     std::vector<json::object> out;
-    if (auto* volumes = api::array_at(pod, {"spec", "volumes"}))
-      for (auto& v : *volumes)
-        if (auto name = api::string_at(v, {"persistentVolumeClaim", "claimName"}); !name.empty())
-          if (auto found = object("persistentvolumeclaims", ns, name)) out.push_back(std::move(*found));
+    for (const auto v : pod.spec().volumes())
+      if (auto name = v.persistent_volume_claim().claim_name(); !name.empty())
+        if (auto found = object("persistentvolumeclaims", ns, name)) out.push_back(std::move(*found));
     for (auto& entry : dra::claims_of(pod))
       if (!entry.claim.empty())
         if (auto found = object(dra::claims_type.text(), ns, entry.claim)) out.push_back(std::move(*found));
     return out;
   }
 
-  std::vector<json::object> volume(const json::object& claim) {
-    auto name = api::string_at(claim, {"spec", "volumeName"});
+  std::vector<json::object> volume(corev1::persistent_volume_claim claim) {
+    auto name = claim.spec().volume_name();
     auto found = name.empty() ? std::nullopt : object("persistentvolumes", {}, name);
     return found ? std::vector{std::move(*found)} : std::vector<json::object>();
   }
@@ -142,9 +137,9 @@ struct reader {
   evidence read(json::object o, const std::string& ns, int depth) {
     evidence e;
     auto kind = api::string_at(o, {"kind"});
-    auto about = fmt::format("involvedObject.uid={}", api::string_at(o, {"metadata", "uid"}));
+    auto about = fmt::format("involvedObject.uid={}", api::object_view(o).uid());
     e.events = list({find_type("events"), ns.empty() ? "default" : ns, {}, {}, about});
-    if (auto node = api::string_at(o, {"spec", "nodeName"}); !node.empty())
+    if (auto node = corev1::pod(o).spec().node_name(); !node.empty())
       e.node = object("nodes", {}, node).value_or(json::object());
     e.children = children(o, ns);
     if (kind == "PersistentVolumeClaim" && !e.children.empty())
@@ -156,7 +151,8 @@ struct reader {
     if (kind != "Namespace" && depth < depth_max)
       for (auto& child : e.children) {
         if (e.below.size() == children_max) break;
-        e.below.push_back(read(child, std::string(api::string_at(child, {"metadata", "namespace"}, ns)), depth + 1));
+        const std::string child_ns(api::object_view(child).ns());
+        e.below.push_back(read(child, child_ns.empty() ? ns : child_ns, depth + 1));
       }
     e.object = std::move(o);
     return e;

@@ -1,29 +1,25 @@
 #include "policies/diagnostics/inspector/taint_trouble.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/controller_manager/interface/taint_eviction.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::inspection {
 
-bool waits_for_taints(const api::json::object& pod) {
-  auto* conditions = api::array_at(pod, {"status", "conditions"});
-  return conditions && std::ranges::any_of(*conditions, [](auto& c) {
-           return api::string_at(c, {"type"}) == "PodScheduled" && api::string_at(c, {"status"}) == "False" &&
-                  api::string_at(c, {"message"}).find("untolerated taint") != std::string_view::npos;
-         });
+bool waits_for_taints(corev1::pod pod) {
+  const auto scheduled = api::find_condition(pod.status().conditions(), "PodScheduled");
+  return scheduled.status() == "False" && scheduled.message().find("untolerated taint") != std::string_view::npos;
 }
 
-std::vector<std::string> taints_against(const api::json::object& pod, const api::json::object& node) {
+std::vector<std::string> taints_against(corev1::pod pod, corev1::node node) {
   std::vector<std::string> out;
-  auto* taints = api::array_at(node, {"spec", "taints"});
-  if (!taints) return out;
-  auto* tolerations = api::array_at(pod, {"spec", "tolerations"});
-  for (auto& taint : *taints) {
-    const auto effect = api::string_at(taint, {"effect"}), value = api::string_at(taint, {"value"});
-    if (effect == "PreferNoSchedule") continue;
-    if (tolerations && std::ranges::any_of(*tolerations, [&](auto& t) { return controllers::tolerates(t, taint); }))
-      continue;
-    out.push_back(fmt::format("{}{}{}:{}", api::string_at(taint, {"key"}), value.empty() ? "" : "=", value, effect));
+  for (const auto taint : node.spec().taints()) {
+    const auto tolerates = [&](auto toleration) {
+      return controllers::tolerates(toleration.document(), taint.document());
+    };
+    if (taint.effect() == "PreferNoSchedule" || std::ranges::any_of(pod.spec().tolerations(), tolerates)) continue;
+    const auto value = taint.value();
+    out.push_back(fmt::format("{}{}{}:{}", taint.key(), value.empty() ? "" : "=", value, taint.effect()));
   }
   return out;
 }

@@ -1,5 +1,6 @@
 #include "policies/diagnostics/inspector/webhook_trouble.hpp"
 #include "policies/api/selector.hpp"
+#include "policies/api/views/apps_v1.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::inspection {
@@ -18,19 +19,19 @@ std::string_view webhook_in(std::string_view message) {
 
 std::string failed_webhook(const api::json::object& object, const std::vector<api::json::object>& events) {
   if (settled(object)) return {};
-  if (auto* conditions = api::array_at(object, {"status", "conditions"}))
-    for (auto& each : *conditions)
-      if (auto name = webhook_in(api::string_at(each, {"message"})); !name.empty()) return std::string(name);
-  for (auto& each : events)
-    if (auto name = webhook_in(api::string_at(each, {"message"})); !name.empty()) return std::string(name);
+  for (const auto condition : conditions_of(object))
+    if (auto name = webhook_in(condition.message()); !name.empty()) return std::string(name);
+  for (const corev1::event event : events)
+    if (auto name = webhook_in(event.message()); !name.empty()) return std::string(name);
   return {};
 }
 
 bool runs_pods_of(const api::json::object& workload, const api::json::object& service) {
-  auto *labels = api::object_at(workload, {"spec", "template", "metadata", "labels"}),
-       *selector = api::object_at(service, {"spec", "selector"});
-  return labels && selector && api::label_selector::from_map(*selector).matches(*labels) &&
-         api::string_at(workload, {"metadata", "namespace"}) == api::string_at(service, {"metadata", "namespace"});
+  // Every built-in workload has its pod template in the same field as a Deployment.
+  const auto labels = appsv1::deployment(workload).spec().template_().labels();
+  const auto selector = corev1::service(service).spec().selector();
+  return labels && selector && api::label_selector::from_labels(selector).matches(labels) &&
+         api::object_view(workload).ns() == api::object_view(service).ns();
 }
 
 reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook) {
@@ -38,11 +39,11 @@ reason webhook_reason(const api::json::object& object, const webhook_evidence& w
     return {webhook.configuration, "WebhookBlocksItself",
             fmt::format("the webhook {} must admit its own pods; exclude the namespace {} with its namespaceSelector, "
                         "or set its failurePolicy to Ignore until they run",
-                        webhook.name, api::string_at(object, {"metadata", "namespace"}))};
+                        webhook.name, api::object_view(object).ns())};
   const auto behind = webhook.service.empty() ? std::string()
                                               : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
                                                             name_of(webhook.service),
-                                                            api::string_at(webhook.service, {"metadata", "namespace"}));
+                                                            api::object_view(webhook.service).ns());
   return {webhook.configuration, "WebhookFails",
           fmt::format("the webhook {} does not respond{}", webhook.name, behind)};
 }

@@ -1,5 +1,11 @@
 #include "policies/diagnostics/inspector/why.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/devices/claim.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/services/port_protocol.hpp"
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/batch_v1.hpp"
+#include "policies/api/views/discovery_v1.hpp"
 #include "policies/apiserver/interface/missing.hpp"
 #include "policies/diagnostics/inspector/taint_trouble.hpp"
 #include "policies/diagnostics/inspector/webhook_trouble.hpp"
@@ -14,15 +20,14 @@ namespace {
 
 namespace json = api::json;
 
-const json::object* condition(const json::object& o, std::string_view type) {
-  if (auto* all = api::array_at(o, {"status", "conditions"}))
-    for (auto& c : *all)
-      if (api::string_at(c, {"type"}) == type) return c.if_object();
-  return nullptr;
+metav1::condition condition(const json::object& o, std::string_view type) {
+  return api::find_condition(conditions_of(o), type);
 }
 bool has(const json::object& o, std::string_view type, std::string_view status) {
-  auto* c = condition(o, type);
-  return c && api::string_at(*c, {"status"}) == status;
+  return condition(o, type).status() == status;
+}
+std::string_view or_default(std::string_view value, std::string_view fallback) {
+  return value.empty() ? fallback : value;
 }
 bool is(const json::object& o, std::string_view kind) { return api::string_at(o, {"kind"}) == kind; }
 
@@ -39,39 +44,34 @@ struct witness {
   }
   /// The condition in its own words, if it has that status.
   bool say_condition(std::string_view type, std::string_view status) {
-    if (!has(e.object, type, status)) return false;
-    auto& c = *condition(e.object, type);
-    auto code = api::string_at(c, {"reason"}), text = api::string_at(c, {"message"});
+    const auto c = condition(e.object, type);
+    if (c.status() != status) return false;
+    const auto code = c.reason(), text = c.message();
     say(code.empty() ? type : code,
         text.empty() ? fmt::format("the condition {} is {}", type, status) : std::string(text));
     return true;
   }
   /// The newest warning; where that only tells of the next try, the failure before it.
   void say_warning() {
-    auto any = [](const json::object&) { return true; };
-    auto* newest = newest_warning(any);
-    if (newest && says_again(*newest))
-      if (auto* cause = newest_warning([](auto& event) {
-            return api::string_at(event, {"reason"}) == "Failed" && !says_again(event);
-          }))
+    auto newest = newest_warning([](corev1::event) { return true; });
+    if (is_retry(newest))
+      if (auto cause = newest_warning([](auto event) { return event.reason() == "Failed" && !is_retry(event); }))
         newest = cause;
-    if (newest) say(api::string_at(*newest, {"reason"}), std::string(api::string_at(*newest, {"message"})));
+    if (newest) say(newest.reason(), std::string(newest.message()));
   }
-  /// Kubelets write these beside the event that has the reason.
-  static bool says_again(const json::object& event) {
-    auto text = api::string_at(event, {"message"});
-    return api::string_at(event, {"reason"}) == "BackOff" || text == "Error: ErrImagePull" ||
-           text == "Error: ImagePullBackOff";
+  /// The kubelet records these in addition to the event that has the cause.
+  static bool is_retry(corev1::event event) {
+    return event.reason() == "BackOff" || event.message() == "Error: ErrImagePull" ||
+           event.message() == "Error: ImagePullBackOff";
   }
-  template <class Which> const json::object* newest_warning(Which which) const {
-    const json::object* newest = nullptr;
-    std::string_view at;
-    for (auto& event : e.events) {
-      if (api::string_at(event, {"type"}) != "Warning" || !which(event)) continue;
-      auto time = std::max({api::string_at(event, {"lastTimestamp"}), api::string_at(event, {"eventTime"}),
-                            api::string_at(event, {"series", "lastObservedTime"})});
-      if (!newest || time >= at) {
-        newest = &event;
+  template <class Predicate> corev1::event newest_warning(Predicate accepts) const {
+    corev1::event newest;
+    std::optional<api::time_point> at;
+    for (const corev1::event event : e.events) {
+      if (event.type() != "Warning" || !accepts(event)) continue;
+      const auto time = std::max({event.last_timestamp(), event.event_time(), event.series().last_observed_time()});
+      if (time >= at) {
+        newest = event;
         at = time;
       }
     }
@@ -101,7 +101,8 @@ void deletion(witness& w) {
       w.say_condition(type, "True");
     for (auto& child : w.e.children) w.say("ContentRemaining", fmt::format("{} still exists", name_of(child)));
   }
-  auto node = api::string_at(o, {"spec", "nodeName"});
+  const corev1::pod pod = o;
+  const auto node = pod.spec().node_name();
   if (is(o, "Pod") && !node.empty()) {
     if (w.e.node.empty())
       w.say("NodeGone", fmt::format("the node {} does not exist, so no kubelet can stop its containers", node));
@@ -109,44 +110,42 @@ void deletion(witness& w) {
       w.say("NodeNotReady", fmt::format("the node {} has not confirmed that the containers have stopped", node));
     else if (w.out.size() == before)
       w.say("Terminating", fmt::format("the kubelet of {} is stopping its containers; the grace period is {} s from {}",
-                                       node, api::int_at(o, {"metadata", "deletionGracePeriodSeconds"}), since));
+                                       node, pod.metadata().deletion_grace_period_seconds().value_or(0), since));
   }
   w.say_warning();
   if (w.out.size() == before) w.say("Terminating", fmt::format("it has been terminating since {}", since));
 }
 
 /// "3 (Error): disk full": exit code, reason, and what the container or its runtime left to say, in one line.
-std::string ending(const json::object& terminated) {
+std::string ending(corev1::container_state_terminated terminated) {
   constexpr std::size_t shown_max = 300;
-  std::string text(api::string_at(terminated, {"message"}).substr(0, shown_max));
+  std::string text(terminated.message().substr(0, shown_max));
   std::replace(text.begin(), text.end(), '\n', ' ');
   text.erase(text.find_last_not_of(' ') + 1);
-  auto reason = api::string_at(terminated, {"reason"});
-  return fmt::format("{}{}{}{}", api::int_at(terminated, {"exitCode"}),
+  auto reason = terminated.reason();
+  return fmt::format("{}{}{}{}", terminated.exit_code(),
                      reason.empty() ? "" : fmt::format(" ({})", reason), text.empty() ? "" : ": ", text);
 }
 
-bool container(witness& w, const json::value& c) {
-  auto name = api::string_at(c, {"name"});
-  if (auto code = api::string_at(c, {"state", "waiting", "reason"}); !code.empty()) {
-    auto text = api::string_at(c, {"state", "waiting", "message"});
-    auto last = api::object_at(c, {"lastState", "terminated"});
-    auto before = last ? "; it exited with " + ending(*last) : std::string();
-    w.say(code, fmt::format("container {}: {}{}", name, text.empty() ? "waiting to start" : text, before));
+bool container(witness& w, corev1::container_status status) {
+  if (const auto waiting = status.state().waiting(); !waiting.reason().empty()) {
+    const auto last = status.last_state().terminated();
+    const auto before = last ? "; it exited with " + ending(last) : std::string();
+    w.say(waiting.reason(),
+          fmt::format("container {}: {}{}", status.name(), or_default(waiting.message(), "waiting to start"), before));
     return true;
   }
-  auto* ended = api::object_at(c, {"state", "terminated"});
-  if (ended && api::int_at(*ended, {"exitCode"}) != 0) {
-    w.say(api::string_at(*ended, {"reason"}, "Error"),
-          fmt::format("container {} exited with {}", name, ending(*ended)));
-    return true;
-  }
-  return false;
+  const auto terminated = status.state().terminated();
+  if (terminated.exit_code() == 0) return false;
+  w.say(or_default(terminated.reason(), "Error"),
+        fmt::format("container {} exited with {}", status.name(), ending(terminated)));
+  return true;
 }
 
 void pod(witness& w) {
-  auto& o = w.e.object;
-  if (api::string_at(o, {"spec", "nodeName"}).empty()) {
+  const corev1::pod o = w.e.object;
+  const auto node = o.spec().node_name();
+  if (node.empty()) {
     bool looked_at = w.say_condition("PodScheduled", "False"), waits = false;
     for (auto& entry : dra::claims_of(o)) {
       if (!entry.claim.empty()) continue;
@@ -157,82 +156,66 @@ void pod(witness& w) {
     if (waits) w.say_warning();
     else if (!looked_at)
       w.say("NotScheduled", fmt::format("its scheduler, {}, has not processed it yet",
-                                        api::string_at(o, {"spec", "schedulerName"}, "default-scheduler")));
+                                        or_default(o.spec().scheduler_name(), "default-scheduler")));
     return;
   }
-  auto node = api::string_at(o, {"spec", "nodeName"});
   if (w.e.node.empty()) w.say("NodeGone", fmt::format("the node {} does not exist", node));
   else if (!has(w.e.node, "Ready", "True")) w.say("NodeNotReady", fmt::format("the node {} is not ready", node));
   bool told = false;
-  for (auto* list : {"initContainerStatuses", "containerStatuses"})
-    if (auto* all = api::array_at(o, {"status", list}))
-      for (auto& c : *all) {
-        bool idle = api::string_at(c, {"state", "waiting", "reason"}) == "PodInitializing";
-        told = (!idle && container(w, c)) || told;
-      }
-  if (api::string_at(o, {"status", "phase"}) == "Failed" && !told)
-    w.say(api::string_at(o, {"status", "reason"}, "Failed"), std::string(api::string_at(o, {"status", "message"})));
+  const auto status = o.status();
+  for (const auto list : {status.init_container_statuses(), status.container_statuses()})
+    for (const auto c : list)
+      told = (c.state().waiting().reason() != "PodInitializing" && container(w, c)) || told;
+  if (status.phase() == "Failed" && !told) w.say(or_default(status.reason(), "Failed"), std::string(status.message()));
   if (!told && !w.say_condition("Initialized", "False")) w.say_condition("ContainersReady", "False");
-  if (has(o, "ContainersReady", "True")) w.say_condition("Ready", "False");
+  if (api::is_condition_true(status.conditions(), "ContainersReady")) w.say_condition("Ready", "False");
   w.say_warning();
 }
 
 void named_target_port(witness& w, std::string_view name, std::string_view protocol) {
   if (name.empty() || w.e.children.empty()) return;
-  for (auto& selected : w.e.children)
-    for (auto* list : {"containers", "initContainers"})
-      for (auto& c : dra::list_at(selected, {"spec", list}))
-        for (auto& port : dra::list_at(c, {"ports"}))
-          if (api::string_at(port, {"name"}) == name && api::string_at(port, {"protocol"}, "TCP") == protocol) return;
+  for (const corev1::pod selected : w.e.children)
+    for (const auto c : api::init_and_regular_containers(selected.spec()))
+      for (const auto port : c.ports())
+        if (port.name() == name && services::port_protocol(port) == protocol) return;
   w.say("NoTargetPort", fmt::format("none of the pods that it selects has a {} port named {}", protocol, name));
 }
 
 void service(witness& w) {
-  auto& o = w.e.object;
-  auto type = api::string_at(o, {"spec", "type"}, "ClusterIP");
-  if (type == "ExternalName") return;
-  auto* selector = api::object_at(o, {"spec", "selector"});
-  if (!selector || selector->empty()) {
-    auto written = std::any_of(w.e.children.begin(), w.e.children.end(), [](auto& slice) {
-      auto* all = api::array_at(slice, {"endpoints"});
-      return all && !all->empty();
-    });
-    if (!written) w.say("NoEndpoints", "it has no selector, and no endpoints have been created for it");
+  const corev1::service o = w.e.object;
+  const auto spec = o.spec();
+  if (spec.type() == "ExternalName") return;
+  if (spec.selector().empty()) {
+    if (std::ranges::all_of(w.e.children, [](discoveryv1::endpoint_slice slice) { return slice.endpoints().empty(); }))
+      w.say("NoEndpoints", "it has no selector, and no endpoints have been created for it");
   } else if (w.e.children.empty()) {
-    std::string labels;
-    for (auto& l : *selector)
-      labels += fmt::format("{}{}={}", labels.empty() ? "" : ",", std::string_view(l.key()),
-                            api::string_at(*selector, {l.key()}));
-    w.say("NoEndpoints", fmt::format("no pod in its namespace has the labels {}", labels));
-  } else if (!api::bool_at(o, {"spec", "publishNotReadyAddresses"}) &&
-             std::none_of(w.e.children.begin(), w.e.children.end(), [](auto& p) { return has(p, "Ready", "True"); })) {
+    w.say("NoEndpoints", fmt::format("no pod in its namespace has the labels {}", selector_text(o)));
+  } else if (!spec.publish_not_ready_addresses() && std::ranges::none_of(w.e.children, api::is_pod_ready)) {
     w.say("NoEndpoints", fmt::format("none of the {} pods that it selects is ready", w.e.children.size()));
   }
-  if (selector && !selector->empty())
-    for (auto& port : dra::list_at(o, {"spec", "ports"}))
-      named_target_port(w, api::string_at(port, {"targetPort"}), api::string_at(port, {"protocol"}, "TCP"));
-  auto* addresses = api::array_at(o, {"status", "loadBalancer", "ingress"});
-  if (type == "LoadBalancer" && (!addresses || addresses->empty()))
+  if (!spec.selector().empty())
+    for (const auto port : spec.ports())
+      named_target_port(w, port.target_port().string(), services::port_protocol(port));
+  if (spec.type() == "LoadBalancer" && o.status().load_balancer().ingress().empty())
     w.say("NoAddress", "no load balancer has assigned it an address");
   w.say_warning();
 }
 
 void job(witness& w) {
-  auto& o = w.e.object;
-  if (api::bool_at(o, {"spec", "suspend"})) return w.say("Suspended", "it is suspended");
+  const batchv1::job o = w.e.object;
+  if (o.spec().suspend().value_or(false)) return w.say("Suspended", "it is suspended");
   if (w.say_condition("Failed", "True") || w.say_condition("FailureTarget", "True")) return;
   if (w.e.controlled != false) {
-    auto wanted = api::int_at(o, {"spec", "completions"}, 1);
-    if (!api::find(o, {"status", "startTime"}))
+    if (!o.status().start_time())
       w.say("NotStarted", "its controller has not processed it yet");
     else
-      w.say("Running",
-            fmt::format("{} of {} pods have succeeded, {} are running", api::int_at(o, {"status", "succeeded"}), wanted,
-                        api::int_at(o, {"status", "active"})));
+      w.say("Running", fmt::format("{} of {} pods have succeeded, {} are running", o.status().succeeded(),
+                                   o.spec().completions().value_or(1), o.status().active()));
   }
   w.say_warning();
 }
 
+/// Uses string paths, because custom resources follow the same conventions.
 void workload(witness& w) {
   auto& o = w.e.object;
   if (w.e.controlled == false)
@@ -241,15 +224,14 @@ void workload(witness& w) {
   if (is(o, "Job")) return job(w);
   if (api::bool_at(o, {"spec", "paused"})) w.say("Paused", "its rollout is paused");
   if (w.e.controlled != false && !is(o, "CronJob") &&
-      api::int_at(o, {"metadata", "generation"}) > api::int_at(o, {"status", "observedGeneration"}))
+      api::object_view(o).generation() > api::int_at(o, {"status", "observedGeneration"}))
     w.say("NotObserved", "its controller has not observed its latest spec yet");
   w.say_condition("ReplicaFailure", "True");
   w.say_condition("Failed", "True");
   w.say_condition("Progressing", "False");
   w.say_condition("Available", "False");
-  if (is(o, "DaemonSet") && w.e.controlled != false)
-    w.say("NotReady", fmt::format("{} of {} pods are ready", api::int_at(o, {"status", "numberReady"}),
-                                  api::int_at(o, {"status", "desiredNumberScheduled"})));
+  if (const auto status = appsv1::daemon_set(o).status(); is(o, "DaemonSet") && w.e.controlled != false)
+    w.say("NotReady", fmt::format("{} of {} pods are ready", status.number_ready(), status.desired_number_scheduled()));
   auto wanted = api::int_at(o, {"spec", "replicas"}, 1);
   auto* ready = api::find(o, {"status", "readyReplicas"});
   if (api::find(o, {"spec", "replicas"}) && api::int_at(o, {"status", "readyReplicas"}) < wanted)
@@ -258,31 +240,28 @@ void workload(witness& w) {
 }
 
 void claim(witness& w) {
-  auto& o = w.e.object;
-  auto phase = api::string_at(o, {"status", "phase"}, "Pending");
+  const corev1::persistent_volume_claim o = w.e.object;
+  auto phase = or_default(o.status().phase(), "Pending");
   if (phase == "Bound") return;
-  auto volume = api::string_at(o, {"spec", "volumeName"});
-  auto type = api::string_at(o, {"spec", "storageClassName"});
+  auto volume = o.spec().volume_name();
+  auto type = o.spec().storage_class_name().value_or("");
   if (!volume.empty()) w.say(phase, fmt::format("it waits for the volume {}", volume));
   else if (type.empty())
     w.say(phase, "it has no storage class, so it waits for a manually created PersistentVolume");
   else w.say(phase, fmt::format("no volume of the storage class {} is bound to it", type));
-  for (auto& event : w.e.events) {
-    auto code = api::string_at(event, {"reason"});
-    if (code == "WaitForFirstConsumer" || code == "ExternalProvisioning")
-      w.say(code, std::string(api::string_at(event, {"message"})));
-  }
+  for (const corev1::event event : w.e.events)
+    if (event.reason() == "WaitForFirstConsumer" || event.reason() == "ExternalProvisioning")
+      w.say(event.reason(), std::string(event.message()));
   w.say_warning();
 }
 
 void resource_claim(witness& w) {
-  for (auto& request : dra::list_at(w.e.object, {"spec", "devices", "requests"})) {
-    auto& others = dra::list_at(request, {"firstAvailable"});
-    auto type = others.empty() ? api::string_at(request, {"exactly", "deviceClassName"})
-                               : api::string_at(others.front(), {"deviceClassName"});
+  for (const auto request : resourcev1::resource_claim(w.e.object).spec().devices().requests()) {
+    const auto alternatives = request.first_available();
+    auto type = alternatives.empty() ? request.exactly().device_class_name() : alternatives[0].device_class_name();
     w.say("NotAllocated",
           fmt::format("its request {} is allocated devices of class {} when a pod that uses it is scheduled",
-                      api::string_at(request, {"name"}), type));
+                      request.name(), type));
   }
 }
 
@@ -302,7 +281,7 @@ void node(witness& w) {
   bool troubled = false;
   for (auto* type : node_troubles) troubled = w.say_condition(type, "True") || troubled;
   if (troubled) w.say_warning();
-  if (api::bool_at(w.e.object, {"spec", "unschedulable"})) w.say("Unschedulable", "it is cordoned");
+  if (corev1::node(w.e.object).spec().unschedulable()) w.say("Unschedulable", "it is cordoned");
 }
 
 /// What it asks for and does not get: it blocks nothing, but the object is not as its owner thinks.
@@ -316,7 +295,7 @@ void add(const evidence& e, std::vector<reason>& out) {
   witness w{e, out};
   auto& o = e.object;
   if (is(o, "PersistentVolumeClaim")) data_out_of_reach(w);
-  if (api::find(o, {"metadata", "deletionTimestamp"})) deletion(w);
+  if (api::object_view(o).deleting()) deletion(w);
   else if (is(o, "Service")) service(w);
   else if (api::array_at(o, {"webhooks"})) w.say_warning();
   else if (settled(o) && !(is(o, "CronJob") && w.e.controlled == false)) return;
@@ -345,49 +324,57 @@ std::string controller_of(std::string_view kind) {
   return {};
 }
 
-std::string_view home_of(const json::object& volume) noexcept {
-  auto* terms = api::array_at(volume, {"spec", "nodeAffinity", "required", "nodeSelectorTerms"});
-  if (!terms || terms->size() != 1) return {};
-  if (auto* rules = api::array_at(terms->front(), {"matchExpressions"}))
-    for (auto& rule : *rules)
-      if (api::string_at(rule, {"key"}) == "kubernetes.io/hostname" && api::string_at(rule, {"operator"}) == "In")
-        if (auto* hosts = api::array_at(rule, {"values"}); hosts && hosts->size() == 1 && hosts->front().is_string())
-          return hosts->front().get_string();
+std::string_view home_of(corev1::persistent_volume volume) noexcept {
+  const auto terms = volume.spec().node_affinity().required().node_selector_terms();
+  if (terms.size() != 1) return {};
+  for (const auto rule : terms[0].match_expressions())
+    if (rule.key() == "kubernetes.io/hostname" && rule.operator_() == "In" && rule.values().size() == 1)
+      return rule.values()[0];
   return {};
 }
 
+api::list_view<metav1::condition> conditions_of(const json::object& object) noexcept {
+  return api::find(object, {"status", "conditions"});
+}
+
+std::string selector_text(corev1::service service) {
+  std::string out;
+  for (const auto& [key, value] : service.spec().selector())
+    out += fmt::format("{}{}={}", out.empty() ? "" : ",", key, value);
+  return out;
+}
+
 std::string name_of(const json::object& object) {
-  const auto kind = text::lower(api::string_at(object, {"kind"}));
-  return kind + "/" + std::string(api::string_at(object, {"metadata", "name"}));
+  return fmt::format("{}/{}", text::lower(api::string_at(object, {"kind"})), api::object_view(object).name());
 }
 
 bool settled(const json::object& o) {
-  if (api::find(o, {"metadata", "deletionTimestamp"})) return false;
-  if (is(o, "Pod")) return api::string_at(o, {"status", "phase"}) == "Succeeded" || has(o, "Ready", "True");
+  if (api::object_view(o).deleting()) return false;
+  if (is(o, "Pod")) return corev1::pod(o).status().phase() == "Succeeded" || api::is_pod_ready(o);
   if (is(o, "PersistentVolumeClaim") || is(o, "PersistentVolume")) {
-    auto phase = api::string_at(o, {"status", "phase"});
+    auto phase = corev1::persistent_volume(o).status().phase();
     return phase == "Bound" || phase == "Available";
   }
-  if (is(o, "ResourceClaim")) return api::find(o, {"status", "allocation"}) != nullptr;
+  if (is(o, "ResourceClaim")) return bool(resourcev1::resource_claim(o).status().allocation());
   if (is(o, "Node"))
-    return has(o, "Ready", "True") && !api::bool_at(o, {"spec", "unschedulable"}) &&
+    return has(o, "Ready", "True") && !corev1::node(o).spec().unschedulable() &&
            std::ranges::none_of(node_troubles, [&](auto* type) { return has(o, type, "True"); });
   if (is(o, "Job")) return has(o, "Complete", "True");
-  if (is(o, "DaemonSet"))
-    return api::int_at(o, {"metadata", "generation"}) <= api::int_at(o, {"status", "observedGeneration"}) &&
-           api::int_at(o, {"status", "numberReady"}) >= api::int_at(o, {"status", "desiredNumberScheduled"});
+  if (const appsv1::daemon_set set = o; is(o, "DaemonSet"))
+    return set.generation() <= set.status().observed_generation() &&
+           set.status().number_ready() >= set.status().desired_number_scheduled();
   auto* wanted = api::find(o, {"spec", "replicas"});
-  if (!wanted) return !api::find(o, {"status", "conditions"}) || !has(o, "Available", "False");
+  if (!wanted) return !has(o, "Available", "False");
   auto replicas = api::int_at(o, {"spec", "replicas"});
-  bool seen = api::int_at(o, {"metadata", "generation"}) <= api::int_at(o, {"status", "observedGeneration"});
-  bool newest = !is(o, "Deployment") || api::int_at(o, {"status", "updatedReplicas"}) >= replicas;
+  bool seen = api::object_view(o).generation() <= api::int_at(o, {"status", "observedGeneration"});
+  bool newest = !is(o, "Deployment") || appsv1::deployment(o).status().updated_replicas() >= replicas;
   return seen && newest && api::int_at(o, {"status", "readyReplicas"}) >= replicas &&
          !has(o, "ReplicaFailure", "True");
 }
 
 std::vector<reason> why(const evidence& e) {
   std::vector<reason> out;
-  if (!api::find(e.object, {"metadata", "deletionTimestamp"})) not_supported({e, out});
+  if (!api::object_view(e.object).deleting()) not_supported({e, out});
   add(e, out);
   return out;
 }

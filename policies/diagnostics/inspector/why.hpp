@@ -1,5 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,7 +44,12 @@ struct reason {
 [[nodiscard]] std::string controller_of(std::string_view kind);
 
 /// The only node that reaches a PersistentVolume; empty if there are several or all do.
-[[nodiscard]] std::string_view home_of(const api::json::object& volume) noexcept;
+[[nodiscard]] std::string_view home_of(corev1::persistent_volume volume) noexcept;
+
+/// Returns the conditions of any kind, including custom resources.
+[[nodiscard]] api::list_view<metav1::condition> conditions_of(const api::json::object& object) noexcept;
+/// Formats the selector as "a=b,c=d".
+[[nodiscard]] std::string selector_text(corev1::service service);
 
 /// "pod/web-1", "deployment/web"
 [[nodiscard]] std::string name_of(const api::json::object& object);

@@ -59,8 +59,8 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
                                                const api::object_table& nodes) {
   const auto present = networkingv1::ingress(ingress).status().load_balancer().ingress();
   if (std::ranges::any_of(present, [](auto entry) { return entry.ports().empty(); })) return std::nullopt;
-  bool served = is_served(ingress, classes);
-  if (!served) return !present.empty() && status_written_by_us(ingress) ? std::optional(api::json::array()) : std::nullopt;
+  if (!is_served(ingress, classes))
+    return !present.empty() && status_written_by_us(ingress) ? std::optional(api::json::array()) : std::nullopt;
   api::json::array ours;
   for (auto& node : nodes)
     if (auto entry = status_entry(*node); !entry.is_null()) ours.push_back(std::move(entry));

@@ -1,7 +1,7 @@
 #include "policies/proxy/network_policy/policy.hpp"
 #include "policies/api/services/rule_limits.hpp"
+#include "policies/text/ip.hpp"
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::policies::network_policy {
 
@@ -10,18 +10,11 @@ namespace {
 constexpr std::int64_t port_max = 65535;
 
 /// Older objects have bits set behind the length, or zeros in front of decimal numbers; Kubernetes ignores both.
-std::optional<range> range_of_cidr(std::string_view text) {
-  auto *at = text.data(), *end = at + text.size();
-  std::uint32_t address = 0, number = 0;
-  for (char separator : {'.', '.', '.', '/'}) {
-    auto [next, error] = std::from_chars(at, end, number);
-    if (error != std::errc{} || number > 255 || next == end || *next != separator) return std::nullopt;
-    address = address << 8 | number;
-    at = next + 1;
-  }
-  auto [next, error] = std::from_chars(at, end, number);
-  if (error != std::errc{} || next != end || number > 32) return std::nullopt;
-  auto hosts = static_cast<std::uint32_t>((std::uint64_t{1} << (32 - number)) - 1);
+std::optional<range> range_of_cidr(std::string_view input) {
+  const auto cidr = text::parse_cidr(input);
+  if (!cidr || cidr->base.v6) return std::nullopt;
+  const auto address = cidr->base.v4();
+  const auto hosts = static_cast<std::uint32_t>((std::uint64_t{1} << (32 - cidr->prefix)) - 1);
   return range{address & ~hosts, address | hosts};
 }
 

@@ -17,7 +17,8 @@ resourcev1::device_attribute attribute_of(const device& d, std::string_view name
   const auto attributes = d.spec.attributes();
   if (const auto found = attributes[name]) return found;
   const auto slash = name.find('/');
-  return name.substr(0, slash) == d.slice.driver() ? attributes[name.substr(slash + 1)] : resourcev1::device_attribute();
+  if (name.substr(0, slash) != d.slice.driver()) return {};
+  return attributes[name.substr(slash + 1)];
 }
 
 class device_search {
@@ -122,7 +123,9 @@ private:
       if (!own) return false;
       spent_ += given_[s.claim].size();
       for (auto& other : given_[s.claim])
-        if (other.to->is_named_in(requests) && (attribute_of(*other.what, name).document() == own.document()) == same.empty()) return false;
+        if (other.to->is_named_in(requests) &&
+            (attribute_of(*other.what, name).document() == own.document()) == same.empty())
+          return false;
     }
     return true;
   }
