@@ -238,8 +238,7 @@ address_book::outcome address_book::from_pool(corev1::service service, const add
 }
 
 /// What the Service has stays unless it must not have that either.
-api::json::object address_book::refuse(corev1::service service, const api::json::array& nodes,
-                                       const std::string& why) {
+api::json::object address_book::refuse(corev1::service service, const api::json::array& nodes, const std::string& why) {
   api::json::object out{{"error", why}, {"final", true}};
   auto* own = held_by(service.uid());
   if (own && ((own->on_nodes && !reserved_port(*own, nodes).empty()) ||

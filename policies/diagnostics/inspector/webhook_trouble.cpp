@@ -40,10 +40,10 @@ reason webhook_reason(const api::json::object& object, const webhook_evidence& w
             fmt::format("the webhook {} must admit its own pods; exclude the namespace {} with its namespaceSelector, "
                         "or set its failurePolicy to Ignore until they run",
                         webhook.name, api::object_view(object).ns())};
-  const auto behind = webhook.service.empty() ? std::string()
-                                              : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
-                                                            name_of(webhook.service),
-                                                            api::object_view(webhook.service).ns());
+  const auto behind = webhook.service.empty()
+                          ? std::string()
+                          : fmt::format("; run 'troupe inspect why' for {} in the namespace {}",
+                                        name_of(webhook.service), api::object_view(webhook.service).ns());
   return {webhook.configuration, "WebhookFails",
           fmt::format("the webhook {} does not respond{}", webhook.name, behind)};
 }

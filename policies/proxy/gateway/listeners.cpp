@@ -1,5 +1,5 @@
-#include "policies/proxy/gateway/entrance.hpp"
 #include "policies/api/views/meta_v1.hpp"
+#include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/interface/routing_table.hpp"
 #include <algorithm>
 

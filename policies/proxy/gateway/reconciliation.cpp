@@ -169,8 +169,7 @@ json::object gateway_status(const resolution& resolved, const resolved_gateway& 
   auto addresses = addresses_of(gateway, now);
   const auto service = "the Service " + in_quotes(service_key(object).name);
   const bool inside = !addresses.empty() &&
-                      api::string_at(addresses[0], {"value"}) ==
-                          corev1::service(*gateway.service).spec().cluster_ip();
+                      api::string_at(addresses[0], {"value"}) == corev1::service(*gateway.service).spec().cluster_ip();
   conditions.set(
       "Programmed", why_not_served(gateway, addresses, service),
       inside ? "its address is reachable only from nodes and pods; external clients can use the node ports of " +

@@ -151,8 +151,7 @@ objection resolver::judge_backend(const cluster_view& view, const resolved_route
   auto service = view(services_type).find(key);
   if (!service) return {"BackendNotFound", name + " does not exist"};
   const corev1::service_spec spec = service->spec();
-  if (spec.type() == "ExternalName")
-    return {"InvalidKind", name + " is of type ExternalName, which has no endpoints"};
+  if (spec.type() == "ExternalName") return {"InvalidKind", name + " is of type ExternalName, which has no endpoints"};
   const auto number = api::int_at(ref, {"port"});
   for (const auto port : spec.ports()) {
     if (port.port() != number || services::port_protocol(port) != "TCP") continue;

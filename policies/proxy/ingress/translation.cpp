@@ -133,8 +133,7 @@ void translator::add_rules(networkingv1::ingress ingress) {
 void translator::add_default(networkingv1::ingress ingress) {
   const http_routes::match rest{{}, {}, path_match::text};
   const auto fallback = ingress.spec().default_backend();
-  if (fallback && (!owners_.contains(rest) || ingress.spec().rules().empty()))
-    add_route(ingress, rest, fallback);
+  if (fallback && (!owners_.contains(rest) || ingress.spec().rules().empty())) add_route(ingress, rest, fallback);
 }
 
 void translator::add_certificates(networkingv1::ingress ingress) {
@@ -187,8 +186,7 @@ translation translate(const api::object_table& served, const api::object_table& 
   std::vector<api::object_ptr> by_age;
   for (auto& ingress : served)
     by_age.push_back(ingress);
-  std::ranges::stable_sort(by_age, {},
-                           [](auto& x) { return metav1::object_meta(x->metadata()).creation_timestamp(); });
+  std::ranges::stable_sort(by_age, {}, [](auto& x) { return metav1::object_meta(x->metadata()).creation_timestamp(); });
   translator all(services, slices, decode);
   for (auto& ingress : by_age) {
     all.add_rules(*ingress);

@@ -79,8 +79,7 @@ private:
   }
 
   bool is_selected(const step& s, const device& d) {
-    if (d.described.is_null() && !s.chosen->selectors.empty())
-      d.described = describe_device(d.slice.driver(), d.spec);
+    if (d.described.is_null() && !s.chosen->selectors.empty()) d.described = describe_device(d.slice.driver(), d.spec);
     for (auto& each : s.chosen->selectors) {
       if (!goes_on()) return false;
       auto matches = each.matches(d.described, spent_);

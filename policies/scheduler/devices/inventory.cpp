@@ -22,8 +22,12 @@ void count_devices(std::map<std::string, int>& counts, const std::vector<std::st
 
 device read_device(const std::string& pool_id, resourcev1::device spec, resourcev1::resource_slice_spec slice) {
   const auto with_nodes_of = [&](auto source) {
-    return device{fmt::format("{}/{}", pool_id, spec.name()), spec, slice, source.node_name().value_or(""),
-                  source.node_selector(), source.all_nodes().value_or(false)};
+    return device{fmt::format("{}/{}", pool_id, spec.name()),
+                  spec,
+                  slice,
+                  source.node_name().value_or(""),
+                  source.node_selector(),
+                  source.all_nodes().value_or(false)};
   };
   return slice.per_device_node_selection().value_or(false) ? with_nodes_of(spec) : with_nodes_of(slice);
 }
