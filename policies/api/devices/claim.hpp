@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/list_at.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/resource_v1.hpp"
 #include <optional>
@@ -9,6 +10,7 @@
 namespace troupe::policies::dra {
 
 namespace json = api::json;
+using api::list_at;
 
 inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"},
     templates_type{"resource.k8s.io", "resourceclaimtemplates"}, slices_type{"resource.k8s.io", "resourceslices"},

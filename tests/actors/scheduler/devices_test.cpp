@@ -44,7 +44,7 @@ struct scheduler_devices_test : scheduler_test {
          {{{}, pod(claim, R"({"resourceClaims":[{"name":"e","resourceClaimName":")" + claim + "\"}]}", claim)}});
   }
   std::string device_of(const std::string& claim) {
-    auto& results = policies::dra::list_at(claims.at(claim)->status(), {"allocation", "devices", "results"});
+    auto& results = api::list_at(claims.at(claim)->status(), {"allocation", "devices", "results"});
     return results.empty() ? "" : std::string(api::string_at(results.front(), {"device"}));
   }
   std::map<std::string, api::object_ptr> claims; ///< as they were written

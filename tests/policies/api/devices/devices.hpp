@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/list_at.hpp"
 #include "policies/scheduler/devices/allocator.hpp"
 #include <algorithm>
 #include <gmock/gmock.h>
@@ -54,11 +55,11 @@ struct with_devices : testing::Test {
       if (!read) return read.error();
       wanted.push_back(*read);
     }
-    auto found = allocate(wanted, all, {"n1", [](auto&) { return true; }}, search_work_max, spent);
+    auto found = allocate(wanted, all, {"n1", [](auto) { return true; }}, search_work_max, spent);
     if (!found) return found.error();
     std::string out;
     for (auto& each : found->of_claims)
-      for (auto& result : list_at(last = each, {"devices", "results"}))
+      for (auto& result : api::list_at(last = each, {"devices", "results"}))
         out.append(out.empty() ? "" : " ")
             .append(api::string_at(result, {"request"}))
             .append("=")
