@@ -32,12 +32,12 @@ resourcev1::allocation_result allocation_of(const api::object& claim) noexcept {
   return resourcev1::resource_claim_status(claim.status()).allocation();
 }
 
-const json::array& users_of(resourcev1::resource_claim claim) noexcept {
-  return claim.status().reserved_for().document();
+api::list_view<resourcev1::resource_claim_consumer_reference> users_of(resourcev1::resource_claim claim) noexcept {
+  return claim.status().reserved_for();
 }
 
 bool is_reserved_for(resourcev1::resource_claim claim, std::string_view uid) noexcept {
-  return bool(claim.status().reserved_for().find_if([uid](auto user) { return user.uid() == uid; }));
+  return bool(users_of(claim).find_if([uid](auto user) { return user.uid() == uid; }));
 }
 
 json::object user_reference(const api::object& pod) {

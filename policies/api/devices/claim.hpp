@@ -1,5 +1,4 @@
 #pragma once
-#include "policies/api/list_at.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/resource_v1.hpp"
 #include <optional>
@@ -10,7 +9,6 @@
 namespace troupe::policies::dra {
 
 namespace json = api::json;
-using api::list_at;
 
 inline const api::group_resource claims_type{"resource.k8s.io", "resourceclaims"},
     templates_type{"resource.k8s.io", "resourceclaimtemplates"}, slices_type{"resource.k8s.io", "resourceslices"},
@@ -33,7 +31,8 @@ struct pod_claim {
 /// Why the pod cannot use the claim that has the entry's name; empty if it can.
 [[nodiscard]] std::string foreign_claim(const api::object& pod, const pod_claim& entry, const api::object& claim);
 [[nodiscard]] resourcev1::allocation_result allocation_of(const api::object& claim) noexcept;
-[[nodiscard]] const json::array& users_of(resourcev1::resource_claim claim) noexcept;
+[[nodiscard]] api::list_view<resourcev1::resource_claim_consumer_reference>
+users_of(resourcev1::resource_claim claim) noexcept;
 [[nodiscard]] bool is_reserved_for(resourcev1::resource_claim claim, std::string_view uid) noexcept;
 /// The pod as an entry of `status.reservedFor`.
 [[nodiscard]] json::object user_reference(const api::object& pod);

@@ -14,9 +14,7 @@ bool waits_for_taints(corev1::pod pod) {
 std::vector<std::string> taints_against(corev1::pod pod, corev1::node node) {
   std::vector<std::string> out;
   for (const auto taint : node.spec().taints()) {
-    const auto tolerates = [&](auto toleration) {
-      return controllers::tolerates(toleration.document(), taint.document());
-    };
+    const auto tolerates = [&](auto toleration) { return controllers::tolerates(toleration, taint); };
     if (taint.effect() == "PreferNoSchedule" || std::ranges::any_of(pod.spec().tolerations(), tolerates)) continue;
     const auto value = taint.value();
     out.push_back(fmt::format("{}{}{}:{}", taint.key(), value.empty() ? "" : "=", value, taint.effect()));

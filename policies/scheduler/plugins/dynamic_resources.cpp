@@ -21,8 +21,6 @@ constexpr std::string_view claim_elsewhere = "resourceclaim not available on the
 /// When the searches of one attempt have had so much, each further node gets only what an easy case needs.
 constexpr std::uint64_t attempt_work_max = 4 * dra::search_work_max, easy_search_work = 5'000;
 
-std::size_t user_count(resourcev1::resource_claim claim) { return claim.status().reserved_for().size(); }
-
 bool selects_node(const devices_view& view, corev1::node_selector selector, const node_info& node) {
   auto [at, fresh] = view.terms.try_emplace(&selector.document());
   if (fresh) at->second = node_terms_of(selector);
@@ -46,7 +44,7 @@ std::string add_device_claim(devices_view& out, const pod_info& pod, const dra::
     out.allocated.push_back(claim);
     if (all.is_contested(*claim))
       return fmt::format("resourceclaim \"{}\" has a device that is also allocated to another claim", entry.claim);
-    bool full = user_count(*claim) >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
+    bool full = dra::users_of(*claim).size() >= dra::users_max && !dra::is_reserved_for(*claim, pod.uid);
     return full ? "resourceclaim in use" : "";
   }
   if (all.is_assumed(claim->key()))
@@ -130,7 +128,7 @@ std::vector<api::object_ptr> claims_to_deallocate(const pod_info& pod, const clu
   if (!dra::has_claims(*pod.object)) return out;
   auto view = view_devices(pod, all);
   for (auto& claim : view.allocated) {
-    if (user_count(*claim) > (dra::is_reserved_for(*claim, pod.uid) ? 1U : 0U)) continue;
+    if (dra::users_of(*claim).size() > (dra::is_reserved_for(*claim, pod.uid) ? 1U : 0U)) continue;
     bool hinders = std::ranges::any_of(why.rejected, [&](auto& each) {
       auto& reasons = each.second.reasons();
       return !reasons.empty() && reasons.front() == claim_elsewhere && !is_available_on(view, *claim, *each.first);
