@@ -26,6 +26,10 @@ const apiserver::resource_path attachments_path{"storage.k8s.io", "v1", "volumea
 
 caf::error failed_with(std::string why) { return make_error(errc::runtime_failed, std::move(why)); }
 
+drivers_state::failure fails(response_promise<void> answer) {
+  return [answer](std::string why) mutable { answer.deliver(failed_with(std::move(why))); };
+}
+
 /// Why the driver does not do volumes of the kind; empty if it does.
 std::string wrong_life(const volumes::driver_rules& rules, bool own, bool described, std::string_view driver_name) {
   if (own ? rules.ephemeral : rules.persistent) return {};
@@ -66,135 +70,120 @@ caf::result<void> drivers_state::prepare(const shared<kubelet::volume_use>& use)
   auto j = std::make_shared<job>();
   j->order = {config.home, config.node, use, by, {}, {}, {}};
   j->answer = self->make_promise<void>();
-  auto fail = [j](const std::string& why) { j->answer.deliver(failed_with(why)); };
-  read_rules(
-      by->about.name,
-      [this, j, fail](const volumes::driver_rules& rules, bool described) {
-        auto& o = j->order;
-        o.rules = rules;
-        bool own = !o.use->what.claim;
-        if (auto why = wrong_life(o.rules, own, described, o.by->about.name); !why.empty()) return fail(why);
-        own || !o.rules.attach ? stage_volume(j) : attach(j);
-      },
-      fail);
+  start_steps(start_preparation(j), fails(j->answer));
   return j->answer;
 }
 
-/// From here on the volume may be mounted, and must not be detached: the API knows that first.
-void drivers_state::attach(const job_ptr& j) {
-  auto unique = volumes::unique_name(*j->order.use->what.volume);
+task<> drivers_state::start_preparation(job_ptr j) {
+  auto& order = j->order;
+  const auto csi_driver = co_await read_csi_driver(order.by->about.name);
+  order.rules = volumes::rules_of(csi_driver.get());
+  const bool is_inline = !order.use->what.claim;
+  if (const auto why = wrong_life(order.rules, is_inline, csi_driver != nullptr, order.by->about.name); !why.empty())
+    throw step_error(why);
+  if (is_inline || !order.rules.attach) {
+    co_await stage_volume(j);
+    co_return;
+  }
+  // From here on the volume may be mounted, so the API must first know that it must not be detached.
+  const auto unique = volumes::unique_name(*order.use->what.volume);
   in_use.insert(unique);
-  wanted_by[unique].insert(j->order.use->directory);
+  wanted_by[unique].insert(order.use->directory);
   j->until = env->now() + std::chrono::duration_cast<api::duration>(config.attach_limit);
   j->pause = first_look;
-  report_use([this, j] { look_at_attachment(j); },
-             [j](const std::string& why) { j->answer.deliver(failed_with(why)); });
+  co_await report_use();
+  co_await stage_when_attached(j);
 }
 
-void drivers_state::report_use(std::function<void()> done, failure failed) {
-  if (reported == in_use) return done();
+task<> drivers_state::report_use() {
+  if (reported == in_use) co_return;
+  const auto sent = in_use;
   api::json::array names(in_use.begin(), in_use.end());
-  auto told = in_use;
-  api::json::object status{{"volumesInUse", names.empty() ? api::json::value() : api::json::value(std::move(names))}};
-  ask(
-      apiserver::merge_patch(who(), {"", "v1", "nodes"}, {"", config.node}, {{"status", std::move(status)}}, "status"),
-      [this, told, done, failed](const apiserver::reply& reply) {
-        if (!reply.ok()) return failed(std::string(reply.message()));
-        reported = told;
-        done();
-      },
-      failed);
+  const api::json::object status{
+      {"volumesInUse", names.empty() ? api::json::value() : api::json::value(std::move(names))}};
+  const auto call =
+      apiserver::merge_patch(who(), {"", "v1", "nodes"}, {"", config.node}, {{"status", status}}, "status");
+  co_await call_api_checked(call);
+  reported = sent;
 }
 
-void drivers_state::look_at_attachment(const job_ptr& j) {
-  auto handle = volumes::handle_of(*j->order.use->what.volume);
-  auto& driver_name = j->order.by->about.name;
-  auto fail = [j](const std::string& why) { j->answer.deliver(failed_with(why)); };
-  auto later = [this, j, fail, handle = std::string(handle), driver_name] {
-    if (env->now() >= j->until)
-      return fail(fmt::format("timed out waiting for external-attacher of {} CSI driver to attach volume {}",
-                              driver_name, handle));
-    waiting[++numbers] = j;
-    self->delayed_send(self, j->pause, retry_atom::value, numbers);
-    j->pause = std::min<caf::timespan>(2 * j->pause, longest_look);
-  };
-  ask(
-      apiserver::get(who(), attachments_path, {"", volumes::attachment_name(handle, driver_name, config.node)}),
-      [this, j, fail, later](const apiserver::reply& reply) {
-        if (!reply.ok() || reply.object->deleting()) return later();
-        const storagev1::volume_attachment_status status(reply.object->status());
-        if (auto why = status.attach_error().message(); !why.empty())
-          return fail(fmt::format("failed to attach the volume: {}", why));
-        if (!status.attached()) return later();
-        for (auto [key, value] : status.attachment_metadata())
-          j->order.attached.emplace(key, value);
-        if (j->attached == api::time_point{}) j->attached = env->now();
-        look_at_node(j, later);
-      },
-      [later](const std::string&) { later(); });
+/// If the volume is not attached yet, a timer starts this again.
+task<> drivers_state::stage_when_attached(job_ptr j) {
+  const bool attached = co_await is_attached(j);
+  if (attached) {
+    co_await stage_volume(j);
+    co_return;
+  }
+  if (env->now() >= j->until)
+    throw step_error(fmt::format("timed out waiting for external-attacher of {} CSI driver to attach volume {}",
+                                 j->order.by->about.name, volumes::handle_of(*j->order.use->what.volume)));
+  waiting[++numbers] = j;
+  self->delayed_send(self, j->pause, retry_atom::value, numbers);
+  j->pause = std::min<caf::timespan>(2 * j->pause, longest_look);
 }
 
-/// Who detaches it strikes it off the node's list first. The node has said that it uses the volume; if it is listed
-/// still, nobody takes it away any more.
-void drivers_state::look_at_node(const job_ptr& j, const std::function<void()>& later) {
-  auto name = volumes::unique_name(*j->order.use->what.volume);
-  ask(
-      apiserver::get(who(), {"", "v1", "nodes"}, {"", config.node}),
-      [=, this](const apiserver::reply& reply) {
-        if (!reply.ok()) return later();
-        bool listed = volumes::lists_attached(*reply.object, name);
-        listed || env->now() - j->attached >= listing_limit ? stage_volume(j) : later();
-      },
-      [later](const std::string&) { later(); });
+task<bool> drivers_state::is_attached(job_ptr j) {
+  const auto& volume = *j->order.use->what.volume;
+  const auto attachment_name =
+      volumes::attachment_name(volumes::handle_of(volume), j->order.by->about.name, config.node);
+  const auto get_attachment = apiserver::get(who(), attachments_path, {"", attachment_name});
+  const auto attachment = co_await try_read(get_attachment);
+  if (!attachment || attachment->deleting()) co_return false;
+  const auto status = storagev1::volume_attachment(*attachment).status();
+  if (const auto why = status.attach_error().message(); !why.empty())
+    throw step_error(fmt::format("failed to attach the volume: {}", why));
+  if (!status.attached()) co_return false;
+  for (auto entry : status.attachment_metadata())
+    j->order.attached.emplace(entry.first, entry.second);
+  if (j->attached == api::time_point{}) j->attached = env->now();
+  // The controller removes a volume from the Node's list before it detaches it. The node has already reported that it
+  // uses this volume, so a volume that is still listed stays attached.
+  const auto get_node = apiserver::get(who(), {"", "v1", "nodes"}, {"", config.node});
+  const auto node = co_await try_read(get_node);
+  if (!node) co_return false;
+  co_return volumes::lists_attached(*node, volumes::unique_name(volume)) || env->now() - j->attached >= listing_limit;
 }
 
-void drivers_state::stage_volume(const job_ptr& j) {
-  auto& volume = *j->order.use->what.volume;
-  auto fail = [j](const std::string& why) { j->answer.deliver(failed_with(why)); };
-  read_secrets(
-      volume, "nodeStageSecretRef",
-      [this, j](text_map secrets) {
-        j->order.secrets = std::move(secrets);
-        auto unique = volumes::unique_name(*j->order.use->what.volume);
-        ready[unique] = {j->order.rules, j->order.attached};
-        pool->submit(unique, [j] {
-          return [j]() -> std::function<void()> {
-            return [j, done = stage(j->order)] { runtime::fulfil(j->answer, done); };
-          };
-        });
-      },
-      fail);
+task<> drivers_state::stage_volume(job_ptr j) {
+  const auto& volume = *j->order.use->what.volume;
+  const auto reference = corev1::persistent_volume(volume).spec().csi().node_stage_secret_ref();
+  j->order.secrets = co_await read_secret(reference, "nodeStageSecretRef");
+  const auto unique = volumes::unique_name(volume);
+  ready[unique] = {j->order.rules, j->order.attached};
+  pool->submit(unique, [j] {
+    return [j]() -> std::function<void()> { return [j, done = stage(j->order)] { runtime::fulfil(j->answer, done); }; };
+  });
 }
 
 caf::result<void> drivers_state::grow_volume(const shared<kubelet::volume_use>& use) {
   auto by = find(volumes::driver_of(*use->what.volume));
   if (!by) return failed_with(unregistered(volumes::driver_of(*use->what.volume)));
   auto answer = self->make_promise<void>();
-  auto fail = [=](const std::string& why) mutable { answer.deliver(failed_with(why)); };
-  auto tell = [=, this] {
-    auto status = policies::node::grown_status(use->what);
-    status["allocatedResourceStatuses"] = nullptr;
-    ask(
-        apiserver::merge_patch(who(), {"", "v1", "persistentvolumeclaims"}, use->what.claim->key(),
-                               {{"status", std::move(status)}}, "status"),
-        [=](const apiserver::reply& reply) mutable {
-          reply.ok() ? answer.deliver() : fail(std::string(reply.message()));
-        },
-        fail);
-  };
-  read_secrets(
-      *use->what.volume, "nodeExpandSecretRef",
-      [=, this](text_map secrets) {
-        auto order = std::make_shared<const mount_order>(
-            mount_order{config.home, config.node, use, by, {}, {}, std::move(secrets)});
-        pool->submit(volumes::unique_name(*use->what.volume), [=] {
-          return [=]() -> std::function<void()> {
-            return [=, done = grow(*order)]() mutable { done ? tell() : fail(done.error()); };
-          };
-        });
-      },
-      fail);
+  start_steps(expand(use, by, answer), fails(answer));
   return answer;
+}
+
+task<> drivers_state::expand(shared<kubelet::volume_use> use, driver_ptr by, response_promise<void> answer) {
+  const auto reference = corev1::persistent_volume(*use->what.volume).spec().csi().node_expand_secret_ref();
+  const auto secrets = co_await read_secret(reference, "nodeExpandSecretRef");
+  const auto order =
+      std::make_shared<const mount_order>(mount_order{config.home, config.node, use, by, {}, {}, secrets});
+  pool->submit(volumes::unique_name(*use->what.volume), [this, order, answer] {
+    return [this, order, answer]() -> std::function<void()> {
+      return [this, order, answer, done = grow(*order)] {
+        done ? start_steps(report_expansion(order->use, answer), fails(answer)) : fails(answer)(done.error());
+      };
+    };
+  });
+}
+
+task<> drivers_state::report_expansion(shared<kubelet::volume_use> use, response_promise<void> answer) {
+  auto status = policies::node::grown_status(use->what);
+  status["allocatedResourceStatuses"] = nullptr; // A merge patch removes a field by null.
+  const auto call = apiserver::merge_patch(who(), {"", "v1", "persistentvolumeclaims"}, use->what.claim->key(),
+                                           {{"status", status}}, "status");
+  co_await call_api_checked(call);
+  answer.deliver();
 }
 
 caf::result<void> drivers_state::release_volumes(const std::string& pod_directory) {
@@ -223,7 +212,7 @@ void drivers_state::drop_wishes(const std::string& pod_directory) {
     wanted_by.erase(unique);
     if (std::ranges::find(mounted, unique) == mounted.end()) in_use.erase(unique);
   }
-  report_use([] {}, [](const std::string&) {}); // The timer goes on.
+  start_steps(report_use()); // The timer retries.
 }
 
 void drivers_state::release_next(std::vector<held_volume> left, response_promise<void> answer) {
@@ -242,7 +231,7 @@ void drivers_state::release_next(std::vector<held_volume> left, response_promise
       return [=, this, done = release(home, volume, *by)]() mutable {
         if (!done) return fail(done.error());
         if (*done || !volume.persistent) ready.erase(unique);
-        if (*done && in_use.erase(unique) > 0) report_use([] {}, [](const std::string&) {}); // The timer goes on.
+        if (*done && in_use.erase(unique) > 0) start_steps(report_use()); // The timer retries.
         release_next(left, answer);
       };
     };
@@ -271,7 +260,7 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
       [self](tick_atom) {
         self->delayed_send(self, self->state.config.look_interval, tick_atom::value);
         self->state.look();
-        if (self->state.api) self->state.report_use([] {}, [](const std::string&) {});
+        if (self->state.api) start_steps(self->state.report_use());
       },
       [self](renew_atom) {
         self->delayed_send(self, self->state.config.renew_interval, renew_atom::value);
@@ -279,7 +268,7 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
       },
       [self](retry_atom, std::uint64_t number) {
         auto found = self->state.waiting.extract(number);
-        if (found) self->state.look_at_attachment(found.mapped());
+        if (found) start_steps(self->state.stage_when_attached(found.mapped()), fails(found.mapped()->answer));
       },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.pool->done(worker, lane, next);

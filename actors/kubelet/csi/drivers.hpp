@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <stdexcept>
 
 namespace troupe::actors::csi {
 
@@ -39,12 +40,16 @@ using drivers_actor = kubelet::volume_plugin_actor::extend<
     /// From its workers.
     caf::reacts_to<runtime::done_atom, std::uint32_t, std::string, runtime::continuation>>;
 
+/// Ends a task of the drivers actor. The message is for users.
+struct step_error : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 struct drivers_state {
   static inline const char* name = "drivers";
   using self_pointer = stateful<drivers_state, drivers_actor::base>*;
   using driver_ptr = std::shared_ptr<const driver>;
   using failure = std::function<void(std::string)>;
-  using reply_function = std::function<void(const apiserver::reply&)>;
   explicit drivers_state(self_pointer s) : self(s) {}
 
   // drivers.cpp: volumes
@@ -57,43 +62,48 @@ struct drivers_state {
   };
   using job_ptr = std::shared_ptr<job>;
   caf::result<void> prepare(const shared<kubelet::volume_use>& use);
-  void attach(const job_ptr& j);
-  void look_at_attachment(const job_ptr& j);
-  void look_at_node(const job_ptr& j, const std::function<void()>& later);
-  void stage_volume(const job_ptr& j);
+  task<> start_preparation(job_ptr j);
+  task<> stage_when_attached(job_ptr j);
+  task<bool> is_attached(job_ptr j);
+  task<> stage_volume(job_ptr j);
   caf::result<void> grow_volume(const shared<kubelet::volume_use>& use);
+  task<> expand(shared<kubelet::volume_use> use, driver_ptr by, response_promise<void> answer);
+  task<> report_expansion(shared<kubelet::volume_use> use, response_promise<void> answer);
   caf::result<void> release_volumes(const std::string& pod_directory);
   void drop_wishes(const std::string& pod_directory);
   void release_next(std::vector<held_volume> left, response_promise<void> answer);
   /// Tells the API which volumes the node may have mounted.
-  void report_use(std::function<void()> done, failure failed);
+  task<> report_use();
 
   // publish.cpp: what pods see of them
   using path_function = std::function<void(const outcome<std::string>&)>;
   caf::result<std::string> publish_volume(const shared<kubelet::volume_use>& use);
-  void bring(const shared<kubelet::volume_use>& use, path_function done);
+  task<> bring(shared<kubelet::volume_use> use, path_function done);
   void renew();
+  task<> renew_driver(std::string driver_name);
   void renew_one(const std::string& place);
   void forget(const std::string& pod_directory);
 
-  // tokens.cpp
-  void fetch_tokens(const shared<kubelet::volume_use>& use, const policies::volumes::driver_rules& rules,
-                    std::function<void(text_map)> done, failure failed);
-
-  // api_calls.cpp
-  void ask(const apiserver::call_ptr& call, reply_function done, failure failed);
-  using rules_function = std::function<void(const policies::volumes::driver_rules&, bool described)>;
-  void read_rules(std::string_view driver_name, rules_function done, failure failed);
-  void read_secrets(const api::object& volume, std::string_view reference, std::function<void(text_map)> done,
-                    failure failed);
+  // api_calls.cpp: these throw `step_error`
+  /// Returns the response even if it has an error status.
+  task<shared<apiserver::reply>> call_api(apiserver::call_ptr call);
+  task<shared<apiserver::reply>> call_api_checked(apiserver::call_ptr call);
+  /// Returns null after any failure, and does not throw.
+  task<api::object_ptr> try_read(apiserver::call_ptr call);
+  /// Returns null if the driver has no CSIDriver object.
+  task<api::object_ptr> read_csi_driver(std::string driver_name);
+  /// `field` names the reference in errors.
+  task<text_map> read_secret(corev1::secret_reference reference, const char* field);
+  /// Returns the service account tokens that a CSIDriver requests, as an entry for the volume context.
+  task<text_map> fetch_tokens(shared<kubelet::volume_use> use, policies::volumes::driver_rules rules);
   [[nodiscard]] apiserver::user who() const { return apiserver::node(config.node); }
 
   // registration.cpp: drivers
   void look();
   void met(const std::string& socket, const std::string& identity, outcome<std::optional<driver>> found);
-  void enter(const driver_ptr& d, failure done);
-  void enter_csi_node(const driver_ptr& d, const api::object_ptr& node, failure done);
+  task<> enter(driver_ptr d, failure done);
   void leave(const std::string& socket);
+  task<> remove_from_csi_node(std::string driver_name);
 
   [[nodiscard]] driver_ptr find(std::string_view driver_name) const;
 
@@ -134,6 +144,9 @@ struct drivers_state {
   std::map<std::uint64_t, job_ptr> waiting;      ///< for their attachments
   std::uint64_t numbers = 0, looks = 0;
 };
+
+/// Runs `steps` in the background, and passes the message of a `step_error` to `on_error` unless that is null.
+void start_steps(task<> steps, drivers_state::failure on_error = nullptr);
 
 /// `system.spawn(drivers, env, directory, config)`.
 drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environment_ptr env,

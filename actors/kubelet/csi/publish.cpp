@@ -14,48 +14,44 @@ caf::result<std::string> drivers_state::publish_volume(const shared<kubelet::vol
   auto answer = self->make_promise<std::string>();
   auto place = directory_of(*use);
   published[place] = {use};
-  bring(use, [=, this](const outcome<std::string>& done) mutable {
+  auto on_done = [=, this](const outcome<std::string>& done) mutable {
     if (auto found = published.find(place); found != published.end()) {
       found->second.busy = false;
       if (!done) published.erase(found); // The pod asks again.
     }
     done ? answer.deliver(*done) : answer.deliver(make_error(errc::runtime_failed, done.error()));
-  });
+  };
+  start_task(bring(use, on_done));
   return answer;
 }
 
-void drivers_state::bring(const shared<kubelet::volume_use>& use, path_function done) {
-  auto& volume = *use->what.volume;
-  auto unique = volumes::unique_name(volume);
-  auto fail = [done](const std::string& why) { done(tl::unexpected(why)); };
-  auto by = find(volumes::driver_of(volume));
-  if (!by) return fail(unregistered(volumes::driver_of(volume)));
-  auto hand_over = [=, this](const text_map& secrets, const text_map& context) {
-    auto& facts = ready[unique];
-    auto order = std::make_shared<const mount_order>(
-        mount_order{config.home, config.node, use, by, facts.rules, facts.attached, secrets, context});
-    pool->submit(unique, [=, this]() -> std::function<std::function<void()>()> {
-      // It was taken from the pod meanwhile, and nobody would take it away again.
-      if (!published.contains(directory_of(*use))) {
-        fail("the pod has terminated");
-        return {};
-      }
-      return [=]() -> std::function<void()> { return [done, path = publish(*order)] { done(path); }; };
-    });
-  };
-  read_secrets(
-      volume, "nodePublishSecretRef",
-      [=, this](text_map secrets) {
-        auto& rules = ready[unique].rules;
-        fetch_tokens(
-            use, rules,
-            [hand_over, secrets, hidden = rules.tokens_in_secrets](text_map found) mutable {
-              if (hidden) secrets.merge(found);
-              hand_over(secrets, found);
-            },
-            fail);
-      },
-      fail);
+task<> drivers_state::bring(shared<kubelet::volume_use> use, path_function done) {
+  const auto& volume = *use->what.volume;
+  const auto unique = volumes::unique_name(volume);
+  const auto by = find(volumes::driver_of(volume));
+  text_map secrets, context;
+  try {
+    if (!by) throw step_error(unregistered(volumes::driver_of(volume)));
+    const auto reference = corev1::persistent_volume(volume).spec().csi().node_publish_secret_ref();
+    secrets = co_await read_secret(reference, "nodePublishSecretRef");
+    const auto rules = ready[unique].rules;
+    context = co_await fetch_tokens(use, rules);
+    if (rules.tokens_in_secrets) secrets.merge(context);
+  } catch (const step_error& error) {
+    done(tl::unexpected(std::string(error.what())));
+    co_return;
+  }
+  const auto& prepared = ready[unique];
+  const auto order = std::make_shared<const mount_order>(
+      mount_order{config.home, config.node, use, by, prepared.rules, prepared.attached, secrets, context});
+  pool->submit(unique, [this, order, done]() -> std::function<std::function<void()>()> {
+    // If the pod has released its volumes in the meantime, nothing would unpublish this one.
+    if (!published.contains(directory_of(*order->use))) {
+      done(tl::unexpected(std::string("the pod has terminated")));
+      return {};
+    }
+    return [order, done]() -> std::function<void()> { return [done, path = publish(*order)] { done(path); }; };
+  });
 }
 
 void drivers_state::renew() {
@@ -63,26 +59,28 @@ void drivers_state::renew() {
   for (auto& [place, each] : published)
     names.emplace(volumes::driver_of(*each.use->what.volume));
   for (auto& driver_name : names)
-    read_rules(
-        driver_name,
-        [this, driver_name](const volumes::driver_rules& rules, bool) {
-          if (!rules.republish) return;
-          std::vector<std::string> places;
-          for (auto& [place, each] : published)
-            if (!each.busy && volumes::driver_of(*each.use->what.volume) == driver_name) {
-              ready[volumes::unique_name(*each.use->what.volume)].rules = rules;
-              places.push_back(place);
-            }
-          for (auto& place : places)
-            renew_one(place);
-        },
-        [](const std::string&) {}); // It is tried again after the next pause.
+    start_steps(renew_driver(driver_name)); // The timer retries.
+}
+
+task<> drivers_state::renew_driver(std::string driver_name) {
+  const auto csi_driver = co_await read_csi_driver(driver_name);
+  const auto rules = volumes::rules_of(csi_driver.get());
+  if (!rules.republish) co_return;
+  std::vector<std::string> places;
+  for (const auto& each : published)
+    if (const auto& volume = *each.second.use->what.volume;
+        !each.second.busy && volumes::driver_of(volume) == driver_name) {
+      ready[volumes::unique_name(volume)].rules = rules;
+      places.push_back(each.first);
+    }
+  for (const auto& place : places)
+    renew_one(place);
 }
 
 void drivers_state::renew_one(const std::string& place) {
   auto& each = published.at(place);
   each.busy = true;
-  bring(each.use, [this, place, use = each.use](const outcome<std::string>& done) {
+  start_task(bring(each.use, [this, place, use = each.use](const outcome<std::string>& done) {
     auto found = published.find(place);
     if (found == published.end()) return;
     found->second.busy = false;
@@ -90,7 +88,7 @@ void drivers_state::renew_one(const std::string& place) {
     events::record(
         config.recorder, who(), "kubelet", config.node, *use->pod, true, "FailedMount",
         fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", use->what.volume->name(), done.error()));
-  });
+  }));
 }
 
 /// The pod gives its volumes back: nothing of them is renewed any more.

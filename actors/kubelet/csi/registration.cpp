@@ -80,7 +80,7 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
     return done({});
   }
   auto d = std::make_shared<const driver>(std::move(**found));
-  enter(d, [this, socket, d, done](const std::string& problem) {
+  const auto finish = [this, socket, d, done](const std::string& problem) {
     if (problem.empty()) {
       known[d->about.name] = d;
       doors[socket].driver = d->about.name;
@@ -93,46 +93,28 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
         return {};
       };
     });
-  });
+  };
+  start_steps(enter(d, finish), finish);
 }
 
 /// Tells the API of the driver: first the Node, whose labels say where it is, then its CSINode.
-void drivers_state::enter(const driver_ptr& d, failure done) {
-  ask(
-      apiserver::get(who(), nodes_path, {"", config.node}),
-      [=, this](const apiserver::reply& reply) {
-        if (!reply.ok()) return done(std::string(reply.message()));
-        auto node = reply.object.pointer();
-        auto changes = volumes::node_changes(*node, d->about);
-        if (changes.empty()) return enter_csi_node(d, node, done);
-        ask(
-            apiserver::merge_patch(who(), nodes_path, node->key(), changes),
-            [=, this](const apiserver::reply& changed) {
-              if (!changed.ok()) return done(std::string(changed.message()));
-              enter_csi_node(d, node, done);
-            },
-            done);
-      },
-      done);
-}
-
-void drivers_state::enter_csi_node(const driver_ptr& d, const api::object_ptr& node, failure done) {
-  ask(
-      apiserver::get(who(), csi_nodes_path, {"", config.node}),
-      [=, this](const apiserver::reply& reply) {
-        if (!reply.ok() && reply.code != 404) return done(std::string(reply.message()));
-        auto body = volumes::with_driver(reply.ok() ? reply.object.pointer().get() : nullptr, *node, d->about);
-        if (reply.ok() && body == reply.object->body()) return done({});
-        auto call = reply.ok() ? apiserver::update(who(), csi_nodes_path, std::move(body))
-                               : apiserver::create(who(), csi_nodes_path, std::move(body));
-        ask(
-            call,
-            [done](const apiserver::reply& written) {
-              done(written.ok() ? std::string() : std::string(written.message()));
-            },
-            done);
-      },
-      done);
+task<> drivers_state::enter(driver_ptr d, failure done) {
+  const auto get_node = apiserver::get(who(), nodes_path, {"", config.node});
+  const auto node = co_await call_api_checked(get_node);
+  if (const auto changes = volumes::node_changes(*node->object, d->about); !changes.empty()) {
+    const auto patch = apiserver::merge_patch(who(), nodes_path, node->object->key(), changes);
+    co_await call_api_checked(patch);
+  }
+  const auto get_csi_node = apiserver::get(who(), csi_nodes_path, {"", config.node});
+  const auto present = co_await call_api(get_csi_node);
+  if (!present->ok() && present->code != 404) throw step_error(std::string(present->message()));
+  const auto body = volumes::with_driver(present->ok() ? &*present->object : nullptr, *node->object, d->about);
+  if (!present->ok() || body != present->object->body()) {
+    const auto write =
+        present->ok() ? apiserver::update(who(), csi_nodes_path, body) : apiserver::create(who(), csi_nodes_path, body);
+    co_await call_api_checked(write);
+  }
+  done(std::string());
 }
 
 void drivers_state::leave(const std::string& socket) {
@@ -143,16 +125,15 @@ void drivers_state::leave(const std::string& socket) {
   if (found == known.end()) return;
   known.erase(found);
   spdlog::info("drivers: left node={} driver={}", config.node, gone.driver);
-  auto ignore = [](const std::string&) {}; // It is entered anew when it comes back.
-  ask(
-      apiserver::get(who(), csi_nodes_path, {"", config.node}),
-      [=, this, left = gone.driver](const apiserver::reply& reply) {
-        if (!reply.ok() || known.contains(left)) return;
-        ask(
-            apiserver::update(who(), csi_nodes_path, volumes::without_driver(*reply.object, left)),
-            [](const apiserver::reply&) {}, ignore);
-      },
-      ignore);
+  start_steps(remove_from_csi_node(gone.driver)); // After a failure, the entry is replaced when the driver returns.
+}
+
+task<> drivers_state::remove_from_csi_node(std::string driver_name) {
+  const auto read = apiserver::get(who(), csi_nodes_path, {"", config.node});
+  const auto present = co_await call_api_checked(read);
+  if (known.contains(driver_name)) co_return;
+  const auto write = apiserver::update(who(), csi_nodes_path, volumes::without_driver(*present->object, driver_name));
+  co_await call_api(write);
 }
 
 drivers_state::driver_ptr drivers_state::find(std::string_view driver_name) const {

@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/container_image.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/kubelet/pod/start_failure.hpp"
 #include "net/registry/digest.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/kubelet/images/image_pull.hpp"
@@ -29,14 +30,14 @@ bool has_name(const runtime::image_info& image, const std::string& name) {
 }
 
 /// Records an Event whenever the puller reports progress, for as long as `pull` exists.
-task<> report_pull_progress(pod_state& owner, std::string container, std::weak_ptr<const pull_order> pull) {
+task<> report_pull_progress(pod_context& context, std::string container, std::weak_ptr<const pull_order> pull) {
   const auto image = pull.lock()->image;
   try {
     while (true) {
       const auto progress =
-          co_await owner.self->request(owner.ctx->puller, pull_progress_timeout, stats_atom::value, image);
-      if (pull.expired() || owner.record.ending || progress.total == 0) break;
-      owner.event(false, "Pulling", node::progress_text(image, progress.done, progress.total), container);
+          co_await context.self->request(context.ctx->puller, pull_progress_timeout, stats_atom::value, image);
+      if (pull.expired() || context.record.ending || progress.total == 0) break;
+      context.event(false, "Pulling", node::progress_text(image, progress.done, progress.total), container);
     }
   } catch (const request_error&) {
     // The pull reports its own failure.
@@ -46,8 +47,9 @@ task<> report_pull_progress(pod_state& owner, std::string container, std::weak_p
 /// Gets one image for one container, according to its pull policy.
 class image_request {
 public:
-  image_request(pod_state& owner, const std::string& container, const node::wanted_image& image)
-      : owner_(owner), container_(container), image_(image) {}
+  image_request(pod_context& context, const std::string& container, const node::wanted_image& image,
+                std::string& failed_image)
+      : context_(context), container_(container), image_(image), failed_image_(failed_image) {}
 
   task<runtime::image_info> run(shared<found_objects> sources) {
     if (const auto problem = node::image_name_problem(image_.name)) throw reject(*problem, invalid_name_backoff);
@@ -56,7 +58,7 @@ public:
     if (node::image_step_for(image_.policy, image_.name, static_cast<bool>(present)) == node::image_step::use) {
       const bool allowed = co_await may_use(order, present);
       if (allowed) {
-        owner_.event(false, "Pulled", node::present_text(image_.name), container_);
+        context_.event(false, "Pulled", node::present_text(image_.name), container_);
         co_return *present;
       }
     }
@@ -67,7 +69,7 @@ public:
 private:
   task<shared<runtime::image_info>> find_on_node() {
     try {
-      co_return co_await owner_.cri().image_status(image_.name);
+      co_return co_await context_.cri().image_status(image_.name);
     } catch (const request_error& error) {
       throw inspection_failed(error);
     }
@@ -75,29 +77,29 @@ private:
 
   /// An image that another pod has pulled with its credentials must be pulled again with this pod's.
   task<bool> may_use(shared<pull_order> order, shared<runtime::image_info> present) {
-    const auto timeout = owner_.ctx->config.runtime_timeout;
+    const auto timeout = context_.config().runtime_timeout;
     try {
-      co_return co_await owner_.self->request(owner_.ctx->puller, timeout, lookup_atom::value, order, present->id);
+      co_return co_await context_.self->request(context_.ctx->puller, timeout, lookup_atom::value, order, present->id);
     } catch (const request_error& error) {
       throw inspection_failed(error);
     }
   }
 
   task<runtime::image_info> pull(shared<pull_order> order) {
-    owner_.event(false, "Pulling", node::pulling_text(image_.name), container_);
-    const auto requested = owner_.now();
+    context_.event(false, "Pulling", node::pulling_text(image_.name), container_);
+    const auto requested = context_.now();
     const auto while_pulling = std::make_shared<const pull_order>(*order);
-    start_task(report_pull_progress(owner_, container_, while_pulling));
+    start_task(report_pull_progress(context_, container_, while_pulling));
     shared<pulled_image> pulled;
     try {
-      pulled = co_await owner_.self->request(owner_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
+      pulled = co_await context_.self->request(context_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
     } catch (const request_error& error) {
       throw pull_failed(error);
     }
-    owner_.record_of(container_).pull.reset();
+    context_.record_of(container_).pull.reset();
     const api::duration took(pulled->pull_us);
-    const auto text = node::pulled_text(image_.name, took, owner_.now() - requested, pulled->image.size_bytes);
-    owner_.event(false, "Pulled", text, container_);
+    const auto text = node::pulled_text(image_.name, took, context_.now() - requested, pulled->image.size_bytes);
+    context_.event(false, "Pulled", text, container_);
     co_return pulled->image;
   }
 
@@ -107,13 +109,13 @@ private:
     if (!sources) return share(std::move(order));
     std::vector<const api::object*> secrets;
     std::vector<std::string> missing;
-    for (const auto& name : node::pull_secret_names(*owner_.pod)) {
+    for (const auto& name : node::pull_secret_names(*context_.pod)) {
       if (const auto found = sources->secrets.find(name); found != sources->secrets.end())
         secrets.push_back(&*found->second);
       else
         missing.push_back(name);
     }
-    if (!missing.empty()) owner_.event(true, "FailedToRetrieveImagePullSecret", node::missing_secrets_text(missing));
+    if (!missing.empty()) context_.event(true, "FailedToRetrieveImagePullSecret", node::missing_secrets_text(missing));
     order.logins = node::pull_logins(secrets, order.image);
     for (auto& login : order.logins)
       login.hash = net::registry::digest_of(login.user + std::string(1, '\0') + login.password);
@@ -121,53 +123,55 @@ private:
   }
 
   [[nodiscard]] container_failure reject(const node::image_problem& problem, api::duration backoff) const {
-    owner_.event(true, problem.event_reason, problem.event_message, container_);
-    owner_.event(true, "Failed", "Error: " + problem.reason, container_);
+    context_.event(true, problem.event_reason, problem.event_message, container_);
+    context_.event(true, "Failed", "Error: " + problem.reason, container_);
     return {problem.reason, problem.message, backoff};
   }
 
   [[nodiscard]] container_failure inspection_failed(const request_error& error) const {
-    owner_.event(true, "Failed", "Error: ImageInspectError", container_);
+    context_.event(true, "Failed", "Error: ImageInspectError", container_);
     return {"ImageInspectError", user_text(error.cause()), missing_image_backoff};
   }
 
   [[nodiscard]] container_failure pull_failed(const request_error& error) const {
-    owner_.unpulled[container_] = image_.name;
-    auto& backoff = owner_.record_of(container_).pull;
-    backoff.next(owner_.steady_now(), owner_.steady_now());
+    failed_image_ = image_.name;
+    auto& backoff = context_.record_of(container_).pull;
+    backoff.next(context_.steady_now(), context_.steady_now());
     return reject(node::image_pull_failed(image_.name, user_text(error.cause())), backoff.delay);
   }
 
-  pod_state& owner_;
+  pod_context& context_;
   const std::string& container_;
   const node::wanted_image& image_;
+  std::string& failed_image_;
 };
 
 } // namespace
 
-task<runtime::image_info> ensure_images(pod_state& owner, std::string container, shared<found_objects> sources) {
+task<runtime::image_info> pod_images::ensure(std::string container, shared<found_objects> sources) {
   std::optional<runtime::image_info> first;
-  const auto spec = node::container_named(*owner.pod, container).spec;
+  const auto spec = context_.spec_of(container);
   if (!spec) co_return runtime::image_info();
-  const auto images = node::images_of(*owner.pod, spec);
+  const auto images = node::images_of(*context_.pod, spec);
   for (const auto& wanted : images) {
-    image_request request(owner, container, wanted);
+    image_request request(context_, container, wanted, failed_images_[container]);
     auto image = co_await request.run(sources);
     if (!first) first = std::move(image);
   }
   co_return std::move(first).value_or(runtime::image_info());
 }
 
-void show_pull_backoffs(pod_state& owner) {
-  for (auto& [container, record] : owner.record.containers) {
+void pod_images::show_pull_backoffs() {
+  for (auto& [container, record] : context_.record.containers) {
     if (record.waiting_reason != "ErrImagePull" || record.busy) continue;
-    if (const auto left = record.pull.updated + pull_error_shown - owner.steady_now(); left > api::duration::zero()) {
-      owner.wake_in(left);
+    if (const auto left = record.pull.updated + pull_error_shown - context_.steady_now();
+        left > api::duration::zero()) {
+      context_.wake_in(left);
       continue;
     }
-    const auto problem = node::image_pull_back_off(owner.unpulled[container], record.waiting_message);
-    owner.event(false, problem.event_reason, problem.event_message, container);
-    owner.event(true, "Failed", "Error: " + problem.reason, container);
+    const auto problem = node::image_pull_back_off(failed_images_[container], record.waiting_message);
+    context_.event(false, problem.event_reason, problem.event_message, container);
+    context_.event(true, "Failed", "Error: " + problem.reason, container);
     record.waiting_reason = problem.reason;
     record.waiting_message = problem.message;
   }

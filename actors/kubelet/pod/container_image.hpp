@@ -2,17 +2,27 @@
 #include "actors/framework/base/task.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "actors/runtime/interface/interface.hpp"
+#include <map>
 #include <string>
 
 namespace troupe::actors::kubelet {
 
-struct pod_state;
+class pod_context;
 
-/// Makes sure that the node has the image of a container and those that it mounts, and returns the former. `sources`
-/// holds the pull secrets. Throws `container_failure`.
-task<runtime::image_info> ensure_images(pod_state& owner, std::string container, shared<found_objects> sources);
+/// Pulls the images of one pod's containers.
+class pod_images {
+public:
+  explicit pod_images(pod_context& context) : context_(context) {}
 
-/// Changes the waiting reason ErrImagePull to ImagePullBackOff once users have had time to see it.
-void show_pull_backoffs(pod_state& owner);
+  /// Makes sure that the node has the image of a container and those that it mounts, and returns the former. `sources`
+  /// holds the pull secrets. Throws `container_failure`.
+  task<runtime::image_info> ensure(std::string container, shared<found_objects> sources);
+  /// Changes the waiting reason ErrImagePull to ImagePullBackOff once users have had time to see it.
+  void show_pull_backoffs();
+
+private:
+  pod_context& context_;
+  std::map<std::string, std::string> failed_images_; ///< The last image whose pull failed, by container.
+};
 
 } // namespace troupe::actors::kubelet

@@ -1,7 +1,11 @@
 #include "actors/kubelet/pod/container_start.hpp"
 #include "actors/kubelet/pod/container_image.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_claims.hpp"
+#include "actors/kubelet/pod/pod_containers.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_devices.hpp"
+#include "actors/kubelet/pod/pod_sources.hpp"
+#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
@@ -20,9 +24,9 @@ constexpr const char* config_error = "CreateContainerConfigError";
 /// keeps a reference into it.
 class container_attempt {
 public:
-  container_attempt(pod_state& owner, const node::pod_plan::start& planned)
-      : owner_(owner), config_(owner.ctx->config), name_(planned.name), sandbox_(owner.record.sandbox_id),
-        attempt_(planned.attempt) {}
+  container_attempt(pod_context& context, container_services services, const node::pod_plan::start& planned)
+      : context_(context), services_(services), config_(context.config()), name_(planned.name),
+        sandbox_(context.record.sandbox_id), attempt_(planned.attempt) {}
 
   /// Throws `container_failure` or `task_cancelled`.
   task<> run() {
@@ -36,13 +40,13 @@ public:
 private:
   task<> prepare() {
     try {
-      const auto sources = co_await owner_.sources.read();
-      const auto image = co_await ensure_images(owner_, name_, sources);
-      const auto devices = co_await devices_of(owner_, name_);
+      const auto sources = co_await services_.sources.read();
+      const auto image = co_await services_.images.ensure(name_, sources);
+      const auto devices = co_await devices_of(context_, name_);
       if (config_.disk) {
-        co_await owner_.claims.publish(sources);
-        const auto claims = owner_.claims.published();
-        const auto places = checked(node::volume_places(*owner_.pod, owner_.directory(), claims));
+        co_await services_.claims.publish(sources);
+        const auto claims = services_.claims.published();
+        const auto places = checked(node::volume_places(*context_.pod, context_.directory(), claims));
         co_await resolve_environment(sources, places);
         inputs_.devices = checked(node::volume_devices(spec(), claims));
         co_await resolve_mounts(places);
@@ -60,18 +64,20 @@ private:
     auto source = source_of(sources);
     if (const auto files = node::env_files_of(spec()); !files.empty()) {
       const auto wanted = locate(files, places);
-      const auto texts = co_await owner_.self->request(config_.disk, config_.runtime_timeout, read_atom::value, wanted);
+      const auto texts =
+          co_await context_.self->request(config_.disk, config_.runtime_timeout, read_atom::value, wanted);
       source.files = *texts;
     }
-    auto environment = checked(node::environment_of(*owner_.pod, spec(), source, owner_.facts()));
+    auto environment = checked(node::environment_of(*context_.pod, spec(), source, context_.facts()));
     for (const auto& text : environment.complaints)
-      owner_.event(true, "InvalidEnvironmentVariableNames", text);
+      context_.event(true, "InvalidEnvironmentVariableNames", text);
     inputs_.env = std::move(environment.variables);
   }
 
   task<> resolve_mounts(const std::vector<node::volume_place>& places) {
     const auto order = files_to_create(places);
-    const auto mounts = co_await owner_.self->request(config_.disk, config_.runtime_timeout, start_atom::value, order);
+    const auto mounts =
+        co_await context_.self->request(config_.disk, config_.runtime_timeout, start_atom::value, order);
     inputs_.mounts = *mounts;
     if (!order->hosts_file.empty()) inputs_.mounts.push_back({order->hosts_file, "/etc/hosts", false});
     inputs_.termination_message = order->termination_file;
@@ -82,12 +88,12 @@ private:
     auto config = runtime_config();
     runtime::container_id id;
     try {
-      id = co_await owner_.cri().create_container(sandbox_, std::move(config));
+      id = co_await context_.cri().create_container(sandbox_, std::move(config));
     } catch (const request_error& error) {
       if (!still_wanted()) throw task_cancelled();
       throw failed("CreateContainerError", user_text(error.cause()));
     }
-    owner_.event(false, "Created", "Container created", name_);
+    context_.event(false, "Created", "Container created", name_);
     if (!still_wanted()) throw task_cancelled();
     co_return id;
   }
@@ -97,22 +103,22 @@ private:
     remove_oldest_run();
     record().hooked = static_cast<bool>(spec().lifecycle().post_start());
     try {
-      co_await owner_.cri().start_container(id);
+      co_await context_.cri().start_container(id);
     } catch (const request_error& error) {
       if (!still_wanted()) throw task_cancelled();
       record().waiting_reason = "RunContainerError";
       record().waiting_message = user_text(error.cause());
-      owner_.event(true, "Failed", "Error: " + record().waiting_message, name_);
-      owner_.look_at(name_, id); // The run's exit starts the crash backoff.
+      context_.event(true, "Failed", "Error: " + record().waiting_message, name_);
+      services_.containers.refresh(name_, id); // The run's exit starts the crash backoff.
       co_return;
     }
-    owner_.event(false, "Started", "Container started", name_);
+    context_.event(false, "Started", "Container started", name_);
     // The runtime's event may arrive before or after its response.
     if (record().current && record().current->id == id.value)
       record().busy = false;
     else
-      owner_.look_at(name_, id);
-    owner_.sync();
+      services_.containers.refresh(name_, id);
+    context_.sync();
   }
 
   [[nodiscard]] static shared<env_file_places> locate(const std::vector<node::env_file>& files,
@@ -127,11 +133,11 @@ private:
   [[nodiscard]] shared<container_order> files_to_create(const std::vector<node::volume_place>& places) const {
     container_order order;
     order.mounts = checked(node::volume_mounts(spec(), places, node::lookup_in(inputs_.env)));
-    order.termination_file = fmt::format("{}/containers/{}/{}", owner_.directory(), name_, attempt_);
+    order.termination_file = fmt::format("{}/containers/{}/{}", context_.directory(), name_, attempt_);
     if (std::ranges::none_of(order.mounts,
                              [](const auto& each) { return each.mount.container_path == "/etc/hosts"; })) {
-      order.hosts_file = owner_.directory() + "/etc-hosts";
-      order.hosts_text = node::hosts_file(*owner_.pod, owner_.record.ips, config_.dns.domain, config_.node_hosts);
+      order.hosts_file = context_.directory() + "/etc-hosts";
+      order.hosts_text = node::hosts_file(*context_.pod, context_.record.ips, config_.dns.domain, config_.node_hosts);
     }
     return share(std::move(order));
   }
@@ -143,15 +149,15 @@ private:
     inputs_.image_user_name = image.user_name;
     inputs_.memory = node::memory_of(config_.facts);
     inputs_.seccomp_dir = config_.seccomp_dir;
-    if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *owner_.pod, name_, attempt_);
+    if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *context_.pod, name_, attempt_);
     if (const auto name = corev1::ephemeral_container(spec().document()).target_container_name(); !name.empty())
-      if (const auto& target = owner_.record.of(name); target.running()) inputs_.target = target.current->id;
+      if (const auto& target = context_.record.of(name); target.running()) inputs_.target = target.current->id;
   }
 
   [[nodiscard]] runtime::container_config runtime_config() {
     // While a resize is pending, a restarted container gets the resources that it had.
-    auto pod = owner_.pod.pointer();
-    if (!owner_.record.resize_reason.empty()) pod = node::with_given_resources(owner_.pod, &owner_.record);
+    auto pod = context_.pod.pointer();
+    if (!context_.record.resize_reason.empty()) pod = node::with_given_resources(context_.pod, &context_.record);
     const auto container = node::container_named(*pod, name_);
     if (container.spec) record().resources = container.spec.resources().document();
     return checked(node::container_config_of(*pod, container, std::move(inputs_)));
@@ -164,25 +170,25 @@ private:
     actors::notify(config_.runtime.pods, remove_atom::value, runtime::container_id{previous->id});
     if (!config_.logs_dir.empty())
       actors::notify(config_.disk, remove_atom::value, std::string(),
-                     node::log_file(config_.logs_dir, *owner_.pod, name_, attempt_ - 2));
+                     node::log_file(config_.logs_dir, *context_.pod, name_, attempt_ - 2));
   }
 
   /// In a new sandbox the init containers run first, so the pod must plan again.
   [[nodiscard]] bool still_wanted() const {
-    const auto& pod = owner_.record;
+    const auto& pod = context_.record;
     return !pod.ending && !pod.restarting_all && pod.sandbox_ready && pod.sandbox_id == sandbox_;
   }
 
-  [[nodiscard]] node::container_record& record() const { return owner_.record_of(name_); }
+  [[nodiscard]] node::container_record& record() const { return context_.record_of(name_); }
 
   [[nodiscard]] corev1::container spec() const {
-    const auto found = node::container_named(*owner_.pod, name_).spec;
+    const auto found = context_.spec_of(name_);
     if (!found) throw container_failure(config_error, "the pod has no such container");
     return found;
   }
 
   [[nodiscard]] container_failure failed(const char* reason, const std::string& message) const {
-    owner_.event(true, "Failed", "Error: " + message, name_);
+    context_.event(true, "Failed", "Error: " + message, name_);
     return {reason, message};
   }
 
@@ -191,7 +197,8 @@ private:
     return std::move(*result);
   }
 
-  pod_state& owner_;
+  pod_context& context_;
+  container_services services_;
   const kubelet_config& config_;
   std::string name_;
   std::string sandbox_;
@@ -201,13 +208,13 @@ private:
 
 } // namespace
 
-task<> start_container(pod_state& owner, node::pod_plan::start planned) {
-  auto& record = owner.record_of(planned.name);
+task<> start_container(pod_context& context, container_services services, node::pod_plan::start planned) {
+  auto& record = context.record_of(planned.name);
   record.busy = true;
   record.holds_next = planned.holds_next;
-  if (planned.restart) record.crash.next(owner.steady_now(), record.current->ended.value_or(owner.steady_now()));
-  owner.claims.recheck_remote_volumes();
-  container_attempt attempt(owner, planned);
+  if (planned.restart) record.crash.next(context.steady_now(), record.current->ended.value_or(context.steady_now()));
+  services.claims.recheck_remote_volumes();
+  container_attempt attempt(context, services, planned);
   try {
     co_await attempt.run();
     co_return;
@@ -216,10 +223,10 @@ task<> start_container(pod_state& owner, node::pod_plan::start planned) {
   } catch (const container_failure& failure) {
     record.waiting_reason = failure.waiting_reason;
     record.waiting_message = failure.message;
-    if (failure.backoff > api::duration::zero()) record.hold_until = owner.steady_now() + failure.backoff;
+    if (failure.backoff > api::duration::zero()) record.hold_until = context.steady_now() + failure.backoff;
   }
   record.busy = record.holds_next = false;
-  owner.sync();
+  context.sync();
 }
 
 } // namespace troupe::actors::kubelet

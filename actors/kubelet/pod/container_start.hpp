@@ -4,9 +4,21 @@
 
 namespace troupe::actors::kubelet {
 
-struct pod_state;
+class pod_claims;
+class pod_containers;
+class pod_context;
+class pod_images;
+class pod_sources;
+
+/// The parts of a pod that the start of a container uses.
+struct container_services {
+  pod_sources& sources;
+  pod_images& images;
+  pod_claims& claims;
+  pod_containers& containers;
+};
 
 /// Takes one container from its image to its start. A failure becomes the container's waiting reason.
-task<> start_container(pod_state& owner, policies::node::pod_plan::start planned);
+task<> start_container(pod_context& context, container_services services, policies::node::pod_plan::start planned);
 
 } // namespace troupe::actors::kubelet

@@ -1,13 +1,12 @@
 #include "actors/kubelet/pod/pod.hpp"
-#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/base/send.hpp"
-#include "actors/framework/events/recorder.hpp"
-#include "actors/kubelet/pod/container_image.hpp"
 #include "actors/kubelet/pod/container_start.hpp"
+#include "actors/kubelet/pod/pod_devices.hpp"
 #include "policies/kubelet/node/eviction.hpp"
+#include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
+#include "policies/kubelet/pod/restart_all.hpp"
 #include "policies/kubelet/pod/stream_target.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
@@ -17,225 +16,9 @@ namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
 
-api::time_point time_of(std::int64_t us) { return api::time_point(std::chrono::microseconds(us)); }
-
-node::container_run run_of(const runtime::container_status& s) {
-  node::container_run run;
-  run.id = s.id;
-  run.attempt = s.config.attempt;
-  run.state = static_cast<node::run_state>(s.state);
-  run.created = time_of(s.created_us);
-  run.started = time_of(s.started_us);
-  run.finished = time_of(s.finished_us);
-  run.exit_code = s.exit_code;
-  run.reason = s.reason;
-  run.message = s.message;
-  run.image_id = s.image_ref.empty() ? s.image_id : s.image_ref;
-  run.image = s.config.image;
-  run.pid = s.pid;
-  return run;
-}
-
-std::string user_text(const caf::error& e) {
-  auto& context = e.context();
-  if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
-    return context.get_as<std::string>(0);
-  return text_of(e);
-}
-
-node::container_record& pod_state::record_of(const std::string& container) { return record.containers[container]; }
-
-std::string pod_state::directory() const { return node::pod_directory(ctx->config.pods_dir, *pod); }
-
-apiserver::user pod_state::node_user() const { return apiserver::node(ctx->config.facts.name); }
-
-response_of<shared<apiserver::reply>> pod_state::call_api(const shared<apiserver::call>& call) const {
-  return self->request(kubelet, ctx->config.call_timeout, call_atom::value, call).as<shared<apiserver::reply>>();
-}
-
-void pod_state::event(bool warning, std::string_view reason, std::string message, std::string_view container) const {
-  auto& c = ctx->config;
-  ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::reported, "kubelet",
-                 fmt::format("{}: {}", reason, message));
-  if (!c.recorder) return;
-  std::string path;
-  if (!container.empty())
-    if (auto ref = node::container_named(*pod, container); ref.spec) path = node::field_path(ref);
-  events::record(c.recorder, apiserver::node(c.facts.name), "kubelet", c.facts.name, *pod, warning, reason,
-                 std::move(message), path);
-}
-
-void pod_state::begin(const std::vector<runtime::sandbox_status>& sandboxes,
-                      const std::vector<runtime::container_status>& runs) {
-  begun = now();
-  seen_since = steady_now();
-  ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::seen, "kubelet", ctx->config.facts.name,
-                 pod->revision());
-  record = node::record_of(*pod);
-  record.host_ips = ctx->config.facts.addresses;
-  record.runtime = ctx->config.runtime_name;
-  const runtime::sandbox_status* newest = nullptr;
-  for (auto& s : sandboxes)
-    if (!newest || s.config.attempt >= newest->config.attempt) newest = &s;
-  for (auto& s : sandboxes)
-    if (&s != newest) actors::notify(ctx->config.runtime.pods, remove_atom::value, runtime::sandbox_id{s.id});
-  if (newest) {
-    record.sandbox_id = newest->id;
-    record.sandbox_attempts = newest->config.attempt + 1;
-    record.sandbox_ready = newest->ready;
-    record.ips = newest->config.host_network ? record.host_ips : newest->ips;
-    volumes.assume_mounted();
-    arm_usage(ctx->config.usage_interval);
-  } else {
-    for (auto& [container, r] : record.containers) r.stale = r.current.has_value();
-  }
-  for (auto& s : runs) {
-    if (!newest || s.sandbox != newest->id) continue;
-    auto& r = record_of(s.config.name);
-    auto run = run_of(s);
-    if (!r.current || r.current->attempt < run.attempt || r.current->id == run.id || r.current->id.empty()) {
-      if (r.current && r.current->attempt < run.attempt) r.previous = r.current;
-      r.current = std::move(run);
-    } else if (r.current->attempt == run.attempt) {
-      r.current = std::move(run); // What the status said of it was older.
-    } else if (!r.previous || r.previous->attempt <= run.attempt) {
-      r.previous = std::move(run);
-    }
-  }
-  // A container that runs keeps what its probes had found out, so that a restart of the kubelet is not seen outside.
-  std::set<std::string> known;
-  const auto status = view().status();
-  for (auto list :
-       {status.init_container_statuses(), status.container_statuses(), status.ephemeral_container_statuses()})
-    for (auto each : list) {
-      auto found = record.containers.find(each.name());
-      if (found == record.containers.end() || !found->second.running() || !each.state().running()) continue;
-      if (each.container_id() != record.runtime + "://" + found->second.current->id) continue;
-      found->second.started = each.started().value_or(false);
-      found->second.ready = each.ready();
-      known.insert(found->first);
-    }
-  // Of one that started while nobody looked the hook does not run again.
-  for (auto& [container, r] : record.containers)
-    if (r.running()) known.contains(container) ? begin_probes(container) : count_as_started(container);
-  if (record.start_time == api::time_point{}) record.start_time = begun;
-  admit();
-  sources.watch();
-  if (volumes.mounted()) volumes.refresh();
-  sync();
-}
-
-void pod_state::desired(const object_handle& fresh) {
-  if (!fresh) {
-    gone = true;
-    record.ending = true;
-  } else if (fresh->revision() > pod->revision()) {
-    bool renamed = fresh->labels() != pod->labels() || fresh->annotations() != pod->annotations();
-    pod = fresh;
-    if (renamed) volumes.refresh(); // Downward API volumes show both.
-  }
-  sync();
-}
-
-void pod_state::happened(const runtime::container_event& e) {
-  auto& s = e.status;
-  if (e.what == runtime::container_event::kind::broken) return sandbox_broke(s.sandbox);
-  auto found = record.containers.find(s.config.name);
-  bool older = found != record.containers.end() && found->second.current && found->second.current->id != s.id &&
-               found->second.current->attempt >= s.config.attempt &&
-               found->second.current->state != node::run_state::created;
-  if (s.sandbox != record.sandbox_id || older) return;
-  if (e.what == runtime::container_event::kind::started) running(s.config.name, run_of(s));
-  if (e.what == runtime::container_event::kind::exited) exited(s.config.name, run_of(s));
-}
-
-void pod_state::sync() {
-  if (pod->deleting() || gone) record.ending = true;
-  if (record.ending) return end_step();
-  show_pull_backoffs(*this);
-  look_at_deadline();
-  record.note_ends(now(), steady_now());
-  auto plan = node::plan_pod(*pod, record, steady_now());
-  if (plan.restart_all) return restart_all(plan.kills);
-  for (auto& w : plan.waits) {
-    auto& r = record_of(w.name);
-    if (r.waiting_reason != w.reason)
-      event(true, "BackOff",
-            fmt::format("Back-off restarting failed container {} in pod {}", w.name, node::pod_text(*pod)), w.name);
-    r.waiting_reason = w.reason;
-    r.waiting_message = w.message;
-  }
-  if (plan.make_sandbox) make_sandbox();
-  for (auto& s : plan.starts) start_task(start_container(*this, s));
-  if (!record.reason.empty())
-    for (auto& c : plan.kills)
-      stop_container(c, std::min(node::last_grace_seconds(*pod, record.reason), grace_max), node::stopping_text(c));
-  else if (!plan.kills.empty())
-    stop_container(plan.kills.front(), node::grace_seconds(*pod), node::stopping_text(plan.kills.front()));
-  for (auto& c : plan.changed) {
-    record_of(c).replacing = true;
-    stop_container(c, node::grace_seconds(*pod), node::changed_text(c));
-  }
-  if (plan.kills.empty() && plan.finished && record.sandbox_ready) stop_sandbox();
-  if (plan.wake) wake_in(*plan.wake - steady_now());
-  resize();
-  report();
-}
-
-api::time_point pod_state::steady_now() const {
-  return api::time_point(std::chrono::duration_cast<api::duration>(self->system().clock().now().time_since_epoch()));
-}
-
-void pod_state::wake_at(api::time_point when) { wake_in(when - now()); }
-
-void pod_state::wake_in(api::duration pause) {
-  auto when = steady_now() + pause;
-  if (wake != api::time_point{} && wake <= when && wake > steady_now()) return;
-  wake = when;
-  self->delayed_send(self, caf::timespan(std::max(pause, api::duration(1000))), tick_atom::value, ++wake_generation);
-}
-
-void pod_state::woken(std::uint64_t generation) {
-  if (generation != wake_generation) return;
-  wake = {};
-  sync();
-}
-
-caf::result<caf::actor> pod_state::open(const shared<streams::request>& request, const caf::actor& client) {
-  auto refuse = [](const node::stream_refusal& why) {
-    using kind = node::stream_refusal::kind;
-    auto code = why.what == kind::bad_request ? errc::invalid_argument
-                : why.what == kind::not_found ? errc::not_found
-                                              : errc::runtime_failed;
-    return make_error(code, why.message);
-  };
-  auto ask = runtime::session_request{*request, record.sandbox_id, {}, {}};
-  if (request->what == streams::kind::port_forward) {
-    if (!record.sandbox_ready)
-      return make_error(errc::invalid_argument,
-                        fmt::format("unable to forward port because pod is not running. Current status={}",
-                                    view().status().phase().empty() ? "Pending" : view().status().phase()));
-  } else {
-    auto chosen = node::choose_container(*pod, request->container);
-    if (!chosen) return refuse(chosen.error());
-    bool logs = request->what == streams::kind::logs;
-    auto run = logs ? node::run_for_logs(*pod, record, *chosen, request->previous)
-                    : node::run_for_exec(*pod, record, *chosen);
-    if (!run) return refuse(run.error());
-    ask.what.container = *chosen;
-    ask.container = run->id;
-    if (logs) ask.log_files = {node::log_file(ctx->config.logs_dir, *pod, *chosen, run->attempt)};
-  }
-  auto promise = self->make_promise<caf::actor>();
-  self->request(ctx->config.runtime.sessions, ctx->config.call_timeout, open_atom::value, share(std::move(ask)), client)
-    .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
-          [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
-  return promise;
-}
-
 namespace {
 
-api::json::object describe(const policies::node::container_record& c) {
+api::json::object describe_container(const policies::node::container_record& c) {
   api::json::object out{{"ready", c.ready}, {"busy", c.busy}};
   if (!c.waiting_reason.empty()) out["waiting"] = c.waiting_reason;
   if (!c.current) return out;
@@ -247,10 +30,219 @@ api::json::object describe(const policies::node::container_record& c) {
   return out;
 }
 
-api::json::object describe(const pod_state& s) {
-  auto& r = s.record;
-  return {{"pod", s.pod ? s.pod->key().text() : std::string()},
-          {"uid", s.pod ? s.pod->uid() : std::string_view()},
+} // namespace
+
+pod_state::pod_state(self_pointer self)
+    : context_(
+          self, [this] { sync(); }, [this] { report(); }),
+      prober_(context_, [this](const std::string& container, std::int64_t grace,
+                               std::string message) { containers_.stop(container, grace, std::move(message)); }),
+      status_(context_, resource_claims_, [this](bool exists) { on_status_written(exists); }) {}
+
+void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle object,
+                      const std::vector<runtime::sandbox_status>& sandboxes,
+                      const std::vector<runtime::container_status>& runs, const std::optional<node::refusal>& misfit) {
+  context_.ctx = std::move(ctx);
+  context_.kubelet = std::move(kubelet);
+  context_.pod = std::move(object);
+  const auto first_seen = context_.now();
+  status_.set_first_seen(first_seen);
+  context_.seen_since = context_.steady_now();
+  context_.ctx->env->note({"", "pods"}, context_.pod->key(), policies::inspection::stage::seen, "kubelet",
+                          context_.config().facts.name, context_.pod->revision());
+  context_.record = node::record_of(*context_.pod);
+  context_.record.host_ips = context_.config().facts.addresses;
+  context_.record.runtime = context_.config().runtime_name;
+  if (context_.record.start_time == api::time_point{}) context_.record.start_time = first_seen;
+  if (sandbox_.adopt(sandboxes)) {
+    volumes_.assume_mounted();
+    eviction_.watch_disk_usage();
+    containers_.adopt(runs);
+  } else {
+    for (auto& [container, state] : context_.record.containers)
+      state.stale = state.current.has_value();
+  }
+  admit(misfit);
+  sources_.watch();
+  if (volumes_.mounted()) volumes_.refresh();
+  sync();
+}
+
+/// Rejects a pod that has not run here yet and that needs something the node does not have.
+void pod_state::admit(const std::optional<node::refusal>& misfit) {
+  if (!context_.record.sandbox_id.empty() || !context_.record.reason.empty() || context_.pod->deleting()) return;
+  auto rejection = node::refuse(*context_.pod, context_.config().abilities);
+  if (!rejection) rejection = misfit;
+  if (!rejection) return;
+  context_.event(true, rejection->reason, rejection->message);
+  context_.record.reason = rejection->reason;
+  context_.record.message = "Pod was rejected: " + rejection->message;
+}
+
+/// Runs after every change, and starts the steps that `plan_pod` finds necessary. Each step syncs again when it ends.
+void pod_state::sync() {
+  if (context_.pod->deleting() || context_.gone) context_.record.ending = true;
+  if (context_.record.ending) return termination_.sync();
+  images_.show_pull_backoffs();
+  eviction_.check_deadline();
+  context_.record.note_ends(context_.now(), context_.steady_now());
+  const auto plan = node::plan_pod(*context_.pod, context_.record, context_.steady_now());
+  if (plan.restart_all) return restart_all(plan.kills);
+  for (const auto& wait : plan.waits) {
+    auto& state = context_.record_of(wait.name);
+    if (state.waiting_reason != wait.reason)
+      context_.event(
+          true, "BackOff",
+          fmt::format("Back-off restarting failed container {} in pod {}", wait.name, node::pod_text(*context_.pod)),
+          wait.name);
+    state.waiting_reason = wait.reason;
+    state.waiting_message = wait.message;
+  }
+  if (plan.make_sandbox) start_task(context_.record.sandbox_id.empty() ? start_sandbox() : sandbox_.remove_broken());
+  for (const auto& planned : plan.starts)
+    start_task(start_container(context_, {sources_, images_, claims_, containers_}, planned));
+  if (!context_.record.reason.empty())
+    for (const auto& container : plan.kills)
+      containers_.stop(container,
+                       termination_.limit_grace(node::last_grace_seconds(*context_.pod, context_.record.reason)),
+                       node::stopping_text(container));
+  else if (!plan.kills.empty())
+    containers_.stop(plan.kills.front(), node::grace_seconds(*context_.pod), node::stopping_text(plan.kills.front()));
+  for (const auto& container : plan.changed) {
+    context_.record_of(container).replacing = true;
+    containers_.stop(container, node::grace_seconds(*context_.pod), node::changed_text(container));
+  }
+  if (plan.kills.empty() && plan.finished && context_.record.sandbox_ready) sandbox_.stop();
+  if (plan.wake) context_.wake_in(*plan.wake - context_.steady_now());
+  resizer_.sync();
+  report();
+}
+
+/// Gets everything that the sandbox needs, and returns its runtime handler.
+task<std::string> pod_state::prepare_sandbox() {
+  if (const auto why = node::sandbox_complaint(*context_.pod, context_.config().abilities); !why.empty())
+    throw pod_sandbox::creation_failed(why);
+  co_await allocate_devices(context_);
+  co_await volumes_.mount();
+  co_await resource_claims_.prepare();
+  co_return co_await sandbox_.runtime_handler();
+}
+
+task<> pod_state::start_sandbox() {
+  context_.record.sandbox_busy = true;
+  std::optional<sandbox_failure> failure;
+  try {
+    auto preparation = prepare_sandbox();
+    preparation.cancel_if([this] { return context_.record.ending; });
+    const auto handler = co_await preparation;
+    co_await sandbox_.run(handler); // Not cancelled: the pod must learn the ID to remove the sandbox.
+    eviction_.watch_disk_usage();
+  } catch (const task_cancelled&) {
+    // The sync below cleans up.
+  } catch (const request_error& error) {
+    failure = pod_sandbox::creation_failed(user_text(error.cause()));
+  } catch (const sandbox_failure& thrown) {
+    failure = thrown;
+  }
+  if (failure) {
+    if (!failure->event_reason.empty()) context_.event(true, failure->event_reason, failure->message);
+    context_.record.sandbox_hold_until = context_.steady_now() + failure->backoff;
+  }
+  context_.record.sandbox_busy = false;
+  sync();
+}
+
+/// Kills all containers at once, without their hooks, and starts the pod again when none is left.
+void pod_state::restart_all(const std::vector<std::string>& running) {
+  context_.record.restarting_all = true;
+  for (const auto& container : running) {
+    context_.record_of(container).replacing = true;
+    containers_.stop(container, 0, "killing");
+  }
+  // A container that is starting is killed once it runs.
+  if (!running.empty() || context_.any_container_busy()) return report();
+  node::begin_anew(*context_.pod, context_.record);
+  context_.record.restarted_all = context_.steady_now();
+  sync();
+}
+
+void pod_state::report() {
+  // During a resize, a status of the current generation would claim that the new resources are applied.
+  if (!resizer_.busy() && !termination_.cleaning_up()) status_.report();
+}
+
+void pod_state::on_status_written(bool exists) {
+  if (termination_.cleaned_up()) return termination_.delete_object();
+  if (exists) sync();
+}
+
+void pod_state::on_pod_changed(const object_handle& fresh) {
+  if (!fresh) {
+    context_.gone = true;
+  } else if (fresh->revision() > context_.pod->revision()) {
+    const bool relabeled =
+        fresh->labels() != context_.pod->labels() || fresh->annotations() != context_.pod->annotations();
+    context_.pod = fresh;
+    if (relabeled) volumes_.refresh(); // Downward API volumes show both.
+  }
+  sync();
+}
+
+void pod_state::on_source_changed() {
+  volumes_.refresh();
+  // Retry the steps that may have waited for this object.
+  for (auto& [container, state] : context_.record.containers)
+    if (state.waiting_reason == "CreateContainerConfigError") state.hold_until = {};
+  context_.record.sandbox_hold_until = {};
+  sync();
+}
+
+void pod_state::on_runtime_event(const runtime::container_event& event) {
+  if (event.what != runtime::container_event::kind::broken) return containers_.on_event(event);
+  if (event.status.sandbox != context_.record.sandbox_id) return;
+  context_.record.sandbox_ready = false;
+  sync();
+}
+
+caf::result<caf::actor> pod_state::open(const shared<streams::request>& request, const caf::actor& client) {
+  auto refuse = [](const node::stream_refusal& why) {
+    using kind = node::stream_refusal::kind;
+    auto code = why.what == kind::bad_request ? errc::invalid_argument
+                : why.what == kind::not_found ? errc::not_found
+                                              : errc::runtime_failed;
+    return make_error(code, why.message);
+  };
+  auto ask = runtime::session_request{*request, context_.record.sandbox_id, {}, {}};
+  if (request->what == streams::kind::port_forward) {
+    if (!context_.record.sandbox_ready)
+      return make_error(
+          errc::invalid_argument,
+          fmt::format("unable to forward port because pod is not running. Current status={}",
+                      context_.view().status().phase().empty() ? "Pending" : context_.view().status().phase()));
+  } else {
+    auto chosen = node::choose_container(*context_.pod, request->container);
+    if (!chosen) return refuse(chosen.error());
+    bool logs = request->what == streams::kind::logs;
+    auto run = logs ? node::run_for_logs(*context_.pod, context_.record, *chosen, request->previous)
+                    : node::run_for_exec(*context_.pod, context_.record, *chosen);
+    if (!run) return refuse(run.error());
+    ask.what.container = *chosen;
+    ask.container = run->id;
+    if (logs) ask.log_files = {node::log_file(context_.config().logs_dir, *context_.pod, *chosen, run->attempt)};
+  }
+  auto promise = context_.self->make_promise<caf::actor>();
+  context_.self
+      ->request(context_.config().runtime.sessions, context_.config().call_timeout, open_atom::value,
+                share(std::move(ask)), client)
+      .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
+            [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
+  return promise;
+}
+
+api::json::object pod_state::describe() const {
+  auto& r = context_.record;
+  return {{"pod", context_.pod ? context_.pod->key().text() : std::string()},
+          {"uid", context_.pod ? context_.pod->uid() : std::string_view()},
           {"sandbox", api::json::object{{"id", r.sandbox_id},
                                         {"made", r.sandbox_attempts},
                                         {"ready", r.sandbox_ready},
@@ -258,61 +250,53 @@ api::json::object describe(const pod_state& s) {
           {"ips", api::json::array(r.ips.begin(), r.ips.end())},
           {"reason", r.reason},
           {"ending", r.ending},
-          {"gone", s.gone},
-          {"volumesMounted", s.volumes.mounted()},
-          {"writingStatus", s.writing},
+          {"gone", context_.gone},
+          {"volumesMounted", volumes_.mounted()},
+          {"writingStatus", status_.writing()},
           {"containers", listed(r.containers, [](auto& each) {
-             auto out = describe(each.second);
+             auto out = describe_container(each.second);
              out["name"] = each.first;
              return out;
            })}};
 }
 
-} // namespace
+caf::behavior pod_state::handlers() {
+  return {
+      [this](changed_atom, const object_handle& fresh) { on_pod_changed(fresh); },
+      [this](changed_atom) { on_source_changed(); },
+      [this](event_atom, const shared<runtime::container_event>& event) { on_runtime_event(*event); },
+      [this](open_atom, const shared<streams::request>& request, const caf::actor& client) {
+        return open(request, client);
+      },
+      [this](tick_atom, std::uint64_t generation) { context_.on_wake(generation); },
+      [this](tick_atom, const std::string& run_id, std::uint32_t kind) {
+        prober_.on_timer(run_id, static_cast<node::probe_kind>(kind));
+      },
+      [this](retry_atom) { volumes_.refresh(); },
+      [this](stats_atom) { eviction_.measure_disk_usage(); },
+      [this](write_atom) {
+        status_.on_backoff_expired();
+        // After the cleanup, no sync would repeat the final status.
+        termination_.cleaned_up() ? termination_.report_and_delete() : sync();
+      },
+      // The timers of postStart and preStop hooks that sleep.
+      [this](start_atom, const std::string& container, const runtime::container_id& id) {
+        containers_.on_post_start_done(container, id, true);
+      },
+      [this](stop_atom, const std::string& container, const runtime::container_id& id, std::int64_t grace) {
+        containers_.kill(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(2, grace)));
+      },
+      [this](stop_atom, const std::string& why) { eviction_.evict(why); },
+      [this](stop_atom, std::int64_t seconds) { termination_.on_node_shutdown(seconds); },
+  };
+}
 
 caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,
                   std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
                   std::optional<policies::node::refusal> misfit) {
-  auto& s = self->state;
-  s.ctx = std::move(ctx);
-  s.kubelet = std::move(kubelet);
-  s.pod = std::move(object);
-  s.misfit = std::move(misfit);
-  s.begin(sandboxes, runs);
-  tell_state(self, [self] { return describe(self->state); });
-  return {
-      [self](changed_atom, const object_handle& fresh) { self->state.desired(fresh); },
-      [self](changed_atom) {
-        self->state.volumes.refresh();
-        // What waited for an object may go on.
-        for (auto& [name, r] : self->state.record.containers)
-          if (r.waiting_reason == "CreateContainerConfigError") r.hold_until = {};
-        self->state.record.sandbox_hold_until = {};
-        self->state.sync();
-      },
-      [self](event_atom, const shared<runtime::container_event>& e) { self->state.happened(*e); },
-      [self](open_atom, const shared<streams::request>& r, const caf::actor& client) {
-        return self->state.open(r, client);
-      },
-      [self](tick_atom, std::uint64_t generation) { self->state.woken(generation); },
-      [self](tick_atom, const std::string& run_id, std::uint32_t kind) { self->state.probe(run_id, kind); },
-      [self](retry_atom) { self->state.volumes.refresh(); },
-      [self](stats_atom) { self->state.look_at_usage(); },
-      [self](write_atom) {
-        self->state.writing = false;
-        // An end that could not be told is told again; there is no other step left that would do it.
-        if (self->state.cleaned) return self->state.take_leave();
-        self->state.sync();
-      },
-      [self](start_atom, const std::string& container, const runtime::container_id& id) {
-        self->state.hook_ended(container, id, true); // It was one that sleeps.
-      },
-      [self](stop_atom, const std::string& why) { self->state.evict(why); },
-      [self](stop_atom, std::int64_t seconds) { self->state.end_with_machine(seconds); },
-      [self](stop_atom, const std::string& container, const runtime::container_id& id, std::int64_t grace) {
-        self->state.kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(2, grace)));
-      },
-  };
+  self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit);
+  tell_state(self, [self] { return self->state.describe(); });
+  return self->state.handlers();
 }
 
 } // namespace troupe::actors::kubelet

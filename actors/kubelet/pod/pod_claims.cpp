@@ -1,7 +1,10 @@
 #include "actors/kubelet/pod/pod_claims.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/kubelet/pod/pod_sources.hpp"
+#include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
+#include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/references.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <algorithm>
@@ -17,17 +20,17 @@ constexpr std::chrono::seconds plugin_backoff{10};
 }
 
 bool pod_claims::all_published() const {
-  if (!owner_.ctx->config.directories) return true;
-  return std::ranges::all_of(owner_.view().spec().volumes(), [&](corev1::volume volume) {
-    return !node::needs_plugin(*owner_.pod, volume) || published_.contains(volume.name());
+  if (!context_.config().directories) return true;
+  return std::ranges::all_of(context_.view().spec().volumes(), [&](corev1::volume volume) {
+    return !node::needs_plugin(*context_.pod, volume) || published_.contains(volume.name());
   });
 }
 
-bool pod_claims::uses_drivers() const { return owner_.ctx->config.drivers && node::needs_plugins(*owner_.pod); }
+bool pod_claims::uses_drivers() const { return context_.config().drivers && node::needs_plugins(*context_.pod); }
 
 shared<volume_use> pod_claims::use_of(node::claimed_volume volume, bool containers_run) const {
-  const auto& pod = owner_.pod;
-  volume_use use{std::move(volume), pod.pointer(), owner_.directory(), node::volume_group(*pod).value_or(-1)};
+  const auto& pod = context_.pod;
+  volume_use use{std::move(volume), pod.pointer(), context_.directory(), node::volume_group(*pod).value_or(-1)};
   use.change = node::group_change_of(*pod, use.what);
   // Running containers may have changed the modes of their files on purpose.
   if (containers_run && !policies::volumes::has_driver(*use.what.volume)) use.change = node::group_change::none;
@@ -35,7 +38,7 @@ shared<volume_use> pod_claims::use_of(node::claimed_volume volume, bool containe
 }
 
 volume_plugin_actor pod_claims::plugin_of(const volume_use& use) const {
-  const auto& config = owner_.ctx->config;
+  const auto& config = context_.config();
   const auto& volume = *use.what.volume;
   if (config.drivers && (policies::volumes::has_driver(volume) || policies::volumes::is_mounted_by_host(volume)))
     return config.drivers;
@@ -45,7 +48,7 @@ volume_plugin_actor pod_claims::plugin_of(const volume_use& use) const {
 task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
   // This repeats if another container has called `recheck_remote_volumes` in the meantime.
   while (!all_published()) {
-    auto volumes = node::claimed_volumes(*owner_.pod, source_of(found));
+    auto volumes = node::claimed_volumes(*context_.pod, source_of(found));
     if (!volumes) throw volume_error(volumes.error());
     std::vector<shared<volume_use>> missing;
     for (auto& volume : *volumes)
@@ -59,25 +62,25 @@ task<> pod_claims::publish(shared<found_objects> found, bool containers_run) {
 task<> pod_claims::publish_one(shared<volume_use> use) {
   const auto& volume = *use->what.volume;
   const auto plugin = plugin_of(*use);
-  const auto timeout = owner_.ctx->config.runtime_timeout;
+  const auto timeout = context_.config().runtime_timeout;
   const bool block = policies::volumes::is_block(volume);
   const bool remote = policies::volumes::is_remote(volume);
   std::string path;
   try {
-    co_await owner_.self->request(plugin, timeout, prepare_atom::value, use);
-    path = co_await owner_.self->request(plugin, timeout, publish_atom::value, use);
+    co_await context_.self->request(plugin, timeout, prepare_atom::value, use);
+    path = co_await context_.self->request(plugin, timeout, publish_atom::value, use);
   } catch (const request_error& error) {
     const char* step = block ? "MapVolume.SetUpDevice" : "MountVolume.SetUp";
     throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
-  if (!block && !remote) owner_.ctx->claims->put(std::string(owner_.pod->uid()), {use->what.name, claim, path});
+  if (!block && !remote) context_.ctx->claims->put(std::string(context_.pod->uid()), {use->what.name, claim, path});
 }
 
 void pod_claims::adopt(const shared<found_objects>& found) {
-  if (all_published() || next_adoption_ > owner_.steady_now()) return;
-  next_adoption_ = owner_.steady_now() + plugin_backoff;
+  if (all_published() || next_adoption_ > context_.steady_now()) return;
+  next_adoption_ = context_.steady_now() + plugin_backoff;
   start_task(run_adoption(found));
 }
 
@@ -85,14 +88,14 @@ task<> pod_claims::run_adoption(shared<found_objects> found) {
   try {
     co_await publish(found, true);
   } catch (const volume_error&) {
-    next_adoption_ = owner_.steady_now() + plugin_backoff;
-    owner_.self->delayed_send(owner_.self, plugin_backoff, retry_atom::value);
+    next_adoption_ = context_.steady_now() + plugin_backoff;
+    context_.self->delayed_send(context_.self, plugin_backoff, retry_atom::value);
   }
 }
 
 void pod_claims::expand(const shared<found_objects>& found) {
   if (!uses_drivers()) return;
-  auto volumes = node::claimed_volumes(*owner_.pod, source_of(found));
+  auto volumes = node::claimed_volumes(*context_.pod, source_of(found));
   if (!volumes) return;
   for (auto& volume : *volumes)
     if (node::waits_for_growth(volume) && expanding_.insert(volume.name).second)
@@ -100,16 +103,16 @@ void pod_claims::expand(const shared<found_objects>& found) {
 }
 
 task<> pod_claims::expand_one(shared<volume_use> use) {
-  const auto& config = owner_.ctx->config;
+  const auto& config = context_.config();
   const auto name = use->what.volume->name();
   try {
-    co_await owner_.self->request(config.drivers, config.runtime_timeout, grow_atom::value, use);
-    owner_.event(false, "FileSystemResizeSuccessful",
-                 fmt::format("MountVolume.NodeExpandVolume succeeded for volume \"{}\" {}", name, config.facts.name));
+    co_await context_.self->request(config.drivers, config.runtime_timeout, grow_atom::value, use);
+    context_.event(false, "FileSystemResizeSuccessful",
+                   fmt::format("MountVolume.NodeExpandVolume succeeded for volume \"{}\" {}", name, config.facts.name));
   } catch (const request_error& error) {
-    owner_.event(true, "VolumeResizeFailed",
-                 fmt::format("NodeExpandVolume failed for volume \"{}\" : {}", name, user_text(error.cause())));
-    owner_.self->delayed_send(owner_.self, plugin_backoff, retry_atom::value);
+    context_.event(true, "VolumeResizeFailed",
+                   fmt::format("NodeExpandVolume failed for volume \"{}\" : {}", name, user_text(error.cause())));
+    context_.self->delayed_send(context_.self, plugin_backoff, retry_atom::value);
   }
   expanding_.erase(use->what.name);
 }
@@ -119,18 +122,18 @@ void pod_claims::recheck_remote_volumes() {
 }
 
 void pod_claims::abort_publishing() const {
-  if (owner_.volumes.mounted() || !owner_.record.sandbox_busy || !uses_drivers()) return;
-  actors::notify(owner_.ctx->config.drivers, unpublish_atom::value, owner_.directory());
-  owner_.wake_in(std::chrono::seconds(1));
+  if (!context_.record.sandbox_busy || !uses_drivers()) return;
+  actors::notify(context_.config().drivers, unpublish_atom::value, context_.directory());
+  context_.wake_in(std::chrono::seconds(1));
 }
 
 task<> pod_claims::unpublish() {
   if (!uses_drivers()) co_return;
   // The request names the pod's directory, because only the plugin knows what an earlier kubelet has published.
-  const auto& config = owner_.ctx->config;
-  co_await owner_.self->request(config.drivers, config.runtime_timeout, unpublish_atom::value, owner_.directory());
+  const auto& config = context_.config();
+  co_await context_.self->request(config.drivers, config.runtime_timeout, unpublish_atom::value, context_.directory());
   for (const auto& each : published_)
-    owner_.ctx->claims->erase(std::string(owner_.pod->uid()), each.first);
+    context_.ctx->claims->erase(std::string(context_.pod->uid()), each.first);
 }
 
 } // namespace troupe::actors::kubelet

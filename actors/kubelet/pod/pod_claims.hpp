@@ -10,12 +10,12 @@
 
 namespace troupe::actors::kubelet {
 
-struct pod_state;
+class pod_context;
 
 /// The volumes of one pod that come from a plugin: PVCs, CSI volumes and network file systems.
 class pod_claims {
 public:
-  explicit pod_claims(pod_state& owner) : owner_(owner) {}
+  explicit pod_claims(pod_context& context) : context_(context) {}
 
   [[nodiscard]] const policies::node::claimed_places& published() const { return published_; }
 
@@ -27,7 +27,7 @@ public:
   void expand(const shared<found_objects>& found);
   /// Makes the next `publish` check remote volumes again, so that no container touches one whose server is gone.
   void recheck_remote_volumes();
-  /// Interrupts the first `publish`, so that a deleted pod does not wait for its volumes.
+  /// Interrupts a `publish` that the sandbox waits for.
   void abort_publishing() const;
   /// Throws `request_error`.
   task<> unpublish();
@@ -41,7 +41,7 @@ private:
   task<> run_adoption(shared<found_objects> found);
   task<> expand_one(shared<volume_use> use);
 
-  pod_state& owner_;
+  pod_context& context_;
   policies::node::claimed_places published_;
   std::set<std::string> expanding_;
   api::time_point next_adoption_{};

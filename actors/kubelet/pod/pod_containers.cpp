@@ -1,8 +1,7 @@
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_containers.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 
@@ -10,156 +9,189 @@ namespace node = policies::node;
 
 namespace {
 /// Kubernetes lets the command of a hook run for as long as its container lives.
-constexpr api::duration hook_command_limit = std::chrono::hours(24 * 30), hook_request_limit = std::chrono::minutes(5);
+constexpr api::duration hook_command_timeout = std::chrono::hours(24 * 30);
+constexpr api::duration hook_request_timeout = std::chrono::minutes(5);
+constexpr api::duration kill_backoff = std::chrono::seconds(1);
 } // namespace
 
-void pod_state::running(const std::string& container, node::container_run run) {
-  auto& r = record_of(container);
-  if (r.current && r.current->id == run.id && r.current->state != node::run_state::created) return;
-  if (r.exited() && r.current->id != run.id) r.previous = std::move(r.current);
-  r.current = std::move(run);
-  stopping.erase(container); // Nobody has told this run to stop.
-  r.stale = false;
-  r.waiting_reason.clear();
-  r.waiting_message.clear();
-  r.hold_until = {};
-  if (r.hooked)
-    run_hook(container);
+void pod_containers::adopt(const std::vector<runtime::container_status>& runs) {
+  for (const auto& status : runs) {
+    if (status.sandbox != context_.record.sandbox_id) continue;
+    auto& state = context_.record_of(status.config.name);
+    auto run = run_of(status);
+    // For the same attempt, the runtime's data is newer than the Pod's status.
+    if (!state.current || state.current->attempt <= run.attempt || state.current->id == run.id ||
+        state.current->id.empty()) {
+      if (state.current && state.current->attempt < run.attempt) state.previous = state.current;
+      state.current = std::move(run);
+    } else if (!state.previous || state.previous->attempt <= run.attempt) {
+      state.previous = std::move(run);
+    }
+  }
+  resume_probes();
+}
+
+/// A running container keeps its probe results, so that a restart of the kubelet does not make it unready.
+void pod_containers::resume_probes() {
+  std::set<std::string> reported;
+  const auto status = context_.view().status();
+  for (auto list :
+       {status.init_container_statuses(), status.container_statuses(), status.ephemeral_container_statuses()})
+    for (auto each : list) {
+      const auto found = context_.record.containers.find(each.name());
+      if (found == context_.record.containers.end() || !found->second.running() || !each.state().running()) continue;
+      if (each.container_id() != context_.record.runtime + "://" + found->second.current->id) continue;
+      found->second.started = each.started().value_or(false);
+      found->second.ready = each.ready();
+      reported.insert(found->first);
+    }
+  // Skip postStart for a container that started while the kubelet was down.
+  for (const auto& [container, state] : context_.record.containers)
+    if (state.running())
+      reported.contains(container) ? prober_.start_probes(container) : prober_.container_started(container);
+}
+
+bool pod_containers::is_running(const std::string& container, const runtime::container_id& id) const {
+  const auto& state = context_.record.of(container);
+  return state.running() && state.current->id == id.value;
+}
+
+void pod_containers::on_event(const runtime::container_event& event) {
+  const auto& status = event.status;
+  const auto& current = context_.record.of(status.config.name).current;
+  const bool outdated = current && current->id != status.id && current->attempt >= status.config.attempt &&
+                        current->state != node::run_state::created;
+  if (status.sandbox != context_.record.sandbox_id || outdated) return;
+  if (event.what == runtime::container_event::kind::started) on_running(status.config.name, run_of(status));
+  if (event.what == runtime::container_event::kind::exited) on_exited(status.config.name, run_of(status));
+}
+
+void pod_containers::on_running(const std::string& container, node::container_run run) {
+  auto& state = context_.record_of(container);
+  if (state.current && state.current->id == run.id && state.current->state != node::run_state::created) return;
+  if (state.exited() && state.current->id != run.id) state.previous = std::move(state.current);
+  state.current = std::move(run);
+  stopping_.erase(container);
+  state.stale = false;
+  state.waiting_reason.clear();
+  state.waiting_message.clear();
+  state.hold_until = {};
+  if (state.hooked)
+    run_post_start(container);
   else
-    count_as_started(container);
-  // While the start is under way its answer plans next; a second plan would only cost time.
-  if (!r.busy || record.ending) sync();
+    prober_.container_started(container);
+  // A start that is still in progress syncs when it ends.
+  if (!state.busy || context_.record.ending) context_.sync();
 }
 
-/// As far as its probes let it.
-void pod_state::count_as_started(const std::string& container) {
-  auto& r = record_of(container);
-  auto spec = node::container_named(*pod, container);
-  r.started = !spec.spec.startup_probe();
-  r.ready = r.started && !spec.spec.readiness_probe();
-  begin_probes(container);
+void pod_containers::on_exited(const std::string& container, node::container_run run) {
+  auto& state = context_.record_of(container);
+  if (state.exited() && state.current->id == run.id) return;
+  if (state.current && state.current->id != run.id) state.stale = false;
+  if (state.exited()) state.previous = std::move(state.current);
+  prober_.stop_probes(run.id);
+  run.replaced = std::exchange(state.replacing, false);
+  state.current = std::move(run);
+  state.started = state.ready = state.hooked = state.holds_next = false;
+  stopping_.erase(container);
+  context_.sync();
 }
 
-void pod_state::run_hook(const std::string& container) {
-  auto& r = record_of(container);
-  r.started = r.ready = false;
-  auto spec = node::container_named(*pod, container);
-  const auto hook = spec.spec.lifecycle().post_start();
-  runtime::container_id id{r.current->id};
-  if (!hook) return hook_ended(container, id, true);
-  if (const auto sleep = hook.sleep()) {
-    self->delayed_send(self, std::chrono::seconds(sleep.seconds()), start_atom::value, container, id);
-    return;
+void pod_containers::on_sandbox_removed() {
+  for (auto& [container, state] : context_.record.containers) {
+    if (state.running()) {
+      state.current->mark_lost();
+      state.current->finished = context_.now();
+      prober_.stop_probes_of(container);
+    }
+    state.started = state.ready = state.hooked = state.holds_next = false;
+    state.stale = state.current.has_value();
   }
-  auto what = node::check_of(hook.document(), spec.spec);
-  auto limit = std::holds_alternative<node::exec_check>(what) ? hook_command_limit : hook_request_limit;
-  run_check(what, *r.current, limit,
-            [this, container, id](bool success, bool, const std::string&) { hook_ended(container, id, success); });
+  stopping_.clear();
 }
 
-void pod_state::hook_ended(const std::string& container, const runtime::container_id& id, bool success) {
-  auto& r = record_of(container);
-  if (!r.running() || r.current->id != id.value) return; // Its end has released those that wait.
-  if (!success) {
-    event(true, "FailedPostStartHook", "PostStartHook failed", container);
-    return stop_container(container, node::grace_seconds(*pod), "FailedPostStartHook");
-  }
-  r.hooked = r.holds_next = false;
-  count_as_started(container);
-  sync();
-}
-
-void pod_state::exited(const std::string& container, node::container_run run) {
-  auto& r = record_of(container);
-  if (r.current && r.current->id == run.id && r.exited()) return;
-  if (r.current && r.current->id != run.id) r.stale = false;
-  if (r.exited() && r.current->id != run.id) r.previous = std::move(r.current);
-  std::erase_if(probes, [&](auto& p) { return p.run_id == run.id; });
-  run.replaced = std::exchange(r.replacing, false);
-  r.current = std::move(run);
-  r.started = r.ready = r.hooked = r.holds_next = false;
-  stopping.erase(container);
-  sync();
-}
-
-void pod_state::look_at(const std::string& container, const runtime::container_id& id) {
-  auto runs = [this, container, id] {
-    auto& r = record.of(container);
-    return r.running() && r.current->id == id.value;
-  };
-  // If an event tells of its end first, the next start may be under way: this answer must not end that.
-  auto overtaken = [runs, ran = runs() && !record.of(container).busy] { return ran && !runs(); };
-  self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, status_atom::value, id)
-    .then(
-      [this, container, overtaken](const shared<runtime::container_status>& s) {
-        if (overtaken()) return;
-        record_of(container).busy = false;
-        if (s->state == runtime::container_state::running) running(container, run_of(*s));
-        if (s->state == runtime::container_state::exited) exited(container, run_of(*s));
-        sync();
-      },
-      [this, container, id, overtaken](caf::error&) {
-        if (overtaken()) return;
-        // It is gone: what ran is lost, as after the loss of a machine.
-        auto& r = record_of(container);
-        r.busy = r.holds_next = false;
-        if (!r.current || r.current->id != id.value || !r.running()) return sync();
-        auto lost = *r.current;
-        lost.state = node::run_state::exited;
-        lost.exit_code = 137;
-        lost.reason = "ContainerStatusUnknown";
-        lost.message = "The container could not be located when the pod was terminated";
-        lost.finished = now();
-        exited(container, std::move(lost));
-      });
-}
-
-namespace {
-
-network_check network_of(const node::check& what, const std::string& pod_ip, api::duration timeout) {
-  network_check out;
-  out.timeout_us = timeout.count();
-  if (auto* http = std::get_if<node::http_check>(&what)) {
-    out.what = http->scheme == "https" ? network_check::kind::https : network_check::kind::http;
-    out.host = http->host.empty() ? pod_ip : http->host;
-    out.port = http->port;
-    out.path = http->path;
-    out.headers = http->headers;
-  } else if (auto* tcp = std::get_if<node::tcp_check>(&what)) {
-    out.host = tcp->host.empty() ? pod_ip : tcp->host;
-    out.port = tcp->port;
-  } else if (auto* grpc = std::get_if<node::grpc_check>(&what)) {
-    out.what = network_check::kind::grpc;
-    out.host = pod_ip;
-    out.port = grpc->port;
-    out.path = grpc->service;
-  }
-  return out;
-}
-
-} // namespace
-
-void pod_state::run_check(const node::check& what, const node::container_run& run, api::duration timeout,
-                          check_done done) {
-  if (auto* exec = std::get_if<node::exec_check>(&what)) {
-    auto milliseconds = static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
-    auto command = exec->command;
-    self->request(ctx->config.runtime.pods, caf::timespan(timeout) + ctx->config.call_timeout, exec_atom::value,
-                  runtime::container_id{run.id}, command, milliseconds)
+void pod_containers::refresh(const std::string& container, const runtime::container_id& id) {
+  // If an event reports the exit first, the next start may be in progress, and the response must not interrupt it.
+  const bool was_running = is_running(container, id) && !context_.record.of(container).busy;
+  context_.self->request(context_.config().runtime.pods, context_.config().runtime_timeout, status_atom::value, id)
       .then(
-        [done, command](const runtime::exec_result& r) {
-          if (r.timed_out) return done(false, false, fmt::format("command \"{}\" timed out", fmt::join(command, " ")));
-          done(r.exit_code == 0, false, r.out + r.err);
-        },
-        [done](caf::error& e) { done(false, true, user_text(e)); });
-    return;
+          [this, container, id, was_running](const shared<runtime::container_status>& status) {
+            if (was_running && !is_running(container, id)) return;
+            context_.record_of(container).busy = false;
+            if (status->state == runtime::container_state::running) on_running(container, run_of(*status));
+            if (status->state == runtime::container_state::exited) on_exited(container, run_of(*status));
+            context_.sync();
+          },
+          [this, container, id, was_running](caf::error&) {
+            if (was_running && !is_running(container, id)) return;
+            auto& state = context_.record_of(container);
+            state.busy = state.holds_next = false;
+            if (!is_running(container, id)) return context_.sync();
+            auto lost = *state.current;
+            lost.mark_lost();
+            lost.finished = context_.now();
+            on_exited(container, std::move(lost));
+          });
+}
+
+void pod_containers::run_post_start(const std::string& container) {
+  auto& state = context_.record_of(container);
+  state.started = state.ready = false;
+  const auto spec = context_.spec_of(container);
+  const auto hook = spec.lifecycle().post_start();
+  const runtime::container_id id{state.current->id};
+  if (!hook) return on_post_start_done(container, id, true);
+  if (hook.sleep())
+    return context_.self->delayed_send(context_.self, std::chrono::seconds(hook.sleep().seconds()), start_atom::value,
+                                       container, id);
+  prober_.run_check(
+      node::check_of(hook.document(), spec), id.value, hook.exec() ? hook_command_timeout : hook_request_timeout,
+      [this, container, id](bool success, bool, const std::string&) { on_post_start_done(container, id, success); });
+}
+
+void pod_containers::on_post_start_done(const std::string& container, const runtime::container_id& id, bool success) {
+  if (!is_running(container, id)) return; // Its exit has released the containers that waited for it.
+  if (!success) {
+    context_.event(true, "FailedPostStartHook", "PostStartHook failed", container);
+    return stop(container, node::grace_seconds(*context_.pod), "FailedPostStartHook");
   }
-  if (std::holds_alternative<std::monostate>(what)) return done(true, false, "");
-  auto ip = record.ips.empty() ? std::string() : record.ips.front();
-  self->request(ctx->config.prober, caf::timespan(timeout) + ctx->config.call_timeout, http_atom::value,
-                share(network_of(what, ip, timeout)))
-    .then([done](const check_result& r) { done(r.success, false, r.output); },
-          [done](caf::error& e) { done(false, true, user_text(e)); });
+  auto& state = context_.record_of(container);
+  state.hooked = state.holds_next = false;
+  prober_.container_started(container);
+  context_.sync();
+}
+
+void pod_containers::stop(const std::string& container, std::int64_t grace, std::string message) {
+  const auto& state = context_.record.of(container);
+  if (!state.running() || !stopping_.insert(container).second) return;
+  context_.event(false, "Killing", std::move(message), container);
+  const runtime::container_id id{state.current->id};
+  const auto spec = context_.spec_of(container);
+  const auto hook = spec.lifecycle().pre_stop();
+  if (!hook || grace <= 0) return kill(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
+  if (hook.sleep()) {
+    const auto delay = std::min(grace, hook.sleep().seconds());
+    return context_.self->delayed_send(context_.self, std::chrono::seconds(delay), stop_atom::value, container, id,
+                                       grace - delay);
+  }
+  prober_.run_check(node::check_of(hook.document(), spec), id.value, std::chrono::seconds(grace),
+                    [this, container, id, grace, started = context_.now()](bool success, bool, const std::string&) {
+                      if (!success) context_.event(true, "FailedPreStopHook", "PreStopHook failed", container);
+                      kill(container, id, node::stop_grace(grace, context_.now() - started));
+                    });
+}
+
+void pod_containers::kill(const std::string& container, const runtime::container_id& id, std::uint32_t grace) {
+  const auto timeout = context_.config().runtime_timeout + std::chrono::seconds(grace);
+  context_.self->request(context_.config().runtime.pods, timeout, stop_atom::value, id, grace)
+      .then(
+          [this, container, id] {
+            if (is_running(container, id)) refresh(container, id);
+          },
+          [this, container](caf::error&) {
+            stopping_.erase(container);
+            context_.wake_in(kill_backoff);
+          });
 }
 
 } // namespace troupe::actors::kubelet

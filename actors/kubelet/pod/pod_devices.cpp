@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_devices.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/kubelet/pod/start_failure.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -20,34 +21,34 @@ bool wants_devices(const api::object& pod) {
 
 } // namespace
 
-task<> allocate_devices(pod_state& owner) {
-  const auto& config = owner.ctx->config;
-  if (!config.devices || !wants_devices(*owner.pod)) co_return;
+task<> allocate_devices(pod_context& context) {
+  const auto& config = context.config();
+  if (!config.devices || !wants_devices(*context.pod)) co_return;
   try {
-    co_await owner.self->request(owner.kubelet, config.runtime_timeout, make_atom::value, owner.pod).as<void>();
+    co_await context.self->request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod).as<void>();
   } catch (const request_error& error) {
     const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
-    owner.record.reason = "UnexpectedAdmissionError";
-    owner.record.message = "Pod was rejected: " + why;
-    throw sandbox_failure(owner.record.reason, why, api::duration::zero());
+    context.record.reason = "UnexpectedAdmissionError";
+    context.record.message = "Pod was rejected: " + why;
+    throw sandbox_failure(context.record.reason, why, api::duration::zero());
   }
 }
 
-task<device_grant> devices_of(pod_state& owner, std::string container) {
-  const auto& config = owner.ctx->config;
+task<device_grant> devices_of(pod_context& context, std::string container) {
+  const auto& config = context.config();
   const auto timeout = config.runtime_timeout;
-  const auto spec = node::container_named(*owner.pod, container).spec;
+  const auto spec = context.spec_of(container);
   const bool from_plugins = config.devices && wants_devices(spec);
   const bool from_claims = config.resource_claims && !spec.resources().claims().empty();
   device_grant all;
   if (from_plugins) {
-    const std::string uid(owner.pod->uid());
-    const auto given = co_await owner.self->request(config.devices, timeout, start_atom::value, uid, container);
+    const std::string uid(context.pod->uid());
+    const auto given = co_await context.self->request(config.devices, timeout, start_atom::value, uid, container);
     all = *given;
   }
   if (from_claims) {
     const auto given =
-        co_await owner.self->request(config.resource_claims, timeout, start_atom::value, owner.pod, container);
+        co_await context.self->request(config.resource_claims, timeout, start_atom::value, context.pod, container);
     all.cdi_devices.insert(all.cdi_devices.begin(), given->cdi_devices.begin(), given->cdi_devices.end());
   }
   co_return all;

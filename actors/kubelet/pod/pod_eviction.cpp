@@ -1,6 +1,6 @@
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_eviction.hpp"
 #include "policies/kubelet/node/eviction.hpp"
-#include "policies/kubelet/node/shutdown.hpp"
+#include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
 #include <algorithm>
 
@@ -9,70 +9,50 @@ namespace troupe::actors::kubelet {
 namespace node = policies::node;
 
 namespace {
-/// A measurement that takes long is repeated the more seldom, so that it never takes more than two percent of the time.
-constexpr int rest_per_work = 50;
+/// A slow measurement is repeated less often, so that it takes at most two percent of the time.
+constexpr int idle_per_busy = 50;
 } // namespace
 
-void pod_state::arm_usage(caf::timespan pause) {
-  if (usage_armed || !ctx->config.disk || !node::has_disk_limits(*pod)) return;
-  usage_armed = true;
-  self->delayed_send(self, pause, stats_atom::value);
+void pod_eviction::schedule(caf::timespan delay) {
+  if (scheduled_ || !context_.config().disk || !node::has_disk_limits(*context_.pod)) return;
+  scheduled_ = true;
+  context_.self->delayed_send(context_.self, delay, stats_atom::value);
 }
 
-void pod_state::look_at_usage() {
-  usage_armed = false;
-  if (record.ending || node::is_finished(*pod, record)) return;
-  auto places = node::volume_places(*pod, directory());
+void pod_eviction::measure_disk_usage() {
+  scheduled_ = false;
+  if (context_.record.ending || node::is_finished(*context_.pod, context_.record)) return;
+  const auto places = node::volume_places(*context_.pod, context_.directory());
   if (!places) return;
-  auto order = node::disk_limits(*pod, record, *places, node::log_directory(ctx->config.logs_dir, *pod));
-  auto asked = now();
-  auto interval = ctx->config.usage_interval;
-  self->request(ctx->config.disk, ctx->config.runtime_timeout, stats_atom::value, share(std::move(order)))
-    .then(
-      [this, asked, interval](const std::string& exceeded) {
-        if (!exceeded.empty()) return evict(exceeded);
-        arm_usage(std::max(interval, caf::timespan(now() - asked) * rest_per_work));
-      },
-      [this, interval](caf::error&) { arm_usage(interval); });
+  const auto& config = context_.config();
+  auto limits =
+      node::disk_limits(*context_.pod, context_.record, *places, node::log_directory(config.logs_dir, *context_.pod));
+  context_.self->request(config.disk, config.runtime_timeout, stats_atom::value, share(std::move(limits)))
+      .then(
+          [this, started = context_.now()](const std::string& exceeded) {
+            if (!exceeded.empty()) return evict(exceeded);
+            schedule(
+                std::max(context_.config().usage_interval, caf::timespan(context_.now() - started) * idle_per_busy));
+          },
+          [this](caf::error&) { watch_disk_usage(); });
 }
 
-void pod_state::evict(std::string message) {
-  if (record.ending || !record.reason.empty()) return;
-  record.reason = node::evicted_reason;
-  record.message = message;
-  event(true, node::evicted_reason, std::move(message));
-  sync();
+void pod_eviction::evict(std::string message) {
+  if (context_.record.ending || !context_.record.reason.empty()) return;
+  context_.record.reason = node::evicted_reason;
+  context_.record.message = message;
+  context_.event(true, node::evicted_reason, std::move(message));
+  context_.sync();
 }
 
-void pod_state::end_with_machine(std::int64_t seconds) {
-  grace_max = seconds;
-  if (record.reason.empty() && !record.ending) {
-    record.reason = node::shutdown_reason;
-    record.message = node::shutdown_message;
-  }
-  sync();
-}
-
-/// A pod that this node has not run yet fails for good if it asks for what the node does not give.
-void pod_state::admit() {
-  if (!record.sandbox_id.empty() || !record.reason.empty() || pod->deleting()) return;
-  auto refused = node::refuse(*pod, ctx->config.abilities);
-  if (!refused) refused = misfit;
-  if (!refused) return;
-  event(true, refused->reason, refused->message);
-  record.reason = refused->reason;
-  record.message = "Pod was rejected: " + refused->message;
-}
-
-/// `activeDeadlineSeconds`: the pod fails for good when its time is over.
-void pod_state::look_at_deadline() {
-  auto seconds = view().spec().active_deadline_seconds().value_or(0);
-  if (seconds <= 0 || !record.reason.empty() || node::is_finished(*pod, record)) return;
-  auto end = record.start_time + std::chrono::seconds(seconds);
-  if (now() < end) return wake_at(end);
-  record.reason = node::deadline_reason;
-  record.message = "Pod was active on the node longer than the specified deadline";
-  event(false, node::deadline_reason, record.message);
+void pod_eviction::check_deadline() {
+  const auto seconds = context_.view().spec().active_deadline_seconds().value_or(0);
+  if (seconds <= 0 || !context_.record.reason.empty() || node::is_finished(*context_.pod, context_.record)) return;
+  const auto deadline = context_.record.start_time + std::chrono::seconds(seconds);
+  if (context_.now() < deadline) return context_.wake_at(deadline);
+  context_.record.reason = node::deadline_reason;
+  context_.record.message = "Pod was active on the node longer than the specified deadline";
+  context_.event(false, node::deadline_reason, context_.record.message);
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,96 +1,168 @@
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_prober.hpp"
+#include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
+
 using node::probe_kind;
 
-pod_state::probe_job* pod_state::find_probe(const std::string& run_id, probe_kind kind) {
-  auto found =
-      std::find_if(probes.begin(), probes.end(), [&](auto& p) { return p.run_id == run_id && p.kind == kind; });
-  return found == probes.end() ? nullptr : &*found;
+namespace {
+
+network_check network_of(const node::check& what, const std::string& pod_ip, api::duration timeout) {
+  network_check out;
+  out.timeout_us = timeout.count();
+  if (auto* http = std::get_if<node::http_check>(&what)) {
+    out.what = http->scheme == "https" ? network_check::kind::https : network_check::kind::http;
+    out.host = http->host.empty() ? pod_ip : http->host;
+    out.port = http->port;
+    out.path = http->path;
+    out.headers = http->headers;
+  } else if (auto* tcp = std::get_if<node::tcp_check>(&what)) {
+    out.host = tcp->host.empty() ? pod_ip : tcp->host;
+    out.port = tcp->port;
+  } else if (auto* grpc = std::get_if<node::grpc_check>(&what)) {
+    out.what = network_check::kind::grpc;
+    out.host = pod_ip;
+    out.port = grpc->port;
+    out.path = grpc->service;
+  }
+  return out;
 }
 
-void pod_state::begin_probes(const std::string& container) {
-  auto& r = record_of(container);
-  auto spec = node::container_named(*pod, container);
-  if (!spec.spec || !r.running()) return;
-  // Until the startup probe has succeeded the others wait.
-  auto kinds = r.started ? std::vector{probe_kind::readiness, probe_kind::liveness} : std::vector{probe_kind::startup};
-  for (auto kind : kinds) {
-    auto probe = node::probe_of(spec.spec, kind);
-    if (!probe || find_probe(r.current->id, kind)) continue;
-    probes.push_back({container, r.current->id, kind, std::move(*probe), {}, {}});
-    arm_probe(probes.back());
+} // namespace
+
+void pod_prober::container_started(const std::string& container) {
+  auto& state = context_.record_of(container);
+  const auto spec = context_.spec_of(container);
+  state.started = !spec.startup_probe();
+  state.ready = state.started && !spec.readiness_probe();
+  start_probes(container);
+}
+
+void pod_prober::start_probes(const std::string& container) {
+  const auto& state = context_.record_of(container);
+  if (!state.running()) return;
+  const auto spec = context_.spec_of(container);
+  // The other probes wait until the startup probe has succeeded.
+  const auto kinds =
+      state.started ? std::vector{probe_kind::readiness, probe_kind::liveness} : std::vector{probe_kind::startup};
+  for (const auto kind : kinds) {
+    auto probe = node::probe_of(spec, kind);
+    if (!probe || find(state.current->id, kind)) continue;
+    jobs_.push_back({container, state.current->id, kind, std::move(*probe), {}, {}, {}});
+    schedule(jobs_.back());
   }
 }
 
-void pod_state::arm_probe(const probe_job& job) {
-  auto& r = record.of(job.container);
-  auto started = r.current ? r.current->started : now();
-  auto due = job.soon.value_or(node::next_probe(job.spec, started, job.previous));
-  auto pause = std::max<api::duration>(due - now(), api::duration(0));
-  self->delayed_send(self, caf::timespan(pause), tick_atom::value, job.run_id, static_cast<std::uint32_t>(job.kind));
+void pod_prober::stop_probes(const std::string& run_id) {
+  std::erase_if(jobs_, [&](const auto& job) { return job.run_id == run_id; });
 }
 
-void pod_state::probe(const std::string& run_id, std::uint32_t kind_number) {
-  auto kind = static_cast<probe_kind>(kind_number);
-  auto* job = find_probe(run_id, kind);
-  if (!job || !record.of(job->container).running()) return;
-  if (record.ending && kind != probe_kind::readiness) return;
-  job->previous = now();
-  run_check(job->spec.what, *record.of(job->container).current, job->spec.timeout,
+void pod_prober::stop_probes_of(const std::string& container) {
+  std::erase_if(jobs_, [&](const auto& job) { return job.container == container; });
+}
+
+pod_prober::probe_job* pod_prober::find(const std::string& run_id, probe_kind kind) {
+  const auto found =
+      std::ranges::find_if(jobs_, [&](const auto& job) { return job.run_id == run_id && job.kind == kind; });
+  return found == jobs_.end() ? nullptr : &*found;
+}
+
+void pod_prober::schedule(const probe_job& job) const {
+  const auto& run = context_.record.of(job.container).current;
+  const auto due =
+      job.early_retry.value_or(node::next_probe(job.spec, run ? run->started : context_.now(), job.previous));
+  const auto delay = std::max<api::duration>(due - context_.now(), api::duration(0));
+  context_.self->delayed_send(context_.self, caf::timespan(delay), tick_atom::value, job.run_id,
+                              static_cast<std::uint32_t>(job.kind));
+}
+
+void pod_prober::on_timer(const std::string& run_id, probe_kind kind) {
+  auto* job = find(run_id, kind);
+  if (!job || !context_.record.of(job->container).running()) return;
+  if (context_.record.ending && kind != probe_kind::readiness) return;
+  job->previous = context_.now();
+  run_check(job->spec.what, context_.record.of(job->container).current->id, job->spec.timeout,
             [this, run_id, kind](bool success, bool errored, const std::string& output) {
-              probed(run_id, kind, success, errored, output);
+              if (auto* still_running = find(run_id, kind)) on_result(*still_running, success, errored, output);
             });
 }
 
-void pod_state::probed(const std::string& run_id, probe_kind kind, bool success, bool errored,
-                       const std::string& output) {
-  auto* job = find_probe(run_id, kind);
-  if (!job) return;
-  auto container = job->container;
-  auto& r = record_of(container);
-  job->soon.reset();
-  if (!success && kind == probe_kind::readiness && !r.ready && r.current)
-    job->soon = node::next_while_starting(job->spec, r.current->started, *job->previous);
-  if (job->soon) return arm_probe(*job); // It says nothing yet.
-  ctx->probes->count({std::string(pod->ns()), std::string(pod->name()), std::string(pod->uid()), container,
-                      kind == probe_kind::liveness    ? "Liveness"
-                      : kind == probe_kind::readiness ? "Readiness"
-                                                      : "Startup",
-                      errored ? "unknown" : success ? "successful" : "failed"});
+void pod_prober::on_result(probe_job& job, bool success, bool errored, const std::string& output) {
+  const auto& state = context_.record_of(job.container);
+  job.early_retry.reset();
+  if (!success && job.kind == probe_kind::readiness && !state.ready && state.current)
+    job.early_retry = node::next_while_starting(job.spec, state.current->started, *job.previous);
+  if (job.early_retry) return schedule(job); // This failure is not counted.
+  const auto object = context_.view();
+  const char* result = errored ? "unknown" : success ? "successful" : "failed";
+  context_.ctx->probes->count({std::string(object.ns()), std::string(object.name()), std::string(object.uid()),
+                               job.container, std::string(node::probe_name(job.kind)), result});
   if (!success)
-    event(true, errored ? "ProbeError" : "Unhealthy", node::unhealthy_text(kind, errored, output), container);
-  // A check that could not be carried out says nothing about the container.
-  auto verdict = errored ? std::nullopt : node::fold(job->fold, job->spec, success);
-  if (!verdict) return arm_probe(*job);
+    context_.event(true, errored ? "ProbeError" : "Unhealthy", node::unhealthy_text(job.kind, errored, output),
+                   job.container);
+  // A check that could not be run says nothing about the container.
+  const auto passed = errored ? std::nullopt : node::fold(job.fold, job.spec, success);
+  if (!passed.has_value()) return schedule(job);
+  on_threshold(job, *passed);
+}
+
+void pod_prober::on_threshold(probe_job& job, bool passed) {
+  // These are copies because the job may be erased.
+  const auto container = job.container, run_id = job.run_id;
+  const auto kind = job.kind;
+  auto& state = context_.record_of(container);
   if (kind == probe_kind::readiness) {
-    bool changed = r.ready != *verdict;
-    r.ready = *verdict;
-    arm_probe(*job);
-    if (changed) sync();
+    schedule(job);
+    if (std::exchange(state.ready, passed) == passed) return;
+  } else if (!passed) {
+    const auto grace = job.spec.grace_seconds.value_or(node::grace_seconds(*context_.pod));
+    stop_probes(run_id);
+    auto killed = *state.current;
+    killed.exit_code = 137;
+    const bool restarts = node::restarts(*context_.pod, node::container_named(*context_.pod, container), killed);
+    state.ready = false;
+    stop_container_(container, grace, node::probe_kill_text(container, kind, restarts));
+  } else if (kind == probe_kind::liveness) {
+    return schedule(job);
+  } else {
+    std::erase_if(jobs_, [&](const auto& each) { return each.run_id == run_id && each.kind == kind; });
+    state.started = true;
+    state.ready = !context_.spec_of(container).readiness_probe();
+    start_probes(container);
+  }
+  context_.sync();
+}
+
+void pod_prober::run_check(const node::check& what, const std::string& run_id, api::duration timeout,
+                           const check_done& done) const {
+  if (auto* exec = std::get_if<node::exec_check>(&what)) {
+    auto milliseconds = static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
+    auto command = exec->command;
+    context_.self
+        ->request(context_.config().runtime.pods, caf::timespan(timeout) + context_.config().call_timeout,
+                  exec_atom::value, runtime::container_id{run_id}, command, milliseconds)
+        .then(
+            [done, command](const runtime::exec_result& r) {
+              if (r.timed_out)
+                return done(false, false, fmt::format("command \"{}\" timed out", fmt::join(command, " ")));
+              done(r.exit_code == 0, false, r.out + r.err);
+            },
+            [done](caf::error& e) { done(false, true, user_text(e)); });
     return;
   }
-  if (*verdict) {
-    if (kind == probe_kind::liveness) return arm_probe(*job);
-    std::erase_if(probes, [&](auto& p) { return p.run_id == run_id && p.kind == kind; });
-    auto spec = node::container_named(*pod, container);
-    r.started = true;
-    r.ready = !spec.spec.readiness_probe();
-    begin_probes(container);
-    return sync();
-  }
-  auto grace = job->spec.grace_seconds.value_or(node::grace_seconds(*pod));
-  std::erase_if(probes, [&](auto& p) { return p.run_id == run_id; });
-  node::container_run assumed = *r.current;
-  assumed.exit_code = 137;
-  bool again = node::restarts(*pod, node::container_named(*pod, container), assumed);
-  r.ready = false;
-  stop_container(container, grace, node::probe_kill_text(container, kind, again));
-  sync();
+  if (std::holds_alternative<std::monostate>(what)) return done(true, false, "");
+  auto ip = context_.record.ips.empty() ? std::string() : context_.record.ips.front();
+  context_.self
+      ->request(context_.config().prober, caf::timespan(timeout) + context_.config().call_timeout, http_atom::value,
+                share(network_of(what, ip, timeout)))
+      .then([done](const check_result& r) { done(r.success, false, r.output); },
+            [done](caf::error& e) { done(false, true, user_text(e)); });
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,83 +1,79 @@
-#include "actors/framework/base/error.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_resizer.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
 
 namespace {
-constexpr api::duration resize_pause = std::chrono::seconds(10);
-}
+constexpr api::duration resize_backoff = std::chrono::seconds(10);
+} // namespace
 
-/// Gives running containers the resources that the pod asks for by now, if the node has them.
-void pod_state::resize() {
-  if (resizing || !record.sandbox_ready || !record.reason.empty()) return;
-  if (node::plan_resize(*pod, record).empty()) {
-    record.resize_reason.clear();
-    resize_refused = 0;
+void pod_resizer::sync() {
+  if (busy_ || !context_.record.sandbox_ready || !context_.record.reason.empty()) return;
+  if (node::plan_resize(*context_.pod, context_.record).empty()) {
+    context_.record.resize_reason.clear();
+    failed_generation_ = 0;
     return;
   }
-  if (auto left = resize_hold_until - steady_now(); left > api::duration{} && pod->generation() == resize_refused)
-    return wake_in(left);
-  resizing = true;
-  self->request(kubelet, ctx->config.call_timeout, runtime::resize_atom::value, pod)
+  const auto generation = context_.pod->generation();
+  if (const auto left = retry_at_ - context_.steady_now(); left > api::duration{} && generation == failed_generation_)
+    return context_.wake_in(left);
+  busy_ = true;
+  context_.self->request(context_.kubelet, context_.config().call_timeout, runtime::resize_atom::value, context_.pod)
       .then(
-          [this, generation = pod->generation()](const std::string& reason, const std::string& message) {
-            if (reason.empty()) return give_resources();
-            resizing = false;
-            if (record.resize_reason != reason || resize_refused != generation)
-              event(true, "Resize" + reason, node::resize_pending_text(*pod, {reason, message}));
-            record.resize_reason = reason;
-            record.resize_message = message;
-            hold_resize(generation);
+          [this, generation](const std::string& reason, const std::string& message) {
+            if (reason.empty()) return start_task(apply());
+            if (context_.record.resize_reason != reason || failed_generation_ != generation)
+              context_.event(true, "Resize" + reason, node::resize_pending_text(*context_.pod, {reason, message}));
+            context_.record.resize_reason = reason;
+            context_.record.resize_message = message;
+            back_off(generation);
           },
-          [this](caf::error&) {
-            resizing = false;
-            hold_resize(pod->generation());
-          });
+          [this](caf::error&) { back_off(context_.pod->generation()); });
 }
 
-/// Others may end meanwhile, and another version of the pod may ask for less.
-void pod_state::hold_resize(std::int64_t generation) {
-  resize_refused = generation;
-  resize_hold_until = steady_now() + resize_pause;
-  wake_in(resize_pause);
-  report();
+void pod_resizer::back_off(std::int64_t generation) {
+  busy_ = false;
+  failed_generation_ = generation;
+  retry_at_ = context_.steady_now() + resize_backoff;
+  context_.wake_in(resize_backoff);
+  context_.report();
 }
 
-void pod_state::give_resources() {
-  record.resize_reason.clear();
-  auto plan = node::plan_resize(*pod, record);
-  runtime::pod_limits wanted{record.sandbox_id, node::pod_limits(*pod), {}};
-  std::map<std::string, std::pair<std::string, api::json::object>> given; // Run and resources by name.
-  for (auto& each : plan.adapt) {
-    const auto spec = node::container_named(*pod, each).spec;
-    auto id = record.of(each).current->id;
-    wanted.containers[id] = node::container_limits(*pod, spec, node::memory_of(ctx->config.facts));
-    given[each] = {id, spec.resources().document()};
+task<> pod_resizer::apply() {
+  const auto& config = context_.config();
+  context_.record.resize_reason.clear();
+  const auto plan = node::plan_resize(*context_.pod, context_.record);
+  runtime::pod_limits limits{context_.record.sandbox_id, node::pod_limits(*context_.pod), {}};
+  std::map<std::string, api::json::object> resources; // By the ID of the run.
+  for (const auto& container : plan.adapt) {
+    const auto spec = context_.spec_of(container);
+    const auto& id = context_.record.of(container).current->id;
+    limits.containers[id] = node::container_limits(*context_.pod, spec, node::memory_of(config.facts));
+    resources[id] = spec.resources().document();
   }
-  self->request(ctx->config.runtime.pods, ctx->config.runtime_timeout, runtime::resize_atom::value,
-                share(std::move(wanted)))
-      .then(
-          [this, given, restart = plan.restart] {
-            resizing = false;
-            for (auto& [each, run] : given)
-              if (auto& r = record_of(each); r.running() && r.current->id == run.first) r.resources = run.second;
-            for (auto& each : restart)
-              stop_container(each, node::grace_seconds(*pod),
-                             fmt::format("Container {} resize requires restart", each));
-            sync();
-          },
-          [this](caf::error& e) {
-            resizing = false;
-            event(true, "ResizeError", "Error resizing pod: " + user_text(e));
-            hold_resize(pod->generation());
-          });
+  const auto request = share(std::move(limits));
+  try {
+    co_await context_.self->request(config.runtime.pods, config.runtime_timeout, runtime::resize_atom::value, request);
+  } catch (const request_error& error) {
+    context_.event(true, "ResizeError", "Error resizing pod: " + user_text(error.cause()));
+    back_off(context_.pod->generation());
+    co_return;
+  }
+  busy_ = false;
+  for (const auto& container : plan.adapt)
+    if (auto& state = context_.record_of(container); state.running() && resources.contains(state.current->id))
+      state.resources = resources[state.current->id];
+  for (const auto& container : plan.restart)
+    containers_.stop(container, node::grace_seconds(*context_.pod),
+                     fmt::format("Container {} resize requires restart", container));
+  context_.sync();
 }
 
 } // namespace troupe::actors::kubelet

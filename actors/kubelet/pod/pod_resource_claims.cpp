@@ -1,20 +1,13 @@
+#include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/kubelet/pod/pod.hpp"
 #include <algorithm>
 
 namespace troupe::actors::kubelet {
 
 namespace {
-
-/// The API server lets a node read a claim a moment after the pod is bound: the first failures are nobody's concern.
-constexpr api::duration resource_claims_grace = std::chrono::seconds(1),
-                        resource_claims_pause = std::chrono::seconds(2),
-                        resource_claims_pause_max = std::chrono::seconds(30);
-
-bool has_resource_claims(const pod_state& p) {
-  return p.ctx->config.resource_claims && !p.view().spec().resource_claims().empty();
-}
-
+/// The API server lets a node read a claim only a moment after the pod is bound, so early failures are not reported.
+constexpr api::duration authorization_delay = std::chrono::seconds(1);
+constexpr api::duration prepare_backoff_max = std::chrono::seconds(30), release_backoff = std::chrono::seconds(2);
 } // namespace
 
 void tell_pods_of_node(const resource_claims_actor& to, const api::object_table& pods) {
@@ -25,42 +18,49 @@ void tell_pods_of_node(const resource_claims_actor& to, const api::object_table&
   actors::notify(to, list_atom::value, std::move(uids));
 }
 
-task<> prepare_resource_claims(pod_state& p) {
-  if (!has_resource_claims(p)) co_return;
-  const auto& config = p.ctx->config;
+bool pod_resource_claims::has_claims() const {
+  return context_.config().resource_claims && !context_.view().spec().resource_claims().empty();
+}
+
+task<> pod_resource_claims::prepare() {
+  if (!has_claims()) co_return;
+  const auto& config = context_.config();
   const std::string whole_pod;
   try {
-    co_await p.self->request(config.resource_claims, config.runtime_timeout, start_atom::value, p.pod, whole_pod);
+    co_await context_.self->request(config.resource_claims, config.runtime_timeout, start_atom::value, context_.pod,
+                                    whole_pod);
   } catch (const request_error& error) {
-    const auto waited = p.steady_now() - p.seen_since;
-    if (waited < resource_claims_grace) throw sandbox_failure::retry_soon();
+    const auto waited = context_.steady_now() - context_.seen_since;
+    if (waited < authorization_delay) throw sandbox_failure::retry_soon();
     throw sandbox_failure("FailedPrepareDynamicResources",
                           "Failed to prepare dynamic resources: " + user_text(error.cause()),
-                          std::min<api::duration>(waited, resource_claims_pause_max));
+                          std::min<api::duration>(waited, prepare_backoff_max));
   }
 }
 
-bool returned_resource_claims(pod_state& p) {
-  if (!has_resource_claims(p) || p.devices_return == claims_return::done) return true;
-  bool runs = p.record.sandbox_busy || std::any_of(p.record.containers.begin(), p.record.containers.end(),
-                                                   [](auto& c) { return c.second.running() || c.second.busy; });
-  if (runs || p.devices_return == claims_return::under_way) return false;
-  if (p.record.sandbox_ready) { // It may have devices, too, as network interfaces.
-    p.stop_sandbox();
+bool pod_resource_claims::ensure_released() {
+  if (!has_claims() || released_) return true;
+  const auto in_use = [](const auto& each) { return each.second.running() || each.second.busy; };
+  if (releasing_ || context_.record.sandbox_busy || std::ranges::any_of(context_.record.containers, in_use))
+    return false;
+  if (context_.record.sandbox_ready) { // A sandbox can use devices too, as network interfaces.
+    sandbox_.stop();
     return false;
   }
-  p.devices_return = claims_return::under_way;
-  auto& config = p.ctx->config;
-  p.self->request(config.resource_claims, config.runtime_timeout, remove_atom::value, std::string(p.pod->uid()))
+  releasing_ = true;
+  const auto& config = context_.config();
+  context_.self
+      ->request(config.resource_claims, config.runtime_timeout, remove_atom::value, std::string(context_.pod->uid()))
       .then(
-          [&p] {
-            p.devices_return = claims_return::done;
-            p.sync();
+          [this] {
+            released_ = true;
+            context_.sync();
           },
-          [&p](caf::error& e) {
-            p.event(true, "FailedUnprepareDynamicResources", "Failed to unprepare dynamic resources: " + user_text(e));
-            p.devices_return = claims_return::not_begun;
-            p.wake_in(resource_claims_pause);
+          [this](caf::error& error) {
+            context_.event(true, "FailedUnprepareDynamicResources",
+                           "Failed to unprepare dynamic resources: " + user_text(error));
+            releasing_ = false;
+            context_.wake_in(release_backoff);
           });
   return false;
 }

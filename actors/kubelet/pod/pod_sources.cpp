@@ -1,31 +1,31 @@
 #include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
 #include "policies/kubelet/pod/references.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::kubelet {
 
 wanted_objects pod_sources::referenced() const {
-  const auto refs = policies::node::references_of(*owner_.pod);
-  return {std::string(owner_.pod->ns()),
+  const auto refs = policies::node::references_of(*context_.pod);
+  return {std::string(context_.pod->ns()),
           {refs.config_maps.begin(), refs.config_maps.end()},
           {refs.secrets.begin(), refs.secrets.end()},
           {refs.claims.begin(), refs.claims.end()}};
 }
 
 void pod_sources::watch() const {
-  if (const auto& sources = owner_.ctx->config.sources)
-    owner_.self->send(sources, watch_atom::value, share(referenced()), caf::actor_cast<caf::actor>(owner_.self));
+  if (const auto& sources = context_.config().sources)
+    context_.self->send(sources, watch_atom::value, share(referenced()), caf::actor_cast<caf::actor>(context_.self));
 }
 
 task<shared<found_objects>> pod_sources::read() {
-  const auto& config = owner_.ctx->config;
+  const auto& config = context_.config();
   if (!config.sources) co_return shared<found_objects>();
   auto references = referenced();
-  references.at_once = policies::node::is_static(*owner_.pod);
+  references.at_once = policies::node::is_static(*context_.pod);
   const auto wanted = share(std::move(references));
-  const auto cached = co_await owner_.self->request(config.sources, config.call_timeout, read_atom::value, wanted);
+  const auto cached = co_await context_.self->request(config.sources, config.call_timeout, read_atom::value, wanted);
   if (wanted->at_once) co_return cached;
   auto found = *cached;
   co_await fetch_missing("configmaps", wanted->config_maps, found.config_maps);
@@ -39,9 +39,10 @@ task<> pod_sources::fetch_missing(const char* resource, const std::vector<std::s
   for (const auto& name : names) {
     const auto key = fmt::format("{}/{}", resource, name);
     if (found.contains(name) || not_in_api_.contains(key)) continue;
-    const auto call = apiserver::get(owner_.node_user(), {"", "v1", resource}, {std::string(owner_.pod->ns()), name});
+    const auto call =
+        apiserver::get(context_.node_user(), {"", "v1", resource}, {std::string(context_.pod->ns()), name});
     try {
-      const auto reply = co_await owner_.call_api(call);
+      const auto reply = co_await context_.call_api(call);
       if (reply->ok() && reply->object) found.emplace(name, reply->object);
     } catch (const request_error&) {
       // An unreachable API server must not delay the pod at every attempt.

@@ -9,12 +9,12 @@
 
 namespace troupe::actors::kubelet {
 
-struct pod_state;
+class pod_context;
 
 /// Reads the ConfigMaps, Secrets, PVCs and Services that one pod refers to.
 class pod_sources {
 public:
-  explicit pod_sources(pod_state& owner) : owner_(owner) {}
+  explicit pod_sources(pod_context& context) : context_(context) {}
 
   /// Subscribes the pod to changes of these objects.
   void watch() const;
@@ -27,7 +27,7 @@ private:
   [[nodiscard]] wanted_objects referenced() const;
   task<> fetch_missing(const char* resource, const std::vector<std::string>& names, object_map& found);
 
-  pod_state& owner_;
+  pod_context& context_;
   std::set<std::string> not_in_api_; ///< As "secrets/NAME". Only the informers can still bring these.
 };
 

@@ -1,7 +1,7 @@
+#include "actors/kubelet/pod/pod_status_manager.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/error.hpp"
-#include "actors/kubelet/pod/pod.hpp"
 #include "policies/api/conditions.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include <algorithm>
 
@@ -11,7 +11,7 @@ namespace node = policies::node;
 
 namespace {
 
-constexpr api::duration first_write_pause = std::chrono::milliseconds(500), write_pause_max = std::chrono::seconds(10);
+constexpr api::duration first_backoff = std::chrono::milliseconds(500), backoff_max = std::chrono::seconds(10);
 
 /// Merge patch between two statuses: changed members as they are, missing ones as null.
 api::json::object difference(const api::json::object& before, const api::json::object& after) {
@@ -25,10 +25,10 @@ api::json::object difference(const api::json::object& before, const api::json::o
   return out;
 }
 
-bool says_ready(corev1::pod_status status) { return api::is_condition_true(status.conditions(), "Ready"); }
+bool is_ready(corev1::pod_status status) { return api::is_condition_true(status.conditions(), "Ready"); }
 
-/// When the last container ended that is only waiting for its run with another image; the epoch if there is none.
-api::time_point last_swap(corev1::pod pod, const node::pod_record& record) {
+/// Returns the latest exit of a container that waits to run with a new image, or the epoch if there is none.
+api::time_point last_image_change(corev1::pod pod, const node::pod_record& record) {
   api::time_point out{};
   for (auto c : pod.spec().containers()) {
     auto& r = record.of(c.name());
@@ -40,60 +40,65 @@ api::time_point last_swap(corev1::pod pod, const node::pod_record& record) {
 
 } // namespace
 
-void pod_state::report() {
-  // A status of this generation would say that the pod has what it asks for.
-  if (writing || gone || resizing) return;
-  if (record.ending && finishing && !cleaned) return;
-  auto status = node::pod_status(*pod, record, now());
-  auto patch = difference(pod->status(), status);
+void pod_status_manager::report() {
+  if (writing_ || context_.gone) return;
+  const auto document = node::pod_status(*context_.pod, context_.record, context_.now());
+  auto patch = difference(context_.pod->status(), document);
   if (patch.empty()) return;
-  auto phase = corev1::pod_status(status).phase();
-  if ((phase == "Succeeded" || phase == "Failed") && !returned_resource_claims(*this)) return;
-  // A pod that just began is expected to run in a moment: one write then says it all.
-  bool first = !pod->status().contains("containerStatuses") && corev1::pod_status(status).phase() == "Pending";
-  bool trouble = std::any_of(record.containers.begin(), record.containers.end(),
-                             [](auto& c) { return !c.second.waiting_reason.empty(); });
-  auto settled = begun + std::chrono::duration_cast<api::duration>(ctx->config.settle);
-  if (first && !trouble && !record.ending && now() < settled) return wake_at(settled);
-  // So is a container with a new image: as in Kubernetes, its pod stays ready for that moment.
-  auto swapped = last_swap(*pod, record) + std::chrono::duration_cast<api::duration>(ctx->config.settle);
-  if (!trouble && !record.ending && now() < swapped) return wake_at(swapped);
-  if (says_ready(status) && !says_ready(pod->status()))
-    ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::ready, "kubelet");
-  if (corev1::pod_status(status).phase() == "Running" && view().status().phase() == "Pending")
-    ctx->pod_starts->observe(std::chrono::duration<double>(now() - begun).count());
-  write_status(std::move(patch));
+  const corev1::pod_status before = context_.view().status(), after(document);
+  if ((after.phase() == "Succeeded" || after.phase() == "Failed") && !resource_claims_.ensure_released()) return;
+  if (wait_to_settle(after)) return;
+  if (is_ready(after) && !is_ready(before))
+    context_.ctx->env->note({"", "pods"}, context_.pod->key(), policies::inspection::stage::ready, "kubelet");
+  if (after.phase() == "Running" && before.phase() == "Pending")
+    context_.ctx->pod_starts->observe(std::chrono::duration<double>(context_.now() - first_seen_).count());
+  write(std::move(patch));
 }
 
-void pod_state::write_status(api::json::object patch) {
-  writing = true;
-  // Conditions of others are in the same list: a write must not undo theirs.
-  api::json::object metadata{{"uid", pod->uid()}};
-  if (corev1::pod_status(patch).conditions().size() > 5) metadata["resourceVersion"] = std::to_string(pod->revision());
-  api::json::object document{{"metadata", std::move(metadata)}, {"status", std::move(patch)}};
-  auto call = apiserver::merge_patch(apiserver::node(ctx->config.facts.name), {"", "v1", "pods"}, pod->key(), document,
-                                     "status");
-  auto failed = [this] {
-    write_pause = write_pause == api::duration{} ? first_write_pause : std::min(write_pause * 2, write_pause_max);
-    // The pod stays silent until then: `writing` keeps other reports away.
-    self->delayed_send(self, caf::timespan(write_pause), write_atom::value);
-  };
-  self->request(kubelet, ctx->config.call_timeout, call_atom::value, call)
-    .then(
-      [this, failed](const shared<apiserver::reply>& reply) {
-        if (reply->code == 404 || (reply->code == 409 && !pod->status().contains("conditions"))) {
-          writing = false; // It is gone, or another pod has its name: the informer will tell.
-          if (cleaned) remove_object();
-          return;
-        }
-        if (!reply->ok()) return failed();
-        writing = false;
-        write_pause = {};
-        if (reply->object && reply->object->revision() > pod->revision()) pod = reply->object;
-        if (cleaned) return remove_object();
-        sync();
-      },
-      [failed](caf::error&) { failed(); });
+/// A new pod is expected to run in a moment, so one write is enough. The same applies to a container with a new image:
+/// as in Kubernetes, its pod stays ready during that moment.
+bool pod_status_manager::wait_to_settle(corev1::pod_status status) {
+  const auto has_problem = [](const auto& each) { return !each.second.waiting_reason.empty(); };
+  if (context_.record.ending || std::ranges::any_of(context_.record.containers, has_problem)) return false;
+  const auto settle = std::chrono::duration_cast<api::duration>(context_.config().settle);
+  const bool first = context_.view().status().container_statuses().empty() && status.phase() == "Pending";
+  auto until = first_seen_ + settle;
+  if (!first || context_.now() >= until) until = last_image_change(*context_.pod, context_.record) + settle;
+  if (context_.now() >= until) return false;
+  context_.wake_at(until);
+  return true;
+}
+
+void pod_status_manager::write(api::json::object patch) {
+  writing_ = true;
+  // Other components keep conditions in the same list, and this write must not undo their changes.
+  constexpr std::size_t own_conditions = 5;
+  api::json::object document{{"metadata", {{"uid", context_.pod->uid()}}}};
+  const corev1::pod_editor edit(document);
+  if (corev1::pod_status(patch).conditions().size() > own_conditions)
+    edit.metadata().set_resource_version(std::to_string(context_.pod->revision()));
+  edit.status().document() = std::move(patch);
+  context_
+      .call_api(
+          apiserver::merge_patch(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), document, "status"))
+      .then(
+          [this](const shared<apiserver::reply>& reply) {
+            // The informer will report that the Pod was deleted, or that another one has its name.
+            const bool missing =
+                reply->code == 404 || (reply->code == 409 && context_.view().status().conditions().empty());
+            if (!missing && !reply->ok()) return back_off();
+            writing_ = false;
+            if (missing) return on_written_(false);
+            backoff_ = {};
+            if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
+            on_written_(true);
+          },
+          [this](caf::error&) { back_off(); });
+}
+
+void pod_status_manager::back_off() {
+  backoff_ = std::clamp(backoff_ * 2, first_backoff, backoff_max);
+  context_.self->delayed_send(context_.self, caf::timespan(backoff_), write_atom::value);
 }
 
 } // namespace troupe::actors::kubelet

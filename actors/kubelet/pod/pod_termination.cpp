@@ -1,131 +1,100 @@
+#include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/error.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/termination.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
-#include <algorithm>
-#include <caf/send.hpp>
 
 namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
 
 namespace {
-constexpr api::duration stop_retry = std::chrono::seconds(1);
-/// Seconds that containers get of a pod that was deleted without grace.
-constexpr std::int64_t grace_when_gone = 2;
-constexpr api::duration delete_retry = std::chrono::seconds(2);
+/// The containers of a force-deleted pod get this many seconds.
+constexpr std::int64_t force_delete_grace = 2;
+constexpr api::duration delete_backoff = std::chrono::seconds(2);
 } // namespace
 
-void pod_state::end_step() {
-  if (finishing) return;
-  bool busy = record.sandbox_busy ||
-              std::any_of(record.containers.begin(), record.containers.end(), [](auto& c) { return c.second.busy; });
-  auto stages = node::stop_stages(*pod, record);
+void pod_termination::sync() {
+  if (finishing_) return;
+  const auto stages = node::stop_stages(*context_.pod, context_.record);
   if (stages.empty()) {
-    if (busy) claims.abort_publishing();
-    else if (returned_resource_claims(*this)) start_task(clean_up());
+    if (context_.record.sandbox_busy || context_.any_container_busy())
+      volumes_.abort_mount();
+    else if (resource_claims_.ensure_released())
+      start_task(clean_up());
     return;
   }
-  auto grace = std::min(gone ? grace_when_gone : node::grace_seconds(*pod), grace_max);
-  bool shorter = ending_grace >= 0 && grace < ending_grace;
-  if (ending_grace < 0 || shorter) ending_grace = grace;
-  for (auto& container : stages.front()) {
-    if (shorter && stopping.contains(container))
-      kill_container(container, {record.of(container).current->id}, static_cast<std::uint32_t>(grace));
+  const auto grace = limit_grace(context_.gone ? force_delete_grace : node::grace_seconds(*context_.pod));
+  const bool shortened = grace < current_grace_;
+  if (current_grace_ < 0 || shortened) current_grace_ = grace;
+  for (const auto& container : stages.front())
+    if (shortened && containers_.is_stopping(container))
+      containers_.kill(container, {context_.record.of(container).current->id}, static_cast<std::uint32_t>(grace));
     else
-      stop_container(container, grace, node::stopping_text(container));
+      containers_.stop(container, grace, node::stopping_text(container));
+  context_.report();
+}
+
+void pod_termination::on_node_shutdown(std::int64_t seconds) {
+  grace_max_ = seconds;
+  if (context_.record.reason.empty() && !context_.record.ending) {
+    context_.record.reason = node::shutdown_reason;
+    context_.record.message = node::shutdown_message;
   }
-  report();
+  context_.sync();
 }
 
-void pod_state::stop_container(const std::string& container, std::int64_t grace, std::string text) {
-  auto& r = record.of(container);
-  if (!r.running() || !stopping.insert(container).second) return;
-  event(false, "Killing", std::move(text), container);
-  auto run = *r.current;
-  runtime::container_id id{run.id};
-  auto spec = node::container_named(*pod, container);
-  const auto hook = spec.spec.lifecycle().pre_stop();
-  if (!hook || grace <= 0)
-    return kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
-  auto begin = now();
-  auto limit = std::chrono::seconds(grace);
-  auto then_kill = [this, container, id, grace, begin](bool success, bool, const std::string&) {
-    if (!success) event(true, "FailedPreStopHook", "PreStopHook failed", container);
-    kill_container(container, id, node::stop_grace(grace, now() - begin));
-  };
-  if (const auto sleep = hook.sleep()) {
-    auto pause = std::min<std::int64_t>(grace, sleep.seconds());
-    self->delayed_send(self, std::chrono::seconds(pause), stop_atom::value, container, id, grace - pause);
-    return;
-  }
-  run_check(node::check_of(hook.document(), spec.spec), run, limit, then_kill);
-}
-
-void pod_state::kill_container(const std::string& container, const runtime::container_id& id, std::uint32_t grace) {
-  auto timeout = ctx->config.runtime_timeout + std::chrono::seconds(grace);
-  self->request(ctx->config.runtime.pods, timeout, stop_atom::value, id, grace)
-    .then(
-      [this, container, id] {
-        if (record.of(container).running() && record.of(container).current->id == id.value) look_at(container, id);
-      },
-      [this, container](caf::error&) {
-        stopping.erase(container);
-        wake_at(now() + stop_retry);
-      });
-}
-
-task<> pod_state::clean_up() {
-  finishing = true;
-  const auto& config = ctx->config;
+task<> pod_termination::clean_up() {
+  finishing_ = true;
+  const auto& config = context_.config();
   bool sandbox_removed = false;
   try {
-    if (!record.sandbox_id.empty()) co_await cri().remove_sandbox(record.sandbox_id);
+    if (!context_.record.sandbox_id.empty()) co_await context_.cri().remove_sandbox(context_.record.sandbox_id);
     sandbox_removed = true;
-    co_await claims.unpublish();
+    co_await volumes_.unpublish();
     if (config.disk) {
-      const auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *pod);
-      co_await self->request(config.disk, config.runtime_timeout, remove_atom::value, directory(), logs);
+      const auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *context_.pod);
+      co_await context_.self->request(config.disk, config.runtime_timeout, remove_atom::value, context_.directory(),
+                                      logs);
     }
   } catch (const request_error& error) {
     if (sandbox_removed)
-      event(true, "FailedUnmount", user_text(error.cause()));
+      context_.event(true, "FailedUnmount", user_text(error.cause()));
     else
-      event(true, "FailedKillPod", "error killing pod: " + user_text(error.cause()));
-    finishing = false;
-    wake_in(delete_retry);
+      context_.event(true, "FailedKillPod", "error killing pod: " + user_text(error.cause()));
+    retry();
     co_return;
   }
-  cleaned = true;
-  record.sandbox_ready = false;
-  take_leave();
+  cleaned_up_ = true;
+  context_.record.sandbox_ready = false;
+  report_and_delete();
 }
 
-/// Nothing is left here of the pod: the API is told how it ended, and then that it may go.
-void pod_state::take_leave() {
-  if (gone) return self->quit();
-  report();
-  if (!writing) remove_object();
+void pod_termination::report_and_delete() {
+  if (context_.gone) return context_.self->quit();
+  context_.report();
+  if (!status_.writing()) delete_object();
 }
 
-void pod_state::remove_object() {
-  if (gone) return self->quit();
-  if (!pod->deleting()) return; // A pod that the kubelet rejected stays until somebody deletes it.
-  api::json::object options{{"gracePeriodSeconds", 0}, {"preconditions", {{"uid", pod->uid()}}}};
-  auto call = apiserver::remove(node_user(), {"", "v1", "pods"}, pod->key(), std::move(options));
-  auto again = [this] {
-    finishing = false; // The next step finds everything cleaned and comes back here.
-    wake_at(now() + delete_retry);
-  };
-  call_api(call)
-    .then(
-      [this, again](const shared<apiserver::reply>& reply) {
-        // Conflict: another pod has the name now, so this one is gone.
-        if (reply->ok() || reply->code == 404 || reply->code == 409) return self->quit();
-        again();
-      },
-      [again](caf::error&) { again(); });
+void pod_termination::delete_object() {
+  if (context_.gone) return context_.self->quit();
+  if (!context_.pod->deleting()) return; // A rejected pod stays in the API until it is deleted.
+  api::json::object options{{"gracePeriodSeconds", 0}, {"preconditions", {{"uid", context_.pod->uid()}}}};
+  context_
+      .call_api(apiserver::remove(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), std::move(options)))
+      .then(
+          [this](const shared<apiserver::reply>& reply) {
+            // After a conflict, another pod has the name, so this one is gone.
+            if (reply->ok() || reply->code == 404 || reply->code == 409) return context_.self->quit();
+            retry();
+          },
+          [this](caf::error&) { retry(); });
+}
+
+/// The next sync repeats the cleanup.
+void pod_termination::retry() {
+  finishing_ = false;
+  context_.wake_in(delete_backoff);
 }
 
 } // namespace troupe::actors::kubelet

@@ -1,7 +1,8 @@
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "actors/kubelet/pod/pod.hpp"
+#include "actors/kubelet/pod/pod_context.hpp"
 #include "policies/api/views/authentication_v1.hpp"
+#include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/references.hpp"
 #include "policies/kubelet/volumes/memory_volume.hpp"
 #include <algorithm>
@@ -39,11 +40,11 @@ task<> pod_volumes::mount() {
 }
 
 void pod_volumes::refresh() {
-  if (owner_.record.ending || !owner_.ctx->config.disk) return;
+  if (context_.record.ending || !context_.config().disk) return;
   refresh_again_ = refreshing_ || !mounted_;
   if (refresh_again_) return;
   auto refreshing = run_refresh();
-  refreshing.cancel_if([this] { return owner_.record.ending; });
+  refreshing.cancel_if([this] { return context_.record.ending; });
   start_task(std::move(refreshing));
 }
 
@@ -55,23 +56,23 @@ task<> pod_volumes::run_refresh() {
     // The pod is being removed.
   } catch (const sandbox_failure& failure) {
     // The containers keep running with the files that they have.
-    owner_.event(true, failure.event_reason, failure.message);
-    if (owner_.record.sandbox_ready) owner_.self->delayed_send(owner_.self, failure.backoff, retry_atom::value);
+    context_.event(true, failure.event_reason, failure.message);
+    if (context_.record.sandbox_ready) context_.self->delayed_send(context_.self, failure.backoff, retry_atom::value);
   }
   refreshing_ = false;
   if (refresh_again_) refresh();
 }
 
 task<> pod_volumes::update() {
-  const auto& config = owner_.ctx->config;
-  if (!config.disk || owner_.view().spec().volumes().empty()) co_return;
+  const auto& config = context_.config();
+  if (!config.disk || context_.view().spec().volumes().empty()) co_return;
   try {
-    const auto found = co_await owner_.sources.read();
+    const auto found = co_await sources_.read();
     co_await publish_claims(found);
-    for (auto needs = node::tokens_needed(*owner_.pod); !needs.empty(); needs.pop_back())
+    for (auto needs = node::tokens_needed(*context_.pod); !needs.empty(); needs.pop_back())
       co_await fetch_token(needs.back());
     const auto order = share(files_to_write(found));
-    co_await owner_.self->request(config.disk, config.runtime_timeout, write_atom::value, order);
+    co_await context_.self->request(config.disk, config.runtime_timeout, write_atom::value, order);
   } catch (const request_error& error) {
     throw back_off(user_text(error.cause()));
   } catch (const volume_error& error) {
@@ -84,29 +85,29 @@ task<> pod_volumes::update() {
 task<> pod_volumes::publish_claims(shared<found_objects> found) {
   if (mounted_) {
     // Nothing waits for these. A container that starts publishes what is missing itself.
-    owner_.claims.adopt(found);
-    owner_.claims.expand(found);
+    claims_.adopt(found);
+    claims_.expand(found);
     co_return;
   }
   try {
-    co_await owner_.claims.publish(found);
+    co_await claims_.publish(found);
   } catch (const volume_error&) {
-    if (owner_.steady_now() - owner_.seen_since < claims_grace) throw sandbox_failure::retry_soon();
+    if (context_.steady_now() - context_.seen_since < claims_grace) throw sandbox_failure::retry_soon();
     throw;
   }
 }
 
 task<> pod_volumes::fetch_token(node::token_need need) {
-  const auto requested = owner_.now();
+  const auto requested = context_.now();
   if (const auto have = tokens_.find(need); have != tokens_.end() && have->second.refresh_at > requested) co_return;
-  const auto& pod = owner_.pod;
+  const auto& pod = context_.pod;
   const auto account = node::service_account_of(*pod);
   const auto call =
-      apiserver::create_subresource(owner_.node_user(), {"", "v1", "serviceaccounts"},
+      apiserver::create_subresource(context_.node_user(), {"", "v1", "serviceaccounts"},
                                     {std::string(pod->ns()), account}, "token", node::token_request(*pod, need));
   shared<apiserver::reply> reply;
   try {
-    reply = co_await owner_.call_api(call);
+    reply = co_await context_.call_api(call);
   } catch (const request_error& error) {
     throw token_failed(*pod, user_text(error.cause()));
   }
@@ -120,24 +121,24 @@ task<> pod_volumes::fetch_token(node::token_need need) {
 }
 
 pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const {
-  const auto& pod = *owner_.pod;
-  const auto places = node::volume_places(pod, owner_.directory(), owner_.claims.published());
+  const auto& pod = *context_.pod;
+  const auto places = node::volume_places(pod, context_.directory(), claims_.published());
   if (!places) throw volume_error(places.error());
   node::token_table tokens;
   for (const auto& [need, each] : tokens_)
     tokens.emplace(need, each.value);
   const auto source = source_of(found ? found : share(found_objects()));
   std::unordered_map<std::string_view, corev1::volume> volumes;
-  for (auto volume : owner_.view().spec().volumes())
+  for (auto volume : context_.view().spec().volumes())
     volumes.emplace(volume.name(), volume);
-  pod_order order{owner_.directory(), {}, node::volume_group(pod).value_or(-1), owner_.now()};
+  pod_order order{context_.directory(), {}, node::volume_group(pod).value_or(-1), context_.now()};
   auto bytes_left = node::volume_content_max;
   for (const auto& place : *places) {
     volume_order volume{place, {}};
     if (place.kind == node::volume_kind::memory && place.page_size.empty())
-      volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, owner_.ctx->allocatable);
+      volume.place.size_limit = node::memory_volume_size(pod, place.size_limit, context_.ctx->allocatable);
     if (place.kind == node::volume_kind::content) {
-      auto content = node::volume_content(pod, volumes[place.name], source, owner_.facts(), tokens, bytes_left);
+      auto content = node::volume_content(pod, volumes[place.name], source, context_.facts(), tokens, bytes_left);
       if (!content) throw set_up_failed(place.name, content.error());
       volume.files = std::move(*content);
       for (const auto& [path, file] : volume.files)
@@ -153,8 +154,8 @@ void pod_volumes::schedule_token_refresh() const {
   auto next = api::time_point::max();
   for (const auto& each : tokens_)
     next = std::min(next, each.second.refresh_at);
-  const auto delay = std::max<api::duration>(next - owner_.now(), std::chrono::seconds(1));
-  owner_.self->delayed_send(owner_.self, delay, retry_atom::value);
+  const auto delay = std::max<api::duration>(next - context_.now(), std::chrono::seconds(1));
+  context_.self->delayed_send(context_.self, delay, retry_atom::value);
 }
 
 sandbox_failure pod_volumes::back_off(const std::string& message) {

@@ -1,6 +1,8 @@
 #pragma once
 #include "actors/framework/base/task.hpp"
 #include "actors/kubelet/disk.hpp"
+#include "actors/kubelet/pod/pod_claims.hpp"
+#include "actors/kubelet/pod/pod_sources.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
 #include "actors/kubelet/sources.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
@@ -9,12 +11,13 @@
 
 namespace troupe::actors::kubelet {
 
-struct pod_state;
+class pod_context;
 
 /// Mounts the volumes of one pod, and keeps projected files and service account tokens up to date.
 class pod_volumes {
 public:
-  explicit pod_volumes(pod_state& owner) : owner_(owner) {}
+  pod_volumes(pod_context& context, pod_sources& sources, pod_claims& claims)
+      : context_(context), sources_(sources), claims_(claims) {}
 
   [[nodiscard]] bool mounted() const { return mounted_; }
   /// For a pod whose sandbox was started by an earlier kubelet.
@@ -24,6 +27,12 @@ public:
   task<> mount();
   /// Rewrites the files in the background.
   void refresh();
+  /// Interrupts the first `mount`, so that a deleted pod does not wait for its volumes.
+  void abort_mount() const {
+    if (!mounted_) claims_.abort_publishing();
+  }
+  /// Throws `request_error`.
+  task<> unpublish() { return claims_.unpublish(); }
 
 private:
   struct token {
@@ -39,7 +48,9 @@ private:
   void schedule_token_refresh() const;
   [[nodiscard]] sandbox_failure back_off(const std::string& message);
 
-  pod_state& owner_;
+  pod_context& context_;
+  pod_sources& sources_;
+  pod_claims& claims_;
   std::map<policies::node::token_need, token> tokens_;
   api::duration backoff_{};
   bool mounted_ = false;

@@ -1,0 +1,82 @@
+#include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/events/recorder.hpp"
+#include "policies/kubelet/volumes/volume_place.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace troupe::actors::kubelet {
+
+namespace node = policies::node;
+
+node::container_run run_of(const runtime::container_status& s) {
+  node::container_run run;
+  run.id = s.id;
+  run.attempt = s.config.attempt;
+  run.state = static_cast<node::run_state>(s.state);
+  run.created = api::time_point(std::chrono::microseconds(s.created_us));
+  run.started = api::time_point(std::chrono::microseconds(s.started_us));
+  run.finished = api::time_point(std::chrono::microseconds(s.finished_us));
+  run.exit_code = s.exit_code;
+  run.reason = s.reason;
+  run.message = s.message;
+  run.image_id = s.image_ref.empty() ? s.image_id : s.image_ref;
+  run.image = s.config.image;
+  run.pid = s.pid;
+  return run;
+}
+
+std::string user_text(const caf::error& e) {
+  auto& context = e.context();
+  if (code_of(e) != errc::none && context.size() > 0 && context.match_element<std::string>(0))
+    return context.get_as<std::string>(0);
+  return text_of(e);
+}
+
+corev1::container pod_context::spec_of(std::string_view container) const {
+  return node::container_named(*pod, container).spec;
+}
+
+bool pod_context::any_container_busy() const {
+  return std::ranges::any_of(record.containers, [](const auto& each) { return each.second.busy; });
+}
+
+std::string pod_context::directory() const { return node::pod_directory(config().pods_dir, *pod); }
+
+apiserver::user pod_context::node_user() const { return apiserver::node(config().facts.name); }
+
+response_of<shared<apiserver::reply>> pod_context::call_api(const shared<apiserver::call>& call) const {
+  return self->request(kubelet, config().call_timeout, call_atom::value, call).as<shared<apiserver::reply>>();
+}
+
+void pod_context::event(bool warning, std::string_view reason, std::string message, std::string_view container) const {
+  auto& c = ctx->config;
+  ctx->env->note({"", "pods"}, pod->key(), policies::inspection::stage::reported, "kubelet",
+                 fmt::format("{}: {}", reason, message));
+  if (!c.recorder) return;
+  std::string path;
+  if (!container.empty())
+    if (auto ref = node::container_named(*pod, container); ref.spec) path = node::field_path(ref);
+  events::record(c.recorder, apiserver::node(c.facts.name), "kubelet", c.facts.name, *pod, warning, reason,
+                 std::move(message), path);
+}
+
+api::time_point pod_context::steady_now() const {
+  return api::time_point(std::chrono::duration_cast<api::duration>(self->system().clock().now().time_since_epoch()));
+}
+
+void pod_context::wake_in(api::duration delay) {
+  const auto when = steady_now() + delay;
+  if (next_wake_ != api::time_point{} && next_wake_ <= when && next_wake_ > steady_now()) return;
+  next_wake_ = when;
+  self->delayed_send(self, caf::timespan(std::max(delay, api::duration(1000))), tick_atom::value, ++wake_generation_);
+}
+
+void pod_context::on_wake(std::uint64_t generation) {
+  if (generation != wake_generation_) return;
+  next_wake_ = {};
+  sync();
+}
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,61 @@
+#pragma once
+#include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/kubelet/context.hpp"
+#include "actors/runtime/interface/client.hpp"
+#include "policies/kubelet/pod/downward.hpp"
+#include "policies/kubelet/pod/pod_record.hpp"
+#include <functional>
+#include <string>
+
+namespace troupe::actors::kubelet {
+
+/// What all parts of a pod's actor share: the Pod, the state of its containers, clocks and clients. It gives no access
+/// to the parts themselves. A part receives those that it uses in its constructor.
+class pod_context {
+public:
+  pod_context(inspectable<caf::event_based_actor>* actor, std::function<void()> on_sync,
+              std::function<void()> on_report)
+      : self(actor), sync(std::move(on_sync)), report(std::move(on_report)) {}
+
+  [[nodiscard]] const kubelet_config& config() const { return ctx->config; }
+  [[nodiscard]] corev1::pod view() const { return *pod; }
+  [[nodiscard]] corev1::container spec_of(std::string_view container) const;
+  [[nodiscard]] policies::node::container_record& record_of(const std::string& name) { return record.containers[name]; }
+  [[nodiscard]] bool any_container_busy() const;
+  [[nodiscard]] policies::node::pod_facts facts() const { return {record.ips, record.host_ips, ctx->allocatable}; }
+  [[nodiscard]] std::string directory() const;
+
+  [[nodiscard]] runtime::client cri() const { return {self->core(), config().runtime, config().runtime_timeout}; }
+  [[nodiscard]] apiserver::user node_user() const;
+  response_of<shared<apiserver::reply>> call_api(const shared<apiserver::call>& call) const;
+  void event(bool warning, std::string_view reason, std::string message, std::string_view container = {}) const;
+
+  [[nodiscard]] api::time_point now() const { return ctx->env->now(); }
+  /// The monotonic clock, for backoffs. Its values have no meaning outside this process.
+  [[nodiscard]] api::time_point steady_now() const;
+  /// Schedules a `sync`, unless an earlier one is already scheduled.
+  void wake_in(api::duration delay);
+  void wake_at(api::time_point when) { wake_in(when - now()); }
+  void on_wake(std::uint64_t generation);
+
+  inspectable<caf::event_based_actor>* const self;
+  const std::function<void()> sync;   ///< Plans and starts the pod's next steps, then reports.
+  const std::function<void()> report; ///< Writes the status if it has changed.
+  node_context_ptr ctx;
+  caf::actor kubelet;
+  object_handle pod; ///< The newest known version.
+  policies::node::pod_record record;
+  api::time_point seen_since{}; ///< When this actor started, by `steady_now`.
+  bool gone = false;            ///< The Pod no longer exists in the API.
+
+private:
+  api::time_point next_wake_{};
+  std::uint64_t wake_generation_ = 0;
+};
+
+[[nodiscard]] policies::node::container_run run_of(const runtime::container_status& status);
+/// Returns the error's context, which is written for users, or else its full text.
+[[nodiscard]] std::string user_text(const caf::error& e);
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,54 @@
+#pragma once
+#include "actors/kubelet/pod/pod_context.hpp"
+#include "policies/kubelet/pod/probe.hpp"
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::actors::kubelet {
+
+/// Runs the startup, readiness and liveness probes of one pod's containers.
+class pod_prober {
+public:
+  using stop_function = std::function<void(const std::string& container, std::int64_t grace, std::string message)>;
+  /// `errored` means that the check could not be run.
+  using check_done = std::function<void(bool success, bool errored, const std::string& output)>;
+
+  /// `stop_container` is called for a container that has failed its startup or liveness probe.
+  pod_prober(pod_context& context, stop_function stop_container)
+      : context_(context), stop_container_(std::move(stop_container)) {}
+
+  /// Marks a running container as started and ready unless a probe has to decide that, and starts its probes.
+  void container_started(const std::string& container);
+  void start_probes(const std::string& container);
+  void stop_probes(const std::string& run_id);
+  /// The same for all runs of a container.
+  void stop_probes_of(const std::string& container);
+  void on_timer(const std::string& run_id, policies::node::probe_kind kind);
+
+  /// Runs the action of a probe or lifecycle hook once.
+  void run_check(const policies::node::check& what, const std::string& run_id, api::duration timeout,
+                 const check_done& done) const;
+
+private:
+  struct probe_job {
+    std::string container, run_id;
+    policies::node::probe_kind kind;
+    policies::node::probe_spec spec;
+    policies::node::probe_fold fold;
+    std::optional<api::time_point> previous;    ///< When the last check started.
+    std::optional<api::time_point> early_retry; ///< Replaces the period while the container is starting.
+  };
+
+  [[nodiscard]] probe_job* find(const std::string& run_id, policies::node::probe_kind kind);
+  void schedule(const probe_job& job) const;
+  void on_result(probe_job& job, bool success, bool errored, const std::string& output);
+  void on_threshold(probe_job& job, bool passed);
+
+  pod_context& context_;
+  stop_function stop_container_;
+  std::vector<probe_job> jobs_;
+};
+
+} // namespace troupe::actors::kubelet

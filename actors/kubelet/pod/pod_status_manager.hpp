@@ -1,0 +1,34 @@
+#pragma once
+#include "actors/kubelet/pod/pod_context.hpp"
+#include "actors/kubelet/pod/pod_resource_claims.hpp"
+#include <functional>
+
+namespace troupe::actors::kubelet {
+
+/// Writes the status of one pod to the API, one request at a time.
+class pod_status_manager {
+public:
+  /// `on_written` runs after each write that needs no retry. Its argument is false if the Pod no longer exists.
+  pod_status_manager(pod_context& context, pod_resource_claims& resource_claims, std::function<void(bool)> on_written)
+      : context_(context), resource_claims_(resource_claims), on_written_(std::move(on_written)) {}
+
+  void set_first_seen(api::time_point time) { first_seen_ = time; }
+  /// Also true during the backoff after a failed write.
+  [[nodiscard]] bool writing() const { return writing_; }
+  void report();
+  void on_backoff_expired() { writing_ = false; }
+
+private:
+  [[nodiscard]] bool wait_to_settle(corev1::pod_status status);
+  void write(api::json::object patch);
+  void back_off();
+
+  pod_context& context_;
+  pod_resource_claims& resource_claims_;
+  std::function<void(bool)> on_written_;
+  api::time_point first_seen_{};
+  api::duration backoff_{};
+  bool writing_ = false;
+};
+
+} // namespace troupe::actors::kubelet
