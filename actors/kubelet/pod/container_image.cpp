@@ -35,7 +35,7 @@ task<> report_pull_progress(pod_context& context, std::string container, std::we
   try {
     while (true) {
       const auto progress =
-          co_await context.self->request(context.ctx->puller, pull_progress_timeout, stats_atom::value, image);
+          co_await context.request(context.ctx->puller, pull_progress_timeout, stats_atom::value, image);
       if (pull.expired() || context.record.ending || progress.total == 0) break;
       context.event(false, "Pulling", node::progress_text(image, progress.done, progress.total), container);
     }
@@ -79,7 +79,7 @@ private:
   task<bool> may_use(shared<pull_order> order, shared<runtime::image_info> present) {
     const auto timeout = context_.config().runtime_timeout;
     try {
-      co_return co_await context_.self->request(context_.ctx->puller, timeout, lookup_atom::value, order, present->id);
+      co_return co_await context_.request(context_.ctx->puller, timeout, lookup_atom::value, order, present->id);
     } catch (const request_error& error) {
       throw inspection_failed(error);
     }
@@ -92,7 +92,7 @@ private:
     start_task(report_pull_progress(context_, container_, while_pulling));
     shared<pulled_image> pulled;
     try {
-      pulled = co_await context_.self->request(context_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
+      pulled = co_await context_.request(context_.ctx->puller, pull_timeout, runtime::pull_atom::value, order);
     } catch (const request_error& error) {
       throw pull_failed(error);
     }

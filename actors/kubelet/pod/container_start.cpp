@@ -64,8 +64,7 @@ private:
     auto source = source_of(sources);
     if (const auto files = node::env_files_of(spec()); !files.empty()) {
       const auto wanted = locate(files, places);
-      const auto texts =
-          co_await context_.self->request(config_.disk, config_.runtime_timeout, read_atom::value, wanted);
+      const auto texts = co_await context_.request(config_.disk, config_.runtime_timeout, read_atom::value, wanted);
       source.files = *texts;
     }
     auto environment = checked(node::environment_of(*context_.pod, spec(), source, context_.facts()));
@@ -76,8 +75,7 @@ private:
 
   task<> resolve_mounts(const std::vector<node::volume_place>& places) {
     const auto order = files_to_create(places);
-    const auto mounts =
-        co_await context_.self->request(config_.disk, config_.runtime_timeout, start_atom::value, order);
+    const auto mounts = co_await context_.request(config_.disk, config_.runtime_timeout, start_atom::value, order);
     inputs_.mounts = *mounts;
     if (!order->hosts_file.empty()) inputs_.mounts.push_back({order->hosts_file, "/etc/hosts", false});
     inputs_.termination_message = order->termination_file;

@@ -231,9 +231,9 @@ caf::result<caf::actor> pod_state::open(const shared<streams::request>& request,
     if (logs) ask.log_files = {node::log_file(context_.config().logs_dir, *context_.pod, *chosen, run->attempt)};
   }
   auto promise = context_.self->make_promise<caf::actor>();
-  context_.self
-      ->request(context_.config().runtime.sessions, context_.config().call_timeout, open_atom::value,
-                share(std::move(ask)), client)
+  context_
+      .request(context_.config().runtime.sessions, context_.config().call_timeout, open_atom::value,
+               share(std::move(ask)), client)
       .then([promise](const caf::actor& end) mutable { promise.deliver(end); },
             [promise](caf::error& e) mutable { promise.deliver(std::move(e)); });
   return promise;

@@ -67,8 +67,8 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
   const bool remote = policies::volumes::is_remote(volume);
   std::string path;
   try {
-    co_await context_.self->request(plugin, timeout, prepare_atom::value, use);
-    path = co_await context_.self->request(plugin, timeout, publish_atom::value, use);
+    co_await context_.request(plugin, timeout, prepare_atom::value, use);
+    path = co_await context_.request(plugin, timeout, publish_atom::value, use);
   } catch (const request_error& error) {
     const char* step = block ? "MapVolume.SetUpDevice" : "MountVolume.SetUp";
     throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
@@ -89,7 +89,7 @@ task<> pod_claims::run_adoption(shared<found_objects> found) {
     co_await publish(found, true);
   } catch (const volume_error&) {
     next_adoption_ = context_.steady_now() + plugin_backoff;
-    context_.self->delayed_send(context_.self, plugin_backoff, retry_atom::value);
+    context_.set_timer(plugin_backoff, retry_atom::value);
   }
 }
 
@@ -106,13 +106,13 @@ task<> pod_claims::expand_one(shared<volume_use> use) {
   const auto& config = context_.config();
   const auto name = use->what.volume->name();
   try {
-    co_await context_.self->request(config.drivers, config.runtime_timeout, grow_atom::value, use);
+    co_await context_.request(config.drivers, config.runtime_timeout, grow_atom::value, use);
     context_.event(false, "FileSystemResizeSuccessful",
                    fmt::format("MountVolume.NodeExpandVolume succeeded for volume \"{}\" {}", name, config.facts.name));
   } catch (const request_error& error) {
     context_.event(true, "VolumeResizeFailed",
                    fmt::format("NodeExpandVolume failed for volume \"{}\" : {}", name, user_text(error.cause())));
-    context_.self->delayed_send(context_.self, plugin_backoff, retry_atom::value);
+    context_.set_timer(plugin_backoff, retry_atom::value);
   }
   expanding_.erase(use->what.name);
 }
@@ -131,7 +131,7 @@ task<> pod_claims::unpublish() {
   if (!uses_drivers()) co_return;
   // The request names the pod's directory, because only the plugin knows what an earlier kubelet has published.
   const auto& config = context_.config();
-  co_await context_.self->request(config.drivers, config.runtime_timeout, unpublish_atom::value, context_.directory());
+  co_await context_.request(config.drivers, config.runtime_timeout, unpublish_atom::value, context_.directory());
   for (const auto& each : published_)
     context_.ctx->claims->erase(std::string(context_.pod->uid()), each.first);
 }

@@ -113,7 +113,7 @@ void pod_containers::on_sandbox_removed() {
 void pod_containers::refresh(const std::string& container, const runtime::container_id& id) {
   // If an event reports the exit first, the next start may be in progress, and the response must not interrupt it.
   const bool was_running = is_running(container, id) && !context_.record.of(container).busy;
-  context_.self->request(context_.config().runtime.pods, context_.config().runtime_timeout, status_atom::value, id)
+  context_.request(context_.config().runtime.pods, context_.config().runtime_timeout, status_atom::value, id)
       .then(
           [this, container, id, was_running](const shared<runtime::container_status>& status) {
             if (was_running && !is_running(container, id)) return;
@@ -142,8 +142,7 @@ void pod_containers::run_post_start(const std::string& container) {
   const runtime::container_id id{state.current->id};
   if (!hook) return on_post_start_done(container, id, true);
   if (hook.sleep())
-    return context_.self->delayed_send(context_.self, std::chrono::seconds(hook.sleep().seconds()), start_atom::value,
-                                       container, id);
+    return context_.set_timer(std::chrono::seconds(hook.sleep().seconds()), start_atom::value, container, id);
   prober_.run_check(
       node::check_of(hook.document(), spec), id.value, hook.exec() ? hook_command_timeout : hook_request_timeout,
       [this, container, id](bool success, bool, const std::string&) { on_post_start_done(container, id, success); });
@@ -171,8 +170,7 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   if (!hook || grace <= 0) return kill(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
-    return context_.self->delayed_send(context_.self, std::chrono::seconds(delay), stop_atom::value, container, id,
-                                       grace - delay);
+    return context_.set_timer(std::chrono::seconds(delay), stop_atom::value, container, id, grace - delay);
   }
   prober_.run_check(node::check_of(hook.document(), spec), id.value, std::chrono::seconds(grace),
                     [this, container, id, grace, started = context_.now()](bool success, bool, const std::string&) {
@@ -183,7 +181,7 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
 
 void pod_containers::kill(const std::string& container, const runtime::container_id& id, std::uint32_t grace) {
   const auto timeout = context_.config().runtime_timeout + std::chrono::seconds(grace);
-  context_.self->request(context_.config().runtime.pods, timeout, stop_atom::value, id, grace)
+  context_.request(context_.config().runtime.pods, timeout, stop_atom::value, id, grace)
       .then(
           [this, container, id] {
             if (is_running(container, id)) refresh(container, id);

@@ -26,6 +26,13 @@ public:
   [[nodiscard]] policies::node::pod_facts facts() const { return {record.ips, record.host_ips, ctx->allocatable}; }
   [[nodiscard]] std::string directory() const;
 
+  template <class Handle, class... Ts> auto request(const Handle& to, caf::timespan timeout, Ts&&... fields) const {
+    return self->request(to, timeout, std::forward<Ts>(fields)...);
+  }
+  /// Sends a message to this actor after `delay`.
+  template <class... Ts> void set_timer(caf::timespan delay, Ts&&... fields) const {
+    self->delayed_send(self, delay, std::forward<Ts>(fields)...);
+  }
   [[nodiscard]] runtime::client cri() const { return {self->core(), config().runtime, config().runtime_timeout}; }
   [[nodiscard]] apiserver::user node_user() const;
   response_of<shared<apiserver::reply>> call_api(const shared<apiserver::call>& call) const;

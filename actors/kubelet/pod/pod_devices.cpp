@@ -25,7 +25,7 @@ task<> allocate_devices(pod_context& context) {
   const auto& config = context.config();
   if (!config.devices || !wants_devices(*context.pod)) co_return;
   try {
-    co_await context.self->request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod).as<void>();
+    co_await context.request(context.kubelet, config.runtime_timeout, make_atom::value, context.pod).as<void>();
   } catch (const request_error& error) {
     const auto why = fmt::format("Allocate failed due to {}, which is unexpected", user_text(error.cause()));
     context.record.reason = "UnexpectedAdmissionError";
@@ -43,12 +43,12 @@ task<device_grant> devices_of(pod_context& context, std::string container) {
   device_grant all;
   if (from_plugins) {
     const std::string uid(context.pod->uid());
-    const auto given = co_await context.self->request(config.devices, timeout, start_atom::value, uid, container);
+    const auto given = co_await context.request(config.devices, timeout, start_atom::value, uid, container);
     all = *given;
   }
   if (from_claims) {
     const auto given =
-        co_await context.self->request(config.resource_claims, timeout, start_atom::value, context.pod, container);
+        co_await context.request(config.resource_claims, timeout, start_atom::value, context.pod, container);
     all.cdi_devices.insert(all.cdi_devices.begin(), given->cdi_devices.begin(), given->cdi_devices.end());
   }
   co_return all;

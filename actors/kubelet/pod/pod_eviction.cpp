@@ -16,7 +16,7 @@ constexpr int idle_per_busy = 50;
 void pod_eviction::schedule(caf::timespan delay) {
   if (scheduled_ || !context_.config().disk || !node::has_disk_limits(*context_.pod)) return;
   scheduled_ = true;
-  context_.self->delayed_send(context_.self, delay, stats_atom::value);
+  context_.set_timer(delay, stats_atom::value);
 }
 
 void pod_eviction::measure_disk_usage() {
@@ -27,7 +27,7 @@ void pod_eviction::measure_disk_usage() {
   const auto& config = context_.config();
   auto limits =
       node::disk_limits(*context_.pod, context_.record, *places, node::log_directory(config.logs_dir, *context_.pod));
-  context_.self->request(config.disk, config.runtime_timeout, stats_atom::value, share(std::move(limits)))
+  context_.request(config.disk, config.runtime_timeout, stats_atom::value, share(std::move(limits)))
       .then(
           [this, started = context_.now()](const std::string& exceeded) {
             if (!exceeded.empty()) return evict(exceeded);

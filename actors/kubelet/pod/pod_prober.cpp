@@ -78,8 +78,7 @@ void pod_prober::schedule(const probe_job& job) const {
   const auto due =
       job.early_retry.value_or(node::next_probe(job.spec, run ? run->started : context_.now(), job.previous));
   const auto delay = std::max<api::duration>(due - context_.now(), api::duration(0));
-  context_.self->delayed_send(context_.self, caf::timespan(delay), tick_atom::value, job.run_id,
-                              static_cast<std::uint32_t>(job.kind));
+  context_.set_timer(caf::timespan(delay), tick_atom::value, job.run_id, static_cast<std::uint32_t>(job.kind));
 }
 
 void pod_prober::on_timer(const std::string& run_id, probe_kind kind) {
@@ -144,9 +143,9 @@ void pod_prober::run_check(const node::check& what, const std::string& run_id, a
   if (auto* exec = std::get_if<node::exec_check>(&what)) {
     auto milliseconds = static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
     auto command = exec->command;
-    context_.self
-        ->request(context_.config().runtime.pods, caf::timespan(timeout) + context_.config().call_timeout,
-                  exec_atom::value, runtime::container_id{run_id}, command, milliseconds)
+    context_
+        .request(context_.config().runtime.pods, caf::timespan(timeout) + context_.config().call_timeout,
+                 exec_atom::value, runtime::container_id{run_id}, command, milliseconds)
         .then(
             [done, command](const runtime::exec_result& r) {
               if (r.timed_out)
@@ -158,9 +157,9 @@ void pod_prober::run_check(const node::check& what, const std::string& run_id, a
   }
   if (std::holds_alternative<std::monostate>(what)) return done(true, false, "");
   auto ip = context_.record.ips.empty() ? std::string() : context_.record.ips.front();
-  context_.self
-      ->request(context_.config().prober, caf::timespan(timeout) + context_.config().call_timeout, http_atom::value,
-                share(network_of(what, ip, timeout)))
+  context_
+      .request(context_.config().prober, caf::timespan(timeout) + context_.config().call_timeout, http_atom::value,
+               share(network_of(what, ip, timeout)))
       .then([done](const check_result& r) { done(r.success, false, r.output); },
             [done](caf::error& e) { done(false, true, user_text(e)); });
 }

@@ -25,7 +25,7 @@ void pod_resizer::sync() {
   if (const auto left = retry_at_ - context_.steady_now(); left > api::duration{} && generation == failed_generation_)
     return context_.wake_in(left);
   busy_ = true;
-  context_.self->request(context_.kubelet, context_.config().call_timeout, runtime::resize_atom::value, context_.pod)
+  context_.request(context_.kubelet, context_.config().call_timeout, runtime::resize_atom::value, context_.pod)
       .then(
           [this, generation](const std::string& reason, const std::string& message) {
             if (reason.empty()) return start_task(apply());
@@ -60,7 +60,7 @@ task<> pod_resizer::apply() {
   }
   const auto request = share(std::move(limits));
   try {
-    co_await context_.self->request(config.runtime.pods, config.runtime_timeout, runtime::resize_atom::value, request);
+    co_await context_.request(config.runtime.pods, config.runtime_timeout, runtime::resize_atom::value, request);
   } catch (const request_error& error) {
     context_.event(true, "ResizeError", "Error resizing pod: " + user_text(error.cause()));
     back_off(context_.pod->generation());

@@ -27,8 +27,8 @@ task<> pod_resource_claims::prepare() {
   const auto& config = context_.config();
   const std::string whole_pod;
   try {
-    co_await context_.self->request(config.resource_claims, config.runtime_timeout, start_atom::value, context_.pod,
-                                    whole_pod);
+    co_await context_.request(config.resource_claims, config.runtime_timeout, start_atom::value, context_.pod,
+                              whole_pod);
   } catch (const request_error& error) {
     const auto waited = context_.steady_now() - context_.seen_since;
     if (waited < authorization_delay) throw sandbox_failure::retry_soon();
@@ -49,8 +49,7 @@ bool pod_resource_claims::ensure_released() {
   }
   releasing_ = true;
   const auto& config = context_.config();
-  context_.self
-      ->request(config.resource_claims, config.runtime_timeout, remove_atom::value, std::string(context_.pod->uid()))
+  context_.request(config.resource_claims, config.runtime_timeout, remove_atom::value, std::string(context_.pod->uid()))
       .then(
           [this] {
             released_ = true;

@@ -25,7 +25,7 @@ task<shared<found_objects>> pod_sources::read() {
   auto references = referenced();
   references.at_once = policies::node::is_static(*context_.pod);
   const auto wanted = share(std::move(references));
-  const auto cached = co_await context_.self->request(config.sources, config.call_timeout, read_atom::value, wanted);
+  const auto cached = co_await context_.request(config.sources, config.call_timeout, read_atom::value, wanted);
   if (wanted->at_once) co_return cached;
   auto found = *cached;
   co_await fetch_missing("configmaps", wanted->config_maps, found.config_maps);

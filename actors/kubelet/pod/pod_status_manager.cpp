@@ -98,7 +98,7 @@ void pod_status_manager::write(api::json::object patch) {
 
 void pod_status_manager::back_off() {
   backoff_ = std::clamp(backoff_ * 2, first_backoff, backoff_max);
-  context_.self->delayed_send(context_.self, caf::timespan(backoff_), write_atom::value);
+  context_.set_timer(caf::timespan(backoff_), write_atom::value);
 }
 
 } // namespace troupe::actors::kubelet

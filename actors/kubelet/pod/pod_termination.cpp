@@ -54,8 +54,7 @@ task<> pod_termination::clean_up() {
     co_await volumes_.unpublish();
     if (config.disk) {
       const auto logs = config.logs_dir.empty() ? std::string() : node::log_directory(config.logs_dir, *context_.pod);
-      co_await context_.self->request(config.disk, config.runtime_timeout, remove_atom::value, context_.directory(),
-                                      logs);
+      co_await context_.request(config.disk, config.runtime_timeout, remove_atom::value, context_.directory(), logs);
     }
   } catch (const request_error& error) {
     if (sandbox_removed)

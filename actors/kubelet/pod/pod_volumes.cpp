@@ -57,7 +57,7 @@ task<> pod_volumes::run_refresh() {
   } catch (const sandbox_failure& failure) {
     // The containers keep running with the files that they have.
     context_.event(true, failure.event_reason, failure.message);
-    if (context_.record.sandbox_ready) context_.self->delayed_send(context_.self, failure.backoff, retry_atom::value);
+    if (context_.record.sandbox_ready) context_.set_timer(failure.backoff, retry_atom::value);
   }
   refreshing_ = false;
   if (refresh_again_) refresh();
@@ -72,7 +72,7 @@ task<> pod_volumes::update() {
     for (auto needs = node::tokens_needed(*context_.pod); !needs.empty(); needs.pop_back())
       co_await fetch_token(needs.back());
     const auto order = share(files_to_write(found));
-    co_await context_.self->request(config.disk, config.runtime_timeout, write_atom::value, order);
+    co_await context_.request(config.disk, config.runtime_timeout, write_atom::value, order);
   } catch (const request_error& error) {
     throw back_off(user_text(error.cause()));
   } catch (const volume_error& error) {
@@ -155,7 +155,7 @@ void pod_volumes::schedule_token_refresh() const {
   for (const auto& each : tokens_)
     next = std::min(next, each.second.refresh_at);
   const auto delay = std::max<api::duration>(next - context_.now(), std::chrono::seconds(1));
-  context_.self->delayed_send(context_.self, delay, retry_atom::value);
+  context_.set_timer(delay, retry_atom::value);
 }
 
 sandbox_failure pod_volumes::back_off(const std::string& message) {

@@ -1,6 +1,6 @@
 #include "policies/kubelet/images/pull_secret.hpp"
-#include "policies/kubelet/pod/environment.hpp"
 #include "policies/runtime/interface/registry_login.hpp"
+#include "policies/text/base64.hpp"
 
 namespace troupe::policies::node {
 
@@ -16,7 +16,7 @@ std::vector<pull_login> pull_logins(const std::vector<const api::object*>& secre
   for (std::size_t i = 0; i < secrets.size(); ++i)
     for (auto [member, form] : {std::pair{".dockerconfigjson", oci::login_file::config_json},
                                 std::pair{".dockercfg", oci::login_file::dockercfg}}) {
-      auto bytes = from_base64(corev1::secret(*secrets[i]).data()[member]);
+      auto bytes = text::decode_base64(corev1::secret(*secrets[i]).data()[member]);
       if (!bytes) continue;
       for (auto& login : oci::parse_logins(*bytes, form)) {
         login.source = i;

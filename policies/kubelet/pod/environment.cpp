@@ -2,6 +2,7 @@
 #include "policies/kubelet/pod/expansion.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include "policies/kubelet/pod/service_variables.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,7 +31,7 @@ std::map<std::string, std::string> pairs_of(const api::object& from, bool secret
   for (auto [key, text] : data_of(from, secret))
     if (!secret)
       out.emplace(key, text);
-    else if (auto bytes = from_base64(text))
+    else if (auto bytes = text::decode_base64(text))
       out.emplace(key, std::move(*bytes));
   return out;
 }
@@ -99,7 +100,7 @@ struct builder {
     if (!*object) return bytes;
     // A variable cannot contain a NUL byte.
     if (const auto text = data_of(**object, secret).find(ref.key()))
-      bytes = secret ? from_base64(*text) : std::string(text->substr(0, text->find('\0')));
+      bytes = secret ? text::decode_base64(*text) : std::string(text->substr(0, text->find('\0')));
     if (bytes || optional) return bytes;
     return tl::unexpected(fmt::format("couldn't find key {} in {} {}/{}", ref.key(), secret ? "Secret" : "ConfigMap",
                                       pod.ns(), ref.name()));
@@ -139,34 +140,6 @@ struct builder {
 };
 
 } // namespace
-
-std::optional<std::string> from_base64(std::string_view text) {
-  std::string out;
-  out.reserve(text.size() * 3 / 4);
-  std::uint32_t bits = 0;
-  int count = 0;
-  std::size_t padding = 0;
-  for (char c : text) {
-    if (c == '\n' || c == '\r') continue;
-    int v = c >= 'A' && c <= 'Z'   ? c - 'A'
-            : c >= 'a' && c <= 'z' ? c - 'a' + 26
-            : c >= '0' && c <= '9' ? c - '0' + 52
-            : c == '+'             ? 62
-            : c == '/'             ? 63
-            : c == '='             ? -1
-                                   : -2;
-    if (v == -2 || (v >= 0 && padding > 0)) return std::nullopt;
-    ++count;
-    if (v == -1) {
-      ++padding;
-      continue;
-    }
-    bits = bits << 6 | static_cast<std::uint32_t>(v);
-    if (int(count % 4) != 1) out += static_cast<char>(bits >> (count % 4 == 2 ? 4 : count % 4 == 3 ? 2 : 0) & 0xff);
-  }
-  if (count % 4 != 0 || padding > 2) return std::nullopt;
-  return out;
-}
 
 or_text<container_environment> environment_of(corev1::pod pod, corev1::container container, const object_source& source,
                                               const pod_facts& facts) {

@@ -31,7 +31,4 @@ struct container_environment {
 [[nodiscard]] or_text<container_environment> environment_of(corev1::pod pod, corev1::container container,
                                                             const object_source& source, const pod_facts& facts);
 
-/// Bytes of a member of a secret's base64 `data`; empty if the text is not base64.
-[[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
-
 } // namespace troupe::policies::node

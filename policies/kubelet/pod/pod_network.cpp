@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
@@ -69,10 +70,7 @@ oci::dns_config pod_dns(corev1::pod pod, const cluster_dns& cluster) {
 
 oci::dns_config parse_resolv_conf(std::string_view text) {
   oci::dns_config out;
-  while (!text.empty()) {
-    auto end = text.find('\n');
-    auto line = text.substr(0, end);
-    text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
+  for (auto line : text::split(text, '\n')) {
     std::vector<std::string> words;
     while (true) {
       auto begin = line.find_first_not_of(" \t\r");

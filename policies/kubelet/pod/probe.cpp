@@ -1,5 +1,5 @@
 #include "policies/kubelet/pod/probe.hpp"
-#include <charconv>
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
@@ -10,12 +10,9 @@ std::uint16_t valid_port(std::int64_t n) { return n > 0 && n < 65536 ? static_ca
 
 std::uint16_t port_of(api::int_or_string port, corev1::container container) {
   if (!port.is_string()) return valid_port(port.number());
-  const auto text = port.string();
   for (auto each : container.ports())
-    if (each.name() == text) return valid_port(each.container_port_());
-  std::int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? valid_port(number) : std::uint16_t{0};
+    if (each.name() == port.string()) return valid_port(each.container_port_());
+  return valid_port(text::parse_integer<std::int64_t>(port.string()).value_or(0));
 }
 
 http_check http_of(corev1::http_get_action get, corev1::container container) {

@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/service_variables.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <map>
 
@@ -7,11 +8,7 @@ namespace troupe::policies::node {
 
 namespace {
 
-std::string variable_name(std::string_view text) {
-  std::string out(text);
-  for (auto& c : out) c = c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-  return out;
-}
+std::string variable_name(std::string_view name) { return text::upper(text::replace_all(name, "-", "_")); }
 
 std::string join_host_port(std::string_view host, std::int64_t port) {
   return host.find(':') == std::string_view::npos ? fmt::format("{}:{}", host, port)
@@ -33,8 +30,7 @@ void add_service(corev1::service service, std::vector<std::pair<std::string, std
   for (auto p : ports) {
     auto number = p.port();
     auto upper = std::string(p.protocol().empty() ? "TCP" : p.protocol());
-    std::string lower = upper;
-    for (auto& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    const auto lower = text::lower(upper);
     auto url = fmt::format("{}://{}", lower, join_host_port(ip, number));
     if (is_first) out.emplace_back(name + "_PORT", url);
     is_first = false;

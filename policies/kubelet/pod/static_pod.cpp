@@ -4,8 +4,8 @@
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/interface/pod_rules.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 #include <fmt/format.h>
 
 namespace troupe::policies::static_pods {
@@ -26,12 +26,6 @@ std::string digest(std::initializer_list<std::string_view> parts) {
     for (char c : part)
       sum = (sum ^ static_cast<unsigned char>(c)) * prime;
   return fmt::format("{:016x}{:016x}", static_cast<std::uint64_t>(sum >> 64), static_cast<std::uint64_t>(sum));
-}
-
-std::string in_small_letters(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return std::tolower(c); });
-  return out;
 }
 
 /// Objects that the pod refers to: its node runs it without the API.
@@ -89,9 +83,9 @@ tl::expected<api::object_ptr, std::string> read(const json::value& document, std
   if (name.empty()) return tl::unexpected(std::string("invalid pod: name is needed for the pod"));
   if (auto what = foreign_object(body); !what.empty())
     return tl::unexpected(fmt::format("static pods may not reference {}", what));
-std::string uid(pod.view().uid());
+  std::string uid(pod.view().uid());
   if (uid.empty()) uid = digest({json::serialize(body), "host:", node, "file:", file});
-  metadata.set_uid(uid).set_name(name + "-" + in_small_letters(node));
+  metadata.set_uid(uid).set_name(name + "-" + text::lower(node));
   if (pod.view().ns().empty()) metadata.set_namespace("default");
   metadata.set_in_annotations(source_annotation, "file").set_in_annotations(hash_annotation, uid);
   metadata.erase_from_annotations(mirror_annotation);

@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/sysctl.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
@@ -78,10 +79,8 @@ std::string sysctl_name(std::string_view text) {
 
 tl::expected<std::vector<std::string>, std::string> sysctl_patterns(std::string_view list) {
   std::vector<std::string> out;
-  while (!list.empty()) {
-    auto comma = std::min(list.find(','), list.size());
-    auto pattern = sysctl_name(list.substr(0, comma));
-    list.remove_prefix(std::min(comma + 1, list.size()));
+  for (const auto part : text::split(list, ',')) {
+    auto pattern = sysctl_name(part);
     if (pattern.empty()) continue;
     if (!is_pattern(pattern))
       return tl::unexpected(

@@ -1,6 +1,7 @@
 #include "policies/kubelet/volumes/volume.hpp"
 #include "policies/api/pod.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -30,7 +31,7 @@ api::string_map plain_data(const api::object& from, bool secret) {
 
 /// One key of a ConfigMap (binaryData or data) or a Secret (data) as bytes.
 std::optional<std::string> bytes_of_key(const api::object& from, bool secret, std::string_view key) {
-  if (const auto encoded = base64_data(from, secret).find(key)) return from_base64(*encoded);
+  if (const auto encoded = base64_data(from, secret).find(key)) return text::decode_base64(*encoded);
   return std::optional<std::string>(plain_data(from, secret).find(key));
 }
 
@@ -151,7 +152,7 @@ std::vector<token_need> tokens_needed(corev1::pod pod) {
 std::map<std::string, std::string> secret_data(corev1::secret secret) {
   std::map<std::string, std::string> out;
   for (auto [key, text] : secret.data())
-    out.emplace(key, from_base64(text).value_or(""));
+    out.emplace(key, text::decode_base64(text).value_or(""));
   return out;
 }
 

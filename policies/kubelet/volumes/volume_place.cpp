@@ -3,6 +3,7 @@
 #include "policies/kubelet/node/node_memory.hpp"
 #include "policies/kubelet/volumes/claimed_volume.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <unordered_map>
@@ -88,12 +89,7 @@ or_text<std::vector<volume_place>> volume_places(corev1::pod pod, std::string_vi
 
 bool is_safe_sub_path(std::string_view path) {
   if (path.starts_with('/')) return false;
-  while (!path.empty()) {
-    auto slash = path.find('/');
-    if (path.substr(0, slash) == "..") return false;
-    path = slash == std::string_view::npos ? std::string_view{} : path.substr(slash + 1);
-  }
-  return true;
+  return std::ranges::count(text::split(path, '/'), "..") == 0;
 }
 
 or_text<std::vector<planned_mount>> volume_mounts(corev1::container container, const std::vector<volume_place>& places,

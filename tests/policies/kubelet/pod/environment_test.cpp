@@ -1,4 +1,5 @@
 #include "policies/kubelet/pod/environment.hpp"
+#include "policies/text/base64.hpp"
 #include "tests/policies/kubelet/builders.hpp"
 
 namespace troupe::policies::node {
@@ -62,9 +63,11 @@ TEST(environment, what_is_missing_is_an_error_unless_it_is_optional) {
 TEST(environment, base64) {
   const std::pair<std::string, std::string> cases[] = {
       {"", ""}, {"YQ==", "a"}, {"YWI=", "ab"}, {"YWJj", "abc"}, {"YWJj\nZA==", "abcd"}};
-  for (auto& [in, out] : cases) EXPECT_EQ(from_base64(in), out) << in;
-  for (auto bad : {"YQ", "YQ=", "Y===", "Y!==", "YQ==YQ=="}) EXPECT_FALSE(from_base64(bad)) << bad;
-  EXPECT_EQ(from_base64("/+8A")->size(), 3u) << "any byte";
+  for (auto& [in, out] : cases)
+    EXPECT_EQ(text::decode_base64(in), out) << in;
+  for (auto bad : {"YQ", "YQ=", "Y===", "Y!==", "YQ==YQ=="})
+    EXPECT_FALSE(text::decode_base64(bad)) << bad;
+  EXPECT_EQ(text::decode_base64("/+8A")->size(), 3u) << "any byte";
 }
 
 } // namespace
