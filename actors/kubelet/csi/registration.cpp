@@ -46,7 +46,7 @@ void drivers_state::look() {
   // Whoever deletes a node takes its CSINode away with it, and the kubelet makes the node anew.
   if (++looks % looks_between_entries == 0)
     for (auto& [name, d] : known)
-      enter(d, [](const std::string&) {});
+      start_steps(enter(d, [](const std::string&) {}));
   for (auto& [socket, identity] : there) {
     auto& each = doors[socket];
     if (each.busy || each.identity == identity || each.next > env->now()) continue;

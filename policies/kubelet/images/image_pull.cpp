@@ -1,5 +1,6 @@
 #include "policies/kubelet/images/image_pull.hpp"
 #include "policies/kubelet/pod/back_off.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -163,7 +164,7 @@ std::string missing_secrets_text(const std::vector<std::string>& names) {
 }
 
 std::string pulled_text(std::string_view image, api::duration pulled, api::duration waited, std::uint64_t size_bytes) {
-  auto cut = [](api::duration d) { return go_duration(std::chrono::floor<std::chrono::milliseconds>(d)); };
+  auto cut = [](api::duration d) { return text::format_duration(std::chrono::floor<std::chrono::milliseconds>(d)); };
   return fmt::format("Successfully pulled image \"{}\" in {} ({} including waiting). Image size: {} bytes.", image,
                      cut(pulled), cut(waited), size_bytes);
 }

@@ -20,7 +20,4 @@ struct back_off {
   void reset() { *this = {}; }
 };
 
-/// A duration as Go prints it: "10s", "1m20s", "850ms", "1.234s"; nothing below a microsecond.
-[[nodiscard]] std::string go_duration(api::duration d);
-
 } // namespace troupe::policies::node

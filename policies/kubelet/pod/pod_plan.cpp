@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/restart_all.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -77,7 +78,7 @@ void plan_restart_of_all(const std::vector<container_ref>& all, const pod_record
 } // namespace
 
 std::string crash_text(corev1::pod pod, std::string_view container, api::duration delay) {
-  return fmt::format("back-off {} restarting failed container={} pod={}", go_duration(delay), container,
+  return fmt::format("back-off {} restarting failed container={} pod={}", text::format_duration(delay), container,
                      pod_text(pod));
 }
 
