@@ -284,7 +284,7 @@ caf::behavior pod_state::handlers() {
         containers_.on_post_start_done(container, id, true);
       },
       [this](stop_atom, const std::string& container, const runtime::container_id& id, std::int64_t grace) {
-        containers_.kill(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(2, grace)));
+        containers_.kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(2, grace)));
       },
       [this](stop_atom, const std::string& why) { eviction_.evict(why); },
       [this](stop_atom, std::int64_t seconds) { termination_.on_node_shutdown(seconds); },

@@ -167,7 +167,8 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   const runtime::container_id id{state.current->id};
   const auto spec = context_.spec_of(container);
   const auto hook = spec.lifecycle().pre_stop();
-  if (!hook || grace <= 0) return kill(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
+  if (!hook || grace <= 0)
+    return kill_container(container, id, static_cast<std::uint32_t>(std::max<std::int64_t>(0, grace)));
   if (hook.sleep()) {
     const auto delay = std::min(grace, hook.sleep().seconds());
     return context_.set_timer(std::chrono::seconds(delay), stop_atom::value, container, id, grace - delay);
@@ -175,11 +176,12 @@ void pod_containers::stop(const std::string& container, std::int64_t grace, std:
   prober_.run_check(node::check_of(hook.document(), spec), id.value, std::chrono::seconds(grace),
                     [this, container, id, grace, started = context_.now()](bool success, bool, const std::string&) {
                       if (!success) context_.event(true, "FailedPreStopHook", "PreStopHook failed", container);
-                      kill(container, id, node::stop_grace(grace, context_.now() - started));
+                      kill_container(container, id, node::stop_grace(grace, context_.now() - started));
                     });
 }
 
-void pod_containers::kill(const std::string& container, const runtime::container_id& id, std::uint32_t grace) {
+void pod_containers::kill_container(const std::string& container, const runtime::container_id& id,
+                                    std::uint32_t grace) {
   const auto timeout = context_.config().runtime_timeout + std::chrono::seconds(grace);
   context_.request(context_.config().runtime.pods, timeout, stop_atom::value, id, grace)
       .then(

@@ -21,9 +21,9 @@ public:
   void on_sandbox_removed();
 
   [[nodiscard]] bool is_stopping(const std::string& container) const { return stopping_.contains(container); }
-  /// Runs the preStop hook, then calls `kill`. Does nothing if the container is already stopping.
+  /// Runs the preStop hook, then calls `kill_container`. Does nothing if the container is already stopping.
   void stop(const std::string& container, std::int64_t grace, std::string message);
-  void kill(const std::string& container, const runtime::container_id& id, std::uint32_t grace);
+  void kill_container(const std::string& container, const runtime::container_id& id, std::uint32_t grace);
 
 private:
   void resume_probes();

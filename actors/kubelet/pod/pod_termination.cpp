@@ -29,7 +29,8 @@ void pod_termination::sync() {
   if (current_grace_ < 0 || shortened) current_grace_ = grace;
   for (const auto& container : stages.front())
     if (shortened && containers_.is_stopping(container))
-      containers_.kill(container, {context_.record.of(container).current->id}, static_cast<std::uint32_t>(grace));
+      containers_.kill_container(container, {context_.record.of(container).current->id},
+                                 static_cast<std::uint32_t>(grace));
     else
       containers_.stop(container, grace, node::stopping_text(container));
   context_.report();
