@@ -27,7 +27,7 @@ set(cold_policies
   policies/api/cli policies/cloud_controller policies/cluster policies/diagnostics policies/runtime
   policies/apiserver/audit policies/apiserver/authentication policies/apiserver/coverage)
 troupe_library(policies SOURCES policies EXCEPT policies/text ${cold_policies} SEPARATE ${embedding_sources}
-  LINKS cold_policies text Boost::json OpenSSL::Crypto PkgConfig::RE2 PkgConfig::YAML)
+  LINKS cold_policies text Boost::json OpenSSL::Crypto re2 PkgConfig::YAML)
 troupe_library(cold_policies COLD SOURCES ${cold_policies} LINKS policies)
 
 troupe_library(storage SOURCES storage LINKS text troupe_rocksdb OpenSSL::Crypto)

@@ -2,7 +2,7 @@
 include_guard()
 include(Archives)
 
-find_package(Boost 1.81 REQUIRED COMPONENTS json system)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json system)
 find_package(fmt REQUIRED)
 find_package(LibArchive REQUIRED)
 find_package(OpenSSL REQUIRED)
@@ -17,11 +17,8 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
-pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
-# RE2's flags select an older C++ standard.
-set_target_properties(PkgConfig::RE2 PROPERTIES INTERFACE_COMPILE_OPTIONS "")
 
 # Debian has no usable CMake configuration for CAF or RocksDB.
 find_path(CAF_INCLUDE caf/actor_system.hpp REQUIRED)
@@ -31,7 +28,7 @@ target_link_libraries(troupe_caf INTERFACE caf_core caf_io Threads::Threads)
 add_library(troupe_rocksdb INTERFACE)
 troupe_link_archives(troupe_rocksdb ARCHIVES rocksdb NEEDING snappy lz4 zstd bz2 z)
 
-# pkg-config takes most of a minute to resolve gRPC's dependencies, so they are listed here.
+# pkg-config takes most of a minute to resolve the dependencies of gRPC and RE2, so they are listed here.
 find_program(PROTOC protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 file(GLOB abseil /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libabsl_*.a)

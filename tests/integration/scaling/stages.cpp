@@ -1,6 +1,7 @@
 #include "tests/integration/scaling/stages.hpp"
 #include "net/haproxy/configuration.hpp"
 #include "policies/api/list_at.hpp"
+#include "policies/api/schema/custom_schema.hpp"
 #include "policies/apiserver/pipeline/applied.hpp"
 #include "policies/apiserver/pipeline/patch_document.hpp"
 #include "policies/apiserver/pipeline/write.hpp"
