@@ -22,7 +22,3 @@ namespace troupe::text {
 [[nodiscard]] std::optional<std::string> decode_base64url_strict(std::string_view input);
 
 } // namespace troupe::text
-
-namespace troupe::policies::defaulting {
-using text::decode_base64, text::decoded_size, text::encode_base64;
-} // namespace troupe::policies::defaulting

@@ -1,5 +1,6 @@
 #include "tools/client/endpoint.hpp"
 #include "net/http/target.hpp"
+#include "policies/text/ip.hpp"
 #include "tools/client/access.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
@@ -61,7 +62,7 @@ endpoint resolve_kubeconfig(const server_options& from) {
 } // namespace
 
 std::string endpoint::authority() const {
-  return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
+  return text::join_host_port(host, port);
 }
 
 std::string endpoint::url() const { return fmt::format("{}://{}{}", tls ? "https" : "http", authority(), path); }

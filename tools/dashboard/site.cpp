@@ -1,6 +1,6 @@
 #include "tools/dashboard/site.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/http/gzip.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <string>
 
@@ -63,7 +63,7 @@ void take_socket_token(net::http::request& r) {
   auto at = offered.find(prefix);
   if (at == offered.npos || !r.fields.has_token("upgrade", "websocket") || r.fields.contains("authorization")) return;
   offered.remove_prefix(at + prefix.size());
-  if (auto token = net::certificates::base64url_decode(offered.substr(0, offered.find_first_of(", "))))
+  if (auto token = text::decode_base64url_strict(offered.substr(0, offered.find_first_of(", "))))
     r.fields.set("Authorization", "Bearer " + *token);
 }
 

@@ -1,9 +1,9 @@
 #include "tools/troupe/admin_kubeconfig.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/files.hpp"
 #include "net/process/fd.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/yaml_writer.hpp"
+#include "policies/text/base64.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <cerrno>
@@ -54,8 +54,7 @@ std::string entry_name(json::object& kubeconfig, const std::string& cluster_id, 
   const std::string plain = "troupe", unique = "troupe-" + cluster_id.substr(0, 8);
   if (find_entry(kubeconfig, "clusters", unique) != nullptr) return unique;
   if (const auto* cluster = find_entry(kubeconfig, "clusters", plain))
-    return api::string_at(*cluster, {"cluster", "certificate-authority-data"}) ==
-                   net::certificates::base64(authority_pem)
+    return api::string_at(*cluster, {"cluster", "certificate-authority-data"}) == text::encode_base64(authority_pem)
                ? plain
                : unique;
   return find_entry(kubeconfig, "contexts", plain) || find_entry(kubeconfig, "users", plain + "-admin") ? unique
@@ -146,19 +145,19 @@ tl::expected<void, std::string> edit_kubeconfig_file(const std::string& path, co
 } // namespace
 
 merged_context merge_admin(json::object& kubeconfig, const admin_access& admin) {
-  using net::certificates::base64;
   const auto name = entry_name(kubeconfig, admin.cluster_id, admin.authority_pem), user = name + "-admin";
   const bool is_new = find_entry(kubeconfig, "contexts", name) == nullptr;
   kubeconfig["apiVersion"] = "v1";
   kubeconfig["kind"] = "Config";
-  find_or_add_entry(kubeconfig, "clusters", name)["cluster"] =
-      json::object{{"certificate-authority-data", base64(admin.authority_pem)}, {"server", admin.server_url}};
+  find_or_add_entry(kubeconfig, "clusters", name)["cluster"] = json::object{
+      {"certificate-authority-data", text::encode_base64(admin.authority_pem)}, {"server", admin.server_url}};
   // An existing context keeps the namespace and the user that were chosen for it.
   if (is_new)
     find_or_add_entry(kubeconfig, "contexts", name)["context"] = json::object{{"cluster", name}, {"user", user}};
   if (is_new || api::string_at(kubeconfig, {"current-context"}).empty()) kubeconfig["current-context"] = name;
-  find_or_add_entry(kubeconfig, "users", user)["user"] = json::object{
-      {"client-certificate-data", base64(admin.certificate_pem)}, {"client-key-data", base64(admin.key_pem)}};
+  find_or_add_entry(kubeconfig, "users", user)["user"] =
+      json::object{{"client-certificate-data", text::encode_base64(admin.certificate_pem)},
+                   {"client-key-data", text::encode_base64(admin.key_pem)}};
   return {name, api::string_at(kubeconfig, {"current-context"}) == name};
 }
 

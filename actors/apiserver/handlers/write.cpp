@@ -1,6 +1,6 @@
 #include "actors/apiserver/handlers/write.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/key_pair.hpp"
+#include "policies/text/base64.hpp"
 #include <filesystem>
 
 namespace troupe::actors::apiserver {
@@ -17,7 +17,7 @@ bool knows_zone(std::string_view name) {
 
 std::string pair_complaint(std::string_view certificate, std::string_view key) {
   namespace certificates = net::certificates;
-  auto bytes = [](std::string_view text) { return certificates::base64_decode(text).value_or(""); };
+  auto bytes = [](std::string_view text) { return text::decode_base64_strict(text).value_or(""); };
   return certificates::pair_complaint(bytes(certificate), bytes(key));
 }
 

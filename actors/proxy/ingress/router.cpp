@@ -8,12 +8,12 @@
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "net/certificates/base64.hpp"
 #include "policies/api/view.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
 #include "policies/proxy/ingress/status_addresses.hpp"
 #include "policies/proxy/ingress/translation.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -94,7 +94,7 @@ void router_state::settle() {
 void router_state::translate() {
   const policies::gateway::node_view view{
       tables[service_type], tables[slice_type], tables[node_type].find({"", config.node_name}),
-      [](std::string_view text) { return net::certificates::base64_decode(text).value_or(""); }};
+      [](std::string_view text) { return text::decode_base64_strict(text).value_or(""); }};
   auto& served = tables[model::served_type];
   auto ingresses = served;
   for (auto& each : served)

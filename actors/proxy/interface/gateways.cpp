@@ -1,6 +1,5 @@
 #include "actors/proxy/interface/gateways.hpp"
 #include "actors/framework/informer/apply.hpp"
-#include "net/certificates/base64.hpp"
 #include "net/certificates/key_pair.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/views/core_v1.hpp"
@@ -8,6 +7,7 @@
 #include "policies/proxy/gateway/entrance.hpp"
 #include "policies/proxy/gateway/reconciliation.hpp"
 #include "policies/proxy/gateway/served_gateway.hpp"
+#include "policies/text/base64.hpp"
 #include <algorithm>
 
 namespace troupe::actors::ingress {
@@ -48,7 +48,7 @@ policies::controllers::plan plan_gateways(policies::gateway::resolver& resolver,
 std::shared_ptr<policies::gateway::resolver> make_resolver() {
   return std::make_shared<policies::gateway::resolver>([](const api::object& secret) {
     auto part = [&](std::string_view name) {
-      return net::certificates::base64_decode(corev1::secret(secret).data()[name]).value_or("");
+      return text::decode_base64_strict(corev1::secret(secret).data()[name]).value_or("");
     };
     return net::certificates::pair_complaint(part("tls.crt"), part("tls.key"));
   });

@@ -9,9 +9,9 @@
 #include "actors/runtime/json_codec.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
-#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -60,7 +60,7 @@ namespace {
 /// The text of a system error as Go, and so Kubernetes, has it: "no such file or directory".
 std::string go_text(int error) {
   std::string out = std::strerror(error);
-  if (!out.empty()) out[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(out[0])));
+  if (!out.empty()) out[0] = text::to_lower(out[0]);
   return out;
 }
 

@@ -12,7 +12,7 @@ plan plan_bootstrap_token(const api::object_table& secrets, const api::object_ke
   plan out;
   auto secret = secrets.find(key);
   if (!secret || !is_bootstrap_token(*secret) || secret->deleting()) return out;
-  auto text = defaulting::decode_base64(corev1::secret(*secret).data()["expiration"]);
+  auto text = text::decode_base64(corev1::secret(*secret).data()["expiration"]);
   if (text && text->empty()) return out; // It holds for ever.
   auto end = text ? api::parse_time(*text) : std::nullopt;
   if (end && *end > now) {

@@ -115,7 +115,7 @@ api::duration lifetime_of(request_view request) {
 
 step signed_request(const api::object& request, const certificate_maker& maker, api::time_point now) {
   const auto spec = request_view(request).spec();
-  auto pem = defaulting::decode_base64(spec.request()).value_or("");
+  auto pem = text::decode_base64(spec.request()).value_or("");
   auto wish = maker.read(pem);
   if (!wish) return failed_request(request, "unable to parse csr: " + wish.error(), now);
   auto usages = usages_of(request);
@@ -123,8 +123,7 @@ step signed_request(const api::object& request, const certificate_maker& maker, 
   auto certificate = maker.sign(pem, use_of(usages), lifetime_of(request));
   if (!certificate) return failed_request(request, certificate.error(), now);
   json::object status(request.status(), json::storage_ptr());
-  certificatesv1::certificate_signing_request_status_editor(status).set_certificate(
-      defaulting::encode_base64(*certificate));
+  certificatesv1::certificate_signing_request_status_editor(status).set_certificate(text::encode_base64(*certificate));
   return update_status(signing_requests_type, request, std::move(status));
 }
 
@@ -139,7 +138,7 @@ api::time_point end_of_request(request_view request, const certificate_maker& ma
   for (std::string_view type : {"Approved", "Denied", "Failed"})
     if (const auto condition = api::find_condition(request.status().conditions(), type))
       out = condition.last_update_time().value_or(made) + decided_stays;
-  auto certificate = defaulting::decode_base64(request.status().certificate());
+  auto certificate = text::decode_base64(request.status().certificate());
   if (certificate && !certificate->empty())
     if (auto end = maker.end_of(*certificate)) out = std::min(out, *end);
   return out;

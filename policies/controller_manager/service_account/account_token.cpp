@@ -44,7 +44,7 @@ plan plan_account_token(const account_token_view& view, const api::object_key& k
   auto account = view.accounts.find(account_of_token(*secret));
   auto uid = annotation_of(*secret, account_uid_annotation);
   if (!account || (!uid.empty() && uid != account->uid())) return without_account(*secret, now);
-  auto certificate = defaulting::encode_base64(view.certificate);
+  auto certificate = text::encode_base64(view.certificate);
   bool has_token = !token_data(*secret, "token").empty();
   if (has_token && !uid.empty() && token_data(*secret, "ca.crt") == certificate &&
       !token_data(*secret, "namespace").empty())
@@ -54,11 +54,10 @@ plan plan_account_token(const account_token_view& view, const api::object_key& k
   if (!has_token) {
     auto token = view.make_token(*account, secret->name());
     if (token.empty()) return out;
-    editor.set_in_data("token", defaulting::encode_base64(token));
+    editor.set_in_data("token", text::encode_base64(token));
   }
   editor.set_in_data("ca.crt", certificate);
-  if (token_data(*secret, "namespace").empty())
-    editor.set_in_data("namespace", defaulting::encode_base64(secret->ns()));
+  if (token_data(*secret, "namespace").empty()) editor.set_in_data("namespace", text::encode_base64(secret->ns()));
   edit_metadata(body).set_in_annotations(account_uid_annotation, account->uid());
   out.then(update(secrets_type, std::move(body)));
   out.reason = "populates the token";

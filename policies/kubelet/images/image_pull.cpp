@@ -1,6 +1,7 @@
 #include "policies/kubelet/images/image_pull.hpp"
 #include "policies/kubelet/pod/back_off.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -125,8 +126,7 @@ image_step image_step_for(std::string_view policy, std::string_view image, bool 
 std::optional<image_problem> image_name_problem(std::string_view image) {
   if (parse(image).valid) return std::nullopt;
   bool upper = std::any_of(image.begin(), image.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
-  std::string lower(image);
-  for (auto& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  const auto lower = text::lower(image);
   auto why = upper && parse(lower).valid ? "invalid reference format: repository name must be lowercase"
                                          : "invalid reference format";
   auto text =

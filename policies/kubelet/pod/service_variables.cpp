@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/service_variables.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <map>
@@ -9,11 +10,6 @@ namespace troupe::policies::node {
 namespace {
 
 std::string variable_name(std::string_view name) { return text::upper(text::replace_all(name, "-", "_")); }
-
-std::string join_host_port(std::string_view host, std::int64_t port) {
-  return host.find(':') == std::string_view::npos ? fmt::format("{}:{}", host, port)
-                                                  : fmt::format("[{}]:{}", host, port);
-}
 
 void add_service(corev1::service service, std::vector<std::pair<std::string, std::string>>& out) {
   auto name = variable_name(service.name());
@@ -31,7 +27,7 @@ void add_service(corev1::service service, std::vector<std::pair<std::string, std
     auto number = p.port();
     auto upper = std::string(p.protocol().empty() ? "TCP" : p.protocol());
     const auto lower = text::lower(upper);
-    auto url = fmt::format("{}://{}", lower, join_host_port(ip, number));
+    auto url = fmt::format("{}://{}", lower, text::join_host_port(ip, number));
     if (is_first) out.emplace_back(name + "_PORT", url);
     is_first = false;
     auto prefix = fmt::format("{}_PORT_{}_{}", name, number, upper);

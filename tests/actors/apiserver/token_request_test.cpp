@@ -109,7 +109,7 @@ TEST_F(token_request_test, a_token_in_a_secret_holds_as_long_as_it_is_there) {
   ASSERT_EQ(made.code, 201) << made.message();
   pass(1s);
   auto secret = [&] { return call(get(admin(), secrets, {"a", "t"})); };
-  auto token = policies::defaulting::decode_base64(api::string_at(secret().object->body(), {"data", "token"}));
+  auto token = text::decode_base64(api::string_at(secret().object->body(), {"data", "token"}));
   ASSERT_TRUE(token && !token->empty());
   auto status = review(*token);
   EXPECT_EQ(api::string_at(status, {"user", "username"}), "system:serviceaccount:a:default");

@@ -16,7 +16,7 @@ void check_config_map(report& out, const json::object& body) {
   });
   for_each_member(binary, [&](std::string_view key, std::string_view value) {
     out.invalid(binary_at.key(key), key, is_config_key(key));
-    bytes += defaulting::decoded_size(value);
+    bytes += text::decoded_size(value);
   });
   // The whole object is meant, so the path is empty.
   if (bytes > bytes_max) out.too_long(field_path(), bytes_max);

@@ -15,7 +15,7 @@ const texts namespaces{"a", "a-b", "b"}, users{"u0", "u1", "u2"}, groups{"g0", "
 
 std::string token_at(std::int64_t revision, std::string_view start) {
   auto text = fmt::format(R"({{"v":"meta.k8s.io/v1","rv":{},"start":"{}"}})", revision, start);
-  auto out = policies::defaulting::encode_base64(text);
+  auto out = text::encode_base64(text);
   for (auto& c : out)
     c = c == '+' ? '-' : c == '/' ? '_' : c;
   return out.substr(0, out.find('='));

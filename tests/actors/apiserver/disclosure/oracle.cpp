@@ -54,7 +54,7 @@ std::string decoded(std::string token) {
   std::ranges::replace(token, '-', '+');
   std::ranges::replace(token, '_', '/');
   token.resize((token.size() + 3) / 4 * 4, '=');
-  return policies::defaulting::decode_base64(token).value_or(std::string());
+  return text::decode_base64(token).value_or(std::string());
 }
 
 } // namespace

@@ -35,7 +35,7 @@ struct certificates_test : world, testing::Test {
     req.may = &may;
   }
   void ask(const std::string& signer, const std::string& pem) {
-    body = {{"spec", api::json::object{{"signerName", signer}, {"request", defaulting::encode_base64(pem)}}}};
+    body = {{"spec", api::json::object{{"signerName", signer}, {"request", text::encode_base64(pem)}}}};
     req.object = &body;
   }
 };

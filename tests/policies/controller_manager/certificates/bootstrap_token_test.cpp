@@ -15,7 +15,7 @@ TEST(bootstrap_token, it_goes_when_its_time_has_come) {
   auto put = [&](std::string_view ns, std::string_view end) {
     auto body = document("{'metadata':{'name':'t'},'type':'bootstrap.kubernetes.io/token','data':{}}");
     body["metadata"].as_object()["namespace"] = ns;
-    if (!end.empty()) body["data"].as_object()["expiration"] = defaulting::encode_base64(end);
+    if (!end.empty()) body["data"].as_object()["expiration"] = text::encode_base64(end);
     w.put(some_secrets, std::move(body));
     return plan_bootstrap_token(w.table(some_secrets), {std::string(ns), "t"}, w.now);
   };

@@ -27,7 +27,7 @@ struct signing_request : testing::Test {
     auto body = document(fmt::format("{{'metadata':{{'name':'r'}},'spec':{{'signerName':'{}','usages':[{}],"
                                      "'expirationSeconds':7200}},'status':{{}}}}",
                                      signer, usages));
-    body["spec"].as_object()["request"] = defaulting::encode_base64("REQUEST");
+    body["spec"].as_object()["request"] = text::encode_base64("REQUEST");
     if (!condition.empty())
       set_condition(body["status"].as_object(), {std::string(condition), "True", "", ""}, w.now, update_time::present);
     w.put(signing_requests_type, std::move(body));
@@ -39,7 +39,7 @@ struct signing_request : testing::Test {
     auto& status = w.table(signing_requests_type).find({"", "r"})->status();
     auto* failed = condition(status, "Failed");
     return failed ? std::string(api::string_at(*failed, {"message"}))
-                  : *defaulting::decode_base64(api::string_at(status, {"certificate"}));
+                  : *text::decode_base64(api::string_at(status, {"certificate"}));
   }
 };
 

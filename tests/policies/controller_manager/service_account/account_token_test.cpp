@@ -31,7 +31,7 @@ struct account_token : testing::Test {
   }
   std::string value(std::string_view member) {
     auto secret = w.table(secrets_type).find({"n", "s"});
-    return secret ? *defaulting::decode_base64(api::string_at(secret->body(), {"data", member})) : "gone";
+    return secret ? *text::decode_base64(api::string_at(secret->body(), {"data", member})) : "gone";
   }
 };
 
