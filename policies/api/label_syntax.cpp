@@ -3,7 +3,7 @@
 
 namespace troupe::api {
 
-std::string quoted(std::string_view text) {
+std::string quote_string(std::string_view text) {
   std::string out = "\"";
   for (char c : text) {
     switch (c) {

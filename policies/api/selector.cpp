@@ -20,7 +20,7 @@ std::optional<std::int64_t> integer(std::string_view text) {
 
 std::string value_list(const std::vector<std::string>& values) {
   std::string out = "[";
-  for (auto& v : values) out += (out.size() == 1 ? "" : ",") + quoted(v);
+  for (auto& v : values) out += (out.size() == 1 ? "" : ",") + quote_string(v);
   return out + "]";
 }
 
@@ -31,7 +31,7 @@ std::string complaints(const requirement& r) {
     errors.push_back(fmt::format("{}: Invalid value: {}: {}", field, value, why));
   };
   if (auto key = policies::validation::is_qualified_name(r.key); !key.empty())
-    invalid("key", quoted(r.key), fmt::format("{}", fmt::join(key, "; ")));
+    invalid("key", quote_string(r.key), fmt::format("{}", fmt::join(key, "; ")));
   switch (r.operation) {
     case op::in:
     case op::not_in:
@@ -54,12 +54,12 @@ std::string complaints(const requirement& r) {
         invalid("values", value_list(r.values), "for 'Gt', 'Lt' operators, exactly one value is required");
       for (std::size_t i = 0; i < r.values.size(); ++i)
         if (!integer(r.values[i]))
-          invalid(fmt::format("values[{}]", i), quoted(r.values[i]),
+          invalid(fmt::format("values[{}]", i), quote_string(r.values[i]),
                   "for 'Gt', 'Lt' operators, the value must be an integer");
   }
   for (std::size_t i = 0; i < r.values.size(); ++i)
     if (auto value = policies::validation::is_label_value(r.values[i]); !value.empty())
-      invalid(fmt::format("values[{}][{}]", i, r.key), quoted(r.values[i]), fmt::format("{}", fmt::join(value, "; ")));
+      invalid(fmt::format("values[{}][{}]", i, r.key), quote_string(r.values[i]), fmt::format("{}", fmt::join(value, "; ")));
   if (errors.empty()) return {};
   return errors.size() == 1 ? errors.front() : fmt::format("[{}]", fmt::join(errors, ", "));
 }
@@ -152,7 +152,7 @@ private:
     if (!word(key)) return found(key, "identifier");
     if (auto errors = policies::validation::is_qualified_name(key.text); !errors.empty())
       return tl::unexpected(
-        fmt::format("<nil>: Invalid value: {}: {}", quoted(key.text), fmt::join(errors, "; ")));
+        fmt::format("<nil>: Invalid value: {}: {}", quote_string(key.text), fmt::join(errors, "; ")));
     requirement out{key.text, negated ? op::does_not_exist : op::exists, {}};
     if (!negated && peek().kind != token::end && peek().kind != token::comma)
       if (auto error = operator_and_values(out)) return tl::unexpected(*error);
@@ -269,7 +269,7 @@ result<requirement> from_expression(const json::value& expression) {
   auto name = string_at(expression, {"operator"});
   auto operation = expression_operator(name);
   if (!operation)
-    return failure(bad_request(fmt::format("{} is not a valid label selector operator", quoted(name))));
+    return failure(bad_request(fmt::format("{} is not a valid label selector operator", quote_string(name))));
   requirement out{std::string(string_at(expression, {"key"})), *operation, {}};
   if (auto* values = array_at(expression, {"values"}))
     for (auto& value : *values)

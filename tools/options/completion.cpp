@@ -8,7 +8,7 @@ namespace troupe::tools {
 namespace {
 
 /// In single quotes, which these shells end, escape and begin again for a quote.
-std::string quoted(const std::string& text) {
+std::string shell_quote(const std::string& text) {
   std::string out = "'";
   for (char c : text)
     out += c == '\'' ? std::string("'\\''") : std::string(1, c);
@@ -68,8 +68,8 @@ std::string bash_completion(const std::vector<described_command>& commands) {
       if (!o.value.empty()) valued.insert(valued.end(), o.names.begin(), o.names.end());
       for (auto& name : o.names)
         if (!o.choices.empty())
-          choices += fmt::format("    {}) echo {} ;;\n", quoted(c.path + ":" + name),
-                                 quoted(fmt::format("{}", fmt::join(o.choices, " "))));
+          choices += fmt::format("    {}) echo {} ;;\n", shell_quote(c.path + ":" + name),
+                                 shell_quote(fmt::format("{}", fmt::join(o.choices, " "))));
     }
     places += fmt::format("    '{}') commands='{}' flags='{}' valued='{}' ;;\n", c.path, fmt::join(c.commands, " "),
                           fmt::join(flags, " "), fmt::join(valued, " "));
@@ -109,7 +109,7 @@ std::string zsh_command(const std::vector<described_command>& all, const describ
     for (auto& name : o.names) {
       auto value = o.value.empty() ? "" : fmt::format(":{}:{}", zsh_text(o.value), zsh_action(o));
       out +=
-          " \\\n    " + quoted(fmt::format("{}{}[{}]{}", o.repeats ? "*" : "", name, zsh_text(o.description), value));
+          " \\\n    " + shell_quote(fmt::format("{}{}[{}]{}", o.repeats ? "*" : "", name, zsh_text(o.description), value));
     }
   }
   if (c.commands.empty()) return out + (takes_arguments(c) ? " \\\n    '*:argument:_files'\n}\n" : "\n}\n");
@@ -118,7 +118,7 @@ std::string zsh_command(const std::vector<described_command>& all, const describ
   std::string cases;
   for (auto& name : c.commands) {
     auto& next = at_path(all, below(c.path, name));
-    out += "\n        " + quoted(name + ":" + zsh_text(next.description));
+    out += "\n        " + shell_quote(name + ":" + zsh_text(next.description));
     cases += fmt::format("        {}) {} ;;\n", name, zsh_function(next.path));
   }
   return out + ")\n      _describe command commands ;;\n    below)\n      case $words[1] in\n" + cases +
@@ -139,11 +139,11 @@ std::string fish_completion(const std::vector<described_command>& commands) {
   std::string names, rules;
   for (auto& c : commands) {
     auto here = fmt::format("complete -c troupe -n \"__troupe_at '{}'\"", c.path);
-    if (!c.path.empty()) names += " " + quoted(c.path);
+    if (!c.path.empty()) names += " " + shell_quote(c.path);
     if (!takes_arguments(c)) rules += here + " -f\n";
     for (auto& name : c.commands)
       rules += fmt::format("{} -a {} -d {}\n", here, name,
-                           quoted(brief(at_path(commands, below(c.path, name)).description)));
+                           shell_quote(brief(at_path(commands, below(c.path, name)).description)));
     for (auto& o : c.options) {
       if (o.is_argument) continue;
       rules += here;
@@ -153,7 +153,7 @@ std::string fish_completion(const std::vector<described_command>& commands) {
         rules += fmt::format(" -x -a '{}'", fmt::join(o.choices, " "));
       else if (!o.value.empty())
         rules += " -r -F";
-      rules += " -d " + quoted(brief(o.description)) + "\n";
+      rules += " -d " + shell_quote(brief(o.description)) + "\n";
     }
   }
   return fmt::format(R"fish(# Completion of troupe for fish

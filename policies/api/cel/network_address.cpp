@@ -30,13 +30,13 @@ std::string read_authority(std::string_view authority, url& out) {
   if (end != out.host.npos) {
     const auto port = out.host.substr(end + bracketed);
     if (!port.empty() && (port[0] != ':' || (port.size() > 1 && !all_digits(port.substr(1)))))
-      return fmt::format("invalid port {} after host", api::quoted(port));
+      return fmt::format("invalid port {} after host", api::quote_string(port));
     out.port = port.substr(!port.empty());
     out.hostname = out.host.substr(bracketed, end - bracketed);
   }
   for (const char& c : out.host)
     if (!(c & 0x80) && !only_letters_digits_or({&c, 1}, "-._~!$&'()*+,;=:[]<>\"%"))
-      return fmt::format("invalid character {} in host name", api::quoted({&c, 1}));
+      return fmt::format("invalid character {} in host name", api::quote_string({&c, 1}));
   return percent_decoded(authority) ? "" : "invalid URL escape";
 }
 
@@ -97,7 +97,7 @@ tl::expected<url, std::string> parse_url(std::string_view text) {
   url out;
   const auto complaint = read_url(text, out);
   if (complaint.empty()) return out;
-  return tl::unexpected(fmt::format("parse {}: {}", api::quoted(text), complaint));
+  return tl::unexpected(fmt::format("parse {}: {}", api::quote_string(text), complaint));
 }
 
 std::optional<std::string> percent_decoded(std::string_view text) {

@@ -20,7 +20,7 @@ value ip_from(context& run, const value& given) {
   const auto zone = given.text().find('%');
   const auto bytes = parse_address(given.text().substr(0, zone));
   if (bytes && zone == std::string_view::npos && !is_mapped_ipv4(*bytes)) return run.opaque(library_type("IP"), *bytes);
-  const auto shown = api::quoted(given.text());
+  const auto shown = api::quote_string(given.text());
   if (!bytes)
     return run.error(fmt::format(
         "IP Address {0} parse error during conversion from string: ParseAddr({0}): unable to parse IP", shown));
@@ -32,7 +32,7 @@ value cidr_from(context& run, const value& given) {
   if (given.kind == kind::opaque) return given;
   const auto bytes = parse_prefix(given.text());
   if (bytes && !is_mapped_ipv4(*bytes)) return run.opaque(library_type("CIDR"), *bytes);
-  const auto shown = api::quoted(given.text());
+  const auto shown = api::quote_string(given.text());
   const auto why =
       bytes ? fmt::format("IPv4-mapped IPv6 address {} is not allowed", shown)
             : fmt::format("netip.ParsePrefix({}): {}", shown,

@@ -36,19 +36,19 @@ std::string version_complaint(std::string_view text) {
     const auto number = parts.numbers[i];
     const auto* name = i == 0 ? "major" : i == 1 ? "minor" : "patch";
     if (!parse_integer<std::uint64_t>(number) || (i == 2 && parts.numbers.size() > 3))
-      return fmt::format("Invalid character(s) found in {} number {}", name, api::quoted(number));
+      return fmt::format("Invalid character(s) found in {} number {}", name, api::quote_string(number));
     if (number.size() > 1 && number[0] == '0')
       return fmt::format("{}{} number must not contain leading zeroes {}", char(name[0] - 32), name + 1,
-                         api::quoted(number));
+                         api::quote_string(number));
   }
   for (const auto word : parts.prerelease) {
-    if (!is_version_word(word)) return "Invalid character(s) found in prerelease " + api::quoted(word);
+    if (!is_version_word(word)) return "Invalid character(s) found in prerelease " + api::quote_string(word);
     if (all_digits(word) && word.size() > 1 && word[0] == '0')
-      return "Numeric PreRelease version must not contain leading zeroes " + api::quoted(word);
+      return "Numeric PreRelease version must not contain leading zeroes " + api::quote_string(word);
   }
   if (build != text.npos)
     for (const auto word : split(text.substr(build + 1), '.'))
-      if (!is_version_word(word)) return "Invalid character(s) found in build meta data " + api::quoted(word);
+      if (!is_version_word(word)) return "Invalid character(s) found in build meta data " + api::quote_string(word);
   return "";
 }
 

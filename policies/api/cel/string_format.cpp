@@ -55,9 +55,9 @@ void append_formatted(context& run, std::string& out, const value& v, int depth)
   if (depth == 0)
     out += text;
   else if (v.is_text())
-    out += (v.kind == kind::bytes ? "b" : "") + api::quoted(text);
+    out += (v.kind == kind::bytes ? "b" : "") + api::quote_string(text);
   else if (v.kind == kind::float64)
-    out += std::isfinite(v.real) ? fmt::format("{:.6f}", v.real) : api::quoted(text);
+    out += std::isfinite(v.real) ? fmt::format("{:.6f}", v.real) : api::quote_string(text);
   else if (v.kind == kind::timestamp)
     out += "timestamp(\"" + text + "\")";
   else if (v.kind == kind::duration)

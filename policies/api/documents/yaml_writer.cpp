@@ -42,7 +42,7 @@ std::string_view escape_of(std::string_view rest) {
   return {};
 }
 
-std::string quoted(std::string_view text) {
+std::string double_quote(std::string_view text) {
   std::string out = "\"";
   for (std::size_t i = 0; i < text.size(); ++i) {
     const auto c = static_cast<unsigned char>(text[i]);
@@ -104,7 +104,7 @@ void write(std::string& to, const json::value& v, std::size_t indent, bool in_li
 
 } // namespace
 
-std::string yaml_string(std::string_view text) { return is_plain(text) ? std::string(text) : quoted(text); }
+std::string yaml_string(std::string_view text) { return is_plain(text) ? std::string(text) : double_quote(text); }
 
 std::string write_yaml(const json::value& value) {
   std::string out;

@@ -56,7 +56,7 @@ void append_syntax(std::string& out, const json::value& value) {
   if (value.is_null()) {
     out += "interface {}(nil)";
   } else if (auto* text = value.if_string()) {
-    out += api::quoted(*text);
+    out += api::quote_string(*text);
   } else if (auto* list = value.if_array()) {
     out += "[]interface {}{";
     for (auto& item : *list) {
@@ -69,7 +69,7 @@ void append_syntax(std::string& out, const json::value& value) {
     out += "map[string]interface {}{";
     for (auto* member : members) {
       if (member != members.front()) out += ", ";
-      out += api::quoted(member->key()) + ":";
+      out += api::quote_string(member->key()) + ":";
       append_syntax(out, member->value());
     }
     out += '}';

@@ -83,7 +83,7 @@ private:
 template <class Choices> std::string supported(const Choices& choices) {
   std::vector<std::string> words;
   for (auto c : choices)
-    words.push_back(api::quoted(text(c)));
+    words.push_back(api::quote_string(text(c)));
   return fmt::format("supported values: {}", fmt::join(words, ", "));
 }
 
@@ -95,7 +95,7 @@ stages read_stages(reader& in) {
     if (found != all_stages.end())
       out.add(*found);
     else
-      in.fail(fmt::format("omitStages[{}]", i), field_error_type::not_supported, api::quoted(names[i]),
+      in.fail(fmt::format("omitStages[{}]", i), field_error_type::not_supported, api::quote_string(names[i]),
               supported(all_stages));
   }
   return out;
@@ -108,7 +108,7 @@ level read_level(reader& in) {
   if (word.empty())
     in.fail("level", field_error_type::required, {}, "");
   else
-    in.fail("level", field_error_type::not_supported, api::quoted(word), supported(levels));
+    in.fail("level", field_error_type::not_supported, api::quote_string(word), supported(levels));
   return level::none;
 }
 
@@ -117,7 +117,7 @@ group_resources read_group(const json::value& from, std::string path, api::field
   group_resources out{in.string("group"), in.strings("resources"), in.strings("resourceNames")};
   if (!out.group.empty())
     for (auto& why : validation::is_dns_subdomain(out.group))
-      in.fail("group", field_error_type::invalid, api::quoted(out.group), why);
+      in.fail("group", field_error_type::invalid, api::quote_string(out.group), why);
   if (!out.names.empty() && out.resources.empty())
     in.fail("resourceNames", field_error_type::invalid, fmt::format("[{}]", fmt::join(out.names, ", ")),
             "using resourceNames requires at least one resource");
@@ -129,7 +129,7 @@ void check_paths(reader& in, const rule& r) {
     auto& path = r.paths[i];
     if (path == "*") continue;
     auto fail = [&](std::string why) {
-      in.fail(fmt::format("nonResourceURLs[{}]", i), field_error_type::invalid, api::quoted(path), std::move(why));
+      in.fail(fmt::format("nonResourceURLs[{}]", i), field_error_type::invalid, api::quote_string(path), std::move(why));
     };
     if (!path.starts_with('/')) fail("non-resource URL rules must begin with a '/' character");
     if (path.find('*') < path.size() - 1)
@@ -161,10 +161,10 @@ rule read_rule(const json::value& from, std::string path, api::field_errors& err
 void read_document(const json::value& from, policy& to, api::field_errors& errors) {
   reader in(from, {}, errors);
   if (auto version = in.string("apiVersion"); version != "audit.k8s.io/v1")
-    in.fail("apiVersion", field_error_type::not_supported, api::quoted(version),
+    in.fail("apiVersion", field_error_type::not_supported, api::quote_string(version),
             "supported values: \"audit.k8s.io/v1\"");
   if (auto kind = in.string("kind"); kind != "Policy")
-    in.fail("kind", field_error_type::not_supported, api::quoted(kind), "supported values: \"Policy\"");
+    in.fail("kind", field_error_type::not_supported, api::quote_string(kind), "supported values: \"Policy\"");
   in.member("metadata");
   to.omitted = read_stages(in);
   to.omit_managed_fields = in.flag("omitManagedFields").value_or(false);

@@ -26,12 +26,12 @@ bool user::in_group(std::string_view group) const noexcept { return std::ranges:
 std::string attributes::resource_path() const { return subresource.empty() ? resource : resource + "/" + subresource; }
 
 std::string forbidden_text(const attributes& request) {
-  using api::quoted;
+  using api::quote_string;
   if (!request.is_resource())
-    return fmt::format("User {} cannot {} path {}", quoted(request.who.name), request.verb, quoted(request.path));
-  auto where = request.ns.empty() ? "at the cluster scope" : "in the namespace " + quoted(request.ns);
-  return fmt::format("User {} cannot {} resource {} in API group {} {}", quoted(request.who.name), request.verb,
-                     quoted(request.resource_path()), quoted(request.api_group), where);
+    return fmt::format("User {} cannot {} path {}", quote_string(request.who.name), request.verb, quote_string(request.path));
+  auto where = request.ns.empty() ? "at the cluster scope" : "in the namespace " + quote_string(request.ns);
+  return fmt::format("User {} cannot {} resource {} in API group {} {}", quote_string(request.who.name), request.verb,
+                     quote_string(request.resource_path()), quote_string(request.api_group), where);
 }
 
 api::status forbidden_status(const attributes& request, std::string_view reason) {

@@ -97,7 +97,7 @@ api::result<void> holds(const grant_write& w, const std::vector<policy_rule>& wa
   auto missing = missing_rules(rules_for(w.who, w.ns, view).rules, wanted);
   if (missing.empty()) return {};
   auto why = fmt::format("user {} (groups={}) is attempting to grant RBAC permissions not currently held:\n{}",
-                         api::quoted(w.who.name), quoted_list(w.who.groups), described(missing));
+                         api::quote_string(w.who.name), quoted_list(w.who.groups), described(missing));
   return api::failure(api::forbidden({std::string(group), std::string(w.resource)},
                                      api::string_at(w.body, {"metadata", "name"}), why));
 }

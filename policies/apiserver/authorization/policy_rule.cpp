@@ -68,7 +68,7 @@ std::string quoted_list(const std::vector<std::string>& list) {
   std::string out = "[";
   for (auto& item : list) {
     if (out.size() > 1) out += ' ';
-    out += api::quoted(item);
+    out += api::quote_string(item);
   }
   return out + ']';
 }

@@ -8,9 +8,9 @@ namespace {
 
 std::string shown_manager(const std::string& identifier) {
   auto who = json::parse(identifier);
-  auto out = api::quoted(api::string_at(who, {"manager"}));
+  auto out = api::quote_string(api::string_at(who, {"manager"}));
   if (auto subresource = api::string_at(who, {"subresource"}); !subresource.empty())
-    out += " with subresource " + api::quoted(subresource);
+    out += " with subresource " + api::quote_string(subresource);
   if (api::string_at(who, {"operation"}) == "Update")
     out += fmt::format(" using {}", api::string_at(who, {"apiVersion"}));
   return out;

@@ -22,7 +22,7 @@ sorted_names unconfined_annotations(const subject& pod) {
   for (const auto [key, value] : pod.metadata.annotations()) {
     if (!key.starts_with(app_armor_annotation)) continue;
     if (value.empty() || value == "runtime/default" || value.starts_with("localhost/")) continue;
-    out.insert(fmt::format("{}={}", key, api::quoted(value)));
+    out.insert(fmt::format("{}={}", key, api::quote_string(value)));
   }
   return out;
 }

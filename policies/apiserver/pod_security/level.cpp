@@ -66,7 +66,7 @@ private:
   }
   void complain(std::string_view name, std::string_view text, std::string detail) {
     errors_.push_back({api::field_error_type::invalid, fmt::format("metadata.labels[{}{}]", label_prefix, name),
-                       api::quoted(text), std::move(detail)});
+                       api::quote_string(text), std::move(detail)});
   }
   const json::object& labels_;
   api::field_errors& errors_;

@@ -52,7 +52,7 @@ verdict seccomp_annotations(const subject& pod) {
     if (!annotations.contains(key)) return;
     const auto profile = annotations[key];
     if (profile == "runtime/default" || profile == "docker/default" || profile.starts_with("localhost/")) return;
-    forbidden.insert(fmt::format("{}={}", key, api::quoted(profile)));
+    forbidden.insert(fmt::format("{}={}", key, api::quote_string(profile)));
   };
   look_at(std::string(pod_annotation));
   for (const auto container : api::all_containers(pod.spec))

@@ -75,7 +75,7 @@ api::result<include_object> parse_include_object(std::string_view query_value) {
   if (query_value == "None") return include_object::none;
   return api::failure(api::bad_request(fmt::format("Unable to convert to Table as requested: includeObject: Invalid "
                                                    "value: {}: must be 'Metadata', 'Object', 'None', or empty",
-                                                   api::quoted(query_value))));
+                                                   api::quote_string(query_value))));
 }
 
 json::object table_row(const api::group_version_kind& kind, const json::object& body, const table_request& request) {

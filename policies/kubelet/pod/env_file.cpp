@@ -33,7 +33,7 @@ struct line_reader {
 };
 
 /// From behind the opening quote to the closing one, which may be lines below.
-or_text<std::string> quoted(line_reader& lines, std::string_view rest) {
+or_text<std::string> read_quoted(line_reader& lines, std::string_view rest) {
   const int begun = lines.number;
   std::string value;
   for (;;) {
@@ -84,7 +84,7 @@ or_text<std::optional<std::string>> value_in_env_file(std::string_view text, std
       continue;
     }
     if (!value.starts_with('\'')) return lines.complain("value must be enclosed in single quotes");
-    auto found = quoted(lines, value.substr(1));
+    auto found = read_quoted(lines, value.substr(1));
     if (!found) return tl::unexpected(found.error());
     if (name == key) return std::optional(std::move(*found));
   }

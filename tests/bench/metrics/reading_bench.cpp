@@ -37,7 +37,7 @@ public:
       all.containers.push_back(std::move(c));
     }
   }
-  ~groups_only() override { (void)groups.remove(top); }
+  ~groups_only() override { (void)groups.remove(runtime::owned_cgroup::root_of(instance)); }
 
   recovered recover() override { return all; }
   std::vector<runtime::condition> conditions() override { return {}; }
@@ -70,7 +70,8 @@ public:
   void watch(std::function<void(std::string)>) override {}
 
   environment_ptr env = environment::production();
-  const std::string top = fmt::format("/troupe-bench-{}", ::getpid());
+  const std::string instance = fmt::format("bench{}", ::getpid());
+  const std::string top = runtime::owned_cgroup::root_of(instance).path();
   runtime::cgroups groups;
   recovered all;
 };

@@ -39,7 +39,7 @@ TEST(label_syntax, subdomains_have_no_empty_label) {
   for (auto name : {"", ".", "a.", ".a", "a..b", "-a", "a-", "A"}) EXPECT_FALSE(is_dns_subdomain(name).empty()) << name;
 }
 
-TEST(label_syntax, quotes_with_escapes) { EXPECT_EQ(quoted("a\"\\\n\x01"), R"("a\"\\\n\x01")"); }
+TEST(label_syntax, quotes_with_escapes) { EXPECT_EQ(quote_string("a\"\\\n\x01"), R"("a\"\\\n\x01")"); }
 
 } // namespace
 
