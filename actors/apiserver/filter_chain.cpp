@@ -127,8 +127,7 @@ caf::result<shared<reply>> filter_chain::handle(const shared<call>& request) {
   };
   if (auto ok = authorizer_.allow(attributes_of(*request)); !ok) return audited(failed(ok.error()));
   auto promise = env_.self()->make_promise<shared<reply>>();
-  registry_.execute(
-      request, [=](reply result) { promise.deliver(audited(std::move(result))); }, false, trail);
+  registry_.execute(request, [=](reply result) { promise.deliver(audited(std::move(result))); }, false, trail);
   return promise;
 }
 

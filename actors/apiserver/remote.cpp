@@ -85,10 +85,7 @@ void remote_client::send(outbound::call request, const std::function<void(const 
   const auto timeout = outbound::patience_for(request);
   env_.self()
       ->request(outbound_, timeout, call_atom::value, std::move(request))
-      .then([then](const outbound::answer& got) { then(got); },
-            [then](caf::error& e) {
-              then({0, text_of(e)});
-            });
+      .then([then](const outbound::answer& got) { then(got); }, [then](caf::error& e) { then({0, text_of(e)}); });
 }
 
 const remote_group* remote_group_of(const policies::schema::registry& types, const http_call& c) {

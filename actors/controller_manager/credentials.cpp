@@ -38,13 +38,13 @@ binding account_tokens(std::string certificate, token_maker make) {
 }
 
 binding unused_tokens() {
-  return {
-      .name = "legacy-serviceaccount-token-cleaner",
-      .types = {secrets_type, accounts_type, pods},
-      .keys = tokens_of_change,
-      .plan = [](const tables& view, const api::object_key& key, api::time_point now) {
-        return controllers::plan_unused_token({view.of(secrets_type), view.of(accounts_type), view.of(pods)}, key, now);
-      }};
+  return {.name = "legacy-serviceaccount-token-cleaner",
+          .types = {secrets_type, accounts_type, pods},
+          .keys = tokens_of_change,
+          .plan = [](const tables& view, const api::object_key& key, api::time_point now) {
+            return controllers::plan_unused_token({view.of(secrets_type), view.of(accounts_type), view.of(pods)}, key,
+                                                  now);
+          }};
 }
 
 binding bootstrap_tokens() {

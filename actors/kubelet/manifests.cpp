@@ -19,7 +19,7 @@ namespace {
 std::map<std::string, std::string> files_at(const std::string& path) {
   std::map<std::string, std::string> out;
   auto add = [&](const fs::path& file) {
-    struct stat s {};
+    struct stat s{};
     if (::stat(file.c_str(), &s) != 0 || !S_ISREG(s.st_mode)) return;
     out[file.string()] = fmt::format("{}.{}.{}.{}", s.st_ino, s.st_size, s.st_mtim.tv_sec, s.st_mtim.tv_nsec);
   };

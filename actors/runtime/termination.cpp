@@ -36,7 +36,7 @@ std::string termination_message(const oci::container_config& config, std::int32_
   if (!config.termination_message.empty()) {
     // The container may have put anything in the file's place; nothing but a regular file is read.
     net::process::fd file(::open(config.termination_message.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    struct stat s {};
+    struct stat s{};
     if (file && ::fstat(file.number(), &s) == 0 && S_ISREG(s.st_mode))
       out = files::read(fmt::format("/proc/self/fd/{}", file.number()), message_limit).value_or("");
   }

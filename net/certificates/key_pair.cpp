@@ -66,8 +66,8 @@ std::string no_key(const std::vector<std::string>& skipped) {
 
 std::string pair_complaint(std::string_view certificate_pem, std::string_view key_pem) {
   std::vector<std::string> skipped;
-  const auto certificate = find_block(
-      certificate_pem, [](std::string_view type) { return type == "CERTIFICATE"; }, skipped);
+  const auto certificate =
+      find_block(certificate_pem, [](std::string_view type) { return type == "CERTIFICATE"; }, skipped);
   if (!certificate) return no_certificate(skipped);
   skipped.clear();
   const auto key = find_block(key_pem, is_key, skipped);

@@ -13,8 +13,7 @@ namespace {
 std::string last_name(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
 
 bool is_filesystem_root(int descriptor) {
-  struct stat own {
-  }, root{};
+  struct stat own{}, root{};
   return ::fstat(descriptor, &own) != 0 || ::stat("/", &root) != 0 ||
          (own.st_dev == root.st_dev && own.st_ino == root.st_ino);
 }
@@ -150,7 +149,7 @@ outcome directory::remove_self() const {
   // A trailing slash is what remains of "parent/" + id when the ID is empty.
   if (error_ == EINVAL || !is_strictly_below(last_name(path_))) return directory(fd(), path_, EINVAL).not_open();
   if (!handle_) return error_ == ENOENT ? outcome() : not_open();
-  struct stat status {};
+  struct stat status{};
   if (::lstat(path_.c_str(), &status) == 0 && S_ISLNK(status.st_mode))
     return ::unlink(path_.c_str()) == 0 ? outcome() : system_failure("remove", path_);
   if (auto emptied = remove_content(); !emptied) return emptied;

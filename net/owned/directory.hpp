@@ -30,7 +30,7 @@ private:
 
   net::process::fd handle_;
   std::string name_;
-  struct stat status_ {};
+  struct stat status_{};
 };
 
 /// One step of a walk.

@@ -45,7 +45,7 @@ void walker::note_failure(std::string_view operation, std::string_view name) {
 
 bool walker::descend(int directory_handle, const std::string& name) {
   fd opened(::openat(directory_handle, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!opened || ::fstat(opened.number(), &status) != 0) return false;
   level next{name, status.st_dev, status.st_ino, {}};
   alignas(dirent64) char buffer[16 * 1024];
@@ -84,7 +84,7 @@ bool walker::ascend(const visitor& visit) {
   levels_.pop_back();
   if (levels_.empty()) return false;
   fd parent(::openat(current_.number(), "..", O_PATH | O_DIRECTORY | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!parent || ::fstat(parent.number(), &status) != 0) {
     result_ = system_failure("return to the parent of", describe(name));
     return false;

@@ -34,7 +34,7 @@ struct reserve_file {
     if (fd >= 0) return true;
     if (::access((directory + "/FORMAT").c_str(), F_OK) != 0) return false;
     fd = ::open((directory + "/reserve").c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    struct stat found {};
+    struct stat found{};
     if (fd < 0 || ::fstat(fd, &found) != 0) return false;
     device = found.st_dev;
     // A copy of the directory may have the size without the blocks.
@@ -59,7 +59,7 @@ struct reserve_file {
 
   /// Returns whether the file system is nearly full.
   bool refill() {
-    struct statvfs disk {};
+    struct statvfs disk{};
     if (!open() || ::fstatvfs(fd, &disk) != 0 || disk.f_blocks == 0) return false;
     const std::uint64_t total = disk.f_blocks * disk.f_frsize;
     const std::uint64_t available = (::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
@@ -84,7 +84,7 @@ reserve_file& process_reserve() {
 bool release_for(int fd, std::uint64_t bytes) {
   auto& r = process_reserve();
   const std::lock_guard lock(r.mutex);
-  struct stat file {};
+  struct stat file{};
   return ::fstat(fd, &file) == 0 && file.st_dev == r.device && r.shrink(bytes);
 }
 

@@ -257,15 +257,14 @@ void add_config(commands& to) {
   to.push_back({"config get-users", "", "List users", " ", "", [](session& s) { list_names(s, "users"); }});
   to.push_back({"config use-context|use", "NAME", "Set the current context", "staging", "", use_context});
   to.push_back({"config set-context", "NAME | --current", "Add or change a context",
-                "staging --cluster=test --user=me --namespace=shop", "current", [](session& s) {
-                  set_entry(s, "context", {"cluster", "user", "namespace"});
+                "staging --cluster=test --user=me --namespace=shop", "current",
+                [](session& s) { set_entry(s, "context", {"cluster", "user", "namespace"}); }});
+  to.push_back({"config set-cluster", "NAME", "Add or change a cluster",
+                "test --server=https://192.0.2.1:6443 --certificate-authority=ca.crt --embed-certs", "embed-certs",
+                [](session& s) {
+                  set_entry(s, "cluster",
+                            {"server", "certificate-authority", "insecure-skip-tls-verify", "tls-server-name"});
                 }});
-  to.push_back(
-      {"config set-cluster", "NAME", "Add or change a cluster",
-       "test --server=https://192.0.2.1:6443 --certificate-authority=ca.crt --embed-certs", "embed-certs",
-       [](session& s) {
-         set_entry(s, "cluster", {"server", "certificate-authority", "insecure-skip-tls-verify", "tls-server-name"});
-       }});
   to.push_back({"config set-credentials", "NAME", "Add or change a user",
                 "me --client-certificate=me.crt --client-key=me.key",
                 "embed-certs exec-api-version exec-arg exec-command exec-env", [](session& s) {

@@ -38,7 +38,7 @@ void check_archive(archive* which, la_ssize_t result) {
 }
 
 void pack(archive* to, const std::string& local, const std::string& name) {
-  struct stat facts {};
+  struct stat facts{};
   if (lstat(local.c_str(), &facts) != 0) fail("lstat {}: {}", local, lower(std::strerror(errno)));
   if (!S_ISREG(facts.st_mode) && !S_ISDIR(facts.st_mode) && !S_ISLNK(facts.st_mode)) return;
   const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(archive_entry_new(), archive_entry_free);

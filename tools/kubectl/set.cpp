@@ -89,8 +89,7 @@ json::array variables_of_flags(session& s) {
   for (const auto& entry : source["data"].members()) {
     if (s.flags.given("keys") && !contains(s.flags.all("keys"), entry.first)) continue;
     auto name = upper(entry.first);
-    std::replace_if(
-        name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
+    std::replace_if(name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
     if (name != entry.first) remark("Warning: key {} transferred to {}\n", entry.first, name);
     auto& variable = out.emplace_back(json::object{{"name", prefix + name}});
     place(variable, source.type.kind == "Secret" ? "valueFrom.secretKeyRef" : "valueFrom.configMapKeyRef") =

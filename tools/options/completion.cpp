@@ -108,8 +108,8 @@ std::string zsh_command(const std::vector<described_command>& all, const describ
     if (o.is_argument) continue;
     for (auto& name : o.names) {
       auto value = o.value.empty() ? "" : fmt::format(":{}:{}", zsh_text(o.value), zsh_action(o));
-      out +=
-          " \\\n    " + shell_quote(fmt::format("{}{}[{}]{}", o.repeats ? "*" : "", name, zsh_text(o.description), value));
+      out += " \\\n    " +
+             shell_quote(fmt::format("{}{}[{}]{}", o.repeats ? "*" : "", name, zsh_text(o.description), value));
     }
   }
   if (c.commands.empty()) return out + (takes_arguments(c) ? " \\\n    '*:argument:_files'\n}\n" : "\n}\n");

@@ -103,8 +103,7 @@ tl::expected<json::object, std::string> read_kubeconfig_file(const std::string& 
 /// A kubeconfig in a user's own directory must stay readable by that user when root writes it. In a shared directory
 /// such as /tmp, the owner of an existing file gets no credentials.
 std::optional<struct stat> owner_to_keep(const fs::path& file) {
-  struct stat directory {
-  }, existing{};
+  struct stat directory{}, existing{};
   if (::geteuid() != 0 || ::stat(file.parent_path().c_str(), &directory) != 0) return std::nullopt;
   if (::stat(file.c_str(), &existing) == 0)
     return existing.st_uid == directory.st_uid ? std::optional(existing) : std::nullopt;

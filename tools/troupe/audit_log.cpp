@@ -22,9 +22,8 @@ void declare_audit_log(CLI::App& app, actors::cluster::cluster_config& c) {
       .add("--audit-log-maxbackup", "COUNT", c.audit_log_maxbackup, "Number of rotated logs to keep; 0 means no limit")
       ->check(CLI::Range(std::int64_t{0}, most))
       ->capture_default_str();
-  group
-      .add_function<std::string>(
-          "--audit-log-format", "FORMAT", [](const std::string&) {}, "Format of audit events")
+  group.add_function<std::string>(
+           "--audit-log-format", "FORMAT", [](const std::string&) {}, "Format of audit events")
       ->check(CLI::IsMember({"json"}))
       ->default_str("json");
 }

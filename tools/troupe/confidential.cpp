@@ -63,7 +63,7 @@ std::vector<std::string> arguments_to_stay(const std::vector<std::string>& argum
 
 tl::expected<std::string, std::string> read_secret_file(const std::string& flag, const std::string& file,
                                                         const std::string& danger) {
-  struct stat facts {};
+  struct stat facts{};
   // A pipe, as of a shell's <(…), has no readers but this one.
   if (stat(file.c_str(), &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & (S_IROTH | S_IWOTH)) != 0)
     return tl::make_unexpected(

@@ -39,7 +39,7 @@ tl::expected<void, std::string> log_file::open() {
     (void)net::owned::directory(folder).set_mode(0700);
   fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (fd_ < 0) return failure("open", path_);
-  struct stat found {};
+  struct stat found{};
   if (fstat(fd_, &found) != 0) return failure("read", path_);
   // One that was there may be open to others; a device or a pipe is what its owner made it.
   if (S_ISREG(found.st_mode) && (found.st_mode & 0077) != 0 && fchmod(fd_, 0600) != 0)

@@ -159,10 +159,9 @@ void references_state::down(const caf::actor_addr& who) {
 namespace {
 
 api::json::object describe(const references_state& s) {
-  return {{"informers", listed(s.sources,
-                               [](auto& each) {
-                                 return api::json::object{{"type", each.first}, {"there", bool(each.second)}};
-                               })},
+  return {{"informers",
+           listed(s.sources,
+                  [](auto& each) { return api::json::object{{"type", each.first}, {"there", bool(each.second)}}; })},
           {"graphSynced", listed(s.synced, [](auto& type) { return type; })},
           {"types", listed(s.types, [](auto& each) {
              auto& e = each.second;

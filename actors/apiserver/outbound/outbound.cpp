@@ -246,9 +246,7 @@ caf::behavior outbound(outbound_state::self_pointer self, environment_ptr env, d
       },
       [=](http_atom, call& what, const http::responder& to) { self->state.pass_on(std::move(what), to); },
       [=](exited_atom, std::uint64_t id, const answer& with) { self->state.end(id, with); },
-      [=](cancel_atom, std::uint64_t id) {
-        self->state.end(id, {0, "context deadline exceeded"});
-      },
+      [=](cancel_atom, std::uint64_t id) { self->state.end(id, {0, "context deadline exceeded"}); },
       [=](tick_atom) { self->state.sweep(); },
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
   };

@@ -47,9 +47,7 @@ bool watch_session_state::prepare_next() {
   auto asked = outbound::review(review->destination(), review->request(), conversion_timeout);
   if (config.outside)
     self->request(config.outside, outbound::patience_for(asked), call_atom::value, asked)
-        .then(take, [take](caf::error& e) {
-          take({0, text_of(e)});
-        });
+        .then(take, [take](caf::error& e) { take({0, text_of(e)}); });
   else
     take({0, "the server is starting"});
   return false;

@@ -64,9 +64,7 @@ void aggregator_state::check(const std::string& service) {
     if (auto found = all.find(service); found != all.end() && found->second.round == round) checked(service, got);
   };
   self->request(outside, outbound::patience_for(asked), call_atom::value, asked)
-      .then(take, [take](caf::error& failure) {
-        take({0, text_of(failure)});
-      });
+      .then(take, [take](caf::error& failure) { take({0, text_of(failure)}); });
 }
 
 void aggregator_state::checked(const std::string& service, const outbound::answer& got) {

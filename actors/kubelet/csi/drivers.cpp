@@ -40,25 +40,20 @@ std::string wrong_life(const volumes::driver_rules& rules, bool own, bool descri
 }
 
 api::json::object describe_drivers(const drivers_state& s) {
-  return {
-      {"drivers",
-       listed(s.known,
-              [](auto& each) {
-                auto& d = *each.second;
-                return api::json::object{{"name", each.first}, {"nodeID", d.about.node_id}, {"stages", d.stages}};
-              })},
-      {"sockets",
-       listed(
-           s.doors,
-           [](auto& each) {
-             return api::json::object{{"path", each.first}, {"driver", each.second.driver}, {"busy", each.second.busy}};
-           })},
-      {"volumesInUse", listed(s.in_use,
-                              [](auto& each) {
-                                return api::json::object{{"name", each}};
-                              })},
-      {"waitForAttachment", s.waiting.size()},
-      {"work", s.pool->describe()}};
+  return {{"drivers", listed(s.known,
+                             [](auto& each) {
+                               auto& d = *each.second;
+                               return api::json::object{
+                                   {"name", each.first}, {"nodeID", d.about.node_id}, {"stages", d.stages}};
+                             })},
+          {"sockets", listed(s.doors,
+                             [](auto& each) {
+                               return api::json::object{
+                                   {"path", each.first}, {"driver", each.second.driver}, {"busy", each.second.busy}};
+                             })},
+          {"volumesInUse", listed(s.in_use, [](auto& each) { return api::json::object{{"name", each}}; })},
+          {"waitForAttachment", s.waiting.size()},
+          {"work", s.pool->describe()}};
 }
 
 } // namespace

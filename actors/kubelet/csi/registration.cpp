@@ -24,7 +24,7 @@ std::map<std::string, std::string> sockets_in(const std::string& folder) {
   std::map<std::string, std::string> out;
   std::error_code ignored;
   for (auto& entry : fs::recursive_directory_iterator(folder, ignored)) {
-    struct stat s {};
+    struct stat s{};
     if (::stat(entry.path().c_str(), &s) != 0 || !S_ISSOCK(s.st_mode)) continue;
     out[entry.path().string()] = fmt::format("{}.{}.{}", s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
   }

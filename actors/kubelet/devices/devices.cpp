@@ -26,7 +26,7 @@ constexpr unsigned directory_mode = 0750;
 /// Plugins register again when the kubelet's socket is new, and some when theirs is gone.
 void remove_sockets(const std::string& directory) {
   for (auto& name : files::names(directory)) {
-    struct stat s {};
+    struct stat s{};
     auto path = directory + "/" + name;
     if (::lstat(path.c_str(), &s) == 0 && S_ISSOCK(s.st_mode)) ::unlink(path.c_str());
   }

@@ -18,7 +18,7 @@ constexpr int nothing_there = 2; ///< exit code of blkid
 
 /// As the mount table has it: "8:1".
 std::string number_of(const std::string& device) {
-  struct stat s {};
+  struct stat s{};
   return ::stat(device.c_str(), &s) == 0 ? fmt::format("{}:{}", ::major(s.st_rdev), ::minor(s.st_rdev)) : "";
 }
 

@@ -18,7 +18,7 @@ std::uint32_t project_of(const struct stat& s) {
 }
 
 bool limit(int fd, std::int64_t bytes) {
-  struct stat s {};
+  struct stat s{};
   if (::fstat(fd, &s) != 0) return false;
   auto project = project_of(s);
   constexpr std::int64_t block = 1024; // The unit of the call, whatever the file system's own is.

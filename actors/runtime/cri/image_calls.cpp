@@ -67,7 +67,7 @@ outcome<runtime::disk_usage> usage_of_images(net::cri::client& client) {
   out.path = images.fs_id().mountpoint();
   out.used_bytes = images.used_bytes().value();
   out.used_inodes = images.inodes_used().value();
-  struct statvfs s {};
+  struct statvfs s{};
   if (::statvfs(out.path.c_str(), &s) != 0) return out;
   out.capacity_bytes = s.f_blocks * s.f_frsize;
   out.available_bytes = s.f_bavail * s.f_frsize;

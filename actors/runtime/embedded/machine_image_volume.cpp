@@ -13,7 +13,7 @@ namespace {
 /// A file or directory of an image, as a mount of its own: what the image's links say does not count outside of it.
 backend::outcome pin_below(const std::string& root, const std::string& path, const std::string& at) {
   auto found = files::open_in_root(root, path, O_PATH | O_CLOEXEC);
-  struct stat s {};
+  struct stat s{};
   if (!found || ::fstat(found.number(), &s) != 0)
     return tl::unexpected(fmt::format("subPath \"{}\" does not exist in the image volume", path));
   auto made = S_ISDIR(s.st_mode) ? files::make_directories(at) : files::write(at, "");

@@ -93,7 +93,7 @@ outcome map_mounts(std::vector<oci::mount_point>& mounts, const std::string& dir
   for (std::size_t i = 0; i < mounts.size(); ++i) {
     auto& m = mounts[i];
     auto to = fmt::format("{}/{}", directory, i);
-    struct stat s {};
+    struct stat s{};
     if (::stat(m.host_path.c_str(), &s) != 0) return files::failure("stat " + m.host_path);
     auto made = S_ISDIR(s.st_mode) ? files::make_directories(to) : files::write(to, "");
     if (!made) return made;

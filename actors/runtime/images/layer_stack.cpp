@@ -33,7 +33,7 @@ std::optional<std::size_t> top_layer_of(const stacked_layers& layers, const std:
     bool opaque = false, present = true;
     for (auto& component : directory) {
       at /= component;
-      struct stat s {};
+      struct stat s{};
       present = ::lstat(at.c_str(), &s) == 0;
       if (!present) break;
       if (!S_ISDIR(s.st_mode)) return std::nullopt;
@@ -83,7 +83,7 @@ std::map<std::string, std::string> inherited_directories(const stacked_layers& l
 outcome copy_directory_metadata(const std::string& source, const std::string& target) {
   constexpr int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
   const fd from(::open(source.c_str(), flags)), to(::open(target.c_str(), flags));
-  struct stat s {};
+  struct stat s{};
   if (!from || !to || ::fstat(from.number(), &s) != 0 || ::fchown(to.number(), s.st_uid, s.st_gid) != 0 ||
       ::fchmod(to.number(), s.st_mode & 07777) != 0)
     return files::failure("copy the owner and mode of " + source);

@@ -18,7 +18,7 @@ bool lock_layer(const net::process::fd& file, const std::string& name, layer_byt
   constexpr int digits = 14; // Of 20: the offsets stay far below the largest one.
   std::int64_t at = 0;
   std::from_chars(name.data(), name.data() + std::min<std::size_t>(digits, name.size()), at, 16);
-  struct flock l {};
+  struct flock l{};
   l.l_type = kind;
   l.l_whence = SEEK_SET;
   l.l_start = 2 * at + static_cast<int>(which);

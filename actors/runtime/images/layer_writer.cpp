@@ -88,7 +88,7 @@ outcome set_entry_metadata(archive_entry* entry, int parent, const std::string& 
   const auto uid = archive_entry_uid(entry), gid = archive_entry_gid(entry);
   if (uid < 0 || uid > UINT32_MAX || gid < 0 || gid > UINT32_MAX)
     return tl::unexpected(fmt::format("owner {}:{} is out of range", uid, gid));
-  struct stat s {};
+  struct stat s{};
   if (::fchownat(parent, name.c_str(), static_cast<uid_t>(uid), static_cast<gid_t>(gid), AT_SYMLINK_NOFOLLOW) != 0 ||
       ::fstatat(parent, name.c_str(), &s, AT_SYMLINK_NOFOLLOW) != 0)
     return files::failure("set owner");
@@ -150,7 +150,7 @@ outcome layer_writer::enter(const std::string& path) {
 
 /// A later entry replaces an earlier one of the same name, except that two directories merge.
 outcome layer_writer::make_room(const std::string& name, bool for_directory) {
-  struct stat s {};
+  struct stat s{};
   if (::fstatat(parent_.handle.number(), name.c_str(), &s, AT_SYMLINK_NOFOLLOW) != 0) return {};
   const auto path = parent_.path + name;
   implied_.erase(path);

@@ -20,8 +20,8 @@ constexpr auto spoken_version = "3.4.0"; ///< of the API: clients choose what th
 using namespace net::etcd;
 
 worker::worker(pointer self, store::local_store_actor store, environment_ptr environment, worker_config config)
-    : self_(self), store_(std::move(store)), environment_(std::move(environment)),
-      config_(std::move(config)), who_{config_.cluster_id, config_.member_id, 0} {}
+    : self_(self), store_(std::move(store)), environment_(std::move(environment)), config_(std::move(config)),
+      who_{config_.cluster_id, config_.member_id, 0} {}
 
 void worker::take(const incoming& m) {
   std::visit([this](auto& c) { handle(c); }, m.call);

@@ -129,7 +129,8 @@ void check_paths(reader& in, const rule& r) {
     auto& path = r.paths[i];
     if (path == "*") continue;
     auto fail = [&](std::string why) {
-      in.fail(fmt::format("nonResourceURLs[{}]", i), field_error_type::invalid, api::quote_string(path), std::move(why));
+      in.fail(fmt::format("nonResourceURLs[{}]", i), field_error_type::invalid, api::quote_string(path),
+              std::move(why));
     };
     if (!path.starts_with('/')) fail("non-resource URL rules must begin with a '/' character");
     if (path.find('*') < path.size() - 1)

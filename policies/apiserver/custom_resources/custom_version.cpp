@@ -122,10 +122,9 @@ struct custom_version::compiled {
 };
 
 custom_version::custom_version(api::object_ptr definition, const json::object& declared)
-    : definition_(std::move(definition)),
-      declared_(declared), kind_{std::string(api::string_at(definition_->spec(), {"group"})),
-                                 std::string(api::string_at(declared, {"name"})),
-                                 std::string(accepted_name(*definition_, "kind"))},
+    : definition_(std::move(definition)), declared_(declared),
+      kind_{std::string(api::string_at(definition_->spec(), {"group"})),
+            std::string(api::string_at(declared, {"name"})), std::string(accepted_name(*definition_, "kind"))},
       name_(published_name(kind_)), columns_(declared) {
   type_.name = name_;
   type_.short_name = type_.go_type = type_.kind = kind_.kind;

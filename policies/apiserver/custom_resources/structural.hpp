@@ -22,7 +22,9 @@ struct cel_rule {
   std::optional<tl::expected<cel::program, std::string>> message{}; ///< of `messageExpression`
 };
 
-template <class Number> struct bounds { std::optional<Number> least, most; };
+template <class Number> struct bounds {
+  std::optional<Number> least, most;
+};
 
 /// One level of a structural schema, read once for the many objects that meet it. Views the schema's document.
 struct structural {

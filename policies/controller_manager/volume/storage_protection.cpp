@@ -59,9 +59,8 @@ plan plan_volume_protection(const api::object_table& volumes, const api::object_
 
 std::vector<api::object_key> claims_of(const api::object& pod) {
   std::vector<api::object_key> out;
-  authorization::visit_claims(pod.body(), [&](std::string_view name) {
-    out.push_back({std::string(pod.ns()), std::string(name)});
-  });
+  authorization::visit_claims(
+      pod.body(), [&](std::string_view name) { out.push_back({std::string(pod.ns()), std::string(name)}); });
   return out;
 }
 

@@ -12,8 +12,8 @@ constexpr std::pair<std::string_view, std::string_view> renamed[] = {
 };
 
 /// `from` and `to` say which half of the table the text is in.
-std::string exchange(std::string_view text, std::string_view std::pair<std::string_view, std::string_view>::*from,
-                     std::string_view std::pair<std::string_view, std::string_view>::*to) {
+std::string exchange(std::string_view text, std::string_view std::pair<std::string_view, std::string_view>::* from,
+                     std::string_view std::pair<std::string_view, std::string_view>::* to) {
   auto end = text.find('/');
   for (auto& names : renamed)
     if (text.substr(0, end) == names.*from)

@@ -48,7 +48,7 @@ struct family {
 };
 
 const std::vector<family>& families() {
-  auto waited = [](pressure usage::*what, stall pressure::*part) -> figure {
+  auto waited = [](pressure usage::* what, stall pressure::* part) -> figure {
     return [=](const usage& u) { return static_cast<double>((u.*what.*part).total_us) / second_us; };
   };
   static const std::vector<family> all{
@@ -107,7 +107,7 @@ labels labels_of(std::string_view container, std::string_view id, std::string_vi
 void add_networks(exposition& out, const node_stats& n) {
   struct column {
     std::string_view name, help;
-    std::uint64_t interface_usage::*value;
+    std::uint64_t interface_usage::* value;
   };
   constexpr column columns[] = {
       {"container_network_receive_bytes_total", "Cumulative count of bytes received", &interface_usage::rx_bytes},
@@ -140,7 +140,7 @@ void add_networks(exposition& out, const node_stats& n) {
 void add_devices(exposition& out, const node_stats& n) {
   struct column {
     std::string_view name, help;
-    std::uint64_t device_usage::*value;
+    std::uint64_t device_usage::* value;
   };
   constexpr column columns[] = {
       {"container_fs_reads_total", "Cumulative count of reads completed", &device_usage::reads},
@@ -222,7 +222,7 @@ std::string resource_page(const node_stats& n) {
 std::string volumes_page(const node_stats& n) {
   struct column {
     std::string_view name, help;
-    std::uint64_t file_system::*value;
+    std::uint64_t file_system::* value;
   };
   constexpr column columns[] = {
       {"kubelet_volume_stats_available_bytes", "[ALPHA] Number of available bytes in the volume",

@@ -98,7 +98,7 @@ api::json::object load_history::document(moment now, seconds span) const {
     ages.emplace_back((now - each->at).count());
   out["ageMs"] = std::move(ages);
   // Whole numbers of small units are shorter in JSON than fractions.
-  auto column = [&](std::string_view name, float point::*figure, double scale) {
+  auto column = [&](std::string_view name, float point::* figure, double scale) {
     api::json::array values;
     for (auto each = from; each != points_.end(); ++each) {
       const double value = (*each).*figure;

@@ -12,8 +12,8 @@ device_usage& device_of(std::vector<device_usage>& all, std::string_view device)
 }
 
 /// Lines like "254:0 Read 4096", of version 1.
-void add_directions(std::vector<device_usage>& to, std::string_view text, std::uint64_t device_usage::*read,
-                    std::uint64_t device_usage::*written) {
+void add_directions(std::vector<device_usage>& to, std::string_view text, std::uint64_t device_usage::* read,
+                    std::uint64_t device_usage::* written) {
   while (!text.empty()) {
     auto line = next_line(text);
     auto device = next_word(line), direction = next_word(line);

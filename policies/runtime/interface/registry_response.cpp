@@ -45,8 +45,7 @@ std::string server_message(std::string_view body) {
       --end; // Do not cut a UTF-8 sequence.
     out.resize(end);
   }
-  std::ranges::replace_if(
-      out, [](unsigned char c) { return std::iscntrl(c) != 0; }, ' ');
+  std::ranges::replace_if(out, [](unsigned char c) { return std::iscntrl(c) != 0; }, ' ');
   return out;
 }
 

@@ -60,7 +60,7 @@ TEST_F(directory_volumes_test, a_volume_is_made_once_and_removed_with_its_conten
   ASSERT_EQ(ask(make_atom::value, std::string("pvc-1"), std::int64_t{1 << 20}), "");
   auto path = publish(ours);
   ASSERT_EQ(path, (home / "volumes/pvc-1").string());
-  struct stat s {};
+  struct stat s{};
   ASSERT_EQ(::stat(path.c_str(), &s), 0);
   EXPECT_EQ(s.st_mode & 07777, 0777U) << "whatever user a container has";
   std::ofstream(path + "/data") << "kept";
@@ -86,7 +86,7 @@ TEST_F(directory_volumes_test, a_group_gets_the_whole_volume) {
   std::ofstream(path + "/deep/file") << "x";
   fs::permissions(path + "/deep/file", fs::perms(0600));
   publish(ours, 1234);
-  struct stat s {};
+  struct stat s{};
   ASSERT_EQ(::stat((path + "/deep/file").c_str(), &s), 0);
   EXPECT_EQ(s.st_gid, 1234U);
   EXPECT_EQ(s.st_mode & 07777, 0660U);

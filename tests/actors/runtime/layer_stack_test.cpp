@@ -26,7 +26,7 @@ struct layer_stack_test : testing::Test {
     return id;
   }
   static std::pair<unsigned, unsigned> mode_and_owner(const std::filesystem::path& path) {
-    struct stat s {};
+    struct stat s{};
     EXPECT_EQ(::lstat(path.c_str(), &s), 0) << path;
     return {s.st_mode & 07777, s.st_uid};
   }

@@ -153,7 +153,7 @@ TEST_F(runtime_crash, a_kill_leaves_a_pvc_directory_complete_or_absent_and_a_ret
     auto create = [&] { actors::kubelet::create_directory_volume(home, "pvc", 1 << 20); };
     auto remove = [&] { actors::kubelet::delete_directory_volume(home, "pvc"); };
     auto mode = [&] {
-      struct stat status {};
+      struct stat status{};
       return ::stat("/run/volumes/pvc", &status) == 0 ? status.st_mode & 07777 : 0;
     };
     run_script("cd /run; mkdir -p volumes/other bystander; echo data | tee volumes/other/file >bystander/file");

@@ -13,9 +13,8 @@ class channel_forward_test : public ::testing::Test {
 protected:
   void serve(channel_protocol p, std::vector<std::uint16_t> ports) {
     protocol = p;
-    client = websocket::session::open(wire.there, {.self = websocket::role::client, .masks = [] {
-                                                     return websocket::mask{1, 2, 3, 4};
-                                                   }});
+    client = websocket::session::open(
+        wire.there, {.self = websocket::role::client, .masks = [] { return websocket::mask{1, 2, 3, 4}; }});
     client->start({.on_message =
                        [this](websocket::opcode kind, std::string_view payload) {
                          EXPECT_EQ(kind == websocket::opcode::text, protocol == channel_protocol::v4_base64);

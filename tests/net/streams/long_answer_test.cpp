@@ -29,9 +29,8 @@ struct long_answer_test : ::testing::Test {
     if (!got || !got->stream) return got ? std::to_string(got->response.status) : got.error().message;
     std::string heard(got->response.fields.find("sec-websocket-protocol"));
     http::flag closed;
-    auto socket = websocket::session::open(got->stream, {.self = websocket::role::client, .masks = [] {
-                                                           return websocket::mask{1, 2, 3, 4};
-                                                         }});
+    auto socket = websocket::session::open(
+        got->stream, {.self = websocket::role::client, .masks = [] { return websocket::mask{1, 2, 3, 4}; }});
     socket->start({.on_message =
                        [&](websocket::opcode kind, std::string_view payload) {
                          heard += (kind == websocket::opcode::text ? " t:" : " b:") + std::string(payload);

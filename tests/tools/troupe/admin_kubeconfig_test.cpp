@@ -54,7 +54,7 @@ TEST_F(admin_kubeconfig_test, a_file_keeps_its_entries_its_owner_and_its_symboli
   ASSERT_TRUE(write_kubeconfigs(dir, dir + "/link", first));
   EXPECT_EQ(parsed(read_bytes(file).value())["contexts"].as_array().size(), 2U);
   EXPECT_EQ(parsed(read_bytes(dir + "/kubeconfig").value())["current-context"], "troupe");
-  struct stat status {};
+  struct stat status{};
   ASSERT_EQ(stat(file.c_str(), &status), 0);
   EXPECT_EQ(status.st_uid, owner);
   EXPECT_EQ(status.st_mode & 0777, 0600U);

@@ -14,7 +14,7 @@ struct permissions : ::testing::Test {
   fs::path root = fs::temp_directory_path() / ("troupe-permissions-" + std::to_string(::getpid()));
   ~permissions() override { fs::remove_all(root); }
   unsigned mode(const fs::path& p) const {
-    struct stat s {};
+    struct stat s{};
     return ::lstat((root / p).c_str(), &s) == 0 ? s.st_mode & 07777 : 0;
   }
 };

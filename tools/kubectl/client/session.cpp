@@ -9,7 +9,7 @@ namespace {
 
 bool is_recent(const std::string& path) {
   constexpr auto cache_life = 6h;
-  struct stat file {};
+  struct stat file{};
   return ::stat(path.c_str(), &file) == 0 &&
          now().time_since_epoch() - std::chrono::seconds(file.st_mtime) < cache_life;
 }
@@ -78,8 +78,7 @@ resource_types session::discover() {
 const resource_types& session::types(bool fresh) {
   if (types_fresh_ || (!fresh && !types_.empty())) return types_;
   auto name = cut(view(context().cluster)["server"].text(), "://").second;
-  std::replace_if(
-      name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '_');
+  std::replace_if(name.begin(), name.end(), [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '_');
   const auto folder =
       flags.text("cache-dir", or_else(environment("KUBECACHEDIR"), environment("HOME") + "/.kube/cache"));
   const auto file = folder + "/troupe/" + name;

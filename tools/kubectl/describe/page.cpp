@@ -20,8 +20,7 @@ void page::list(int level, std::string_view title, const words& values, std::str
 
 void page::table_head(int level, std::string_view titles) {
   std::string dashes(titles);
-  std::replace_if(
-      dashes.begin(), dashes.end(), [](char c) { return c != '\t'; }, '-');
+  std::replace_if(dashes.begin(), dashes.end(), [](char c) { return c != '\t'; }, '-');
   put(level, std::string(titles));
   put(level, dashes);
 }

@@ -124,9 +124,7 @@ constexpr column cron_job_columns[] = {
      cell([](batchv1::cron_job job) { return non_empty_or(job.spec().time_zone(), "<none>"); })},
     {"Suspend", "boolean", "", 0, "Whether new Jobs are suspended.", suspended},
     {"Active", "integer", "", 0, "Number of running Jobs.",
-     [](const row& r) -> json::value {
-       return count_at(r.body, {"status", "active"});
-     }},
+     [](const row& r) -> json::value { return count_at(r.body, {"status", "active"}); }},
     {"Last Schedule", "string", "", 0, "Time since the last Job was scheduled.", last_schedule},
     age_column,
     {"Containers", "string", "", 1, "Names of the containers in the template.",

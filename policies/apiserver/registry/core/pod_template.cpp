@@ -14,17 +14,11 @@ void warn_pod_template(texts& out, const change& c) {
 constexpr column pod_template_columns[] = {
     name_column,
     {"Containers", "string", "", 0, "Names of the containers.",
-     [](const row& r) {
-       return json::value(container_list(object_at(r.body, {"template", "spec"}), "name"));
-     }},
+     [](const row& r) { return json::value(container_list(object_at(r.body, {"template", "spec"}), "name")); }},
     {"Images", "string", "", 0, "Images of the containers.",
-     [](const row& r) {
-       return json::value(container_list(object_at(r.body, {"template", "spec"}), "image"));
-     }},
+     [](const row& r) { return json::value(container_list(object_at(r.body, {"template", "spec"}), "image")); }},
     {"Pod Labels", "string", "", 0, "Labels of pods created from the template.",
-     [](const row& r) {
-       return json::value(label_pairs(object_at(r.body, {"template", "metadata", "labels"})));
-     }},
+     [](const row& r) { return json::value(label_pairs(object_at(r.body, {"template", "metadata", "labels"}))); }},
 };
 
 } // namespace

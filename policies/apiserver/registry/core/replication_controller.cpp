@@ -55,9 +55,7 @@ constexpr column replication_controller_columns[] = {
     containers_column,
     images_column,
     {"Selector", "string", "", 1, "Label selector for the object's pods.",
-     [](const row& r) {
-       return json::value(label_pairs(object_at(r.body, {"spec", "selector"})));
-     }},
+     [](const row& r) { return json::value(label_pairs(object_at(r.body, {"spec", "selector"}))); }},
 };
 
 } // namespace

@@ -165,9 +165,7 @@ constexpr column flow_columns[] = {
     {"PriorityLevel", "string", "", 0, "Priority level of matching requests.",
      cell([](flowcontrolv1::flow_schema flow) { return flow.spec().priority_level_configuration().name(); })},
     {"MatchingPrecedence", "string", "", 0, "The matching schema with the lowest value is used.",
-     [](const row& r) {
-       return json::value(scalar_text(find(r.body, {"spec", "matchingPrecedence"}), "0"));
-     }},
+     [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "matchingPrecedence"}), "0")); }},
     {"DistinguisherMethod", "string", "", 0, "How requests are grouped into flows.",
      cell([](flowcontrolv1::flow_schema flow) {
        return non_empty_or(flow.spec().distinguisher_method().type(), "<none>");

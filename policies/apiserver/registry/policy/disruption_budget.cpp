@@ -44,13 +44,9 @@ void check_disruption_budget_status(report& out, const json::object& body, const
 constexpr column budget_columns[] = {
     name_column,
     {"Min Available", "string", "", 0, "Minimum number or percentage of available pods.",
-     [](const row& r) {
-       return json::value(scalar_text(find(r.body, {"spec", "minAvailable"}), "N/A"));
-     }},
+     [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "minAvailable"}), "N/A")); }},
     {"Max Unavailable", "string", "", 0, "Maximum number or percentage of unavailable pods.",
-     [](const row& r) {
-       return json::value(scalar_text(find(r.body, {"spec", "maxUnavailable"}), "N/A"));
-     }},
+     [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "maxUnavailable"}), "N/A")); }},
     {"Allowed Disruptions", "integer", "", 0, "Pods that may be evicted now.",
      cell([](policyv1::pod_disruption_budget budget) { return budget.status().disruptions_allowed(); })},
     age_column,

@@ -52,9 +52,7 @@ void check_csi_node_update(report& out, const json::object& body, const json::ob
 constexpr column csi_node_columns[] = {
     name_column,
     {"Drivers", "integer", "", 0, "Number of drivers on the node.",
-     [](const row& r) -> json::value {
-       return count_at(r.body, {"spec", "drivers"});
-     }},
+     [](const row& r) -> json::value { return count_at(r.body, {"spec", "drivers"}); }},
     age_column,
 };
 

@@ -22,7 +22,7 @@ struct log_file_test : testing::Test {
     return {std::istreambuf_iterator<char>(in), {}};
   }
   static unsigned mode(const fs::path& p) {
-    struct stat found {};
+    struct stat found{};
     stat(p.c_str(), &found);
     return found.st_mode & 0777;
   }

@@ -22,9 +22,8 @@ struct unused_token : testing::Test {
     return plan_unused_token({w.table(secrets_type), w.table(accounts_type), w.table(some_pods)}, {"n", "s"}, w.now);
   }
   void label(std::string_view name) {
-    w.edit(secrets_type, {"n", "s"}, [&](json::object& body) {
-      api::set_at(body, {"metadata", "labels", name}, json::value(date_of(w.now)));
-    });
+    w.edit(secrets_type, {"n", "s"},
+           [&](json::object& body) { api::set_at(body, {"metadata", "labels", name}, json::value(date_of(w.now))); });
   }
 };
 

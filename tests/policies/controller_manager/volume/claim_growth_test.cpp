@@ -6,9 +6,8 @@ namespace troupe::policies::controllers {
 namespace {
 
 void ask_for_more(storage_world& w) {
-  w.edit(claims_type, {"n", "c"}, [](json::object& body) {
-    api::set_at(body, {"spec", "resources", "requests", "storage"}, "2Gi");
-  });
+  w.edit(claims_type, {"n", "c"},
+         [](json::object& body) { api::set_at(body, {"spec", "resources", "requests", "storage"}, "2Gi"); });
 }
 
 TEST(claim_growth, reaches_the_node_and_then_the_claim) {

@@ -22,9 +22,8 @@ TEST(ephemeral_claims, belong_to_their_pod) {
   EXPECT_EQ(api::string_at(claim->labels(), {"a"}), "b");
   EXPECT_TRUE(next().idle());
   // Somebody else's claim of that name is not taken.
-  w.edit(volumes::claims_type, {"n", "p-scratch"}, [](json::object& body) {
-    api::erase_at(body, {"metadata", "ownerReferences"});
-  });
+  w.edit(volumes::claims_type, {"n", "p-scratch"},
+         [](json::object& body) { api::erase_at(body, {"metadata", "ownerReferences"}); });
   w.run(next());
   EXPECT_EQ(w.events, (std::vector<std::string>{"Warning FailedBinding ephemeral volume scratch: PVC n/p-scratch was "
                                                 "not created for pod n/p (pod is not owner)"}));

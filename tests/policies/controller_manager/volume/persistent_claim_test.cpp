@@ -62,9 +62,8 @@ TEST(persistent_claim, says_with_which_attributes_its_volume_was_made) {
     return std::string(api::string_at(claim->status(), {"currentVolumeAttributesClassName"}));
   };
   EXPECT_EQ(current(), "gold");
-  w.edit(claims_type, {"n", "c"}, [](json::object& body) {
-    api::set_at(body, {"status", "currentVolumeAttributesClassName"}, "silver");
-  });
+  w.edit(claims_type, {"n", "c"},
+         [](json::object& body) { api::set_at(body, {"status", "currentVolumeAttributesClassName"}, "silver"); });
   w.settle();
   EXPECT_EQ(current(), "silver") << "somebody has changed it since";
 }

@@ -39,9 +39,8 @@ struct attachment_world : storage_world {
     return out;
   }
   void attached() {
-    edit(attachments_type, {"", volumes::attachment_name("h", "d", "n1")}, [](json::object& body) {
-      body["status"] = json::object{{"attached", true}};
-    });
+    edit(attachments_type, {"", volumes::attachment_name("h", "d", "n1")},
+         [](json::object& body) { body["status"] = json::object{{"attached", true}}; });
   }
   std::string listed(std::string_view node) {
     auto* all = api::find(table(nodes_type).find({"", std::string(node)})->status(), {"volumesAttached"});

@@ -37,9 +37,8 @@ using volume_files = std::vector<volume_file>;
 
 void add_items(volume_files& out, const json::object& from, std::string_view kind = {},
                std::optional<std::string_view> name = {}) {
-  for_each(api::array_at(from, {"items"}), [&](std::size_t, const json::object& item) {
-    out.push_back({api::string_at(item, {"path"}), kind, name});
-  });
+  for_each(api::array_at(from, {"items"}),
+           [&](std::size_t, const json::object& item) { out.push_back({api::string_at(item, {"path"}), kind, name}); });
 }
 
 void add_projection(volume_files& out, const json::object& source) {

@@ -124,9 +124,7 @@ constexpr column service_columns[] = {
     {"Port(s)", "string", "", 0, "Ports, node ports and protocols.", service_ports},
     age_column,
     {"Selector", "string", "", 1, "Label selector for the Service's pods.",
-     [](const row& r) {
-       return json::value(label_pairs(object_at(r.body, {"spec", "selector"})));
-     }},
+     [](const row& r) { return json::value(label_pairs(object_at(r.body, {"spec", "selector"}))); }},
 };
 
 } // namespace
