@@ -59,7 +59,8 @@ std::string complaints(const requirement& r) {
   }
   for (std::size_t i = 0; i < r.values.size(); ++i)
     if (auto value = policies::validation::is_label_value(r.values[i]); !value.empty())
-      invalid(fmt::format("values[{}][{}]", i, r.key), quote_string(r.values[i]), fmt::format("{}", fmt::join(value, "; ")));
+      invalid(fmt::format("values[{}][{}]", i, r.key), quote_string(r.values[i]),
+              fmt::format("{}", fmt::join(value, "; ")));
   if (errors.empty()) return {};
   return errors.size() == 1 ? errors.front() : fmt::format("[{}]", fmt::join(errors, ", "));
 }

@@ -28,7 +28,8 @@ std::string attributes::resource_path() const { return subresource.empty() ? res
 std::string forbidden_text(const attributes& request) {
   using api::quote_string;
   if (!request.is_resource())
-    return fmt::format("User {} cannot {} path {}", quote_string(request.who.name), request.verb, quote_string(request.path));
+    return fmt::format("User {} cannot {} path {}", quote_string(request.who.name), request.verb,
+                       quote_string(request.path));
   auto where = request.ns.empty() ? "at the cluster scope" : "in the namespace " + quote_string(request.ns);
   return fmt::format("User {} cannot {} resource {} in API group {} {}", quote_string(request.who.name), request.verb,
                      quote_string(request.resource_path()), quote_string(request.api_group), where);

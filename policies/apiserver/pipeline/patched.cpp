@@ -50,7 +50,8 @@ void sort_on_the_way(json::value& result, std::string_view pointer, std::set<con
 }
 
 api::status invalid_patch(std::string_view shown, std::string_view why) {
-  return api::invalid("", "", "", {{api::field_error_type::invalid, "patch", api::quote_string(shown), std::string(why)}});
+  return api::invalid("", "", "",
+                      {{api::field_error_type::invalid, "patch", api::quote_string(shown), std::string(why)}});
 }
 
 /// Stored objects have the kind of their type. A strategic merge can't change it, and the others may leave it out.

@@ -14,7 +14,8 @@ namespace {
 std::string format_map(api::string_map members) {
   const std::map<std::string_view, std::string_view> sorted(members.begin(), members.end());
   std::string out;
-  for (auto& [key, value] : sorted) out += fmt::format("{}{}={}", out.empty() ? "" : "\n", key, api::quote_string(value));
+  for (auto& [key, value] : sorted)
+    out += fmt::format("{}{}={}", out.empty() ? "" : "\n", key, api::quote_string(value));
   return out;
 }
 

@@ -8,7 +8,7 @@ namespace troupe::policies::controllers {
 api::time_point noon() { return *api::parse_time("2026-11-22T12:00:00Z"); }
 
 json::object document(std::string_view text) {
-  std::string quote_string(text);
+  std::string quoted(text);
   std::ranges::replace(quoted, '\'', '"');
   return json::parse(quoted).as_object();
 }
