@@ -50,8 +50,10 @@ endpoint resolve_kubeconfig(const server_options& from) {
   if (from.kubeconfig.empty()) kubectl::complete_from_pod(context);
   if (context.cluster.is_null()) {
     constexpr std::string_view hint = "select a cluster with --kubeconfig";
+    // A file in a directory that the user cannot enter also looks missing, so the reason comes from the system.
     if (!files.empty() && std::ranges::none_of(files, kubectl::path_exists, &kubectl::config_file::path))
-      kubectl::fail("cannot read {}: No such file or directory; {}", files.front().path, hint);
+      if (const auto bytes = read_bytes(files.front().path); !bytes)
+        kubectl::fail("cannot read {}; {}", bytes.error(), hint);
     kubectl::fail("the kubeconfig has no current-context with a cluster; {}", hint);
   }
   if (!from.credential_plugins && kubectl::view(context.user)["exec"])

@@ -132,6 +132,13 @@ TEST_F(kubeconfig, says_what_is_wrong) {
       << no_yaml.error();
 }
 
+TEST_F(kubeconfig, reports_why_a_path_cannot_be_read) {
+  const auto path = write("file", "") + "/kubeconfig";
+  const auto got = resolve({.kubeconfig = path});
+  ASSERT_FALSE(got);
+  EXPECT_EQ(got.error(), "cannot read " + path + ": Not a directory; select a cluster with --kubeconfig");
+}
+
 TEST_F(kubeconfig, is_read_as_kubectl_does) {
   // Saved by another program, with names that look like numbers, and a key that is there twice.
   auto text = "\xef\xbb\xbf" + config + "- {name: 007, user: {token: 1e3, tokenFile: lost}}\ncurrent-context: plain\n";
