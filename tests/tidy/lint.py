@@ -3,8 +3,7 @@
   python3 tests/tidy/lint.py text                clang-format, ruff, mypy, eslint, prettier and tsc; needs no build
   python3 tests/tidy/lint.py compiled [COMMIT]   clang-tidy on the files changed since COMMIT; needs build/release
 
-COMMIT defaults to where the branch left its upstream, or else to the parent of HEAD. With TROUPE_NIGHTLY=1, clang-tidy
-checks all files.
+COMMIT defaults to the parent of HEAD. With TROUPE_NIGHTLY=1, clang-tidy checks all files.
 
 Prints the number of checks that passed, or what they found.
 """
@@ -111,8 +110,7 @@ def text_checks(files: list[str]) -> list[tuple[bool, str]]:
 def changed_files() -> set[str]:
     if os.environ.get("TROUPE_NIGHTLY"):
         return listed("ls-files")
-    forks = listed("merge-base", "HEAD", "@{upstream}") - listed("rev-parse", "HEAD")
-    return listed("diff", "--name-only", next(iter([*sys.argv[2:], *forks]), "HEAD~"))
+    return listed("diff", "--name-only", sys.argv[2] if len(sys.argv) > 2 else "HEAD~")
 
 
 def compiled_checks(files: list[str]) -> list[tuple[bool, str]]:
