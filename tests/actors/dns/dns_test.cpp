@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 const api::group_resource services{"", "services"}, slices{"discovery.k8s.io", "endpointslices"},
     namespaces{"", "namespaces"};
 
-api::object_ptr service(const std::string& name) {
+api::object_ptr service_named(const std::string& name) {
   return api::object::parse(R"({"apiVersion":"v1","kind":"Service","metadata":{"name":")" + name +
                             R"(","namespace":"shop"},"spec":{"clusterIP":"10.96.0.9"}})");
 }
@@ -37,7 +37,7 @@ struct dns_test : actor_fixture {
 
 TEST_F(dns_test, publishes_when_it_has_seen_everything) {
   start();
-  update(services, true, {{{}, service("web")}});
+  update(services, true, {{{}, service_named("web")}});
   update(slices, true, {});
   pass(100ms);
   EXPECT_TRUE(published.empty()) << "a wrong no would be kept by clients";
@@ -52,8 +52,8 @@ TEST_F(dns_test, joins_changes_that_come_together) {
   for (auto& t : {services, slices, namespaces})
     update(t, true, {});
   pass(100ms);
-  update(services, false, {{{}, service("a")}});
-  update(services, false, {{{}, service("b")}});
+  update(services, false, {{{}, service_named("a")}});
+  update(services, false, {{{}, service_named("b")}});
   pass(100ms);
   ASSERT_EQ(published.size(), 2u);
   EXPECT_EQ(published[1]->services.at("shop").size(), 2u);

@@ -12,7 +12,6 @@ namespace {
 
 namespace fs = std::filesystem;
 namespace raft = storage::raft;
-using storage::engine::errc;
 
 /// Its sync fails, and what was written is there all the same.
 class ailing_log final : public storage::log::raft_log {
@@ -21,10 +20,10 @@ public:
   storage::engine::result<void> write(std::span<const storage::log::record> records) override {
     if (throws) throw std::bad_alloc();
     if (auto ok = below_->write(records); !ok) return ok;
-    return storage::engine::failure(storage::engine::error{errc::io, "sync"});
+    return storage::engine::failure(storage::engine::error{storage::engine::errc::io, "sync"});
   }
   storage::engine::result<void> compact(const raft::snapshot_meta&, raft::log_index) override {
-    return storage::engine::failure(storage::engine::error{errc::closed, {}});
+    return storage::engine::failure(storage::engine::error{storage::engine::errc::closed, {}});
   }
   raft::hard_state hard() const override { return below_->hard(); }
   bool fresh() const override { return below_->fresh(); }
@@ -50,10 +49,10 @@ protected:
     config.path = ::mkdtemp(name.data());
   }
   ~shard_files_test() override { fs::remove_all(config.path); }
-  errc refused() {
+  storage::engine::errc refused() {
     auto files = open_shard(config);
     EXPECT_FALSE(files.has_value());
-    return files ? errc{} : files.error().code;
+    return files ? storage::engine::errc{} : files.error().code;
   }
   void append(shard_files& files, std::uint64_t from, std::uint64_t upto) {
     storage::log::record r;
@@ -70,7 +69,7 @@ TEST_F(shard_files_test, a_new_directory_founds_a_group_of_one) {
     auto files = open_shard(config);
     ASSERT_TRUE(files.has_value()) << files.error().text();
     EXPECT_EQ((*files)->log->snapshot().members.voters.at(0).value, config.self);
-    EXPECT_EQ(refused(), errc::locked);
+    EXPECT_EQ(refused(), storage::engine::errc::locked);
   }
   EXPECT_TRUE(open_shard(config).has_value());
 }
@@ -82,7 +81,7 @@ TEST_F(shard_files_test, a_log_that_ends_before_the_state_has_lost_entries) {
     files->state->skip(5, 1);
     ASSERT_TRUE(files->state->commit().has_value());
   }
-  EXPECT_EQ(refused(), errc::damaged);
+  EXPECT_EQ(refused(), storage::engine::errc::damaged);
 }
 
 TEST_F(shard_files_test, a_log_that_starts_behind_the_state_lacks_entries) {
@@ -91,7 +90,7 @@ TEST_F(shard_files_test, a_log_that_starts_behind_the_state_lacks_entries) {
     append(*files, 1, 10);
     ASSERT_TRUE(files->log->compact({{8}, {1}, {{{1}}, {}, {}, {}, false}}, {9}).has_value());
   }
-  EXPECT_EQ(refused(), errc::damaged);
+  EXPECT_EQ(refused(), storage::engine::errc::damaged);
 }
 
 /// The log began behind the first state while the second was received: no restart found a state that fits.
@@ -201,7 +200,7 @@ TEST_F(shard_files_test, a_forgetful_one_begins_where_it_is_told_and_keeps_nothi
 
 TEST_F(shard_files_test, other_files_are_refused) {
   fs::create_directory(config.path + "/photos");
-  EXPECT_EQ(refused(), errc::foreign);
+  EXPECT_EQ(refused(), storage::engine::errc::foreign);
 }
 
 } // namespace
