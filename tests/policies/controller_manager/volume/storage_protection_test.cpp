@@ -7,23 +7,23 @@ namespace troupe::policies::controllers {
 namespace {
 
 const api::group_resource claim_type{"", "persistentvolumeclaims"}, volume_type{"", "persistentvolumes"},
-    pod_type{"", "pods"};
+    pod_resource{"", "pods"};
 
 TEST(storage_protection, holds_a_claim_while_a_pod_uses_it) {
   world w;
   const api::object_key key{"n", "data"};
-  auto next = [&] { return plan_claim_protection(w.table(claim_type), w.table(pod_type), key); };
+  auto next = [&] { return plan_claim_protection(w.table(claim_type), w.table(pod_resource), key); };
   EXPECT_TRUE(next().idle());
   // One from before the finalizer was there gets it.
   w.put(claim_type, document("{'metadata':{'name':'data','namespace':'n'}}"));
   w.run(next());
   EXPECT_TRUE(next().idle());
-  w.put(pod_type, document("{'metadata':{'name':'a','namespace':'n'},'spec':{'nodeName':'x','volumes':[{'name':'v',"
+  w.put(pod_resource, document("{'metadata':{'name':'a','namespace':'n'},'spec':{'nodeName':'x','volumes':[{'name':'v',"
                            "'persistentVolumeClaim':{'claimName':'data'}}]}}"));
   w.remove(claim_type, key);
   EXPECT_TRUE(next().idle());
   ASSERT_TRUE(w.table(claim_type).find(key));
-  w.remove(pod_type, {"n", "a"});
+  w.remove(pod_resource, {"n", "a"});
   w.run(next());
   EXPECT_FALSE(w.table(claim_type).find(key));
 }
