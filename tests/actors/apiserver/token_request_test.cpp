@@ -72,7 +72,8 @@ TEST_F(token_request_test, a_request_fails_if_admission_removes_its_bound_object
       "jsonPatch":{"expression":"[JSONPatch{op: 'remove', path: '/spec/boundObjectRef'}]"}}]}})")));
   ASSERT_EQ(policy.code, 201) << policy.message();
   auto binding = call(create(admin(), {"admissionregistration.k8s.io", "v1", "mutatingadmissionpolicybindings"},
-                             object(R"({"metadata":{"name":"unbind"},"spec":{"policyName":"unbind"}})")));
+                             object(R"({"kind":"MutatingAdmissionPolicyBinding",
+    "metadata":{"name":"unbind"},"spec":{"policyName":"unbind"}})")));
   ASSERT_EQ(binding.code, 201) << binding.message();
   pass(500ms);
   auto response = request(bound());

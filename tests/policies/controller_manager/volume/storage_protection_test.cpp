@@ -19,7 +19,7 @@ TEST(storage_protection, holds_a_claim_while_a_pod_uses_it) {
   w.run(next());
   EXPECT_TRUE(next().idle());
   w.put(pod_resource, document("{'metadata':{'name':'a','namespace':'n'},'spec':{'nodeName':'x','volumes':[{'name':'v',"
-                           "'persistentVolumeClaim':{'claimName':'data'}}]}}"));
+                               "'persistentVolumeClaim':{'claimName':'data'}}]}}"));
   w.remove(claim_type, key);
   EXPECT_TRUE(next().idle());
   ASSERT_TRUE(w.table(claim_type).find(key));

@@ -25,7 +25,7 @@ TEST(syncs, percentiles_are_of_steps_and_never_above_the_worst) {
   sync_counts one;
   one.add({200 * us, 1, 1});
   EXPECT_EQ(api::int_at(document(one), {"p99Ns"}), static_cast<std::int64_t>(200 * us));
-  EXPECT_EQ(api::int_at(document({}), {"p99Ns"}), 0);
+  EXPECT_EQ(api::int_at(document(sync_counts{}), {"p99Ns"}), 0);
 }
 
 TEST(syncs, metrics_count_all_that_lies_below_a_bound) {
