@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
-#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/apiserver/outbound/messages.hpp"
 #include "actors/apiserver/worker_env.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 

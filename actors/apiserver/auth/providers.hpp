@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/apiserver/outbound/messages.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "net/certificates/published_keys.hpp"
 #include "policies/apiserver/authentication/providers.hpp"

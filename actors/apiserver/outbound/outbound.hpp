@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/apiserver/outbound/messages.hpp"
 #include "actors/apiserver/outbound/tunnel.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"

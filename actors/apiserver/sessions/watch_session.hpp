@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/apiserver/http.hpp"
-#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/apiserver/outbound/messages.hpp"
 #include "actors/framework/base/credit.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/watch/interface.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/apiserver/interface/removed_nodes.hpp"
-#include "actors/cluster/join/interface.hpp"
+#include "actors/cluster/join/messages.hpp"
 #include "actors/cluster/join/registry.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"

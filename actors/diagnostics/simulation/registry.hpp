@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/join/interface.hpp"
+#include "actors/cluster/join/messages.hpp"
 #include "actors/diagnostics/simulation/host.hpp"
 #include "net/certificates/key.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
-#include "actors/proxy/ingress/interface.hpp"
+#include "actors/proxy/ingress/messages.hpp"
 
 namespace troupe::actors::ingress {
 

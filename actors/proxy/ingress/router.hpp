@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
-#include "actors/proxy/ingress/interface.hpp"
+#include "actors/proxy/ingress/messages.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
 

@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/proxy/network/config.hpp"
-#include "actors/proxy/network/interface.hpp"
+#include "actors/proxy/network/messages.hpp"
 #include "net/nftables/firewall.hpp"
 #include <caf/typed_event_based_actor.hpp>
 

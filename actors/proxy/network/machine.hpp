@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/proxy/network/interface.hpp"
+#include "actors/proxy/network/messages.hpp"
 #include "net/nftables/firewall.hpp"
 #include "policies/proxy/network/steps.hpp"
 #include <string>

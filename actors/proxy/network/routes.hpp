@@ -4,7 +4,7 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/proxy/network/config.hpp"
-#include "actors/proxy/network/interface.hpp"
+#include "actors/proxy/network/messages.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/proxy/services/outlying_addresses.hpp"
 #include <functional>

@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/directory/interface.hpp"
-#include "actors/proxy/network_policy/interface.hpp"
+#include "actors/proxy/network_policy/messages.hpp"
 #include <caf/timespan.hpp>
 #include <chrono>
 #include <string>

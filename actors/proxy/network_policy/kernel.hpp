@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
-#include "actors/proxy/network_policy/interface.hpp"
+#include "actors/proxy/network_policy/messages.hpp"
 #include <string>
 #include <vector>
 

@@ -2,7 +2,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/proxy/services/config.hpp"
-#include "actors/proxy/services/interface.hpp"
+#include "actors/proxy/services/messages.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/script.hpp"
 #include <caf/typed_event_based_actor.hpp>

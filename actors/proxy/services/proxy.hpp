@@ -8,7 +8,7 @@
 #include "actors/framework/informer/interface.hpp"
 #include "actors/proxy/services/config.hpp"
 #include "actors/proxy/services/health_ports.hpp"
-#include "actors/proxy/services/interface.hpp"
+#include "actors/proxy/services/messages.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/proxy/services/outlying_addresses.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/store/etcd/interface.hpp"
+#include "actors/store/etcd/messages.hpp"
 #include <atomic>
 #include <vector>
 

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "actors/store/etcd/interface.hpp"
 #include "actors/store/etcd/keyspace.hpp"
+#include "actors/store/etcd/messages.hpp"
 #include "actors/store/etcd/responses.hpp"
 #include "actors/store/member/groups.hpp"
 #include "net/etcd/space_quota.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/proxy/network/interface.hpp"
+#include "actors/proxy/network/messages.hpp"
 #include "net/nftables/ruleset.hpp"
 #include <functional>
 #include <gtest/gtest.h>

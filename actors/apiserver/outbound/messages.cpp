@@ -1,4 +1,4 @@
-#include "actors/apiserver/outbound/interface.hpp"
+#include "actors/apiserver/outbound/messages.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::outbound {
