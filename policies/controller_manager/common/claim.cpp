@@ -2,10 +2,18 @@
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/framework/mutations.hpp"
+#include <algorithm>
+#include <iterator>
 
 namespace troupe::policies::controllers {
 
 using mutations::bug;
+
+std::vector<api::object_ptr> owned_and_orphans(const api::object_table& table, const api::object& owner) {
+  auto out = table.controlled_by(owner.ns(), owner.uid());
+  std::ranges::move(table.without_controller(owner.ns()), std::back_inserter(out));
+  return out;
+}
 
 claims claim(const claimant& who, const api::group_resource& type, const api::label_selector& selector,
              const std::vector<api::object_ptr>& candidates) {

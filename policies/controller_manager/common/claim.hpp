@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/object_table.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <string_view>
@@ -18,6 +19,9 @@ struct claimant {
   std::string_view api_version;
   std::string_view kind;
 };
+
+/// Returns the objects that the owner controls, followed by the orphans in its namespace.
+[[nodiscard]] std::vector<api::object_ptr> owned_and_orphans(const api::object_table& table, const api::object& owner);
 
 /// Kubernetes' rule of ownership: what the owner controls and selects is its own; what it controls and no longer
 /// selects is released; what nobody controls and the owner selects is adopted, unless either is being deleted.

@@ -52,9 +52,7 @@ revision_list revisions_of(const claimant& who, const api::label_selector& selec
                            const api::object_table& revisions) {
   auto& owner = who.owner;
   revision_list out;
-  out.all = revisions.controlled_by(owner.ns(), owner.uid());
-  auto orphans = revisions.without_controller(owner.ns());
-  out.all.insert(out.all.end(), orphans.begin(), orphans.end());
+  out.all = owned_and_orphans(revisions, owner);
   std::erase_if(out.all, [&](auto& r) { return !selector.matches(r->labels()); });
   std::ranges::sort(out.all, {}, [](auto& r) {
     return std::tuple(number_of_revision(*r), metadata_of(*r).creation_timestamp(), r->name());

@@ -97,6 +97,26 @@ bool is_available(corev1::pod pod, std::int64_t min_ready_seconds, api::time_poi
   return since && *since + std::chrono::seconds(min_ready_seconds) <= now;
 }
 
+void requeue_when_available(plan& out, corev1::pod pod, std::int64_t min_ready_seconds, api::time_point now) {
+  const auto since = min_ready_seconds != 0 && api::is_pod_ready(pod) ? ready_since(pod) : std::nullopt;
+  if (since && !is_available(pod, min_ready_seconds, now))
+    out.look_again_after(*since + std::chrono::seconds(min_ready_seconds) - now);
+}
+
+step pod_creation(const api::object_ptr& owner, json::object pod) {
+  auto out = create(pods_type, std::move(pod));
+  out.on_success = event{owner, false, "SuccessfulCreate", "Created pod: {name}"};
+  out.on_failure = event{owner, true, "FailedCreate", "Error creating: {error}"};
+  return out;
+}
+
+step pod_deletion(const api::object_ptr& owner, const api::object& pod) {
+  auto out = remove(pods_type, pod);
+  out.on_success = event{owner, false, "SuccessfulDelete", "Deleted pod: " + std::string(pod.name())};
+  out.on_failure = event{owner, true, "FailedDelete", "Error deleting: {error}"};
+  return out;
+}
+
 void sort_for_deletion(std::vector<api::object_ptr>& pods, const std::map<std::string, int>& related_per_node,
                        api::time_point now) {
   std::vector<candidate> candidates;

@@ -3,6 +3,7 @@
 #include "policies/api/object_table.hpp"
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
+#include "policies/framework/controller/plan.hpp"
 #include <map>
 #include <optional>
 #include <string>
@@ -16,6 +17,8 @@ inline const api::group_resource pods_type{"", "pods"};
 [[nodiscard]] std::optional<api::time_point> ready_since(corev1::pod pod) noexcept;
 /// Ready for at least `min_ready_seconds`.
 [[nodiscard]] bool is_available(corev1::pod pod, std::int64_t min_ready_seconds, api::time_point now) noexcept;
+/// Requeues the key for the moment when a ready pod becomes available, because no change announces that.
+void requeue_when_available(plan& out, corev1::pod pod, std::int64_t min_ready_seconds, api::time_point now);
 /// Whether an administrator has marked the node as shut down.
 [[nodiscard]] bool is_out_of_service(corev1::node node) noexcept;
 
@@ -25,6 +28,10 @@ inline const api::group_resource pods_type{"", "pods"};
 /// active pods of related controllers on each node.
 void sort_for_deletion(std::vector<api::object_ptr>& pods, const std::map<std::string, int>& related_per_node,
                        api::time_point now);
+
+/// These steps record the events SuccessfulCreate, FailedCreate, SuccessfulDelete and FailedDelete for the owner.
+[[nodiscard]] step pod_creation(const api::object_ptr& owner, json::object pod);
+[[nodiscard]] step pod_deletion(const api::object_ptr& owner, const api::object& pod);
 
 /// The objects of one namespace, without copying handles.
 template <class Visit> void for_each_in(const api::object_table& table, const std::string& ns, Visit visit) {

@@ -125,10 +125,7 @@ private:
     batch steps;
     for (auto& pod : pods) {
       if (steps.size() == daemon_burst_max) break;
-      auto s = remove(pods_type, *pod);
-      s.on_success = event{set_, false, "SuccessfulDelete", fmt::format("Deleted pod: {}", pod->name())};
-      s.on_failure = event{set_, true, "FailedDelete", "Error deleting: {error}"};
-      steps.push_back(std::move(s));
+      steps.push_back(pod_deletion(set_, *pod));
     }
     if (!steps.empty()) out_.reason = fmt::format("deletes {} pods", steps.size());
     out_.then(std::move(steps));
@@ -142,10 +139,7 @@ private:
       if (steps.size() == daemon_burst_max) break;
       auto pinned = body;
       pin_to_node(pinned, node);
-      auto s = create(pods_type, std::move(pinned));
-      s.on_success = event{set_, false, "SuccessfulCreate", "Created pod: {name}"};
-      s.on_failure = event{set_, true, "FailedCreate", "Error creating: {error}"};
-      steps.push_back(std::move(s));
+      steps.push_back(pod_creation(set_, std::move(pinned)));
     }
     out_.reason = fmt::format("creates {} pods for {} nodes", steps.size(), wanted_.size());
     for (auto& b : slow_start(std::move(steps)))
@@ -180,21 +174,11 @@ private:
   /// Also after a failure: what is there does not depend on what could not be done.
   void write_status() {
     auto status = counted();
-    look_again();
+    for (auto& pod : owned_) requeue_when_available(out_, *pod, min_ready_seconds_, now_);
     if (same_status(status, set_->status())) return;
     auto s = update_status(daemon_sets_type, *set_, std::move(status));
     if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
     out_.then(std::move(s));
-  }
-
-  /// Pods become available by time alone.
-  void look_again() {
-    if (min_ready_seconds_ == 0) return;
-    for (auto& pod : owned_) {
-      auto since = api::is_pod_ready(*pod) ? ready_since(*pod) : std::nullopt;
-      if (since && !is_available(*pod, min_ready_seconds_, now_))
-        out_.look_again_after(*since + std::chrono::seconds(min_ready_seconds_) - now_);
-    }
   }
 
   api::object_ptr set_;
@@ -228,9 +212,7 @@ plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, da
   }
   claimant who{*set, "apps/v1", "DaemonSet"};
   auto revisions = revisions_of(who, *selector, view.revisions);
-  auto candidates = view.pods.controlled_by(set->ns(), set->uid());
-  std::ranges::move(view.pods.without_controller(set->ns()), std::back_inserter(candidates));
-  auto pods = claim(who, pods_type, *selector, candidates);
+  auto pods = claim(who, pods_type, *selector, owned_and_orphans(view.pods, *set));
   std::ranges::move(pods.changes, std::back_inserter(revisions.adoptions));
   // What changes hands is not changed with the same breath: the second update would find a newer version.
   if (!revisions.adoptions.empty()) {

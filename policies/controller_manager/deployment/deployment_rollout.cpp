@@ -5,12 +5,6 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-std::int64_t sum_of_old(deployment_state& s) {
-  std::int64_t sum = 0;
-  for (auto* set : s.old_sets()) sum += set->replicas;
-  return sum;
-}
-
 /// A status may still tell of pods that are gone: those of a set that has shrunk, or has shrunk and grows again.
 /// Kubernetes takes them for available and can end up below its bound.
 std::int64_t surely_available(const rollout_set& set) {
@@ -60,8 +54,8 @@ std::int64_t new_set_size(const deployment_state& s) {
 
 void roll(deployment_state& s) {
   if (!s.new_set() || scale_new(s)) return;
-  if (sum_of_old(s) == 0) return;
   auto& fresh = *s.new_set();
+  if (s.total_replicas() == fresh.replicas) return; // The old sets are empty.
   auto not_available = fresh.replicas - surely_available(fresh);
   auto most = s.total_replicas() - (s.replicas - s.max_unavailable) - not_available;
   if (most <= 0) return;

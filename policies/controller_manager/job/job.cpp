@@ -57,17 +57,10 @@ private:
     return census_.succeeded >= census_.terms.completions.value_or(1) && progress_.active == 0;
   }
 
-  step removal(const api::object& pod) const {
-    auto s = remove(pods_type, pod);
-    s.on_success = event{census_.job, false, "SuccessfulDelete", fmt::format("Deleted pod: {}", pod.name())};
-    s.on_failure = event{census_.job, true, "FailedDelete", "Error deleting: {error}"};
-    return s;
-  }
-
   void stop(const std::vector<api::object_ptr>& pods) {
     batch removals;
     for (auto& pod : pods) {
-      removals.push_back(removal(*pod));
+      removals.push_back(pod_deletion(census_.job, *pod));
       touched_.insert(pod->uid());
       progress_.ready -= api::is_pod_ready(*pod);
     }
@@ -94,12 +87,7 @@ private:
   void create_pods(const std::vector<job_pod_order>& orders) {
     if (orders.empty()) return;
     std::vector<step> steps;
-    for (auto& order : orders) {
-      auto s = create(pods_type, job_pod(*census_.job, order));
-      s.on_success = event{census_.job, false, "SuccessfulCreate", "Created pod: {name}"};
-      s.on_failure = event{census_.job, true, "FailedCreate", "Error creating: {error}"};
-      steps.push_back(std::move(s));
-    }
+    for (auto& order : orders) steps.push_back(pod_creation(census_.job, job_pod(*census_.job, order)));
     std::ranges::move(slow_start(std::move(steps)), std::back_inserter(changes_));
     created_ = static_cast<std::int64_t>(orders.size());
     progress_.active += created_;
@@ -159,9 +147,7 @@ private:
 
 /// Adopted pods are tracked from then on, released ones no longer.
 claims claim_job_pods(const api::object& job, const api::label_selector& selector, const api::object_table& pods) {
-  auto candidates = pods.controlled_by(job.ns(), job.uid());
-  std::ranges::move(pods.without_controller(job.ns()), std::back_inserter(candidates));
-  auto out = claim({job, "batch/v1", "Job"}, pods_type, selector, candidates);
+  auto out = claim({job, "batch/v1", "Job"}, pods_type, selector, owned_and_orphans(pods, job));
   for (auto& change : out.changes) {
     const auto owners = corev1::pod(change.body).metadata().owner_references();
     bool ours = std::ranges::any_of(owners, [&](auto owner) { return owner.uid() == job.uid(); });

@@ -40,15 +40,14 @@ public:
     out_.then(std::move(claimed.changes));
     if (!owner_->deleting()) manage();
     write_status();
-    look_again();
+    for (auto& pod : active_) requeue_when_available(out_, *pod, min_ready_seconds_, now_);
     return std::move(out_);
   }
 
 private:
   /// The active pods that the owner controls or might adopt.
   std::vector<api::object_ptr> candidates() const {
-    auto out = pods_.controlled_by(owner_->ns(), owner_->uid());
-    std::ranges::move(pods_.without_controller(owner_->ns()), std::back_inserter(out));
+    auto out = owned_and_orphans(pods_, *owner_);
     if (active(bug::foreign_adoption)) out = pods_.in_namespace(owner_->ns());
     std::erase_if(out, [](auto& pod) { return !api::is_active(*pod); });
     return out;
@@ -63,13 +62,7 @@ private:
   void create_pods(std::size_t count) {
     count = std::min(count, burst_replicas_max);
     auto body = pod_from_template(spec_.template_(), *owner_, flavor_.api_version, flavor_.kind);
-    std::vector<step> steps;
-    for (std::size_t i = 0; i < count; ++i) {
-      auto s = create(pods_type, body);
-      s.on_success = event{owner_, false, "SuccessfulCreate", "Created pod: {name}"};
-      s.on_failure = event{owner_, true, "FailedCreate", "Error creating: {error}"};
-      steps.push_back(std::move(s));
-    }
+    std::vector<step> steps(count, pod_creation(owner_, std::move(body)));
     for (auto& b : slow_start(std::move(steps))) out_.then(std::move(b));
     out_.reason = fmt::format("creates {} pods of {}", count, wanted_);
     fails_with("FailedCreate");
@@ -80,12 +73,7 @@ private:
     auto victims = active_;
     if (count < victims.size()) sort_for_deletion(victims, related_per_node(), now_);
     batch steps;
-    for (std::size_t i = 0; i < count; ++i) {
-      auto s = remove(pods_type, *victims[i]);
-      s.on_success = event{owner_, false, "SuccessfulDelete", fmt::format("Deleted pod: {}", victims[i]->name())};
-      s.on_failure = event{owner_, true, "FailedDelete", "Error deleting: {error}"};
-      steps.push_back(std::move(s));
-    }
+    for (std::size_t i = 0; i < count; ++i) steps.push_back(pod_deletion(owner_, *victims[i]));
     out_.then(std::move(steps));
     out_.reason = fmt::format("deletes {} pods, {} desired", count, wanted_);
     fails_with("FailedDelete");
@@ -142,16 +130,6 @@ private:
       if (!condition(status, "ReplicaFailure")) set_condition(status, {"ReplicaFailure", "True", reason, error}, now);
       return same_status(status, owner->status()) ? batch{} : batch{update_status(type, *owner, status)};
     };
-  }
-
-  /// Pods become available by time alone.
-  void look_again() {
-    if (min_ready_seconds_ == 0) return;
-    for (auto& pod : active_) {
-      auto since = api::is_pod_ready(*pod) ? ready_since(*pod) : std::nullopt;
-      if (!since || is_available(*pod, min_ready_seconds_, now_)) continue;
-      out_.look_again_after(*since + std::chrono::seconds(min_ready_seconds_) - now_);
-    }
   }
 
   const flavor& flavor_;

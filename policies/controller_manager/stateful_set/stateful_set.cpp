@@ -41,7 +41,8 @@ public:
     std::set<std::string, std::less<>> in_use{revisions_.current, revisions_.update};
     for (auto& pod : owned_) in_use.emplace(revision_of_pod(*pod));
     out_.then(remove_old_revisions(*set_, own_revisions, in_use));
-    look_again();
+    for (auto& pod : owned_)
+      if (runs_and_is_ready(*pod)) requeue_when_available(out_, *pod, spec().min_ready_seconds(), now_);
     return std::move(out_);
   }
 
@@ -226,16 +227,6 @@ private:
     out_.then(std::move(s));
   }
 
-  /// Pods become available by time alone.
-  void look_again() {
-    auto seconds = spec().min_ready_seconds();
-    for (auto& pod : owned_) {
-      auto since = seconds > 0 && runs_and_is_ready(*pod) ? ready_since(*pod) : std::nullopt;
-      if (since && !is_available(*pod, seconds, now_))
-        out_.look_again_after(*since + std::chrono::seconds(seconds) - now_);
-    }
-  }
-
   const stateful_set_view& view_;
   api::object_ptr set_;
   revision_choice revisions_;
@@ -249,8 +240,7 @@ private:
 
 /// What the set does not select by name, it neither keeps nor adopts, whatever the labels say.
 claims claim_pods(const api::object& set, const api::label_selector& selector, const api::object_table& pods) {
-  auto candidates = pods.controlled_by(set.ns(), set.uid());
-  std::ranges::move(pods.without_controller(set.ns()), std::back_inserter(candidates));
+  auto candidates = owned_and_orphans(pods, set);
   auto strangers = std::ranges::stable_partition(candidates, [&](auto& pod) {
     auto identity = stateful_identity_of(pod->name());
     return identity && identity->set == set.name();
