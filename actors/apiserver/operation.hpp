@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/apiserver/audit/trail.hpp"
+#include "actors/apiserver/audit/journal.hpp"
 #include "actors/apiserver/context.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/task.hpp"

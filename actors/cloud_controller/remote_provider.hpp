@@ -1,7 +1,7 @@
 #pragma once
 #include "actors/cloud_controller/interface.hpp"
 #include "actors/framework/directory/interface.hpp"
-#include "policies/cloud_controller/provider_url.hpp"
+#include "policies/cloud_controller/protocol.hpp"
 
 namespace troupe::actors::cloud {
 

@@ -1,8 +1,8 @@
 #pragma once
 #include "actors/framework/controller/controller.hpp"
 #include "policies/controller_manager/certificates/signing_request.hpp"
+#include "policies/controller_manager/node/node_eviction.hpp"
 #include "policies/controller_manager/node/node_lifecycle.hpp"
-#include "policies/controller_manager/node/zone_state.hpp"
 #include <string>
 
 namespace troupe::actors::controller {

@@ -2,7 +2,6 @@
 #include "policies/controller_manager/certificates/bootstrap_token.hpp"
 #include "policies/controller_manager/node/node_ttl.hpp"
 #include "policies/controller_manager/service_account/account_token.hpp"
-#include "policies/controller_manager/service_account/unused_token.hpp"
 
 namespace troupe::actors::controller {
 

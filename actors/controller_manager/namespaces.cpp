@@ -2,6 +2,7 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/controller_manager/certificates/root_certificate.hpp"
 #include "policies/controller_manager/namespace/namespace_deletion.hpp"
+#include "policies/controller_manager/resource_quota/resource_quota.hpp"
 #include "policies/controller_manager/service_account/service_account.hpp"
 
 namespace troupe::actors::controller {
@@ -10,7 +11,6 @@ namespace {
 
 const api::group_resource namespaces{"", "namespaces"}, service_accounts{"", "serviceaccounts"},
     config_maps{"", "configmaps"};
-constexpr std::string_view root_ca_name = "kube-root-ca.crt";
 
 /// Types whose objects lie in namespaces and can be deleted as a collection.
 std::vector<api::group_resource> namespaced_types(const policies::schema::registry& types) {
@@ -23,7 +23,25 @@ std::vector<api::group_resource> namespaced_types(const policies::schema::regist
   return {out.begin(), out.end()};
 }
 
+std::vector<controllers::namespaced_type> content_of(const tables& view) {
+  std::vector<controllers::namespaced_type> out;
+  out.reserve(view.more.size());
+  for (auto& type : view.more) out.push_back({type, &view.of(type)});
+  return out;
+}
+
 api::object_key namespace_key(std::string_view name) { return {"", std::string(name)}; }
+
+const api::group_resource quota_type{"", "resourcequotas"};
+
+/// Types whose objects lie in namespaces and are worth counting. Events come and go without a quota.
+std::vector<api::group_resource> countable_types(const policies::schema::registry& types) {
+  std::set<api::group_resource> out;
+  for (auto& type : types.all())
+    if (type.stored() && type.namespaced && type.storage != api::group_resource{"", "events"})
+      out.insert(type.storage);
+  return {out.begin(), out.end()};
+}
 
 } // namespace
 
@@ -42,10 +60,7 @@ binding namespace_deletion(environment_ptr env) {
               },
           .plan =
               [env = std::move(env)](const tables& view, const api::object_key& key, api::time_point now) {
-                std::vector<controllers::namespaced_type> content;
-                content.reserve(view.more.size());
-                for (auto& type : view.more)
-                  content.push_back({type, &view.of(type)});
+                const auto content = content_of(view);
                 return controllers::plan_namespace_deletion(
                     {view.of(namespaces), content, controllers::remote_content_of(*env->types())}, key, now);
               },
@@ -79,7 +94,7 @@ binding root_certificate(std::string certificate) {
             auto& any = c.after ? c.after : c.before;
             if (type == namespaces) {
               if (c.after) add(c.after->key());
-            } else if (any->name() == root_ca_name) {
+            } else if (any->name() == controllers::root_certificate_name) {
               add(namespace_key(any->ns()));
             }
           },
@@ -88,6 +103,29 @@ binding root_certificate(std::string certificate) {
             return controllers::plan_root_certificate({view.of(namespaces), view.of(config_maps), certificate}, key,
                                                       now);
           }};
+}
+
+binding resource_quota() {
+  return {.name = "resourcequota",
+          .types = {quota_type},
+          .keys =
+              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+                auto& any = c.after ? c.after : c.before;
+                // Charges change the status only; they are right, and informers of what they count may lag behind them.
+                if (type == quota_type && c.after &&
+                    (!c.before || !api::semantically_equal(c.before->spec(), c.after->spec())))
+                  add(c.after->key());
+                if (!controllers::frees_quota(type, c.before.pointer().get(), c.after.pointer().get())) return;
+                for (auto& quota : view.of(quota_type).in_namespace(any->ns()))
+                  add(quota->key());
+              },
+          .plan =
+              [](const tables& view, const api::object_key& key, api::time_point now) {
+                const auto content = content_of(view);
+                return controllers::plan_resource_quota({view.of(quota_type), content}, key, now);
+              },
+          .more_types = countable_types,
+          .keys_of = quota_type};
 }
 
 } // namespace troupe::actors::controller

@@ -1,9 +1,18 @@
 #include "actors/controller_manager/bindings.hpp"
 #include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/controller_manager/disruption/disruption.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
+#include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
 
 namespace troupe::actors::controller {
 
@@ -17,6 +26,21 @@ std::optional<api::object_key> owner_of(const object_handle& object, std::string
   const auto owner = object ? controllers::controller_of(*object) : metav1::owner_reference();
   if (owner.kind() != kind) return std::nullopt;
   return api::object_key{std::string(object->ns()), std::string(owner.name())};
+}
+
+/// Nodes tell that they are alive all the time. Only what decides about pods matters here.
+bool offers_the_same_place(const api::object& a, const api::object& b) {
+  return a.labels() == b.labels() &&
+         corev1::node(a).spec().taints().document() == corev1::node(b).spec().taints().document();
+}
+
+void sets_of_node(const informer::change& c, const api::object_table& sets, const enqueue& add) {
+  if (sets.empty() || (c.before && c.after && offers_the_same_place(*c.before, *c.after))) return;
+  for (auto& set : sets) {
+    controllers::daemon_places places(*set);
+    controllers::daemon_places::verdict nowhere;
+    if ((c.before ? places.on(*c.before) : nowhere) != (c.after ? places.on(*c.after) : nowhere)) add(set->key());
+  }
 }
 
 } // namespace
@@ -106,6 +130,57 @@ binding disruption() {
                                              view.of(stateful_sets)};
             return controllers::plan_disruption_budget(all, key, now);
           }};
+}
+
+binding stateful_set() {
+  return {
+      .name = "statefulset",
+      .types = {stateful_sets, pods, controllers::claims_type, controllers::revisions_type},
+      .keys =
+          [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+            if (type == stateful_sets) return own_key(c, add);
+            auto& any = c.after ? c.after : c.before;
+            if (type == controllers::claims_type) {
+              // Most claims have no owner; the name tells whose they are.
+              for (auto& set : view.of(stateful_sets).in_namespace(any->ns()))
+                if (controllers::is_claim_of(*set, any->name())) add(set->key());
+              return;
+            }
+            owners_of_change(c, "StatefulSet", view.of(stateful_sets), add);
+            // Whoever had the name: a pod that goes makes room for the set's own.
+            auto identity = controllers::stateful_identity_of(any->name());
+            if (type == pods && !c.after && identity) add({std::string(any->ns()), std::string(identity->set)});
+          },
+      .plan =
+          [](const tables& view, const api::object_key& key, api::time_point now) {
+            return controllers::plan_stateful_set(
+              {view.of(stateful_sets), view.of(pods), view.of(controllers::claims_type),
+               view.of(controllers::revisions_type)}, key, now);
+          }};
+}
+
+binding daemon_set() {
+  // A new controller forgets how long to wait after failures, as Kubernetes' does.
+  auto backoff = std::make_shared<controllers::daemon_backoff>();
+  return {.name = "daemonset",
+          .types = {controllers::daemon_sets_type, pods, nodes, controllers::revisions_type},
+          .keys =
+              [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
+                auto& sets = view.of(controllers::daemon_sets_type);
+                if (type == controllers::daemon_sets_type)
+                  own_key(c, add);
+                else if (type == nodes)
+                  sets_of_node(c, sets, add);
+                else if (type != controllers::revisions_type || c.before ||
+                         !controllers::is_copy(*c.after, view.of(controllers::revisions_type)))
+                  owners_of_change(c, "DaemonSet", sets, add);
+              },
+          .plan =
+              [backoff](const tables& view, const api::object_key& key, api::time_point now) {
+                return controllers::plan_daemon_set({view.of(controllers::daemon_sets_type), view.of(pods),
+                                                     view.of(nodes), view.of(controllers::revisions_type)},
+                                                    key, *backoff, now);
+              }};
 }
 
 } // namespace troupe::actors::controller

@@ -1,6 +1,8 @@
 #pragma once
 #include "net/dns/forwarder.hpp"
+#include "net/dns/message.hpp"
 #include "net/dns/server.hpp"
+#include "policies/dns/dns_answer.hpp"
 #include "policies/dns/dns_index.hpp"
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
@@ -13,6 +15,13 @@
 #include <vector>
 
 namespace troupe::actors::dns {
+
+/// Seconds for which clients may keep an answer about the cluster, as CoreDNS's kubernetes plugin has it.
+inline constexpr std::uint32_t ttl = 30;
+
+/// The wire's form of an answer about the cluster; what says no carries the zone's SOA record.
+[[nodiscard]] net::dns::message to_message(const net::dns::message& asked, const policies::services::dns_answer& answer,
+                                           const std::string& domain);
 
 struct service_config {
   std::uint32_t address = 0; ///< where it listens; added to the loopback interface

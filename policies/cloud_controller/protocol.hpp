@@ -1,7 +1,11 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
+#include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
 
 /// What the cloud controller and a provider say to each other; docs/reference/cloud-providers.md has the documents.
 namespace troupe::policies::cloud {
@@ -36,5 +40,19 @@ struct provider_facts {
   api::duration resync = std::chrono::seconds(60); ///< between two comparisons of all that it has; 0: none
 };
 [[nodiscard]] provider_facts facts_of(const json::object& description);
+
+/// What `--cloud-provider` takes beside a URL. `external`: a node waits to be initialized, by whomever.
+inline constexpr std::string_view builtin_provider = "builtin", no_provider = "none", external_provider = "external";
+
+/// Where a provider in another process listens.
+struct provider_url {
+  bool tls = true;
+  std::string host;
+  std::uint16_t port = 443;
+  std::string path; ///< empty, or with a slash in front and none behind
+};
+
+/// "https://host[:port][/path]". Answers decide about addresses and delete nodes, so "http://" is for loopback alone.
+[[nodiscard]] tl::expected<provider_url, std::string> parse_provider_url(std::string_view text);
 
 } // namespace troupe::policies::cloud

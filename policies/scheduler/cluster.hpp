@@ -4,7 +4,6 @@
 #include "policies/scheduler/disruption_budgets.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include "policies/scheduler/pod_counts.hpp"
-#include "policies/scheduler/topology.hpp"
 #include <memory>
 #include <unordered_map>
 

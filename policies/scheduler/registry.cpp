@@ -1,19 +1,7 @@
 #include "policies/scheduler/registry.hpp"
-#include "policies/scheduler/plugins/balanced_allocation.hpp"
 #include "policies/scheduler/plugins/dynamic_resources.hpp"
-#include "policies/scheduler/plugins/image_locality.hpp"
-#include "policies/scheduler/plugins/node_affinity.hpp"
-#include "policies/scheduler/plugins/node_name.hpp"
-#include "policies/scheduler/plugins/node_ports.hpp"
-#include "policies/scheduler/plugins/node_unschedulable.hpp"
-#include "policies/scheduler/plugins/pod_affinity.hpp"
-#include "policies/scheduler/plugins/resources_fit.hpp"
-#include "policies/scheduler/plugins/taint_toleration.hpp"
-#include "policies/scheduler/plugins/topology_spread.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include "policies/scheduler/plugins/volume_binding.hpp"
-#include "policies/scheduler/plugins/volume_limits.hpp"
-#include "policies/scheduler/plugins/volume_restrictions.hpp"
-#include "policies/scheduler/plugins/volume_zone.hpp"
 
 namespace troupe::policies::scheduling {
 

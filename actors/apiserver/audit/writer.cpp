@@ -1,12 +1,26 @@
 #include "actors/apiserver/audit/writer.hpp"
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "net/owned/directory.hpp"
 #include <caf/actor_cast.hpp>
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 namespace troupe::actors::audit {
 
 namespace {
+
+namespace fs = std::filesystem;
+
+auto failure(std::string_view what, const std::string& path) {
+  return tl::make_unexpected(fmt::format("{} {}: {}", what, path, std::strerror(errno)));
+}
 
 constexpr std::size_t batch_max = 1 << 20; ///< bytes that are written together
 constexpr std::chrono::minutes silence{1};
@@ -14,6 +28,70 @@ constexpr std::chrono::minutes silence{1};
 api::json::object describe(const writer_state& s) { return {{"written", s.written}, {"lost", s.from->lost()}}; }
 
 } // namespace
+
+log_file::~log_file() { close(); }
+
+void log_file::close() {
+  if (fd_ > STDERR_FILENO) ::close(fd_);
+  fd_ = -1;
+}
+
+tl::expected<void, std::string> log_file::open() {
+  if (path_ == "-") {
+    fd_ = STDOUT_FILENO;
+    return {};
+  }
+  auto folder = fs::path(path_).parent_path();
+  std::error_code error;
+  // Whatever is in the folder, nobody else finds the log in a new one.
+  if (!folder.empty() && !fs::exists(folder, error) && fs::create_directories(folder, error))
+    (void)net::owned::directory(folder).set_mode(0700);
+  fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  if (fd_ < 0) return failure("open", path_);
+  struct stat found{};
+  if (fstat(fd_, &found) != 0) return failure("read", path_);
+  // One that was there may be open to others; a device or a pipe is what its owner made it.
+  if (S_ISREG(found.st_mode) && (found.st_mode & 0077) != 0 && fchmod(fd_, 0600) != 0)
+    return failure("restrict the permissions of", path_);
+  size_ = static_cast<std::uint64_t>(found.st_size);
+  return {};
+}
+
+tl::expected<void, std::string> log_file::write(std::string_view lines, api::time_point now) {
+  if (fd_ < 0)
+    if (auto ok = open(); !ok) return ok;
+  const auto most = static_cast<std::uint64_t>(keep_.megabytes) * 1024 * 1024;
+  if (path_ != "-" && most > 0 && size_ > 0 && size_ + lines.size() > most)
+    if (auto ok = put_aside(now); !ok) return ok;
+  while (!lines.empty()) {
+    auto written = ::write(fd_, lines.data(), lines.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return failure("write", path_);
+    size_ += static_cast<std::uint64_t>(written);
+    lines.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
+tl::expected<void, std::string> log_file::put_aside(api::time_point now) {
+  auto folder = fs::path(path_).parent_path();
+  auto old = folder / policies::audit::backup_name(fs::path(path_).filename().string(), now);
+  close();
+  if (rename(path_.c_str(), old.c_str()) != 0 && errno != ENOENT) return failure("rotate", path_);
+  remove_outdated(now);
+  return open();
+}
+
+void log_file::remove_outdated(api::time_point now) {
+  auto folder = fs::path(path_).parent_path();
+  if (folder.empty()) folder = ".";
+  std::vector<std::string> there;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
+    there.push_back(at->path().filename().string());
+  for (auto& name : policies::audit::outdated(fs::path(path_).filename().string(), there, keep_, now))
+    fs::remove(folder / name, error);
+}
 
 void writer_state::write() {
   std::string error, lines;

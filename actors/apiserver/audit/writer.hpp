@@ -1,9 +1,43 @@
 #pragma once
 #include "actors/apiserver/audit/journal.hpp"
-#include "actors/apiserver/audit/log_file.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "policies/apiserver/audit/rotation.hpp"
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
 
 namespace troupe::actors::audit {
+
+/// Where the lines go; the program writes a file, tests and simulation what they like.
+class line_sink {
+public:
+  virtual ~line_sink() = default;
+  /// Whole lines. The error is a sentence.
+  virtual tl::expected<void, std::string> write(std::string_view lines, api::time_point now) = 0;
+};
+
+/// A file that only its owner can read, put aside when it is full; "-" is the standard output.
+class log_file final : public line_sink {
+public:
+  log_file(std::string path, policies::audit::rotation keep) : path_(std::move(path)), keep_(keep) {}
+  ~log_file() override;
+  log_file(const log_file&) = delete;
+
+  /// Opens it, and makes its folder where that is missing.
+  tl::expected<void, std::string> open();
+  tl::expected<void, std::string> write(std::string_view lines, api::time_point now) override;
+
+private:
+  void close();
+  tl::expected<void, std::string> put_aside(api::time_point now);
+  void remove_outdated(api::time_point now);
+
+  std::string path_;
+  policies::audit::rotation keep_;
+  int fd_ = -1;
+  std::uint64_t size_ = 0;
+};
 
 /// Writes what waits in the journal. It may wait for a disk, so it has a thread of its own (`spawn_blocking`), and
 /// nobody waits for it.

@@ -1,5 +1,5 @@
 #include "actors/apiserver/node_api/references.hpp"
-#include "actors/apiserver/auth/node_graph.hpp"
+#include "actors/apiserver/auth/access.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -39,7 +39,7 @@ void references_state::changed(const informer::update& u) {
 
 /// Takes the changes of pods and volumes into the graph.
 void references_state::relate(const informer::update& u) {
-  informer::apply(graph, u);
+  apiserver::update_graph(graph, u);
   if (!synced.insert(u.type.resource).second) return;
   for (auto& [type, entry] : types)
     greet(type);

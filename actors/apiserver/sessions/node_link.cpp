@@ -1,6 +1,8 @@
 #include "actors/apiserver/sessions/node_link.hpp"
+#include "actors/apiserver/operation.hpp"
 #include "actors/framework/base/error.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
+#include "policies/text/strings.hpp"
 #include <caf/actor_cast.hpp>
 #include <charconv>
 #include <fmt/format.h>
@@ -12,33 +14,21 @@ namespace {
 /// Starting a process in a container may take a while on a busy node.
 constexpr auto open_timeout = caf::timespan{std::chrono::seconds(15)};
 
-std::string text_option(const call& c, const char* name) {
-  auto found = c.query.find(name);
-  return found == c.query.end() ? std::string{} : found->second;
-}
-
 bool flag(const call& c, const char* name, bool otherwise = false) {
   return c.query.contains(name) ? policies::pipeline::flag(c.query, name) : otherwise;
 }
 
 std::int64_t number_option(const call& c, const char* name) {
-  auto text = text_option(c, name);
+  auto text = query(c, name);
   std::int64_t out = -1;
   if (!text.empty()) std::from_chars(text.data(), text.data() + text.size(), out);
   return out;
 }
 
 std::vector<std::string> command_of(const call& c) {
-  std::vector<std::string> out;
-  auto found = c.query.find("command");
-  if (found == c.query.end()) return out;
-  std::string_view rest = found->second;
-  for (;;) {
-    auto at = rest.find('\0');
-    out.emplace_back(rest.substr(0, at));
-    if (at == std::string_view::npos) return out;
-    rest.remove_prefix(at + 1);
-  }
+  if (!c.query.contains("command")) return {};
+  const auto words = troupe::text::split(query(c, "command"), '\0');
+  return {words.begin(), words.end()};
 }
 
 api::status status_of(const caf::error& e, std::string_view pod) {
@@ -91,7 +81,7 @@ api::result<streams::request> stream_request_of(const http_call& c) {
   streams::request out;
   out.ns = c.what.ns;
   out.pod = c.what.name;
-  out.container = text_option(c.what, "container");
+  out.container = query(c.what, "container");
   auto& kind = c.path.subresource;
   if (kind == "log") {
     out.what = streams::kind::logs;
@@ -101,7 +91,7 @@ api::result<streams::request> stream_request_of(const http_call& c) {
     out.tail_lines = number_option(c.what, "tailLines");
     out.limit_bytes = number_option(c.what, "limitBytes");
     out.since_seconds = number_option(c.what, "sinceSeconds");
-    out.since_time = text_option(c.what, "sinceTime");
+    out.since_time = query(c.what, "sinceTime");
     return out;
   }
   if (kind == "portforward") {
@@ -127,7 +117,7 @@ api::json::object describe(const session_config& config) {
           {"subresource", what.subresource},
           {"namespace", what.ns},
           {"pod", what.name},
-          {"container", text_option(what, "container")}};
+          {"container", query(what, "container")}};
 }
 
 void ask_kubelet(caf::event_based_actor* self, const session_config& config, const std::string& node,

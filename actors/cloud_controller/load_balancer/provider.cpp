@@ -5,7 +5,6 @@
 #include "actors/framework/informer/apply.hpp"
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/cloud_controller/protocol.hpp"
-#include "policies/cloud_controller/provider_url.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include <caf/actor_cast.hpp>
 

@@ -21,7 +21,7 @@
 #include "actors/proxy/services/proxy.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include "policies/api/release.hpp"
-#include "policies/cloud_controller/provider_url.hpp"
+#include "policies/cloud_controller/protocol.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"

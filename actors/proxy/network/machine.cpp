@@ -179,4 +179,16 @@ std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip) {
   return state->present.device ? std::min(mtu, state->present.device->mtu) : mtu;
 }
 
+std::vector<std::string> purge(const std::string& instance) {
+  auto state = read_machine(instance);
+  if (!state) return {"routes to other nodes: " + state.error()};
+  std::vector<std::string> left;
+  for (auto& step : policies::network::steps_between(state->present, {}))
+    if (auto done = carry_out(step, instance); !done) left.push_back("route to another node: " + done.error());
+  net::nftables::firewall_memory nothing;
+  if (auto done = net::nftables::open_firewall(instance, {}, nothing); !done)
+    left.push_back("firewall rules that accept pod traffic: " + done.error());
+  return left;
+}
+
 } // namespace troupe::actors::network

@@ -1,9 +1,10 @@
 #pragma once
 #include "actors/proxy/network/messages.hpp"
 #include "net/nftables/firewall.hpp"
-#include "policies/proxy/network/steps.hpp"
+#include "policies/proxy/network/layout.hpp"
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 /// The network of the calling thread's namespace, as plans see it. Everything here blocks.
 namespace troupe::actors::network {
@@ -27,5 +28,9 @@ struct machine_state {
 /// The MTU for pods of a node: that of the interface with the node's address, so that packets to the outside need not
 /// be cut; 1500 if there is no such interface. Less if the instance has a tunnel, through which they must fit.
 [[nodiscard]] std::uint32_t pod_mtu(const std::string& instance, const std::string& node_ip);
+
+/// Removes what a stopped instance has left in the kernel: its routes to other nodes and its tunnel. Blocks; fine if
+/// nothing is there. What could not be removed, one sentence each.
+[[nodiscard]] std::vector<std::string> purge(const std::string& instance);
 
 } // namespace troupe::actors::network

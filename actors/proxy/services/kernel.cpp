@@ -1,11 +1,16 @@
 #include "actors/proxy/services/kernel.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "net/dns/loopback_address.hpp"
 #include "net/nftables/affinity.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/nftables/masquerade.hpp"
+#include "net/nftables/purge.hpp"
+#include "policies/text/address.hpp"
 #include <algorithm>
+#include <arpa/inet.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <spdlog/spdlog.h>
 
@@ -21,6 +26,19 @@ void prepare_machine() {
     std::ofstream file(path);
     if (!(file << "1" << std::flush)) spdlog::warn("proxy: setting_failed path={}", path);
   }
+}
+
+/// A second node of the same cluster on this host has the same DNS address. Its server is bound to a port other than
+/// 53, unlike a dnsmasq of the host that binds every address it finds.
+bool has_cluster_dns_server(policies::services::ipv4 address) {
+  const auto prefix = fmt::format("{:08X}:", htonl(address));
+  std::ifstream sockets("/proc/thread-self/net/tcp");
+  for (std::string slot, local, remote, state, rest; sockets >> slot >> local >> remote >> state;
+       std::getline(sockets, rest)) {
+    constexpr std::string_view listening = "0A", port_53 = ":0035";
+    if (state == listening && local.starts_with(prefix) && !local.ends_with(port_53)) return true;
+  }
+  return false;
 }
 
 } // namespace
@@ -100,6 +118,15 @@ kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_a
 kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const proxy_config& config) {
   if (config.hollow) return parent.spawn(hollow_kernel);
   return spawn_blocking(parent, env, kernel, config);
+}
+
+std::vector<std::string> purge(const std::string& instance, const std::string& dns_address) {
+  std::vector<std::string> left;
+  if (auto done = net::nftables::purge(instance); !done) left.push_back("nftables table: " + done.error());
+  if (auto address = policies::services::parse_ipv4(dns_address); address && !has_cluster_dns_server(*address))
+    if (auto done = net::dns::remove_loopback_address(*address); !done)
+      left.push_back("loopback address: " + done.error());
+  return left;
 }
 
 } // namespace troupe::actors::proxy

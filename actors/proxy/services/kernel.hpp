@@ -6,6 +6,8 @@
 #include "net/nftables/client.hpp"
 #include "net/nftables/script.hpp"
 #include <caf/typed_event_based_actor.hpp>
+#include <string>
+#include <vector>
 
 namespace troupe::actors::proxy {
 
@@ -37,5 +39,9 @@ kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_a
 
 /// The kernel's programmer that the configuration asks for.
 [[nodiscard]] kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const proxy_config& config);
+
+/// Removes what proxy and DNS of a stopped instance have left in the kernel: the packet filter table and the DNS
+/// address on the loopback interface. Blocks; fine if nothing is there. What could not be removed, one sentence each.
+[[nodiscard]] std::vector<std::string> purge(const std::string& instance, const std::string& dns_address);
 
 } // namespace troupe::actors::proxy

@@ -1,11 +1,19 @@
 #pragma once
 #include "policies/api/object.hpp"
 #include "policies/api/views/core_v1.hpp"
-#include "policies/cloud_controller/load_balancer/address_pool.hpp"
+#include "policies/text/address_span.hpp"
 #include <map>
 #include <set>
+#include <tl/expected.hpp>
 
 namespace troupe::policies::load_balancer {
+
+/// The addresses that the built-in load balancer hands out, in order.
+using address_pool = std::vector<services::address_span>;
+
+/// Prefixes, ranges and single addresses with commas between. The first address of a prefix is left out, and for IPv4
+/// the last: they are those of the network itself where the prefix is a whole one.
+[[nodiscard]] tl::expected<address_pool, std::string> parse_pool(std::string_view list);
 
 inline constexpr std::string_view builtin_class = "troupe.dev/load-balancer";
 /// Services with the same value may have one address, if their ports differ.

@@ -1,7 +1,7 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/api/selector.hpp"
-#include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/owner.hpp"
 #include "policies/framework/controller/plan.hpp"
 #include <cstdint>
 #include <string>

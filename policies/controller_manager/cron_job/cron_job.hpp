@@ -1,9 +1,21 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include "policies/text/cron.hpp"
 #include <absl/time/time.h>
 
 namespace troupe::policies::controllers {
+
+/// Where a schedule stands.
+struct cron_starts {
+  std::optional<std::chrono::sys_seconds> due;  ///< the last start up to now; older ones are not made up for
+  std::optional<std::chrono::sys_seconds> next; ///< the first one after now
+  bool many_missed = false;                     ///< over 100: perhaps a clock was wrong
+};
+
+/// `since`: the last start that was made, or the beginning of the schedule.
+[[nodiscard]] cron_starts starts_since(const troupe::text::cron_expression& schedule, absl::TimeZone zone,
+                                       std::chrono::sys_seconds since, std::chrono::sys_seconds now);
 
 inline const api::group_resource cron_jobs_type{"batch", "cronjobs"};
 /// When a Job was to start, on the clocks of its CronJob's zone.

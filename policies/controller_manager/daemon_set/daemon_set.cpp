@@ -1,8 +1,8 @@
 #include "policies/controller_manager/daemon_set/daemon_set.hpp"
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/controller_manager/common/claim.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
+#include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_history.hpp"
 #include "policies/controller_manager/daemon_set/daemon_set_pod.hpp"
@@ -15,6 +15,8 @@
 namespace troupe::policies::controllers {
 
 namespace {
+
+constexpr api::duration first_pause = std::chrono::seconds(1), longest_pause = std::chrono::minutes(15);
 
 constexpr std::size_t daemon_burst_max = 250; ///< pods that one plan makes, and as many that it deletes
 
@@ -174,7 +176,8 @@ private:
   /// Also after a failure: what is there does not depend on what could not be done.
   void write_status() {
     auto status = counted();
-    for (auto& pod : owned_) requeue_when_available(out_, *pod, min_ready_seconds_, now_);
+    for (auto& pod : owned_)
+      requeue_when_available(out_, *pod, min_ready_seconds_, now_);
     if (same_status(status, set_->status())) return;
     auto s = update_status(daemon_sets_type, *set_, std::move(status));
     if (!out_.batches.empty()) out_.after_failure = [s](const std::string&) { return batch{s}; };
@@ -196,6 +199,19 @@ private:
 };
 
 } // namespace
+
+api::duration daemon_backoff::left(const std::string& place, api::time_point now) const {
+  auto found = entries_.find(place);
+  // A clock that was set back must not make a pause longer.
+  if (found == entries_.end() || now < found->second.last) return {};
+  return std::max(api::duration{}, found->second.last + found->second.delay - now);
+}
+
+void daemon_backoff::note(const std::string& place, api::time_point now) {
+  std::erase_if(entries_, [&](auto& e) { return now - e.second.last > 2 * longest_pause; });
+  auto [at, fresh] = entries_.try_emplace(place, entry{first_pause, now});
+  if (!fresh) at->second = {std::min(2 * at->second.delay, longest_pause), now};
+}
 
 plan plan_daemon_set(const daemon_set_view& view, const api::object_key& key, daemon_backoff& backoff,
                      api::time_point now) {

@@ -1,14 +1,12 @@
 #include "policies/controller_manager/deployment/deployment.hpp"
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/controller_manager/common/claim.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/deployment/deployment_conditions.hpp"
 #include "policies/controller_manager/deployment/deployment_history.hpp"
 #include "policies/controller_manager/deployment/deployment_rollout.hpp"
-#include "policies/controller_manager/deployment/deployment_scale.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <algorithm>
 #include <fmt/format.h>

@@ -13,4 +13,11 @@ void roll(deployment_state& state);
 /// Recreate, first half: all old sets to zero. True if there is something to scale down.
 bool scale_down_old(deployment_state& state);
 
+/// Whether the wanted size changed since the sets were scaled last.
+[[nodiscard]] bool is_scaling(deployment_state& state);
+
+/// Brings the sets to a new wanted size: one active set follows it, a finished rollout drops its old sets, and in the
+/// middle of a rolling update all sets change in proportion to their size.
+void scale(deployment_state& state);
+
 } // namespace troupe::policies::controllers

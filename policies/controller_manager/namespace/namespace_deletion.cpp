@@ -1,5 +1,6 @@
 #include "policies/controller_manager/namespace/namespace_deletion.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/framework/controller/condition.hpp"
@@ -130,6 +131,26 @@ step finalize(const api::object& ns) {
 }
 
 } // namespace
+
+remote_content remote_content_of(const schema::registry& types) {
+  remote_content out;
+  for (auto& [group, version] : types.group_versions()) {
+    auto* remote = types.remote(group, version);
+    if (!remote || group == "metrics.k8s.io" || group.ends_with(".metrics.k8s.io")) continue;
+    if (!remote->resources) {
+      out.unanswered.push_back(fmt::format("{}/{}", group, version));
+      continue;
+    }
+    for (const auto each : metav1::api_resource_list(*remote->resources).resources()) {
+      api::group_resource name{std::string(group), std::string(each.name())};
+      if (each.namespaced() && name.resource.find('/') == std::string::npos && each.verbs().contains("list") &&
+          each.verbs().contains("delete") &&
+          std::ranges::find(out.types, name, &remote_content::type::name) == out.types.end())
+        out.types.push_back({std::move(name), std::string(version)});
+    }
+  }
+  return out;
+}
 
 plan plan_namespace_deletion(const namespace_deletion_view& view, const api::object_key& key, api::time_point now) {
   plan out;

@@ -1,7 +1,6 @@
 #include "policies/controller_manager/replica_set/replica_set.hpp"
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/controller_manager/common/claim.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"

@@ -1,7 +1,7 @@
 #include "policies/controller_manager/stateful_set/stateful_set.hpp"
 #include "policies/api/editors/apps_v1.hpp"
 #include "policies/api/pod.hpp"
-#include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/replica_set/replica_set.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"

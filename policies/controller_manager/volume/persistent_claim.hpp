@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/controller_manager/volume/persistent_claim.hpp"
 #include "policies/framework/controller/plan.hpp"
 
 /// The persistent volume controller: claims get volumes, and volumes follow their claims.
@@ -12,5 +13,15 @@ struct storage_view {
 /// What is to be done for a claim: finds or makes its volume, binds both, and says how it stands. Events:
 /// FailedBinding, WaitForFirstConsumer, VolumeMismatch, ClaimLost, ClaimMisbound, and those of `provision`.
 [[nodiscard]] plan plan_persistent_claim(const storage_view& view, const api::object_key& key, api::time_point now);
+
+// Claims that ask for more than they have. Admission has looked whether their class allows it.
+
+/// Grows the volume of a bound claim that asks for more; nothing if it does not. Events: ExternalExpanding,
+/// VolumeResizeFailed.
+void grow(plan& out, const storage_view& view, const api::object_ptr& claim, const api::object_ptr& volume,
+          api::time_point now);
+
+/// Takes the signs of growing from a claim's status when the volume has the size.
+void settle_growth(json::object& status, const api::object& volume);
 
 } // namespace troupe::policies::controllers

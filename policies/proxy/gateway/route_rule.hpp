@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/proxy/gateway/resources.hpp"
+#include "policies/proxy/gateway/resolver.hpp"
 #include "policies/proxy/interface/routing_table.hpp"
 
 namespace troupe::policies::gateway {

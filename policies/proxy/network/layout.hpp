@@ -1,9 +1,14 @@
 #pragma once
+#include "policies/api/object_table.hpp"
 #include "policies/proxy/interface/overlay.hpp"
-#include "policies/proxy/network/nodes.hpp"
+#include "policies/proxy/interface/subnet.hpp"
 #include <compare>
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
 
 /// How packets come from one node to the pods of another.
 ///
@@ -13,6 +18,24 @@
 /// The tunnel learns nothing: who is behind it is written down as static neighbour and forwarding entries, which
 /// follow from the nodes' addresses.
 namespace troupe::policies::network {
+
+/// Another node, as far as packets to its pods are concerned.
+struct node {
+  std::string name;
+  ipv4 address = 0; ///< where other nodes reach it
+  subnet pods;
+  bool operator==(const node&) const = default;
+};
+
+struct node_list {
+  std::vector<node> nodes;           ///< in order of name
+  std::vector<std::string> problems; ///< why a node's pods are not reached, one sentence each
+};
+
+/// The other nodes of the cluster: those with an IPv4 InternalIP and a range of pods inside the cluster's. Of two nodes
+/// that claim the same addresses the first by name has them. Nodes without a range yet, nodes of other address
+/// families and simulated nodes, whose ranges lie elsewhere, are left out silently.
+[[nodiscard]] node_list nodes_of(const api::object_table& nodes, const node& self, const subnet& cluster);
 
 struct interface_address {
   ipv4 address = 0;
@@ -88,5 +111,37 @@ struct layout_plan {
 /// A route to the service range is part of it where the machine has no other one: without any route the kernel
 /// refuses the node's own packets before the packet filter can translate their destination.
 [[nodiscard]] layout_plan plan_layout(const cluster_view& cluster, const machine_view& machine);
+
+struct remove_device {
+  std::string name;
+  bool operator==(const remove_device&) const = default;
+};
+struct make_device {
+  tunnel what;
+  bool operator==(const make_device&) const = default;
+};
+struct remove_peer {
+  peer what;
+  bool operator==(const remove_peer&) const = default;
+};
+struct add_peer {
+  peer what;
+  bool operator==(const add_peer&) const = default;
+};
+struct remove_route {
+  route what;
+  bool operator==(const remove_route&) const = default;
+};
+/// Takes the place of our route to the same destination, if there is one.
+struct put_route {
+  route what;
+  bool operator==(const put_route&) const = default;
+};
+using step = std::variant<remove_device, make_device, remove_peer, add_peer, remove_route, put_route>;
+
+/// What leads from one layout to the other, in an order in which each step can be done: a route that moves from one
+/// path to another is replaced at once and not missing in between; a tunnel that changes is made anew, with all that
+/// leads through it. Nothing if the two are equal.
+[[nodiscard]] std::vector<step> steps_between(const layout& present, const layout& wanted);
 
 } // namespace troupe::policies::network

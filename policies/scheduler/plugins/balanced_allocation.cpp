@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/balanced_allocation.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 #include <cmath>
 

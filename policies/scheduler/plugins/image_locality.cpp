@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/image_locality.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 
 namespace troupe::policies::scheduling::image_locality {

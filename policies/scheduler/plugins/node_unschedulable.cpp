@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/node_unschedulable.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 
 namespace troupe::policies::scheduling::node_unschedulable {

@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/pod_affinity.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 
 namespace troupe::policies::scheduling {

@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/taint_toleration.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 
 namespace troupe::policies::scheduling::taint_toleration {

@@ -1,7 +1,7 @@
-#include "policies/scheduler/plugins/volume_limits.hpp"
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 #include <set>
 

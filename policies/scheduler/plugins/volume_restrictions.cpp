@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/volume_restrictions.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include "policies/scheduler/pod_claims.hpp"
 #include <algorithm>
 

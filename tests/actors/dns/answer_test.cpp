@@ -1,4 +1,4 @@
-#include "actors/dns/answer.hpp"
+#include "actors/dns/service.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::actors::dns {

@@ -1,5 +1,4 @@
 #include "actors/proxy/network/machine.hpp"
-#include "actors/proxy/network/purge.hpp"
 #include "hosts.hpp"
 
 /// What is in the kernel, and that only what is ours is touched.

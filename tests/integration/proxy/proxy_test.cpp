@@ -1,5 +1,5 @@
 #include "actors/dns/service.hpp"
-#include "actors/proxy/services/purge.hpp"
+#include "actors/proxy/services/kernel.hpp"
 #include "net/nftables/affinity.hpp"
 #include "net/nftables/conntrack.hpp"
 #include "network.hpp"

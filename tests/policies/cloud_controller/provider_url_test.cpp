@@ -1,4 +1,4 @@
-#include "policies/cloud_controller/provider_url.hpp"
+#include "policies/cloud_controller/protocol.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::cloud {

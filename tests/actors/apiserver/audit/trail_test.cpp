@@ -1,4 +1,4 @@
-#include "actors/apiserver/audit/trail.hpp"
+#include "actors/apiserver/audit/journal.hpp"
 #include "tests/actors/apiserver/audit/lines.hpp"
 
 namespace troupe::actors::audit {

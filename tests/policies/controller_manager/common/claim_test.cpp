@@ -1,4 +1,4 @@
-#include "policies/controller_manager/common/claim.hpp"
+#include "policies/controller_manager/common/owner.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>

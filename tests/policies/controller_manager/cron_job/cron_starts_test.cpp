@@ -1,4 +1,4 @@
-#include "policies/controller_manager/cron_job/cron_starts.hpp"
+#include "policies/controller_manager/cron_job/cron_job.hpp"
 #include "policies/api/time.hpp"
 #include <gtest/gtest.h>
 

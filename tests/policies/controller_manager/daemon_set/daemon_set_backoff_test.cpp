@@ -1,4 +1,4 @@
-#include "policies/controller_manager/daemon_set/daemon_set_backoff.hpp"
+#include "policies/controller_manager/daemon_set/daemon_set.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/namespace/remote_content.hpp"
+#include "policies/controller_manager/namespace/namespace_deletion.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

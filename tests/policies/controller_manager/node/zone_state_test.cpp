@@ -1,4 +1,4 @@
-#include "policies/controller_manager/node/zone_state.hpp"
+#include "policies/controller_manager/node/node_eviction.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/service_account/unused_token.hpp"
+#include "policies/controller_manager/service_account/account_token.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/volume/claim_growth.hpp"
+#include "policies/controller_manager/volume/persistent_claim.hpp"
 #include "tests/policies/controller_manager/storage_world.hpp"
 
 namespace troupe::policies::controllers {

@@ -1,4 +1,4 @@
-#include "policies/controller_manager/volume/provisioning.hpp"
+#include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "tests/policies/controller_manager/storage_world.hpp"
 
 namespace troupe::policies::controllers {

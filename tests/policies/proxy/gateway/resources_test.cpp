@@ -1,4 +1,4 @@
-#include "policies/proxy/gateway/resources.hpp"
+#include "policies/proxy/gateway/resolver.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::gateway {

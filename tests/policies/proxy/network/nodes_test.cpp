@@ -1,4 +1,4 @@
-#include "policies/proxy/network/nodes.hpp"
+#include "policies/proxy/network/layout.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

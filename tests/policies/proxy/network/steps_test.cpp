@@ -1,4 +1,4 @@
-#include "policies/proxy/network/steps.hpp"
+#include "policies/proxy/network/layout.hpp"
 #include <gtest/gtest.h>
 #include <map>
 #include <random>

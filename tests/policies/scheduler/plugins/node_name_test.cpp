@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/node_name.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include "tests/policies/scheduler/builders.hpp"
 
 namespace troupe::policies::scheduling {

@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/topology_spread.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include "policies/scheduler/preemption.hpp"
 #include "tests/policies/scheduler/town.hpp"
 

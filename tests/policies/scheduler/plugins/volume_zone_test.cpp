@@ -1,4 +1,4 @@
-#include "policies/scheduler/plugins/volume_zone.hpp"
+#include "policies/scheduler/plugins/plugins.hpp"
 #include "tests/policies/scheduler/storage_town.hpp"
 
 namespace troupe::policies::scheduling {

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
 #include <caf/actor_cast.hpp>
 
 namespace troupe::actors::node_api {
@@ -23,6 +24,17 @@ shared<reply> failed(const api::status& s) {
 /// For the node's ears, too.
 api::json::object describe(const api_proxy_state& s) {
   return {{"node", s.node}, {"apiServer", bool(s.api)}, {"callsUnderWay", s.under_way}};
+}
+
+caf::error refused(const char* what) { return make_error(errc::invalid_argument, what); }
+
+/// Asks the filtered cache and passes the answer on, so that the asking node learns of no actor but the proxy.
+template <class Answer, class... Ts> caf::result<Answer> ask(cache_proxy_state::self_pointer self, const Ts&... xs) {
+  auto promise = self->template make_promise<Answer>();
+  self->request(self->state.behind, self->state.timeout, xs...)
+      .then([=](const Answer& a) mutable { promise.deliver(a); },
+            [=](caf::error& e) mutable { promise.deliver(std::move(e)); });
+  return promise;
 }
 
 } // namespace
@@ -81,6 +93,48 @@ apiserver::apiserver_actor::behavior_type api_proxy(api_proxy_state::self_pointe
   });
   tell_state(self, [self] { return describe(self->state); });
   return {[=](call_atom, const shared<call>& c) { return self->state.pass(c); }};
+}
+
+bool cache_proxy_state::belongs_to_sender(const caf::actor& subscriber) const {
+  auto& sender = self->current_sender();
+  return subscriber && sender && sender->node() == subscriber.node();
+}
+
+watch_cache::watch_cache_actor::behavior_type
+cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, directory::directory_actor directory) {
+  using namespace watch_cache;
+  self->state.timeout = config.limits.read_timeout + std::chrono::seconds(1);
+  // The node can ask, too: it hears what it knows.
+  tell_state(self, [type = config.type.text(), node = config.node] {
+    return api::json::object{{"node", node}, {"type", type}};
+  });
+  // A proxy without its filtered cache would be of no use, nor a filtered cache that nobody reaches.
+  self->state.behind = self->spawn<caf::linked>(filtered_cache, std::move(config), directory);
+  return {
+      [=](read_atom a, const std::string& ns, const std::string& name, std::int64_t at_least) {
+        return ask<object_handle>(self, a, ns, name, at_least);
+      },
+      [=](list_atom a, const shared<list_query>& query) -> caf::result<shared<list_result>> {
+        if (!query) return refused("the query is missing");
+        return ask<shared<list_result>>(self, a, query);
+      },
+      [=](watch_atom a, const shared<watch_query>& query, const caf::actor& subscriber) -> caf::result<std::int64_t> {
+        if (!query) return refused("the query is missing");
+        if (!self->state.belongs_to_sender(subscriber)) return refused("the subscriber belongs to another node");
+        return ask<std::int64_t>(self, a, query, subscriber);
+      },
+      [=](cancel_atom a, std::uint64_t id, const caf::actor& subscriber) {
+        if (self->state.belongs_to_sender(subscriber))
+          actors::notify(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber);
+      },
+      [=](credit_atom a, std::uint64_t id, const caf::actor& subscriber, std::uint32_t batches) {
+        if (self->state.belongs_to_sender(subscriber))
+          actors::notify(caf::actor_cast<caf::actor>(self->state.behind), a, id, subscriber, batches);
+      },
+      // What a watch cache hears from its own side is nothing that a node may say.
+      [=](event_atom, const shared<store::event_batch>&) {},
+      [=](tick_atom) {},
+  };
 }
 
 } // namespace troupe::actors::node_api
