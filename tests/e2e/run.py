@@ -91,6 +91,8 @@ class Results:
 def parse():
     parser = argparse.ArgumentParser()
     parser.add_argument("--troupe", default="build/release/troupe")
+    parser.add_argument("--previous", help="Binary of an earlier release to upgrade from. Use a disposable machine: "
+                                           "see the warning in docs/internals/testing.md")
     parser.add_argument("--only", default="", help="run only tests that have this word in 'version module.test'")
     parser.add_argument("--clients", choices=("few", "all"), default="few")
     parser.add_argument("--kubectl", action="append", help="use this binary instead of those found")
@@ -126,8 +128,9 @@ def ailments(k):
 class Bench:
     """What a test needs that builds its clusters on hosts of its own."""
 
-    def __init__(self, troupe, client, home):
+    def __init__(self, troupe, client, home, previous):
         self.troupe, self.home = str(pathlib.Path(troupe).resolve()), home
+        self.previous = previous and str(pathlib.Path(previous).resolve())
         self.minor, self.kubectl = client
         self.image_lock = threading.Lock()
 
@@ -251,7 +254,7 @@ class Run:
             job()
         if self.root:
             self.stop()  # What they take is missed by the hosts.
-            self.by_themselves("hosts", 2, Bench(self.options.troupe, one, self.home))
+            self.by_themselves("hosts", 2, Bench(self.options.troupe, one, self.home, self.options.previous))
         else:
             self.results.skip("hosts", "namespaces need root")
 

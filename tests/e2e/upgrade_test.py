@@ -2,9 +2,11 @@
 import time
 
 from fleet import Fleet
-from harness import deployment, expect, expect_equal, expect_in, wait_for
+from harness import Skipped, deployment, expect, expect_equal, expect_in, run_command, service, wait_for
 from hosts import Hosts
+from multi_host_network_test import PAGE, fetch
 from register_load import Writers
+from watch_load import Watcher
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
@@ -54,6 +56,75 @@ def test_a_cluster_is_upgraded_and_back_node_by_node_under_load(c):
         # Each hand-over of the leadership holds writes back for a moment; on a quiet machine a twentieth of this.
         expect(load.gap(since) < 4, f"{load.gap(since):.2f} s without an acknowledged write")
         expect_equal(sorted(p["metadata"]["uid"] for p in k.json("get", "pods")["items"]), uids)
+
+
+def container_processes(host):
+    """Returns the host PID and the command line of every process that is PID 1 in a container."""
+    script = r"for s in $(grep -slP '^NSpid:\t\d+\t1$' /proc/[0-9]*/status); do echo $s $(tr '\0' ' ' <${s%/*}/cmdline); done"
+    return run_command(host.inside("sh", "-c", script)).stdout
+
+
+def workload_identity(k, hosts):
+    """Returns the values that change if a pod is recreated, a container restarts or a rollout starts."""
+    pods = {p["metadata"]["uid"]: [(s["containerID"], s["restartCount"]) for s in p["status"]["containerStatuses"]]
+            for p in k.json("get", "pods")["items"]}
+    return {"pods": pods, "processes": {h.name: container_processes(h) for h in hosts}, "replicasets": k.names("replicasets")}
+
+
+def check_service(k, pods):
+    """Every pod must resolve the Service's name and reach all pods through it."""
+    for caller in pods:
+        reached = set()
+        wait_for(f"{caller} to reach all pods through the Service",
+                 lambda: reached.add(fetch(k, caller, "http://web/").split()[-1]) or reached == set(pods), 180)
+
+
+def start_previous_release(c, hosts):
+    """Starts three voters with the earlier binary, and a Service with one pod on each host."""
+    fleet = Fleet(c, hosts, "embedded")
+    fleet.programs = dict.fromkeys(hosts, c.previous)
+    fleet.up(hosts[0])
+    for host in hosts[1:]:
+        fleet.join(host)
+    fleet.grown(*hosts)
+    for host in hosts:
+        load = host.start(c.previous, "image", "load", "--data-dir", host.data, c.image())
+        expect(load.wait(180) == 0, load.text())
+    one_per_host = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
+        {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "web"}}}]}}
+    k = fleet.kubectl(hosts[0])
+    k.apply(deployment("web", 3, template={"affinity": one_per_host}, readinessProbe=PAGE), service("web", "web"))
+    k.run("rollout", "status", "deploy/web", "--timeout=170s")
+    return fleet
+
+
+def test_the_previous_release_upgrades_without_lost_writes_or_pod_restarts(c):
+    if not c.previous:
+        raise Skipped("pass --previous with the binary of an earlier release")
+    with Hosts(3) as hosts:
+        fleet = start_previous_release(c, hosts)
+        k = fleet.kubectl(hosts[0])
+        pods = k.names("pods")
+        check_service(k, pods)
+        before = workload_identity(k, hosts)
+        expect(all("/bin/serve" in found for found in before["processes"].values()), f"a host runs no web server: {before}")
+        with Watcher(fleet, list(hosts), "upgrade") as watch:
+            with Writers(fleet, list(hosts), "upgrade", clients=3) as load:
+                for host in hosts:
+                    upgrade(fleet, host, c.troupe, *hosts)
+                    load.after(time.monotonic())
+                    check_service(k, pods)
+            load.verify(*hosts)
+            watch.verify([name for _, name in load.acknowledged], load.there(hosts[0]))
+        # A scale-up proves that an upgraded controller has synced the Deployment. The fourth pod fits on no host.
+        k.run("scale", "deploy/web", "--replicas=4")
+        wait_for("a fourth pod", lambda: len(k.names("pods")) == 4)
+        k.run("scale", "deploy/web", "--replicas=3")
+        wait_for("only the original pods", lambda: k.names("pods") == pods)
+        expect_equal(workload_identity(k, hosts), before)
+        for host in reversed(list(hosts)):
+            down = host.start(c.troupe, "down", "--data-dir", host.data, "--purge")
+            expect(down.wait(180) == 0, down.text())
 
 
 def test_a_release_that_is_too_new_is_refused(c):
