@@ -1,4 +1,5 @@
 #include "net/http/target.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 
 namespace troupe::net::http {
@@ -10,38 +11,10 @@ bool unreserved(char c) noexcept { return text::is_alnum(c) || c == '-' || c == 
 } // namespace
 
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i] == '+' && plus_is_space ? ' ' : text[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return {};
-    const auto high = text::hex_value(text[i + 1]), low = text::hex_value(text[i + 2]);
-    if (high < 0 || low < 0 || (high == 0 && low == 0)) return {};
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return out;
+  return text.find("%00") == text.npos ? text::percent_decode(text, plus_is_space) : std::nullopt;
 }
 
-std::string percent_encode(std::string_view text) {
-  static constexpr char digits[] = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    if (unreserved(c)) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += digits[byte >> 4];
-    out += digits[byte & 15];
-  }
-  return out;
-}
+std::string percent_encode(std::string_view text) { return text::percent_encode(text, unreserved); }
 
 query_parameters parse_query(std::string_view raw) {
   query_parameters all;

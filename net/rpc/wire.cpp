@@ -1,4 +1,5 @@
 #include "net/rpc/wire.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <charconv>
 
@@ -80,19 +81,7 @@ std::optional<std::chrono::nanoseconds> parse_timeout(std::string_view text) noe
 }
 
 std::string percent_encoded(std::string_view text) {
-  constexpr char digits[] = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (unsigned char c : text) {
-    if (c >= ' ' && c <= '~' && c != '%') {
-      out += static_cast<char>(c);
-      continue;
-    }
-    out += '%';
-    out += digits[c >> 4];
-    out += digits[c & 15];
-  }
-  return out;
+  return text::percent_encode(text, [](char c) { return c >= ' ' && c <= '~' && c != '%'; });
 }
 
 } // namespace troupe::net::rpc

@@ -1,4 +1,5 @@
 #include "net/websocket/frame.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 
 namespace troupe::net::websocket {
@@ -18,25 +19,6 @@ bool sendable(unsigned code) noexcept {
 }
 
 } // namespace
-
-bool is_utf8(std::string_view text) noexcept {
-  for (std::size_t i = 0; i < text.size();) {
-    const auto lead = static_cast<unsigned char>(text[i]);
-    const std::size_t more = lead < 0x80 ? 0 : lead >= 0xc2 && lead < 0xe0 ? 1 : lead >= 0xe0 && lead < 0xf0 ? 2
-                             : lead >= 0xf0 && lead < 0xf5                 ? 3
-                                                                           : 4;
-    if (more == 4 || text.size() - i <= more) return false;
-    for (std::size_t k = 1; k <= more; ++k)
-      if ((static_cast<unsigned char>(text[i + k]) & 0xc0) != 0x80) return false;
-    const auto second = more > 0 ? static_cast<unsigned char>(text[i + 1]) : 0U;
-    // Overlong forms, surrogates, and what lies above U+10FFFF.
-    if ((lead == 0xe0 && second < 0xa0) || (lead == 0xed && second > 0x9f) || (lead == 0xf0 && second < 0x90) ||
-        (lead == 0xf4 && second > 0x8f))
-      return false;
-    i += more + 1;
-  }
-  return true;
-}
 
 std::string encode(opcode kind, std::string_view payload, std::optional<mask> with, bool last) {
   std::string out;
@@ -162,7 +144,7 @@ tl::expected<std::optional<message>, violation> reader::finish_frame() {
     if (kind_ == opcode::close && !control.payload.empty()) {
       if (control.payload.size() == 1 || !sendable(static_cast<unsigned>(control.code())))
         return failure({close_code::protocol_error, "invalid close code"});
-      if (!is_utf8(control.reason())) return failure({close_code::bad_data, "close reason is not UTF-8"});
+      if (!text::is_utf8(control.reason())) return failure({close_code::bad_data, "close reason is not UTF-8"});
     }
     return control;
   }
@@ -171,7 +153,7 @@ tl::expected<std::optional<message>, violation> reader::finish_frame() {
   message whole{*message_kind_, std::move(message_)};
   message_.clear();
   message_kind_.reset();
-  if (whole.kind == opcode::text && !is_utf8(whole.payload))
+  if (whole.kind == opcode::text && !text::is_utf8(whole.payload))
     return failure({close_code::bad_data, "text is not UTF-8"});
   return whole;
 }

@@ -69,6 +69,4 @@ private:
   std::string message_;
 };
 
-[[nodiscard]] bool is_utf8(std::string_view text) noexcept;
-
 } // namespace troupe::net::websocket

@@ -1,4 +1,5 @@
 #include "policies/api/json.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
 
 namespace troupe::api {
@@ -90,6 +91,24 @@ const json::array* array_at(const json::object& root, path where) noexcept {
 const json::array* array_at(const json::value& root, path where) noexcept {
   auto* value = find(root, where);
   return value ? value->if_array() : nullptr;
+}
+
+std::vector<std::string> strings_at(const json::value& root, path where) {
+  const auto& list = list_at(root, where);
+  std::vector<std::string> out;
+  out.reserve(list.size());
+  for (auto& item : list)
+    if (auto* text = item.if_string()) out.emplace_back(*text);
+  return out;
+}
+
+std::vector<const json::key_value_pair*> members_by_key(const json::object& object) {
+  std::vector<const json::key_value_pair*> members;
+  members.reserve(object.size());
+  for (auto& member : object)
+    members.push_back(&member);
+  std::sort(members.begin(), members.end(), [](auto* a, auto* b) { return a->key() < b->key(); });
+  return members;
 }
 
 json::object& ensure_object(json::object& root, path where) {

@@ -1,6 +1,8 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include <algorithm>
+#include <string>
+#include <vector>
 
 namespace troupe::api {
 
@@ -10,6 +12,12 @@ template <class Json> [[nodiscard]] const json::array& list_at(const Json& root,
   const auto* found = array_at(root, where);
   return found ? *found : none;
 }
+
+/// Returns the strings of the list at `where`, and skips items of other types.
+[[nodiscard]] std::vector<std::string> strings_at(const json::value& root, path where);
+
+/// Returns the members in the order of their keys, in which Go writes maps.
+[[nodiscard]] std::vector<const json::key_value_pair*> members_by_key(const json::object& object);
 
 /// Whether the list there has that string.
 template <class Json> [[nodiscard]] bool has_text(const Json& root, path where, std::string_view text) noexcept {

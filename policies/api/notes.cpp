@@ -1,4 +1,5 @@
 #include "policies/api/notes.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <set>
 
@@ -8,16 +9,10 @@ namespace {
 
 constexpr std::size_t total_max = 4096, item_max = 256;
 
-bool starts_character(char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }
-
-std::size_t characters(const std::string& text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), starts_character));
-}
-
 void cut(std::string& text) {
   std::size_t seen = 0;
   for (std::size_t i = 0; i < text.size(); ++i)
-    if (starts_character(text[i]) && ++seen > item_max) return text.resize(i);
+    if (!text::is_continuation(text[i]) && ++seen > item_max) return text.resize(i);
 }
 
 } // namespace
@@ -27,12 +22,12 @@ std::vector<std::string> fit_warnings(std::vector<std::string> texts) {
   std::erase_if(texts, [&](const std::string& text) { return text.empty() || !seen.insert(text).second; });
   std::size_t total = 0;
   for (auto& text : texts)
-    total += characters(text);
+    total += text::count_characters(text);
   if (total <= total_max) return texts;
   std::size_t written = 0, kept = 0;
   for (; kept < texts.size() && written < total_max; ++kept) {
     cut(texts[kept]);
-    written += characters(texts[kept]);
+    written += text::count_characters(texts[kept]);
   }
   texts.resize(kept);
   return texts;

@@ -1,6 +1,7 @@
 #include "policies/runtime/image.hpp"
 #include "policies/api/image_reference.hpp"
 #include "policies/api/json.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/runtime/layer.hpp"
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
@@ -17,14 +18,6 @@ tl::expected<json::value, std::string> document(std::string_view text, std::stri
   auto value = json::parse(text, ec);
   if (ec || !value.is_object()) return tl::unexpected("the " + std::string(what) + " is not a JSON object");
   return value;
-}
-
-std::vector<std::string> strings_at(const json::value& root, api::path where) {
-  std::vector<std::string> out;
-  if (auto* list = api::array_at(root, where))
-    for (auto& v : *list)
-      if (v.is_string()) out.emplace_back(v.as_string());
-  return out;
 }
 
 /// Go matches JSON keys in any case, and the last match wins. Images from Nix and from scripts rely on that.
@@ -94,14 +87,14 @@ tl::expected<config_document, std::string> parse_config(std::string_view text) {
   auto doc = document(text, "image configuration");
   if (!doc) return tl::unexpected(doc.error());
   config_document out;
-  out.diff_ids = strings_at(*doc, {"rootfs", "diff_ids"});
+  out.diff_ids = api::strings_at(*doc, {"rootfs", "diff_ids"});
   for (auto& d : out.diff_ids)
     if (!is_digest(d)) return tl::unexpected("the image configuration has an invalid layer digest: \"" + d + "\"");
   auto& run = out.run;
   auto& config = member_in_any_case(*doc, "config");
-  run.entrypoint = strings_at(member_in_any_case(config, "Entrypoint"), {});
-  run.cmd = strings_at(member_in_any_case(config, "Cmd"), {});
-  run.env = strings_at(member_in_any_case(config, "Env"), {});
+  run.entrypoint = api::strings_at(member_in_any_case(config, "Entrypoint"), {});
+  run.cmd = api::strings_at(member_in_any_case(config, "Cmd"), {});
+  run.env = api::strings_at(member_in_any_case(config, "Env"), {});
   run.working_dir = api::string_at(member_in_any_case(config, "WorkingDir"), {});
   run.user = api::string_at(member_in_any_case(config, "User"), {});
   run.stop_signal = api::string_at(member_in_any_case(config, "StopSignal"), {});
@@ -118,8 +111,8 @@ tl::expected<std::vector<saved_image>, std::string> parse_saved(std::string_view
   for (auto& v : doc.as_array()) {
     saved_image image;
     image.config = api::string_at(v, {"Config"});
-    image.tags = strings_at(v, {"RepoTags"});
-    image.layers = strings_at(v, {"Layers"});
+    image.tags = api::strings_at(v, {"RepoTags"});
+    image.layers = api::strings_at(v, {"Layers"});
     if (image.config.empty())
       return tl::unexpected(std::string("manifest.json of the archive does not list a configuration"));
     if (!safe_path(image.config))

@@ -76,4 +76,21 @@ std::string format_duration(std::chrono::nanoseconds duration) {
   return out + in_units(size % minute, second) + "s";
 }
 
+std::string format_seconds(std::chrono::nanoseconds duration) {
+  const auto bits = static_cast<std::uint64_t>(duration.count());
+  return (duration.count() < 0 ? "-" + in_units(0 - bits, second) : in_units(bits, second)) + "s";
+}
+
+std::optional<std::int64_t> parse_milliseconds(std::string_view input, std::initializer_list<std::string_view> units) {
+  std::int64_t sum = 0;
+  do {
+    const auto count = parse_integer<std::uint32_t>(take_while(input, is_digit));
+    const auto name = take_while(input, is_letter);
+    const auto unit = (name == "d" ? 24 * hour : unit_in_nanoseconds(name)) / millisecond;
+    if (!count || std::ranges::find(units, name) == units.end() || __builtin_add_overflow(sum, *count * unit, &sum))
+      return std::nullopt;
+  } while (!input.empty());
+  return sum;
+}
+
 } // namespace troupe::text

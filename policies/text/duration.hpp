@@ -1,5 +1,6 @@
 #pragma once
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,5 +11,10 @@ namespace troupe::text {
 [[nodiscard]] std::optional<std::chrono::nanoseconds> parse_duration(std::string_view input);
 /// Formats as Go's Duration.String does, for example "1h0m0s", "1.5ms" or "0s".
 [[nodiscard]] std::string format_duration(std::chrono::nanoseconds duration);
+/// Formats in seconds only, for example "5400s" or "-0.5s".
+[[nodiscard]] std::string format_seconds(std::chrono::nanoseconds duration);
+/// Accepts only whole numbers without a sign, such as "1h30m". `units` lists the valid ones of ms, s, m, h and d.
+[[nodiscard]] std::optional<std::int64_t> parse_milliseconds(std::string_view input,
+                                                             std::initializer_list<std::string_view> units);
 
 } // namespace troupe::text

@@ -1,4 +1,5 @@
 #include "tools/bench/report.hpp"
+#include "policies/api/documents/yaml_writer.hpp"
 #include "policies/api/json.hpp"
 #include <algorithm>
 #include <cmath>
@@ -32,47 +33,6 @@ json::object document(const report& what) {
         {"name", each.name}, {"about", each.about}, {"figures", std::move(figures)}, {"errors", std::move(errors)}});
   }
   return {{"machine", std::move(machine)}, {"warnings", std::move(warnings)}, {"results", std::move(results)}};
-}
-
-std::string scalar(const json::value& v) {
-  // A JSON string is a YAML double-quoted one; numbers are made for people.
-  return v.is_double() ? fmt::format("{}", v.get_double()) : json::serialize(v);
-}
-
-bool is_empty(const json::value& v) {
-  return (v.is_object() && v.get_object().empty()) || (v.is_array() && v.get_array().empty());
-}
-
-void write_yaml(std::string& out, const json::value& v, std::size_t indent);
-
-void write_member(std::string& out, std::string_view lead, const json::value& v, std::size_t indent) {
-  out += lead;
-  if (is_empty(v))
-    out += v.is_object() ? " {}\n" : " []\n";
-  else if (v.is_object() || v.is_array()) {
-    out += '\n';
-    write_yaml(out, v, indent);
-  } else
-    out += fmt::format(" {}\n", scalar(v));
-}
-
-void write_yaml(std::string& out, const json::value& v, std::size_t indent) {
-  const std::string space(indent, ' ');
-  if (v.is_object()) {
-    for (const auto& m : v.get_object())
-      write_member(out, fmt::format("{}{}:", space, scalar(json::value(m.key()))), m.value(), indent + 2);
-    return;
-  }
-  for (const auto& item : v.get_array()) {
-    if (!item.is_object()) {
-      out += fmt::format("{}- {}\n", space, scalar(item));
-      continue;
-    }
-    std::string block;
-    write_yaml(block, item, indent + 2);
-    block[indent] = '-'; // The first line of the mapping begins with the indent that we just gave it.
-    out += block;
-  }
 }
 
 std::string text(const report& what) {
@@ -111,11 +71,7 @@ std::optional<format> parse_format(std::string_view name) noexcept {
 std::string render(const report& what, format how) {
   if (how == format::text) return text(what);
   const auto whole = document(what);
-  if (how == format::yaml) {
-    std::string out;
-    write_yaml(out, whole, 0);
-    return out;
-  }
+  if (how == format::yaml) return policies::documents::write_yaml(whole, policies::documents::yaml_scalars::json);
   return json::serialize(whole) + "\n";
 }
 

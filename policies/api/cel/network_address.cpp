@@ -37,7 +37,7 @@ std::string read_authority(std::string_view authority, url& out) {
   for (const char& c : out.host)
     if (!(c & 0x80) && !only_letters_digits_or({&c, 1}, "-._~!$&'()*+,;=:[]<>\"%"))
       return fmt::format("invalid character {} in host name", api::quote_string({&c, 1}));
-  return percent_decoded(authority) ? "" : "invalid URL escape";
+  return percent_decode(authority) ? "" : "invalid URL escape";
 }
 
 std::string read_url(std::string_view text, url& out) {
@@ -60,7 +60,7 @@ std::string read_url(std::string_view text, url& out) {
     text.remove_prefix(2 + authority.size());
   }
   out.path = text;
-  return percent_decoded(text) ? "" : "invalid URL escape";
+  return percent_decode(text) ? "" : "invalid URL escape";
 }
 
 } // namespace
@@ -98,20 +98,6 @@ tl::expected<url, std::string> parse_url(std::string_view text) {
   const auto complaint = read_url(text, out);
   if (complaint.empty()) return out;
   return tl::unexpected(fmt::format("parse {}: {}", api::quote_string(text), complaint));
-}
-
-std::optional<std::string> percent_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      out += text[at];
-      continue;
-    }
-    const auto byte = parse_integer<std::uint8_t>(text.substr(at + 1, 2), 16);
-    if (!byte || (at += 2) >= text.size()) return std::nullopt;
-    out += char(*byte);
-  }
-  return out;
 }
 
 } // namespace troupe::policies::cel

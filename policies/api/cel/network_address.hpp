@@ -21,7 +21,5 @@ struct url {
 
 /// An absolute URL or an absolute path, as Go's `url.ParseRequestURI`, whose words the error is in.
 [[nodiscard]] tl::expected<url, std::string> parse_url(std::string_view text);
-/// Empty if a percent sign has no two digits behind it.
-[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
 } // namespace troupe::policies::cel

@@ -104,25 +104,16 @@ url parts_of_url(const call& c) {
   return parse_url(c[0].text().substr(0, c[0].text().find('#'))).value_or(url{});
 }
 
-value url_scheme(const call& c) {
-  std::string scheme(parts_of_url(c).scheme);
-  std::transform(scheme.begin(), scheme.end(), scheme.begin(), to_lower);
-  return c.run.text(scheme);
-}
+value url_scheme(const call& c) { return c.run.text(text::lower(parts_of_url(c).scheme)); }
 
-/// As it is written if that is a proper form of it.
+bool is_plain_in_path(char c) { return text::is_alnum(c) || "-_.~$&+,/:;=@"sv.find(c) != std::string::npos; }
+
+/// Keeps the original encoding if it is valid.
 value url_escaped_path(const call& c) {
   const auto path = parts_of_url(c).path;
-  const auto is_plain = [](char each, std::string_view marks) {
-    return is_letter(each) || is_digit(each) || marks.find(each) != marks.npos;
-  };
-  if (std::all_of(path.begin(), path.end(), [&](char each) { return is_plain(each, "-_.~$&+,/:;=@!'()*[]%"); }))
-    return c.run.text(path);
-  std::string out;
-  for (char each : percent_decoded(path).value_or(""))
-    out += is_plain(each, "-_.~$&+,/:;=@") ? std::string(1, each)
-                                           : fmt::format("%{:02X}", static_cast<unsigned char>(each));
-  return c.run.text(out);
+  const auto is_valid = [](char each) { return is_plain_in_path(each) || "!'()*[]%"sv.find(each) != std::string::npos; };
+  if (std::all_of(path.begin(), path.end(), is_valid)) return c.run.text(path);
+  return c.run.text(text::percent_encode(percent_decode(path).value_or(""), is_plain_in_path));
 }
 
 value url_query(const call& c) {
@@ -131,8 +122,8 @@ value url_query(const call& c) {
   std::map<std::string, std::vector<value>> found;
   for (const auto pair : split(query, '&')) {
     const auto sign = std::min(pair.find('='), pair.size());
-    const auto key = percent_decoded(pair.substr(0, sign)),
-               content = percent_decoded(pair.substr(std::min(sign + 1, pair.size())));
+    const auto key = percent_decode(pair.substr(0, sign)),
+               content = percent_decode(pair.substr(std::min(sign + 1, pair.size())));
     if (!pair.empty() && pair.find(';') == pair.npos && key && content) found[*key].push_back(c.run.text(*content));
   }
   std::vector<entry> entries;

@@ -35,13 +35,6 @@ std::size_t find_text(std::string_view text, std::string_view part, std::size_t 
   return found ? std::size_t(found - text.data()) : text.npos;
 }
 
-std::size_t count_characters(std::string_view text) noexcept {
-  std::size_t count = 0;
-  for (char c : text)
-    count += !is_continuation(c);
-  return count;
-}
-
 std::size_t character_offset(std::string_view text, std::size_t index) noexcept {
   std::size_t at = 0;
   for (; index > 0 && at < text.size(); --index)
@@ -49,31 +42,6 @@ std::size_t character_offset(std::string_view text, std::size_t index) noexcept 
       ++at;
     while (at < text.size() && is_continuation(text[at]));
   return at;
-}
-
-bool is_utf8(std::string_view text) noexcept {
-  static constexpr char32_t least[] = {0, 0x80, 0x800, 0x10000};
-  for (std::size_t at = 0; at < text.size();) {
-    const auto first = static_cast<unsigned char>(text[at++]);
-    if (first < 0x80) continue;
-    if (first < 0xC0 || first > 0xF4) return false;
-    const int more = first >= 0xF0 ? 3 : first >= 0xE0 ? 2 : 1;
-    char32_t character = first & (0x3F >> more);
-    for (int i = 0; i < more; ++i, ++at) {
-      if (at == text.size() || !is_continuation(text[at])) return false;
-      character = character << 6 | (text[at] & 0x3F);
-    }
-    if (character < least[more] || character > 0x10FFFF || (character >= 0xD800 && character < 0xE000)) return false;
-  }
-  return true;
-}
-
-void append_utf8(std::string& out, char32_t character) {
-  static constexpr unsigned leads[] = {0, 0xC0, 0xE0, 0xF0};
-  int more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
-  out += char(leads[more] | character >> 6 * more);
-  while (more-- > 0)
-    out += char(0x80 | (character >> 6 * more & 0x3F));
 }
 
 std::optional<std::string> from_base64(std::string_view text) {

@@ -1,5 +1,6 @@
 #include "policies/api/cel/time_text.hpp"
 #include "policies/api/cel/text.hpp"
+#include "policies/api/time.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
 #include <chrono>
@@ -97,12 +98,8 @@ std::optional<instant> parse_schema_timestamp(std::string_view text) {
 }
 
 std::string timestamp_text(instant time) {
-  const std::chrono::sys_seconds point{std::chrono::seconds(time.seconds)};
-  const auto midnight = std::chrono::floor<std::chrono::days>(point);
-  const std::chrono::year_month_day date(midnight);
-  const auto seconds = (point - midnight).count();
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}{}Z", int(date.year()), unsigned(date.month()),
-                     unsigned(date.day()), seconds / 3600, seconds / 60 % 60, seconds % 60, fraction_text(time.nanos));
+  auto out = api::format_time(api::time_point(std::chrono::seconds(time.seconds)));
+  return out.insert(out.size() - 1, fraction_text(time.nanos));
 }
 
 std::optional<std::int64_t> parse_duration(std::string_view text) {
@@ -130,9 +127,6 @@ std::optional<std::int64_t> parse_schema_duration(std::string_view text) {
   return found && sum <= INT64_MAX ? std::optional(std::int64_t(sum)) : std::nullopt;
 }
 
-std::string duration_text(std::int64_t nanos) {
-  return fmt::format("{}{}{}s", nanos < 0 ? "-" : "", std::abs(nanos / nanos_per_second),
-                     fraction_text(std::abs(nanos % nanos_per_second)));
-}
+std::string duration_text(std::int64_t nanos) { return text::format_seconds(std::chrono::nanoseconds(nanos)); }
 
 } // namespace troupe::policies::cel

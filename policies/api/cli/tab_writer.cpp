@@ -1,14 +1,11 @@
 #include "policies/api/cli/tab_writer.hpp"
 #include "policies/api/cli/text.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 
 namespace troupe::policies::kubectl {
 
 namespace {
-
-std::size_t characters(std::string_view text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xc0) != 0x80; }));
-}
 
 std::string_view colour_of_state(const std::string& state) {
   if (contains({"Running", "Ready", "Active", "Bound", "Complete", "Completed", "Succeeded", "Available"}, state))
@@ -32,10 +29,10 @@ std::string tab_writer::aligned(std::string_view text) {
     for (std::size_t first = 0; first < lines.size(); ++first) {
       auto width = std::max(width_min, remembered[column]), end = first;
       for (; end < lines.size() && column + 1 < lines[end].size(); ++end)
-        width = std::max(width, characters(lines[end][column]) + padding);
+        width = std::max(width, text::count_characters(lines[end][column]) + padding);
       if (remembers) remembered[column] = width;
       for (; first < end; ++first)
-        lines[first][column].append(width - characters(lines[first][column]), ' ');
+        lines[first][column].append(width - text::count_characters(lines[first][column]), ' ');
     }
   words out;
   for (const auto& line : lines)

@@ -1,5 +1,6 @@
 #include "policies/api/cli/text.hpp"
 #include "policies/api/cli/failure.hpp"
+#include "policies/api/label_syntax.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
@@ -33,19 +34,7 @@ std::string or_else(std::string text, std::string_view otherwise) {
   return text.empty() ? std::string(otherwise) : std::move(text);
 }
 
-std::string quote(std::string_view text) {
-  constexpr std::string_view special = "\"\\\n\r\t", letters = "\"\\nrt";
-  std::string out = "\"";
-  for (const char c : text) {
-    if (const auto at = special.find(c); at != special.npos)
-      (out += '\\') += letters[at];
-    else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f)
-      out += fmt::format("\\x{:02x}", static_cast<int>(c));
-    else
-      out += c;
-  }
-  return out + '"';
-}
+std::string quote(std::string_view text) { return api::quote_string(text); }
 
 std::string printable(std::string text) { return replace_all(replace_all(std::move(text), "\x1b", "^["), "\r", "\\r"); }
 

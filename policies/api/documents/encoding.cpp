@@ -1,5 +1,6 @@
 #include "policies/api/documents/encoding.hpp"
-#include "policies/api/schema/json_reader.hpp"
+#include "policies/text/encoding.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -37,23 +38,6 @@ bool find_wide(std::string_view bytes, wide& out) {
   return false;
 }
 
-void append(std::string& to, std::uint32_t c) {
-  auto put = [&](std::uint32_t byte) { to += static_cast<char>(byte); };
-  if (c < 0x80) return put(c);
-  if (c < 0x800) {
-    put(0xc0 | c >> 6);
-  } else {
-    if (c < 0x10000) {
-      put(0xe0 | c >> 12);
-    } else {
-      put(0xf0 | c >> 18);
-      put(0x80 | (c >> 12 & 0x3f));
-    }
-    put(0x80 | (c >> 6 & 0x3f));
-  }
-  put(0x80 | (c & 0x3f));
-}
-
 tl::expected<std::string, fault> from_wide(std::string_view bytes, const wide& how) {
   std::string out;
   out.reserve(bytes.size() / how.unit + 16);
@@ -78,7 +62,7 @@ tl::expected<std::string, fault> from_wide(std::string_view bytes, const wide& h
       at += 2;
     }
     if ((c >= 0xd800 && c < 0xe000) || c > 0x10ffff) return damaged();
-    append(out, c);
+    text::append_utf8(out, c);
   }
   return out;
 }
@@ -92,7 +76,7 @@ text_place place_in(std::string_view text, std::size_t byte) noexcept {
     const bool pair = text[i] == '\r' && i + 1 < text.size() && text[i + 1] == '\n';
     if (text[i] == '\n' || (text[i] == '\r' && !pair))
       out = {out.line + 1, 1};
-    else if ((static_cast<unsigned char>(text[i]) & 0xc0) != 0x80)
+    else if (!text::is_continuation(text[i]))
       ++out.column;
   }
   return out;
@@ -101,7 +85,7 @@ text_place place_in(std::string_view text, std::size_t byte) noexcept {
 tl::expected<std::string, fault> to_utf8(std::string_view bytes) {
   if (wide how; find_wide(bytes, how)) return from_wide(bytes, how);
   if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);
-  if (const auto at = schema::find_invalid_utf8(bytes); at != bytes.npos)
+  if (const auto at = text::find_invalid_utf8(bytes); at != bytes.npos)
     return tl::unexpected(
         fault{fmt::format("the byte {:02x} is not valid UTF-8", static_cast<unsigned char>(bytes[at])), save_as,
               place_in(bytes, at)});
@@ -109,12 +93,7 @@ tl::expected<std::string, fault> to_utf8(std::string_view bytes) {
 }
 
 tl::expected<std::string, fault> to_word(std::string_view bytes) {
-  constexpr std::string_view space = " \t\r\n";
-  auto out = to_utf8(bytes);
-  if (!out) return out;
-  out->erase(out->find_last_not_of(space) + 1);
-  out->erase(0, std::min(out->find_first_not_of(space), out->size()));
-  return out;
+  return to_utf8(bytes).map([](const std::string& content) { return std::string(text::trim(content)); });
 }
 
 } // namespace troupe::policies::documents

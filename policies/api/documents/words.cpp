@@ -20,8 +20,9 @@ std::string plain(std::string_view word) {
   return out;
 }
 
-/// How many letters to add, drop or change between two words (Levenshtein).
-std::size_t typing_errors(std::string_view a, std::string_view b) {
+} // namespace
+
+std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), 0U);
   for (std::size_t i = 1; i <= a.size(); ++i) {
@@ -32,8 +33,6 @@ std::size_t typing_errors(std::string_view a, std::string_view b) {
   }
   return row.back();
 }
-
-} // namespace
 
 bool same_word(std::string_view a, std::string_view b) noexcept { return plain(a) == plain(b); }
 
@@ -50,7 +49,7 @@ std::string advice_for(std::string_view word, const std::vector<std::string>& kn
   std::vector<std::string> near;
   if (word.size() <= longest)
     for (auto& each : known)
-      if (typing_errors(plain(word), plain(each)) <= std::min(typing_errors_max, each.size() / 3)) near.push_back(each);
+      if (edit_distance(plain(word), plain(each)) <= std::min(typing_errors_max, each.size() / 3)) near.push_back(each);
   if (!near.empty()) return fmt::format("did you mean {}?", fmt::join(near, " or "));
   if (known.empty() || known.size() > listed_max) return {};
   return fmt::format("valid {} {}", known.size() == 1 ? "value:" : "values:", fmt::join(known, ", "));

@@ -6,6 +6,9 @@
 
 namespace troupe::policies::documents {
 
+/// Returns the Levenshtein distance.
+[[nodiscard]] std::size_t edit_distance(std::string_view a, std::string_view b);
+
 /// The same word but for case, `-` and `_`: `slowDisk`, `slow-disk` and `SLOW_DISK`.
 [[nodiscard]] bool same_word(std::string_view a, std::string_view b) noexcept;
 

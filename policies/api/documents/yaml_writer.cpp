@@ -71,17 +71,19 @@ std::string number_text(double number) {
   return out;
 }
 
+std::string scalar(const json::value& v, yaml_scalars scalars) {
+  if (v.is_double()) return scalars == yaml_scalars::json ? fmt::format("{}", v.get_double()) : number_text(v.get_double());
+  return v.is_string() && scalars == yaml_scalars::plain ? yaml_string(v.get_string()) : json::serialize(v);
+}
+
 bool is_block(const json::value& v) {
   return (v.is_object() && !v.get_object().empty()) || (v.is_array() && !v.get_array().empty());
 }
 
 /// After a key or a dash. The first member or item of what follows a dash stands in the same line.
-void write(std::string& to, const json::value& v, std::size_t indent, bool in_line) {
+void write(std::string& to, const json::value& v, yaml_scalars scalars, std::size_t indent, bool in_line) {
   if (!is_block(v)) {
-    to += v.is_string()   ? yaml_string(v.get_string())
-          : v.is_double() ? number_text(v.get_double())
-                          : json::serialize(v);
-    to += '\n';
+    to += scalar(v, scalars) + '\n';
     return;
   }
   auto line = [&] {
@@ -91,14 +93,14 @@ void write(std::string& to, const json::value& v, std::size_t indent, bool in_li
     for (auto& each : *items) {
       line();
       to += "- ";
-      write(to, each, indent + 2, true);
+      write(to, each, scalars, indent + 2, true);
     }
     return;
   }
   for (auto& member : v.get_object()) {
     line();
-    to += yaml_string(member.key()) + ":" + (is_block(member.value()) ? "\n" : " ");
-    write(to, member.value(), indent + 2, false);
+    to += scalar(json::value(member.key()), scalars) + ":" + (is_block(member.value()) ? "\n" : " ");
+    write(to, member.value(), scalars, indent + 2, false);
   }
 }
 
@@ -106,9 +108,9 @@ void write(std::string& to, const json::value& v, std::size_t indent, bool in_li
 
 std::string yaml_string(std::string_view text) { return is_plain(text) ? std::string(text) : double_quote(text); }
 
-std::string write_yaml(const json::value& value) {
+std::string write_yaml(const json::value& value, yaml_scalars scalars) {
   std::string out;
-  write(out, value, 0, false);
+  write(out, value, scalars, 0, false);
   return out;
 }
 

@@ -1,5 +1,6 @@
 #include "policies/api/patch/go_text.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -10,14 +11,6 @@ namespace troupe::policies::patch {
 namespace {
 
 constexpr std::size_t text_bytes_max = 4096;
-
-std::vector<const json::key_value_pair*> sorted_members(const json::object& object) {
-  std::vector<const json::key_value_pair*> members;
-  for (auto& member : object)
-    members.push_back(&member);
-  std::ranges::sort(members, {}, [](auto* m) { return std::string_view(m->key()); });
-  return members;
-}
 
 void append(std::string& out, const json::value& value) {
   if (out.size() > text_bytes_max) return;
@@ -38,7 +31,7 @@ void append(std::string& out, const json::value& value) {
       return;
     }
     case json::kind::object: {
-      auto members = sorted_members(value.get_object());
+      auto members = api::members_by_key(value.get_object());
       out += "map[";
       for (auto* member : members) {
         if (member != members.front()) out += ' ';
@@ -65,7 +58,7 @@ void append_syntax(std::string& out, const json::value& value) {
     }
     out += '}';
   } else if (auto* object = value.if_object()) {
-    auto members = sorted_members(*object);
+    auto members = api::members_by_key(*object);
     out += "map[string]interface {}{";
     for (auto* member : members) {
       if (member != members.front()) out += ", ";

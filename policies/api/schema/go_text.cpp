@@ -1,7 +1,9 @@
 #include "policies/api/schema/go_text.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <cstdint>
 #include <fmt/format.h>
 
@@ -10,25 +12,6 @@ namespace troupe::policies::schema {
 namespace {
 
 using text::is_digit;
-
-std::string escaped(std::string_view text, char quote) {
-  std::string out;
-  for (char c : text) {
-    constexpr std::string_view from = "\a\b\f\n\r\t\v\\", to = "abfnrtv\\";
-    if (c == quote) {
-      out += '\\';
-      out += c;
-    } else if (auto which = from.find(c); which != from.npos) {
-      out += '\\';
-      out += to[which];
-    } else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-    } else {
-      out += c;
-    }
-  }
-  return out;
-}
 
 /// One element of a time layout as Go splits it.
 struct element {
@@ -43,12 +26,6 @@ constexpr element elements[] = {
     {"02", 2, 1, 31, "day"},    {"T", 0, 0, 0, ""}, {"15", 2, 0, 23, "hour"},   {":", 0, 0, 0, ""},
     {"04", 2, 0, 59, "minute"}, {":", 0, 0, 0, ""}, {"05", 2, 0, 59, "second"},
 };
-
-int days_in(int year, int month) {
-  constexpr int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-  bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-  return month == 2 && leap ? 29 : days[month - 1];
-}
 
 struct time_reader {
   std::string_view text, layout, rest;
@@ -100,15 +77,14 @@ std::string go_quote_byte(char c) {
   if (byte >= 0xa0 && byte != 0xad)
     return fmt::format("'{}{}'", static_cast<char>(0xc0 | byte >> 6), static_cast<char>(0x80 | (byte & 0x3f)));
   if (byte >= 0x80) return fmt::format("'\\u{:04x}'", byte);
-  return "'" + escaped({&c, 1}, '\'') + "'";
+  return "'" + text::backslash_escape({&c, 1}, "\a\b\f\n\r\t\v\\") + "'";
 }
 
-std::string go_quote(std::string_view text) { return "\"" + escaped(text, '"') + "\""; }
+std::string go_quote(std::string_view text) { return "\"" + text::backslash_escape(text, "\a\b\f\n\r\t\v\\\"") + "\""; }
 
 std::string go_time_error(std::string_view text, bool micro) {
   time_reader read{text, micro ? "2006-01-02T15:04:05.000000Z07:00" : "2006-01-02T15:04:05Z07:00", text};
   int values[11] = {};
-  std::string range;
   for (std::size_t i = 0; i < std::size(elements); ++i) {
     auto& e = elements[i];
     const auto width = e.digits ? static_cast<std::size_t>(e.digits) : e.layout.size();
@@ -125,7 +101,7 @@ std::string go_time_error(std::string_view text, bool micro) {
   if (auto error = read.fraction(micro); !error.empty()) return error;
   if (auto error = read.zone(); !error.empty()) return error;
   if (!read.rest.empty()) return fmt::format("parsing time {}: extra text: {}", go_quote(text), go_quote(read.rest));
-  if (values[4] < 1 || values[4] > days_in(values[0], values[2])) return read.out_of_range("day");
+  if (!(std::chrono::year(values[0]) / values[2] / values[4]).ok()) return read.out_of_range("day");
   return {};
 }
 
@@ -133,20 +109,16 @@ std::string_view go_quantity_error(std::string_view text) noexcept {
   constexpr std::string_view format =
       "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
   constexpr std::string_view suffix = "unable to parse quantity's suffix";
-  std::size_t at = 0;
-  auto skip = [&](auto allowed) {
-    while (at < text.size() && allowed(text[at]))
-      ++at;
-  };
-  if (at < text.size() && (text[at] == '+' || text[at] == '-')) ++at;
-  const auto number = at;
-  skip(is_digit);
-  if (at < text.size() && text[at] == '.') ++at, skip(is_digit);
-  if (at == number) return format;
-  skip([](char c) { return std::string_view("eEinumkKMGTP").find(c) != std::string_view::npos; });
-  if (at < text.size() && (text[at] == '+' || text[at] == '-')) ++at;
-  skip(is_digit);
-  return at == text.size() ? suffix : format;
+  const auto skip_one = [&](std::string_view characters) { text.remove_prefix(text.find_first_of(characters) == 0); };
+  skip_one("+-");
+  const auto size = text.size();
+  text::take_while(text, is_digit);
+  skip_one(".");
+  text::take_while(text, is_digit);
+  if (text.size() == size) return format;
+  text.remove_prefix(std::min(text.find_first_not_of("eEinumkKMGTP"), text.size()));
+  skip_one("+-");
+  return text.empty() || text::all_digits(text) ? suffix : format;
 }
 
 std::string summarize_body(std::string_view bytes) {

@@ -1,5 +1,6 @@
 #include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/go_text.hpp"
+#include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
 #include <cstring>
 #include <fmt/format.h>
@@ -9,26 +10,6 @@ namespace troupe::policies::schema {
 namespace {
 
 using text::is_digit;
-
-char* append_utf8(char* to, std::uint32_t c) {
-  auto put = [&](std::uint32_t byte) { *to++ = static_cast<char>(byte); };
-  if (c < 0x80) {
-    put(c);
-  } else if (c < 0x800) {
-    put(0xc0 | c >> 6);
-    put(0x80 | (c & 0x3f));
-  } else if (c < 0x10000) {
-    put(0xe0 | c >> 12);
-    put(0x80 | (c >> 6 & 0x3f));
-    put(0x80 | (c & 0x3f));
-  } else {
-    put(0xf0 | c >> 18);
-    put(0x80 | (c >> 12 & 0x3f));
-    put(0x80 | (c >> 6 & 0x3f));
-    put(0x80 | (c & 0x3f));
-  }
-  return to;
-}
 
 /// Recursive descent over the text. After the first error every method returns false up to the top.
 class reader {
@@ -231,12 +212,12 @@ private:
       std::uint32_t low = 0;
       if (!four_hex(low)) return false;
       if (low >= 0xdc00 && low < 0xe000) {
-        to = append_utf8(to, 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00));
+        to = text::write_utf8(to, 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00));
         return true;
       }
       at_ = back;
     }
-    to = append_utf8(to, c >= 0xd800 && c < 0xe000 ? 0xfffd : c);
+    to = text::write_utf8(to, c >= 0xd800 && c < 0xe000 ? 0xfffd : c);
     return true;
   }
 
@@ -248,38 +229,8 @@ private:
 
 } // namespace
 
-std::size_t find_invalid_utf8(std::string_view text) noexcept {
-  auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  std::size_t at = 0;
-  while (at < text.size()) {
-    std::uint64_t word = 0;
-    if (at + 8 <= text.size()) {
-      std::memcpy(&word, text.data() + at, 8);
-      if ((word & 0x8080808080808080ull) == 0) {
-        at += 8;
-        continue;
-      }
-    }
-    unsigned char c = byte(at);
-    if (c < 0x80) {
-      ++at;
-      continue;
-    }
-    const std::size_t length = c >= 0xc2 && c <= 0xdf ? 2 : (c & 0xf0) == 0xe0 ? 3 : c >= 0xf0 && c <= 0xf4 ? 4 : 0;
-    if (length == 0 || at + length > text.size()) return at;
-    for (std::size_t i = 1; i < length; ++i)
-      if ((byte(at + i) & 0xc0) != 0x80) return at;
-    const unsigned char d = byte(at + 1);
-    // Overlong forms, surrogates, and what lies above U+10FFFF.
-    if ((c == 0xe0 && d < 0xa0) || (c == 0xed && d > 0x9f) || (c == 0xf0 && d < 0x90) || (c == 0xf4 && d > 0x8f))
-      return at;
-    at += length;
-  }
-  return text.npos;
-}
-
 tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits, document_tree& into) {
-  if (auto at = find_invalid_utf8(bytes); at != bytes.npos)
+  if (auto at = text::find_invalid_utf8(bytes); at != bytes.npos)
     return tl::unexpected(fmt::format("invalid UTF-8 at byte {}", at));
   reader read(bytes, limits, into);
   if (!read.document()) return tl::unexpected(std::move(read.error));

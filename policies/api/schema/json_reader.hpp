@@ -12,7 +12,4 @@ namespace troupe::policies::schema {
 [[nodiscard]] tl::expected<void, std::string> read_json(std::string_view bytes, const decode_limits& limits,
                                                         document_tree& into);
 
-/// Position of the first byte that is not part of well-formed UTF-8 (RFC 3629), or `npos`.
-[[nodiscard]] std::size_t find_invalid_utf8(std::string_view text) noexcept;
-
 } // namespace troupe::policies::schema

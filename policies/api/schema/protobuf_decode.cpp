@@ -6,6 +6,7 @@
 #include "policies/api/schema/zero.hpp"
 #include "policies/text/base64.hpp"
 #include "policies/text/duration.hpp"
+#include "policies/text/encoding.hpp"
 #include <bit>
 #include <fmt/format.h>
 #include <vector>
@@ -187,7 +188,7 @@ private:
   }
 
   std::string_view text(std::string_view bytes) {
-    if (find_invalid_utf8(bytes) == bytes.npos) return bytes;
+    if (text::find_invalid_utf8(bytes) == bytes.npos) return bytes;
     fail("proto: string field contains invalid UTF-8");
     return "";
   }
@@ -328,7 +329,7 @@ tl::expected<protobuf_envelope, std::string> open_envelope(std::string_view byte
   }
   if (in.failed()) return tl::unexpected(std::string(in.error()));
   for (auto text : {out.api_version, out.kind})
-    if (find_invalid_utf8(text) != text.npos)
+    if (text::find_invalid_utf8(text) != text.npos)
       return tl::unexpected(std::string("proto: string field contains invalid UTF-8"));
   return out;
 }

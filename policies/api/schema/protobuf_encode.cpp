@@ -1,3 +1,4 @@
+#include "policies/api/list_at.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
 #include "policies/api/schema/scalar.hpp"
@@ -11,7 +12,7 @@ namespace troupe::policies::schema {
 
 namespace {
 
-void write_message(std::string& out, const json::object& body, const type_info& names, const type_info& type);
+void write_message(std::string& out, const json::object& body, const type_info& type);
 
 std::int64_t whole(const json::value& v) {
   if (auto* n = v.if_int64()) return *n;
@@ -92,7 +93,7 @@ void write_value(std::string& out, std::uint32_t number, const value_info& kind,
     json::object chosen;
     if (value && kind.type->choice) body = &(chosen = choice_message(*kind.type, *value));
     std::string inner;
-    write_message(inner, body ? *body : none, *kind.type, *kind.type);
+    write_message(inner, body ? *body : none, *kind.type);
     to.bytes(number, inner);
     return;
   }
@@ -125,11 +126,7 @@ void write_value(std::string& out, std::uint32_t number, const value_info& kind,
 
 /// Entries in the order of their keys, as Go writes them.
 void write_map(std::string& out, const field_info& field, const json::object& members) {
-  std::vector<const json::key_value_pair*> sorted;
-  for (auto& member : members)
-    sorted.push_back(&member);
-  std::sort(sorted.begin(), sorted.end(), [](auto* a, auto* b) { return a->key() < b->key(); });
-  for (auto* member : sorted) {
+  for (auto* member : api::members_by_key(members)) {
     std::string entry;
     wire_writer(entry).bytes(1, member->key());
     write_value(entry, 2, *field.value.element, &member->value());
@@ -150,13 +147,13 @@ void write_field(std::string& out, const field_info& field, const json::value* v
   }
 }
 
-/// Writes the fields of `type`, which is `names` or a message embedded in it; the members lie flat in `body`.
-void write_message(std::string& out, const json::object& body, const type_info& names, const type_info& type) {
+/// Writes the fields of `type`, which may be an embedded message; the members lie flat in `body`.
+void write_message(std::string& out, const json::object& body, const type_info& type) {
   for (auto index : type.wire_order) {
     if (index >= type.fields.size()) {
       auto& inner = type.embedded[index - type.fields.size()];
       std::string message;
-      write_message(message, body, names, *inner.type);
+      write_message(message, body, *inner.type);
       wire_writer(out).bytes(inner.number, message);
     } else {
       auto& field = type.fields[index];
@@ -169,7 +166,7 @@ void write_message(std::string& out, const json::object& body, const type_info& 
 
 std::string encode_message(const json::object& body, const type_info& type) {
   std::string out;
-  write_message(out, body, type, type);
+  write_message(out, body, type);
   return out;
 }
 

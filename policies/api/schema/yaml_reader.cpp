@@ -1,8 +1,8 @@
 #include "policies/api/schema/yaml_reader.hpp"
 #include "policies/api/schema/go_text.hpp"
-#include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/yaml_events.hpp"
 #include "policies/api/schema/yaml_scalar.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <memory>
@@ -268,7 +268,7 @@ tl::expected<void, yaml_fault> expect_end(yaml_events& parser) {
 
 tl::expected<void, yaml_fault> read_yaml_text(std::string_view bytes, yaml_reading& how, document_tree& into) {
   if (!is_utf16(bytes))
-    if (auto at = find_invalid_utf8(bytes); at != bytes.npos)
+    if (auto at = text::find_invalid_utf8(bytes); at != bytes.npos)
       return tl::unexpected(yaml_fault{"invalid UTF-8 at byte " + std::to_string(at)});
   yaml_events parser(bytes);
   yaml_builder build(how, into);

@@ -1,5 +1,6 @@
 #include "policies/apiserver/authorization/policy_rule.hpp"
 #include "policies/api/label_syntax.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <string_view>
 
@@ -28,16 +29,6 @@ bool covers_path(const std::vector<std::string>& list, std::string_view path) no
   });
 }
 
-std::vector<std::string> strings_at(const api::json::value& rule, std::string_view member) {
-  std::vector<std::string> out;
-  auto* list = api::array_at(rule, {member});
-  if (!list) return out;
-  out.reserve(list->size());
-  for (auto& item : *list)
-    if (auto* text = item.if_string()) out.emplace_back(*text);
-  return out;
-}
-
 } // namespace
 
 bool allows(const policy_rule& rule, const attributes& request) noexcept {
@@ -59,8 +50,8 @@ std::vector<policy_rule> read_rules(const api::json::object& role) {
   if (!rules) return out;
   out.reserve(rules->size());
   for (auto& r : *rules)
-    out.push_back({strings_at(r, "verbs"), strings_at(r, "apiGroups"), strings_at(r, "resources"),
-                   strings_at(r, "resourceNames"), strings_at(r, "nonResourceURLs")});
+    out.push_back({api::strings_at(r, {"verbs"}), api::strings_at(r, {"apiGroups"}), api::strings_at(r, {"resources"}),
+                   api::strings_at(r, {"resourceNames"}), api::strings_at(r, {"nonResourceURLs"})});
   return out;
 }
 

@@ -1,4 +1,5 @@
 #include "policies/apiserver/routing/destination.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/text/base64.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -9,15 +10,9 @@ namespace {
 
 namespace json = api::json;
 
-const json::array& items_at(const json::object& in, std::string_view name) {
-  static const json::array none;
-  auto* found = api::array_at(in, {name});
-  return found ? *found : none;
-}
-
 /// A TCP port of a service or a slice for which `wanted` holds; null pointer if there is none.
 template <class Test> const json::value* tcp_port(const json::object& in, Test wanted) {
-  auto& ports = items_at(in, "ports");
+  auto& ports = api::list_at(in, {"ports"});
   auto found = std::ranges::find_if(
       ports, [&](auto& p) { return api::string_at(p, {"protocol"}, "TCP") == "TCP" && wanted(p); });
   return found == ports.end() ? nullptr : &*found;
@@ -26,7 +21,7 @@ template <class Test> const json::value* tcp_port(const json::object& in, Test w
 void add_ready_ends(const api::object& slice, std::string_view port_name, std::vector<service_end>& out) {
   auto* port = tcp_port(slice.body(), [&](auto& p) { return api::string_at(p, {"name"}) == port_name; });
   if (!port) return;
-  for (auto& endpoint : items_at(slice.body(), "endpoints")) {
+  for (auto& endpoint : api::list_at(slice.body(), {"endpoints"})) {
     auto* addresses = api::array_at(endpoint, {"addresses"});
     if (!api::bool_at(endpoint, {"conditions", "ready"}, true) || !addresses || addresses->empty()) continue;
     service_end end{std::string(addresses->front().as_string()),

@@ -1,4 +1,5 @@
 #include "policies/apiserver/validation/report.hpp"
+#include "policies/api/label_syntax.hpp"
 #include "policies/api/schema/internal_form.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/validation/difference.hpp"
@@ -10,34 +11,7 @@ namespace troupe::policies::validation {
 
 using api::field_error_type;
 
-std::string shown(std::string_view text) {
-  std::string out = "\"";
-  for (char c : text) {
-    switch (c) {
-    case '"':
-      out += "\\\"";
-      break;
-    case '\\':
-      out += "\\\\";
-      break;
-    case '\n':
-      out += "\\n";
-      break;
-    case '\r':
-      out += "\\r";
-      break;
-    case '\t':
-      out += "\\t";
-      break;
-    default:
-      if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f)
-        out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-      else
-        out += c;
-    }
-  }
-  return out += '"';
-}
+std::string shown(std::string_view text) { return api::quote_string(text); }
 
 namespace {
 

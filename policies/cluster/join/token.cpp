@@ -1,7 +1,8 @@
 #include "policies/cluster/join/token.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/time.hpp"
-#include <charconv>
+#include "policies/text/duration.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <limits>
 
@@ -130,18 +131,14 @@ tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
 
 tl::expected<roles, std::string> parse_roles(std::string_view text) {
   roles out;
-  auto rest = text;
-  for (;;) {
-    auto comma = rest.find(',');
-    auto word = rest.substr(0, comma);
+  for (const auto word : text::split(text, ',')) {
     if (word == "control-plane") out.control_plane = true;
     else if (word == "worker") out.worker = true;
     else
       return tl::make_unexpected(
           fmt::format("\"{}\" is not a list of node roles: use worker, control-plane, or control-plane,worker", text));
-    if (comma == std::string_view::npos) return out;
-    rest.remove_prefix(comma + 1);
   }
+  return out;
 }
 
 std::string to_text(roles r) {
@@ -150,24 +147,11 @@ std::string to_text(roles r) {
 }
 
 tl::expected<std::int64_t, std::string> parse_ttl(std::string_view text) {
-  auto bad = [&] {
-    return tl::make_unexpected(
-        fmt::format("\"{}\" is not a duration: use a value such as 90s, 15m, 24h or 7d, or 0 for no expiry", text));
-  };
   if (text == "0") return 0;
-  std::int64_t sum = 0;
-  auto rest = text;
-  while (!rest.empty()) {
-    std::int64_t number = 0;
-    auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
-    if (error != std::errc() || number < 0 || number > ttl_max || end == rest.data() + rest.size()) return bad();
-    std::int64_t unit = *end == 's' ? 1 : *end == 'm' ? 60 : *end == 'h' ? 3600 : *end == 'd' ? day : 0;
-    if (unit == 0 || number > ttl_max / unit) return bad();
-    sum += number * unit;
-    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()) + 1);
-  }
-  if (sum <= 0 || sum > ttl_max) return bad();
-  return sum;
+  const auto seconds = text::parse_milliseconds(text, {"s", "m", "h", "d"}).value_or(0) / 1000;
+  if (seconds > 0 && seconds <= ttl_max) return seconds;
+  return tl::make_unexpected(
+      fmt::format("\"{}\" is not a duration: use a value such as 90s, 15m, 24h or 7d, or 0 for no expiry", text));
 }
 
 } // namespace troupe::policies::joining

@@ -1,4 +1,5 @@
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "policies/text/duration.hpp"
 #include <charconv>
 #include <fmt/format.h>
 
@@ -6,29 +7,10 @@
 namespace troupe::policies::chaos {
 
 tl::expected<std::uint64_t, std::string> read_duration(std::string_view text) {
-  constexpr std::pair<std::string_view, std::uint64_t> units[] = {
-      {"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}};
-  constexpr std::uint64_t longest_ms = 7ull * 24 * 3'600'000;
-  std::uint64_t sum = 0;
-  auto wrong = tl::make_unexpected(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
-  if (text.empty()) return wrong;
-  for (auto rest = text; !rest.empty();) {
-    std::uint64_t n = 0;
-    auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), n);
-    if (error != std::errc{} || n > longest_ms) return wrong;
-    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
-    std::uint64_t factor = 0;
-    for (auto& [name, ms] : units)
-      if (rest.substr(0, rest.find_first_of("0123456789")) == name) {
-        factor = ms;
-        rest.remove_prefix(name.size());
-        break;
-      }
-    if (factor == 0) return wrong;
-    sum += n * factor;
-    if (sum > longest_ms) return wrong;
-  }
-  return sum;
+  constexpr std::int64_t longest_ms = 7LL * 24 * 3'600'000;
+  const auto ms = text::parse_milliseconds(text, {"ms", "s", "m", "h"});
+  if (ms && *ms <= longest_ms) return static_cast<std::uint64_t>(*ms);
+  return tl::make_unexpected(fmt::format("\"{}\" is not a duration such as 90s or 1m30s", text));
 }
 
 tl::expected<std::uint32_t, std::string> read_share(std::string_view text) {

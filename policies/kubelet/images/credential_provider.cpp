@@ -1,4 +1,5 @@
 #include "policies/kubelet/images/credential_provider.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -8,14 +9,6 @@ namespace troupe::policies::node {
 namespace {
 
 constexpr std::int64_t nanoseconds = 1'000'000'000;
-
-std::vector<std::string> texts_at(const api::json::value& from, std::string_view member) {
-  std::vector<std::string> out;
-  if (auto* list = api::array_at(from, {member}))
-    for (auto& each : *list)
-      if (each.is_string()) out.emplace_back(each.as_string());
-  return out;
-}
 
 std::int64_t seconds_of(std::string_view duration, std::int64_t otherwise) {
   auto parsed = duration.empty() ? std::nullopt : text::parse_duration(duration);
@@ -32,8 +25,8 @@ parse_credential_providers(const api::json::object& config) {
   for (auto& each : *list) {
     credential_provider p{.name = std::string(api::string_at(each, {"name"})),
                           .api_version = std::string(api::string_at(each, {"apiVersion"})),
-                          .images = texts_at(each, "matchImages"),
-                          .args = texts_at(each, "args")};
+                          .images = api::strings_at(each, {"matchImages"}),
+                          .args = api::strings_at(each, {"args"})};
     if (p.name.empty() || p.name.find('/') != std::string::npos || p.name == "." || p.name == "..")
       return tl::unexpected(fmt::format("provider name \"{}\" is not a valid executable name", p.name));
     if (p.images.empty()) return tl::unexpected(fmt::format("provider {} has no matchImages", p.name));

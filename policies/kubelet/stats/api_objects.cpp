@@ -1,6 +1,7 @@
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/api/time.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -29,15 +30,8 @@ json::object document(std::string_view kind, json::object metadata, std::int64_t
 } // namespace
 
 std::string go_duration(std::int64_t us) {
-  constexpr std::int64_t second = 1'000'000, minute = 60 * second, hour = 60 * minute;
-  std::string out;
-  if (us >= hour) out += fmt::format("{}h", us / hour);
-  if (us >= minute) out += fmt::format("{}m", us % hour / minute);
-  auto rest = us % minute;
-  auto text = fmt::format("{}.{:06}", rest / second, rest % second);
-  text.erase(text.find_last_not_of('0') + 1);
-  if (text.ends_with('.')) text.pop_back();
-  return out + text + "s";
+  const std::chrono::microseconds window(us);
+  return window < std::chrono::seconds(1) ? text::format_seconds(window) : text::format_duration(window);
 }
 
 json::object api_objects(const node_stats& n) {

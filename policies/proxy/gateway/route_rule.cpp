@@ -1,31 +1,13 @@
 #include "policies/proxy/gateway/route_rule.hpp"
+#include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::policies::gateway {
 
 namespace {
 
 using http_routes::header_change, http_routes::request_match, http_routes::treatment;
-
-/// Of a text such as "1h30m" or "500ms".
-std::optional<std::int64_t> milliseconds_of(std::string_view text) {
-  constexpr std::pair<std::string_view, std::int64_t> units[] = {
-      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}};
-  if (text.empty() || text.size() > 28) return std::nullopt;
-  std::int64_t sum = 0;
-  while (!text.empty()) {
-    std::uint32_t count = 0;
-    auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    auto* unit = std::find_if(std::begin(units), std::end(units), [&](auto& u) { return text.starts_with(u.first); });
-    if (error != std::errc{} || unit == std::end(units)) return std::nullopt;
-    text.remove_prefix(unit->first.size());
-    sum += count * unit->second;
-  }
-  return sum;
-}
 
 class rule_reader {
 public:
@@ -200,7 +182,7 @@ void rule_reader::read_timeouts(const json::value& rule) {
   for (std::string_view name : {"request", "backendRequest"}) {
     if (!api::find(rule, {"timeouts", name})) continue;
     auto text = api::string_at(rule, {"timeouts", name});
-    auto limit = milliseconds_of(text);
+    auto limit = text.size() <= 28 ? text::parse_milliseconds(text, {"ms", "s", "m", "h"}) : std::nullopt;
     auto& present = out.own.timeout_ms;
     if (!limit)
       unsupported("the timeout " + in_quotes(text));

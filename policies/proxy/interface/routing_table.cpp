@@ -1,21 +1,16 @@
 #include "policies/proxy/interface/routing_table.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
 
 namespace troupe::policies::http_routes {
 
 match match_of(std::string_view host, std::string_view path, path_match how) {
-  constexpr std::string_view digits = "0123456789ABCDEF", reserved = "\"#<>?`";
+  const auto keep = [](char c) {
+    return c > ' ' && c <= '~' && std::string_view("\"#<>?`").find(c) == std::string_view::npos;
+  };
   while (how == path_match::segments && path.ends_with('/'))
     path.remove_suffix(1);
-  match out{std::string(host), {}, how};
-  for (char c : path) {
-    auto byte = static_cast<unsigned char>(c);
-    if (byte > ' ' && byte < 127 && reserved.find(c) == reserved.npos)
-      out.path += c;
-    else
-      out.path.append({'%', digits[byte >> 4], digits[byte & 15]});
-  }
-  return out;
+  return {std::string(host), text::percent_encode(path, keep), how};
 }
 
 bool is_host(std::string_view text) noexcept {

@@ -1,4 +1,5 @@
 #include "net/websocket/frame.hpp"
+#include "policies/text/encoding.hpp"
 #include <gtest/gtest.h>
 #include <random>
 
@@ -118,10 +119,10 @@ TEST(frame, close_frames_carry_code_and_reason) {
 TEST(frame, utf8_is_checked_to_the_letter) {
   for (const auto* good :
        {"", "abc", "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80", "\xf4\x8f\xbf\xbf", "\xed\x9f\xbf"})
-    EXPECT_TRUE(is_utf8(good)) << good;
+    EXPECT_TRUE(troupe::text::is_utf8(good)) << good;
   for (const auto* bad : {"\x80", "\xc1\xbf", "\xe0\x80\x80", "\xed\xa0\x80", "\xf0\x80\x80\x80", "\xf4\x90\x80\x80",
                           "\xf5\x80\x80\x80", "\xc3", "\xe2\x82", "\xc3("})
-    EXPECT_FALSE(is_utf8(bad)) << bad;
+    EXPECT_FALSE(troupe::text::is_utf8(bad)) << bad;
 }
 
 TEST(frame, survives_mutated_bytes) {

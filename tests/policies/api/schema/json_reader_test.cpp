@@ -1,4 +1,5 @@
 #include "policies/api/schema/json_reader.hpp"
+#include "policies/text/encoding.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::schema {
@@ -75,7 +76,7 @@ TEST(json_reader, refuses_what_is_not_utf8) {
       {"\xf8\x88\x80\x80\x80", false},
   };
   for (auto& c : cases)
-    EXPECT_EQ(find_invalid_utf8(c.text) == std::string_view::npos, c.valid) << c.text;
+    EXPECT_EQ(text::find_invalid_utf8(c.text) == std::string_view::npos, c.valid) << c.text;
 }
 
 TEST(json_reader, keeps_to_its_limits) {

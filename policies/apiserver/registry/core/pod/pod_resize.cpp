@@ -1,3 +1,4 @@
+#include "policies/api/list_at.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/qos.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
@@ -9,16 +10,10 @@ namespace troupe::policies::validation {
 
 namespace {
 
-const json::array& list_of(const json::object& spec, std::string_view name) {
-  static const json::array none;
-  auto* list = api::array_at(spec, {name});
-  return list ? *list : none;
-}
-
 /// Containers stay as many and in their order. False if the rest cannot be compared.
 bool check_order(report& out, const json::object& spec, const json::object& old, std::string_view name) {
   auto at = spec_at / name;
-  auto &now = list_of(spec, name), &before = list_of(old, name);
+  auto &now = api::list_at(spec, {name}), &before = api::list_at(old, {name});
   if (now.size() != before.size()) {
     out.forbidden(at, fmt::format("{} may not be added or removed on resize", name));
     return false;
@@ -132,7 +127,7 @@ api::field_errors validate_resize(const json::object& pod, const json::object& o
   if (!comparable) return errors;
   for (auto list : {"initContainers", "containers"}) {
     auto at = spec_at / list;
-    auto &now = list_of(spec, list), &was = list_of(before, list);
+    auto &now = api::list_at(spec, {list}), &was = api::list_at(before, {list});
     bool init = list == std::string_view("initContainers");
     for (std::size_t i = 0; i < now.size(); ++i) {
       check_container(out, at[i], now[i], was[i], init);

@@ -1,0 +1,27 @@
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// UTF-8, percent-encoding and backslash escapes.
+namespace troupe::text {
+
+/// Whether `byte` continues a UTF-8 sequence, rather than starting a character.
+constexpr bool is_continuation(char byte) noexcept { return (byte & 0xC0) == 0x80; }
+[[nodiscard]] std::size_t count_characters(std::string_view input) noexcept;
+/// Returns the offset of the first byte that is not well-formed UTF-8 (RFC 3629), or `npos`.
+[[nodiscard]] std::size_t find_invalid_utf8(std::string_view input) noexcept;
+[[nodiscard]] inline bool is_utf8(std::string_view input) noexcept { return find_invalid_utf8(input) == input.npos; }
+/// Writes one to four bytes at `out`, and returns their end.
+char* write_utf8(char* out, char32_t character) noexcept;
+void append_utf8(std::string& out, char32_t character);
+
+/// Replaces each byte that `keep` rejects with %XX.
+[[nodiscard]] std::string percent_encode(std::string_view input, bool (*keep)(char));
+/// Returns nothing if a '%' is not followed by two hexadecimal digits.
+[[nodiscard]] std::optional<std::string> percent_decode(std::string_view input, bool plus_is_space = false);
+
+/// Writes the characters in `named` as short escapes, such as \n or \", and other control characters as \xNN.
+[[nodiscard]] std::string backslash_escape(std::string_view input, std::string_view named);
+
+} // namespace troupe::text
