@@ -25,14 +25,7 @@ bool valid_component(std::string_view s) {
   return false;
 }
 
-bool valid_repository(std::string_view s) {
-  while (true) {
-    auto slash = s.find('/');
-    if (!valid_component(s.substr(0, slash))) return false;
-    if (slash == std::string_view::npos) return true;
-    s.remove_prefix(slash + 1);
-  }
-}
+bool valid_repository(std::string_view s) { return std::ranges::all_of(text::split(s, '/'), valid_component); }
 
 bool valid_tag(std::string_view s) {
   return !s.empty() && s.size() <= 128 && s[0] != '.' && s[0] != '-' &&

@@ -21,11 +21,7 @@ const type_texts& texts(field_error_type type) noexcept {
 }
 
 status make(int code, std::string reason, std::string message) {
-  status s;
-  s.code = code;
-  s.reason = std::move(reason);
-  s.message = std::move(message);
-  return s;
+  return {code, std::move(reason), std::move(message)};
 }
 
 status about(int code, std::string reason, std::string message, const group_resource& type, std::string_view name) {

@@ -1,6 +1,6 @@
 #include "policies/framework/identity.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::policies::cluster {
 
@@ -12,11 +12,8 @@ constexpr std::string_view nodes_group = "system:nodes", control_plane_group = "
 std::optional<std::uint64_t> id_in(std::string_view dns_name) {
   if (!dns_name.ends_with(id_suffix)) return std::nullopt;
   dns_name.remove_suffix(id_suffix.size());
-  std::uint64_t id = 0;
-  auto [end, error] = std::from_chars(dns_name.data(), dns_name.data() + dns_name.size(), id);
-  if (error != std::errc() || end != dns_name.data() + dns_name.size() || id == 0) return std::nullopt;
-  if (std::to_string(id) != dns_name) return std::nullopt; // One spelling: no leading zeros.
-  return id;
+  // Each ID has one spelling, without leading zeros, and 0 is not an ID.
+  return dns_name.starts_with('0') ? std::nullopt : text::parse_integer<std::uint64_t>(dns_name);
 }
 
 } // namespace

@@ -40,24 +40,20 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   if (id <= 0) return bad("no id");
   r.id = static_cast<std::uint64_t>(id);
   auto text = [&](std::string_view key) { return std::string(api::string_at(*o, {key})); };
-  auto truth = [&](std::string_view key) {
-    auto* v = o->if_contains(key);
-    return v && v->is_bool() && v->get_bool();
-  };
   auto link = api::int_at(*o, {"linkPort"}), port = api::int_at(*o, {"apiPort"});
   if (link < 0 || link > port_max || port < 0 || port > port_max) return bad("a port is out of range");
   r.name = text("name");
   if (r.name.empty()) return bad("no name");
-  r.control_plane = truth("controlPlane");
-  r.worker = truth("worker");
+  r.control_plane = api::bool_at(*o, {"controlPlane"});
+  r.worker = api::bool_at(*o, {"worker"});
   r.address = text("address");
   r.link_port = static_cast<std::uint16_t>(link);
   r.api_port = static_cast<std::uint16_t>(port);
   r.pod_cidr = text("podCIDR");
   r.version = text("program");
   r.joined = api::int_at(*o, {"joined"});
-  r.removed = truth("removed");
-  r.encryption = truth("encryption");
+  r.removed = api::bool_at(*o, {"removed"});
+  r.encryption = api::bool_at(*o, {"encryption"});
   r.etcd_url = text("etcdURL");
   r.leaving = api::int_at(*o, {"leaving"});
   return r;

@@ -11,13 +11,8 @@ constexpr std::string_view label_form = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 constexpr std::string_view subdomain_form = R"([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)";
 constexpr std::string_view qualified_form = "([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]";
 
+using std::ranges::all_of;
 using text::is_alnum, text::is_digit, text::is_lower, text::is_lower_alnum;
-
-template <class Accept> constexpr bool all_of(std::string_view text, Accept accept) {
-  for (char c : text)
-    if (!accept(c)) return false;
-  return true;
-}
 
 constexpr bool label_shaped(std::string_view text) {
   return !text.empty() && is_lower_alnum(text.front()) && is_lower_alnum(text.back()) &&
@@ -41,12 +36,8 @@ constexpr bool qualified_shaped(std::string_view text) {
 /// The text of a violated form with its examples, as apimachinery writes it, double spaces included.
 std::string form_text(std::string_view what, std::string_view form, std::initializer_list<std::string_view> examples) {
   std::string out = fmt::format("{} (e.g. ", what);
-  bool first = true;
-  for (auto example : examples) {
-    if (!first) out += " or ";
-    out += fmt::format("'{}', ", example);
-    first = false;
-  }
+  for (const auto& example : examples)
+    out += fmt::format("{}'{}', ", &example == examples.begin() ? "" : " or ", example);
   return out += fmt::format("regex used for validation is '{}')", form);
 }
 
@@ -194,9 +185,7 @@ messages is_domain_prefixed_path(std::string_view text) {
   auto slash = text.find('/');
   if (slash == std::string_view::npos || text.substr(slash + 1).empty())
     return {"must be a domain-prefixed path (such as \"acme.io/foo\")"};
-  messages out;
-  for (auto& message : is_dns_subdomain(text.substr(0, slash)))
-    out.push_back(message);
+  auto out = is_dns_subdomain(text.substr(0, slash));
   auto path = text.substr(slash + 1);
   bool good = all_of(path, [](char c) {
     return is_alnum(c) || std::string_view("/-._~%!$&'()*+,;=:").find(c) != std::string_view::npos;

@@ -2,6 +2,7 @@
 #include "policies/api/cel/cel.hpp"
 #include "policies/api/cel/functions.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::cel {
@@ -26,7 +27,7 @@ value narrowed(const call& c, api::path where) {
   return as_result(c, spec);
 }
 
-bool is_blank(const value& text) { return text.text().find_first_not_of(" \t\r\n") == std::string_view::npos; }
+bool is_blank(const value& text) { return text::trim(text.text()).empty(); }
 
 value check_of_path(const call& c) {
   return is_blank(c[1]) ? error_value("path must not be empty") : narrowed(c, {"nonResourceAttributes", "path"});
@@ -71,11 +72,8 @@ std::span<const declaration> authorizer_functions() {
       {"Authorizer::group(string) -> GroupCheck", check_of_resource},
       {"Authorizer::serviceAccount(string, string) -> Authorizer", as_service_account},
       {"GroupCheck::resource(string) -> ResourceCheck", check_of_resource},
-      {"ResourceCheck::subresource(string) -> ResourceCheck", check_of_resource},
-      {"ResourceCheck::namespace(string) -> ResourceCheck", check_of_resource},
-      {"ResourceCheck::name(string) -> ResourceCheck", check_of_resource},
-      {"ResourceCheck::fieldSelector(string) -> ResourceCheck", check_of_resource},
-      {"ResourceCheck::labelSelector(string) -> ResourceCheck", check_of_resource},
+      {"ResourceCheck::subresource|namespace|name(string) -> ResourceCheck", check_of_resource},
+      {"ResourceCheck::fieldSelector|labelSelector(string) -> ResourceCheck", check_of_resource},
       {"T::check(string) -> Decision for PathCheck ResourceCheck", decide_access},
       {"Decision::allowed() -> bool", decision_allows},
       {"Decision::reason() -> string", decision_reason},

@@ -12,20 +12,6 @@ namespace {
 
 using complaints = std::vector<std::string>;
 
-constexpr std::string_view format_names[] = {"dns1123Label",
-                                             "dns1123Subdomain",
-                                             "dns1035Label",
-                                             "qualifiedName",
-                                             "dns1123LabelPrefix",
-                                             "dns1123SubdomainPrefix",
-                                             "dns1035LabelPrefix",
-                                             "labelValue",
-                                             "uri",
-                                             "uuid",
-                                             "byte",
-                                             "date",
-                                             "datetime"};
-
 complaints format_complaints(std::string_view name, std::string text) {
   if (name.ends_with("Prefix")) text = validation::masked_trailing_dash(text);
   if (name.starts_with("dns1123Subdomain")) return validation::is_dns_subdomain(text);
@@ -48,8 +34,9 @@ value validate_format(const call& c) {
 }
 
 value named_format(const call& c) {
-  if (std::find(std::begin(format_names), std::end(format_names), c[0].text()) == std::end(format_names))
-    return none_value();
+  constexpr std::size_t longer_than_any_name = 32;
+  const auto name = std::string(c[0].text().substr(0, longer_than_any_name));
+  if (name == "named" || overloads_of("format." + name).empty()) return none_value();
   return c.run.optional(c.run.opaque(library_type("Format"), c[0].text()));
 }
 

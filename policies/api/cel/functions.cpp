@@ -42,14 +42,15 @@ void declare(function_table& table, const declaration& line, std::string_view in
     text.remove_prefix(receiver.size() + 2);
     out.types.push_back(read_type(receiver, instead_of_t));
   }
-  const auto name = out.name = text.substr(0, text.find('('));
-  text.remove_prefix(name.size() + 1);
+  const auto names = text.substr(0, text.find('('));
+  text.remove_prefix(names.size() + 1);
   while (!skip_prefix(text, ") -> ")) {
     out.types.push_back(read_type(text, instead_of_t));
     skip_prefix(text, ", ");
   }
   out.types.push_back(read_type(text, instead_of_t));
-  table[name].push_back(std::move(out));
+  for (const auto name : split(names, '|'))
+    table[name].emplace_back(out).name = name;
 }
 
 function_table all_functions() {

@@ -25,6 +25,7 @@ using function_body = value (*)(const call&);
 struct declaration {
   /// "size(list<A>) -> int", or with a receiver "string::trim() -> string". A and B are type variables. With
   /// " for int uint" at its end the line stands for one overload for each of these types in the place of T.
+  /// Functions that share a body are written as "min|max(...)"; the body reads the name from `call::chosen`.
   std::string_view signature;
   function_body body;
   pricing price = pricing::unit;

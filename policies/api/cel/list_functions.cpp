@@ -32,7 +32,8 @@ value sum_of_list(const call& c) {
   return sum;
 }
 
-value extreme_of_list(const call& c, bool largest) {
+value extreme_of_list(const call& c) {
+  const bool largest = c.chosen.name == "max";
   if (c[0].size == 0) return error_value(largest ? "max called on empty list" : "min called on empty list");
   auto best = element_at(c.run, c[0], 0);
   for (const auto& element : elements_of(c.run, c[0])) {
@@ -128,10 +129,8 @@ constexpr declaration list_table[] = {
     {"list<T>::isSorted() -> bool for int uint double bool duration timestamp string bytes", is_sorted_list,
      pricing::traversal},
     {"list<T>::sum() -> T for int uint double duration", sum_of_list, pricing::traversal},
-    {"list<T>::min() -> T for int uint double bool duration timestamp string bytes",
-     [](const call& c) { return extreme_of_list(c, false); }, pricing::traversal},
-    {"list<T>::max() -> T for int uint double bool duration timestamp string bytes",
-     [](const call& c) { return extreme_of_list(c, true); }, pricing::traversal},
+    {"list<T>::min|max() -> T for int uint double bool duration timestamp string bytes", extreme_of_list,
+     pricing::traversal},
     {"list<A>::indexOf(A) -> int", [](const call& c) { return place_in_list(c, false); }, pricing::traversal},
     {"list<A>::lastIndexOf(A) -> int", [](const call& c) { return place_in_list(c, true); }, pricing::traversal},
     {"list<A>::slice(int, int) -> list<A>", slice_of_list, pricing::new_list},

@@ -82,11 +82,13 @@ std::optional<std::string> parse_prefix(std::string_view text, bool lenient) {
   return *address + char(*length);
 }
 
-std::string address_text(std::string_view bytes) {
+text::ip_address address_from(std::string_view bytes) {
   text::ip_address ip{.v6 = bytes.size() == 16};
   std::ranges::copy(bytes.substr(0, ip.size()), ip.bytes.begin());
-  return ip.to_string();
+  return ip;
 }
+
+std::string address_text(std::string_view bytes) { return address_from(bytes).to_string(); }
 
 std::string prefix_text(std::string_view bytes) {
   return address_text(bytes.substr(0, bytes.size() - 1)) + "/" +

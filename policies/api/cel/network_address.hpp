@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/text/ip.hpp"
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@ namespace troupe::policies::cel {
 [[nodiscard]] std::optional<std::string> parse_address(std::string_view text, bool lenient = false);
 /// The bytes of the address as it is written, and one more for the length of the prefix.
 [[nodiscard]] std::optional<std::string> parse_prefix(std::string_view text, bool lenient = false);
+[[nodiscard]] text::ip_address address_from(std::string_view bytes);
 /// As RFC 5952 has it.
 [[nodiscard]] std::string address_text(std::string_view bytes);
 [[nodiscard]] std::string prefix_text(std::string_view bytes);

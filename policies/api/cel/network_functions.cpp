@@ -74,23 +74,12 @@ value is_canonical_ip(const call& c) {
   return ip.failed() ? ip : bool_value(address_text(ip.text()) == c[0].text());
 }
 
-bool in_range(const call& c, std::string_view ipv4_range, std::string_view ipv6_range) {
-  const auto range = *parse_prefix(c[0].size == 4 ? ipv4_range : ipv6_range);
-  return covers(text_value(range), c[0].text());
-}
-
-bool is_unspecified_ip(const call& c) { return in_range(c, "0.0.0.0/32", "::/128"); }
-bool is_loopback_ip(const call& c) { return in_range(c, "127.0.0.0/8", "::1/128"); }
-bool is_link_local_ip(const call& c) { return in_range(c, "169.254.0.0/16", "fe80::/10"); }
-
-value is_link_local_multicast(const call& c) {
-  const auto bytes = c[0].text();
-  return bool_value(in_range(c, "224.0.0.0/24", "ff00::/8") && (bytes.size() == 4 || (bytes[1] & 15) == 2));
-}
+text::ip_address receiver_ip(const call& c) { return address_from(c[0].text()); }
 
 value is_global_unicast(const call& c) {
-  return bool_value(!is_unspecified_ip(c) && !is_loopback_ip(c) && !is_link_local_ip(c) &&
-                    !in_range(c, "224.0.0.0/4", "ff00::/8") && c[0].text() != "\xFF\xFF\xFF\xFF");
+  const auto ip = receiver_ip(c);
+  const bool multicast_or_broadcast = ip.v6 ? ip.bytes[0] == 0xFF : ip.bytes[0] >> 4 == 0xE || ip.v4() == 0xFFFFFFFF;
+  return bool_value(!ip.unspecified() && !ip.loopback() && !ip.link_local() && !multicast_or_broadcast);
 }
 
 value url_from(const call& c) {
@@ -111,7 +100,7 @@ bool is_plain_in_path(char c) { return text::is_alnum(c) || "-_.~$&+,/:;=@"sv.fi
 /// Keeps the original encoding if it is valid.
 value url_escaped_path(const call& c) {
   const auto path = parts_of_url(c).path;
-  const auto is_valid = [](char each) { return is_plain_in_path(each) || "!'()*[]%"sv.find(each) != std::string::npos; };
+  const auto is_valid = [](char x) { return is_plain_in_path(x) || "!'()*[]%"sv.find(x) != std::string::npos; };
   if (std::all_of(path.begin(), path.end(), is_valid)) return c.run.text(path);
   return c.run.text(text::percent_encode(percent_decode(path).value_or(""), is_plain_in_path));
 }
@@ -138,10 +127,11 @@ constexpr declaration network_table[] = {
     {"ip.isCanonical(string) -> bool", is_canonical_ip, pricing::scan_twice},
     {"string(IP) -> string", [](const call& c) { return c.run.text(address_text(c[0].text())); }, pricing::short_text},
     {"IP::family() -> int", [](const call& c) { return int_value(c[0].size == 4 ? 4 : 6); }},
-    {"IP::isUnspecified() -> bool", [](const call& c) { return bool_value(is_unspecified_ip(c)); }},
-    {"IP::isLoopback() -> bool", [](const call& c) { return bool_value(is_loopback_ip(c)); }},
-    {"IP::isLinkLocalUnicast() -> bool", [](const call& c) { return bool_value(is_link_local_ip(c)); }},
-    {"IP::isLinkLocalMulticast() -> bool", is_link_local_multicast},
+    {"IP::isUnspecified() -> bool", [](const call& c) { return bool_value(receiver_ip(c).unspecified()); }},
+    {"IP::isLoopback() -> bool", [](const call& c) { return bool_value(receiver_ip(c).loopback()); }},
+    {"IP::isLinkLocalUnicast() -> bool", [](const call& c) { return bool_value(receiver_ip(c).link_local()); }},
+    {"IP::isLinkLocalMulticast() -> bool",
+     [](const call& c) { return bool_value(receiver_ip(c).link_local_multicast()); }},
     {"IP::isGlobalUnicast() -> bool", is_global_unicast},
     {"cidr(string) -> CIDR", [](const call& c) { return cidr_from(c.run, c[0]); }, pricing::scan},
     {"isCIDR(string) -> bool", [](const call& c) { return bool_value(!cidr_from(c.run, c[0]).failed()); },

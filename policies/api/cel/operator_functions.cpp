@@ -41,23 +41,12 @@ value negate_number(const call& c) {
   return c[0].integer == INT64_MIN ? overflow_of(c[0]) : int_value(-c[0].integer);
 }
 
-value ordered(const call& c, bool (*wanted)(std::partial_ordering)) {
+/// Implements <, <=, > and >=.
+value ordered(const call& c) {
   const auto order = *compare(c.run, c[0], c[1]);
   if (order == std::partial_ordering::unordered) return error_value("NaN values cannot be ordered");
-  return bool_value(wanted(order));
-}
-
-value is_less(const call& c) {
-  return ordered(c, [](std::partial_ordering o) { return o < 0; });
-}
-value is_at_most(const call& c) {
-  return ordered(c, [](std::partial_ordering o) { return o <= 0; });
-}
-value is_greater(const call& c) {
-  return ordered(c, [](std::partial_ordering o) { return o > 0; });
-}
-value is_at_least(const call& c) {
-  return ordered(c, [](std::partial_ordering o) { return o >= 0; });
+  if (order == 0) return bool_value(c.chosen.name.ends_with("=_"));
+  return bool_value(c.chosen.name.starts_with(order < 0 ? "_<" : "_>"));
 }
 value size_value(const call& c) { return int_value(std::int64_t(size_of(c.run, c[0]))); }
 value index_value(const call& c) { return index_into(c.run, c[0], c[1], false); }
@@ -107,26 +96,11 @@ constexpr declaration operator_table[] = {
     {"T::size() -> int for string bytes", size_value},
     {"list<A>::size() -> int", size_value},
     {"map<A, B>::size() -> int", size_value},
-    {"_<_(int, T) -> bool for int uint double", is_less},
-    {"_<_(uint, T) -> bool for int uint double", is_less},
-    {"_<_(double, T) -> bool for int uint double", is_less},
-    {"_<_(T, T) -> bool for bool timestamp duration", is_less},
-    {"_<_(T, T) -> bool for string bytes", is_less, pricing::comparison},
-    {"_<=_(int, T) -> bool for int uint double", is_at_most},
-    {"_<=_(uint, T) -> bool for int uint double", is_at_most},
-    {"_<=_(double, T) -> bool for int uint double", is_at_most},
-    {"_<=_(T, T) -> bool for bool timestamp duration", is_at_most},
-    {"_<=_(T, T) -> bool for string bytes", is_at_most, pricing::comparison},
-    {"_>_(int, T) -> bool for int uint double", is_greater},
-    {"_>_(uint, T) -> bool for int uint double", is_greater},
-    {"_>_(double, T) -> bool for int uint double", is_greater},
-    {"_>_(T, T) -> bool for bool timestamp duration", is_greater},
-    {"_>_(T, T) -> bool for string bytes", is_greater, pricing::comparison},
-    {"_>=_(int, T) -> bool for int uint double", is_at_least},
-    {"_>=_(uint, T) -> bool for int uint double", is_at_least},
-    {"_>=_(double, T) -> bool for int uint double", is_at_least},
-    {"_>=_(T, T) -> bool for bool timestamp duration", is_at_least},
-    {"_>=_(T, T) -> bool for string bytes", is_at_least, pricing::comparison},
+    {"_<_|_<=_|_>_|_>=_(int, T) -> bool for int uint double", ordered},
+    {"_<_|_<=_|_>_|_>=_(uint, T) -> bool for int uint double", ordered},
+    {"_<_|_<=_|_>_|_>=_(double, T) -> bool for int uint double", ordered},
+    {"_<_|_<=_|_>_|_>=_(T, T) -> bool for bool timestamp duration", ordered},
+    {"_<_|_<=_|_>_|_>=_(T, T) -> bool for string bytes", ordered, pricing::comparison},
 };
 
 } // namespace

@@ -140,10 +140,7 @@ value quoted_string(const call& c) {
 }
 
 value escaped_pointer_key(const call& c) {
-  std::string out;
-  for (char each : c[0].text())
-    out += each == '~' ? "~0" : each == '/' ? "~1" : std::string_view(&each, 1);
-  return c.run.text(out);
+  return c.run.text(text::replace_all(text::replace_all(c[0].text(), "~", "~0"), "/", "~1"));
 }
 
 /// The pattern of a call, with the work of compiling it and of one search counted.

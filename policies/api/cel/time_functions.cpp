@@ -29,51 +29,26 @@ std::optional<std::int64_t> zone_offset(std::string_view zone) {
   return sign * (*hours * 3600 + *minutes * 60);
 }
 
-enum class time_part {
-  year,
-  month,
-  day_of_year,
-  day_of_month,
-  date,
-  day_of_week,
-  hours,
-  minutes,
-  seconds,
-  milliseconds
-};
-
-value part_of_time(const call& c, time_part part) {
+value part_of_time(const call& c) {
   const auto offset = c.count() == 2 ? zone_offset(c[1].text()) : 0;
   if (!offset) return c.run.error("unknown time zone " + std::string(c[1].text()));
   const std::chrono::sys_seconds local{std::chrono::seconds(c[0].integer + *offset)};
   const auto midnight = std::chrono::floor<std::chrono::days>(local);
   const std::chrono::year_month_day date(midnight);
   const auto seconds = (local - midnight).count();
-  switch (part) {
-  case time_part::year:
-    return int_value(int(date.year()));
-  case time_part::month:
-    return int_value(unsigned(date.month()) - 1);
-  case time_part::day_of_year:
-    return int_value((midnight - std::chrono::sys_days(date.year() / 1 / 1)).count());
-  case time_part::day_of_month:
-    return int_value(unsigned(date.day()) - 1);
-  case time_part::date:
-    return int_value(unsigned(date.day()));
-  case time_part::day_of_week:
-    return int_value(std::chrono::weekday(midnight).c_encoding());
-  case time_part::hours:
-    return int_value(seconds / 3600);
-  case time_part::minutes:
-    return int_value(seconds / 60 % 60);
-  case time_part::seconds:
-    return int_value(seconds % 60);
-  default:
-    return int_value(std::int64_t(c[0].size) / 1'000'000);
-  }
+  const auto name = c.chosen.name;
+  if (name == "getFullYear") return int_value(int(date.year()));
+  if (name == "getMonth") return int_value(unsigned(date.month()) - 1);
+  if (name == "getDayOfYear") return int_value((midnight - std::chrono::sys_days(date.year() / 1 / 1)).count());
+  if (name == "getDayOfMonth") return int_value(unsigned(date.day()) - 1);
+  if (name == "getDate") return int_value(unsigned(date.day()));
+  if (name == "getDayOfWeek") return int_value(std::chrono::weekday(midnight).c_encoding());
+  if (name == "getHours") return int_value(seconds / 3600);
+  if (name == "getMinutes") return int_value(seconds / 60 % 60);
+  if (name == "getSeconds") return int_value(seconds % 60);
+  return int_value(std::int64_t(c[0].size) / 1'000'000);
 }
 
-template <time_part Part> value time_getter(const call& c) { return part_of_time(c, Part); }
 template <std::int64_t Unit> value duration_getter(const call& c) { return int_value(c[0].integer / Unit); }
 
 constexpr declaration time_table[] = {
@@ -85,26 +60,10 @@ constexpr declaration time_table[] = {
     {"duration::getMinutes() -> int", duration_getter<60 * nanos_per_second>},
     {"duration::getSeconds() -> int", duration_getter<nanos_per_second>},
     {"duration::getMilliseconds() -> int", duration_getter<1'000'000>},
-    {"timestamp::getFullYear() -> int", time_getter<time_part::year>},
-    {"timestamp::getFullYear(string) -> int", time_getter<time_part::year>},
-    {"timestamp::getMonth() -> int", time_getter<time_part::month>},
-    {"timestamp::getMonth(string) -> int", time_getter<time_part::month>},
-    {"timestamp::getDayOfYear() -> int", time_getter<time_part::day_of_year>},
-    {"timestamp::getDayOfYear(string) -> int", time_getter<time_part::day_of_year>},
-    {"timestamp::getDayOfMonth() -> int", time_getter<time_part::day_of_month>},
-    {"timestamp::getDayOfMonth(string) -> int", time_getter<time_part::day_of_month>},
-    {"timestamp::getDate() -> int", time_getter<time_part::date>},
-    {"timestamp::getDate(string) -> int", time_getter<time_part::date>},
-    {"timestamp::getDayOfWeek() -> int", time_getter<time_part::day_of_week>},
-    {"timestamp::getDayOfWeek(string) -> int", time_getter<time_part::day_of_week>},
-    {"timestamp::getHours() -> int", time_getter<time_part::hours>},
-    {"timestamp::getHours(string) -> int", time_getter<time_part::hours>},
-    {"timestamp::getMinutes() -> int", time_getter<time_part::minutes>},
-    {"timestamp::getMinutes(string) -> int", time_getter<time_part::minutes>},
-    {"timestamp::getSeconds() -> int", time_getter<time_part::seconds>},
-    {"timestamp::getSeconds(string) -> int", time_getter<time_part::seconds>},
-    {"timestamp::getMilliseconds() -> int", time_getter<time_part::milliseconds>},
-    {"timestamp::getMilliseconds(string) -> int", time_getter<time_part::milliseconds>},
+    {"timestamp::getFullYear|getMonth|getDayOfYear|getDayOfMonth|getDate|getDayOfWeek() -> int", part_of_time},
+    {"timestamp::getFullYear|getMonth|getDayOfYear|getDayOfMonth|getDate|getDayOfWeek(string) -> int", part_of_time},
+    {"timestamp::getHours|getMinutes|getSeconds|getMilliseconds() -> int", part_of_time},
+    {"timestamp::getHours|getMinutes|getSeconds|getMilliseconds(string) -> int", part_of_time},
 };
 
 } // namespace

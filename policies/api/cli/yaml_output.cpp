@@ -11,8 +11,8 @@ namespace troupe::policies::kubectl {
 
 namespace {
 
-bool is_decimal(char c) { return c >= '0' && c <= '9'; }
-bool is_letter(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0 || (c & 0x80) != 0; }
+using text::is_digit;
+bool is_letter(char c) { return text::is_letter(c) || (c & 0x80) != 0; }
 
 /// Runs of digits count as numbers, and letters come after everything else.
 bool key_before(std::string_view a, std::string_view b) {
@@ -21,9 +21,9 @@ bool key_before(std::string_view a, std::string_view b) {
   if (is_letter(a[at]) != is_letter(b[at])) return is_letter(b[at]);
   const auto rank = [at](std::string_view key) {
     auto begin = at, end = at;
-    while (begin > 0 && is_decimal(key[begin - 1]))
+    while (begin > 0 && is_digit(key[begin - 1]))
       --begin;
-    while (end < key.size() && is_decimal(key[end]))
+    while (end < key.size() && is_digit(key[end]))
       ++end;
     double number = 0;
     for (const char digit : key.substr(begin, end - begin))
@@ -35,7 +35,7 @@ bool key_before(std::string_view a, std::string_view b) {
 
 /// "2024-01-31", perhaps with a time, or the "1:30" that is 90 in YAML 1.1.
 bool is_date_or_sexagesimal(const std::string& text) {
-  if (!is_decimal(text[0])) return false;
+  if (!is_digit(text[0])) return false;
   const auto date = split(text.substr(0, text.find_first_of("Tt ")), '-');
   if (date.size() == 3 && date[0].size() == 4 && date[1].size() <= 2 && date[2].size() <= 2)
     return parse_integer(date[0]) && parse_integer(date[1]) && parse_integer(date[2]) &&

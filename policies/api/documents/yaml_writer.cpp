@@ -72,8 +72,9 @@ std::string number_text(double number) {
 }
 
 std::string scalar(const json::value& v, yaml_scalars scalars) {
-  if (v.is_double()) return scalars == yaml_scalars::json ? fmt::format("{}", v.get_double()) : number_text(v.get_double());
-  return v.is_string() && scalars == yaml_scalars::plain ? yaml_string(v.get_string()) : json::serialize(v);
+  const bool plain = scalars == yaml_scalars::plain;
+  if (v.is_double()) return plain ? number_text(v.get_double()) : fmt::format("{}", v.get_double());
+  return v.is_string() && plain ? yaml_string(v.get_string()) : json::serialize(v);
 }
 
 bool is_block(const json::value& v) {

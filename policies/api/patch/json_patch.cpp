@@ -10,11 +10,7 @@ namespace {
 
 /// kube-apiserver does not tell the client which operation failed or why.
 api::status does_not_apply() {
-  api::status s;
-  s.code = 422;
-  s.reason = "Invalid";
-  s.message = "the server rejected our request due to an error in our request";
-  return s;
+  return {422, "Invalid", "the server rejected our request due to an error in our request"};
 }
 
 std::size_t depth(const json::value& v) {

@@ -21,11 +21,7 @@ using problem = std::optional<api::status>; ///< empty means success
 api::status bad(std::string text) { return api::bad_request(std::move(text)); }
 
 /// Of these mistakes Kubernetes says that they are its own.
-api::status failed(std::string text) {
-  api::status s;
-  s.message = std::move(text);
-  return s;
-}
+api::status failed(std::string text) { return {.message = std::move(text)}; }
 
 api::status no_merge_key(const json::value& item, std::string_view merge_key) {
   return failed(fmt::format("map: {} does not contain declared merge key: {}", go_text(item), merge_key));
@@ -36,10 +32,7 @@ api::status unknown_directive(const json::value& value, const json::object& patc
 }
 
 api::status list_of_lists() {
-  auto s = bad("the server rejected our request due to an error in our request");
-  s.code = 422;
-  s.reason = "Invalid";
-  return s;
+  return {422, "Invalid", "the server rejected our request due to an error in our request"};
 }
 
 bool is_directive(std::string_view key) {

@@ -3,6 +3,7 @@
 #include "policies/api/schema/decode.hpp"
 #include "policies/api/schema/json_reader.hpp"
 #include "policies/api/schema/yaml_reader.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::schema {
@@ -38,24 +39,14 @@ api::result<json::value> parse_document(body_format format, std::string_view byt
   if (bytes.size() > limits.bytes_max)
     return api::failure(api::request_entity_too_large(fmt::format("limit is {}", limits.bytes_max)));
   document_tree tree;
-  tl::expected<void, std::string> read;
-  if (format == body_format::yaml) {
-    std::vector<std::string> duplicates;
-    read = read_yaml(bytes, limits, tree, duplicates);
-  } else {
-    read = read_json(bytes, limits, tree);
-  }
+  std::vector<std::string> duplicates;
+  auto read = format == body_format::yaml ? read_yaml(bytes, limits, tree, duplicates) : read_json(bytes, limits, tree);
   if (!read) return api::failure(api::bad_request(std::move(read.error())));
   return to_json(*tree.root);
 }
 
 std::string strict_error_text(const std::vector<std::string>& strict_errors) {
-  std::string out = "strict decoding error: ";
-  for (auto& error : strict_errors) {
-    if (&error != strict_errors.data()) out += ", ";
-    out += error;
-  }
-  return out;
+  return "strict decoding error: " + text::join(strict_errors, ", ");
 }
 
 } // namespace troupe::policies::schema

@@ -7,7 +7,6 @@
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <limits>
 #include <memory>
 #include <optional>
 
@@ -17,24 +16,6 @@ namespace {
 
 constexpr std::size_t strict_errors_max = 100;
 
-std::string_view word_of(const node& from) {
-  switch (from.is) {
-  case node::shape::null:
-    return "null";
-  case node::shape::truth:
-    return "bool";
-  case node::shape::number:
-    return "number";
-  case node::shape::string:
-    return "string";
-  case node::shape::object:
-    return "object";
-  case node::shape::array:
-    return "array";
-  }
-  return {};
-}
-
 value_kind kind_of(const node& from) {
   return from.is == node::shape::object  ? value_kind::object
          : from.is == node::shape::array ? value_kind::array
@@ -42,11 +23,10 @@ value_kind kind_of(const node& from) {
                                          : value_kind::any;
 }
 
-/// A number as a whole one within bounds; Go refuses "1.0" and "1e3" for integers.
-bool whole_number(std::string_view text, std::int64_t low, std::int64_t high, std::int64_t& out) {
-  const auto number = text::parse_integer<std::int64_t>(text);
-  out = number.value_or(0);
-  return number && out >= low && out <= high;
+/// Returns nothing if the number is out of range. Go also rejects "1.0" and "1e3" as integers.
+std::optional<std::int64_t> whole_number(std::string_view text, value_kind kind) {
+  if (kind == value_kind::int32) return text::parse_integer<std::int32_t>(text);
+  return text::parse_integer<std::int64_t>(text);
 }
 
 /// Copies made for joined duplicates; past it the later one simply counts, so that no body costs quadratic work.
@@ -199,14 +179,9 @@ bool conformer::convert(const node& from, const value_info& to, json::value& out
 
 bool conformer::convert_whole(const node& from, const value_info& to, json::value& out) {
   if (from.is != node::shape::number) return mismatch(from, word_of(from), to.go_type, out);
-  using limits32 = std::numeric_limits<std::int32_t>;
-  using limits64 = std::numeric_limits<std::int64_t>;
-  const bool small = to.kind == value_kind::int32;
-  std::int64_t number = 0;
-  if (!whole_number(from.text, small ? limits32::min() : limits64::min(), small ? limits32::max() : limits64::max(),
-                    number))
-    return mismatch(from, "number " + std::string(from.text), to.go_type, out);
-  out = number;
+  const auto number = whole_number(from.text, to.kind);
+  if (!number) return mismatch(from, "number " + std::string(from.text), to.go_type, out);
+  out = *number;
   return true;
 }
 
@@ -235,12 +210,10 @@ bool conformer::convert_text_form(const node& from, const value_info& to, json::
       out.emplace_string() = from.text;
       return true;
     }
-    std::int64_t number = 0;
     if (from.is != node::shape::number) return not_text("int32");
-    using limits = std::numeric_limits<std::int32_t>;
-    if (!whole_number(from.text, limits::min(), limits::max(), number))
-      return abort(from, type_error("number " + std::string(from.text), "int32"), out);
-    out = number;
+    const auto number = whole_number(from.text, value_kind::int32);
+    if (!number) return abort(from, type_error("number " + std::string(from.text), "int32"), out);
+    out = *number;
     return true;
   }
   if (to.kind == value_kind::quantity) {
@@ -281,16 +254,12 @@ bool conformer::convert_map(const node& from, const value_info& to, json::value&
   auto& members = out.emplace_object();
   members.reserve(from.size);
   for (auto* member = from.first; member; member = member->next) {
-    const bool seen = members.contains(member->key);
-    if (seen) note_strict("duplicate", member->key, member->order);
+    if (members.contains(member->key)) note_strict("duplicate", member->key, member->order);
     path_.push_back({step::what::key, member->key, 0, nullptr});
     json::value value;
     if (!convert(*member, *to.element, value)) value = zero_element(*to.element);
     path_.pop_back();
-    if (seen)
-      members[member->key] = std::move(value);
-    else
-      members.emplace(member->key, std::move(value));
+    members.insert_or_assign(member->key, std::move(value));
   }
   sort_members(members);
   return true;

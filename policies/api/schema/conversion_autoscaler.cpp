@@ -13,59 +13,43 @@ constexpr std::string_view current_annotation = "autoscaling.alpha.kubernetes.io
 constexpr std::string_view behavior_annotation = "autoscaling.alpha.kubernetes.io/behavior";
 constexpr std::string_view conditions_annotation = "autoscaling.alpha.kubernetes.io/conditions";
 
-/// Where one value lies in a metric of v2 (`inner` may be empty) and in the older form that the annotations hold.
+enum class side : bool { spec, status };
+
+/// The path of a value in a v2 metric, and its name in the older form that the annotations use.
 struct place {
-  std::string_view outer, inner, old;
+  std::string_view outer; ///< Empty means "target" in a spec and "current" in a status.
+  std::string_view inner; ///< Empty if `outer` is the value itself.
+  std::string_view old_in_spec, old_in_status = old_in_spec;
+
+  [[nodiscard]] std::string_view parent(side which) const {
+    return !outer.empty() ? outer : which == side::spec ? "target" : "current";
+  }
+  [[nodiscard]] std::string_view old(side which) const { return which == side::spec ? old_in_spec : old_in_status; }
 };
 
-constexpr place resource_spec[] = {{"name", "", "name"},
-                                   {"target", "averageUtilization", "targetAverageUtilization"},
-                                   {"target", "averageValue", "targetAverageValue"},
-                                   {"container", "", "container"}};
-constexpr place resource_status[] = {{"name", "", "name"},
-                                     {"current", "averageUtilization", "currentAverageUtilization"},
-                                     {"current", "averageValue", "currentAverageValue"},
-                                     {"container", "", "container"}};
-constexpr place pods_spec[] = {{"metric", "name", "metricName"},
-                               {"metric", "selector", "selector"},
-                               {"target", "averageValue", "targetAverageValue"}};
-constexpr place pods_status[] = {{"metric", "name", "metricName"},
-                                 {"metric", "selector", "selector"},
-                                 {"current", "averageValue", "currentAverageValue"}};
-constexpr place object_spec[] = {{"describedObject", "", "target"},
-                                 {"metric", "name", "metricName"},
-                                 {"metric", "selector", "selector"},
-                                 {"target", "value", "targetValue"},
-                                 {"target", "averageValue", "averageValue"}};
-constexpr place object_status[] = {{"describedObject", "", "target"},
-                                   {"metric", "name", "metricName"},
-                                   {"metric", "selector", "selector"},
-                                   {"current", "value", "currentValue"},
-                                   {"current", "averageValue", "averageValue"}};
-constexpr place external_spec[] = {{"metric", "name", "metricName"},
-                                   {"metric", "selector", "metricSelector"},
-                                   {"target", "value", "targetValue"},
-                                   {"target", "averageValue", "targetAverageValue"}};
-constexpr place external_status[] = {{"metric", "name", "metricName"},
-                                     {"metric", "selector", "metricSelector"},
-                                     {"current", "value", "currentValue"},
-                                     {"current", "averageValue", "currentAverageValue"}};
+constexpr place name_place{"metric", "name", "metricName"};
+constexpr place selector_place{"metric", "selector", "selector"};
+constexpr place value_place{"", "value", "targetValue", "currentValue"};
+constexpr place average_place{"", "averageValue", "targetAverageValue", "currentAverageValue"};
+constexpr place percent_place{"", "averageUtilization", "targetAverageUtilization", "currentAverageUtilization"};
 
-/// The members of one kind of metric, for wanted values (spec) and observed ones (status).
+constexpr place resource_places[] = {
+    {"name", "", "name"}, percent_place, average_place, {"container", "", "container"}};
+constexpr place pods_places[] = {name_place, selector_place, average_place};
+constexpr place object_places[] = {
+    {"describedObject", "", "target"}, name_place, selector_place, value_place, {"", "averageValue", "averageValue"}};
+constexpr place external_places[] = {name_place, {"metric", "selector", "metricSelector"}, value_place, average_place};
+
 struct metric_form {
   std::string_view member;
-  std::span<const place> spec, status;
+  std::span<const place> places;
 };
 
-constexpr metric_form metric_forms[] = {
-    {"resource", resource_spec, resource_status},
-    {"containerResource", resource_spec, resource_status},
-    {"pods", pods_spec, pods_status},
-    {"object", object_spec, object_status},
-    {"external", external_spec, external_status},
-};
-
-enum class side : bool { spec, status };
+constexpr metric_form metric_forms[] = {{"resource", resource_places},
+                                        {"containerResource", resource_places},
+                                        {"pods", pods_places},
+                                        {"object", object_places},
+                                        {"external", external_places}};
 
 json::value metric_to_old(const json::value& metric, side which) {
   json::object out;
@@ -73,9 +57,9 @@ json::value metric_to_old(const json::value& metric, side which) {
   for (auto& form : metric_forms)
     if (auto* body = api::object_at(metric, {form.member})) {
       auto& to = out[form.member].emplace_object();
-      for (auto& p : which == side::spec ? form.spec : form.status)
-        if (auto* value = p.inner.empty() ? body->if_contains(p.outer) : api::find(*body, {p.outer, p.inner}))
-          to[p.old] = *value;
+      for (auto& p : form.places)
+        if (auto* value = p.inner.empty() ? body->if_contains(p.outer) : api::find(*body, {p.parent(which), p.inner}))
+          to[p.old(which)] = *value;
     }
   return out;
 }
@@ -86,12 +70,12 @@ json::value metric_from_old(const json::value& metric, side which) {
   for (auto& form : metric_forms)
     if (auto* body = api::object_at(metric, {form.member})) {
       auto& to = out[form.member].emplace_object();
-      for (auto& p : which == side::spec ? form.spec : form.status)
-        if (auto* value = body->if_contains(p.old)) {
+      for (auto& p : form.places)
+        if (auto* value = body->if_contains(p.old(which))) {
           if (p.inner.empty())
             to[p.outer] = *value;
           else
-            api::set_at(to, {p.outer, p.inner}, *value);
+            api::set_at(to, {p.parent(which), p.inner}, *value);
         }
       if (which == side::status) continue;
       auto& target = api::ensure_object(to, {"target"});

@@ -97,22 +97,15 @@ constexpr std::string_view interpret_type =
 tl::expected<self_description, std::string> describe(const node& root) {
   self_description out;
   if (root.is == node::shape::null) return out;
-  auto word = [](const node& n) {
-    return n.is == node::shape::array    ? "array"
-           : n.is == node::shape::object ? "object"
-           : n.is == node::shape::string ? "string"
-           : n.is == node::shape::truth  ? "bool"
-                                         : "number";
-  };
   if (root.is != node::shape::object)
     return tl::unexpected(
-        fmt::format("json: cannot unmarshal {} into Go value of type {}", word(root), interpret_type));
+        fmt::format("json: cannot unmarshal {} into Go value of type {}", word_of(root), interpret_type));
   for (auto* member = root.first; member; member = member->next) {
     const bool version = member->key == "apiVersion";
     if ((!version && member->key != "kind") || member->is == node::shape::null) continue;
     if (member->is != node::shape::string)
-      return tl::unexpected(
-          fmt::format("json: cannot unmarshal {} into Go struct field .{} of type string", word(*member), member->key));
+      return tl::unexpected(fmt::format("json: cannot unmarshal {} into Go struct field .{} of type string",
+                                        word_of(*member), member->key));
     (version ? out.api_version : out.kind) = member->text;
   }
   return out;

@@ -1,5 +1,7 @@
 #include "policies/api/schema/descriptor_loader.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/api/schema/conversion.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -10,31 +12,11 @@ namespace {
 
 using api::string_at;
 
-template <class Each> void split(std::string_view text, char separator, Each each) {
-  while (!text.empty()) {
-    auto end = std::min(text.find(separator), text.size());
-    each(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-}
-
 verb_set parse_verbs(std::string_view list) {
+  const auto names = text::split(list, ',');
   verb_set out;
   for (unsigned v = 0; v <= static_cast<unsigned>(verb::watch); ++v)
-    if (list == "*") out.add(static_cast<verb>(v));
-  if (list == "*") return out;
-  split(list, ',', [&](std::string_view name) {
-    for (unsigned v = 0; v <= static_cast<unsigned>(verb::watch); ++v)
-      if (text(static_cast<verb>(v)) == name) out.add(static_cast<verb>(v));
-  });
-  return out;
-}
-
-std::vector<std::string> texts(const json::object& from, std::string_view name) {
-  std::vector<std::string> out;
-  if (auto* list = api::array_at(from, {name}))
-    for (auto& item : *list)
-      out.emplace_back(item.get_string());
+    if (list == "*" || std::ranges::count(names, text(static_cast<verb>(v))) > 0) out.add(static_cast<verb>(v));
   return out;
 }
 
@@ -47,9 +29,9 @@ api::group_version_kind parse_kind(std::string_view text) {
 std::string kind_key(const api::group_version_kind& k) { return fmt::format("{}/{}/{}", k.group, k.version, k.kind); }
 
 std::vector<std::string> parse_path(std::string_view text) {
-  std::vector<std::string> out;
-  split(text, '.', [&](std::string_view part) { out.emplace_back(part); });
-  return out;
+  if (text.empty()) return {};
+  const auto parts = text::split(text, '.');
+  return {parts.begin(), parts.end()};
 }
 
 /// What the field set of an object holds where the member is left out: Go prints the zero of the member's type.
@@ -78,14 +60,14 @@ selectable_field parse_field(std::string_view text, const type_info& type) {
   return out;
 }
 
-void fill_fields(descriptor& d, const json::object& from) {
-  auto own = texts(from, "fields");
+void fill_fields(descriptor& d, const json::value& from) {
+  auto own = api::strings_at(from, {"fields"});
   d.unknown_field_message = string_at(
       from, {"unknownField"}, R"("<label>" is not a known field selector: only "metadata.name", "metadata.namespace")");
   if (own.empty()) own = {"metadata.name", "metadata.namespace"};
   for (auto& text : own)
     d.fields.push_back(parse_field(text, *d.type));
-  for (auto& name : texts(from, "indexed"))
+  for (auto& name : api::strings_at(from, {"indexed"}))
     for (auto& field : d.fields)
       field.indexed |= field.name == name;
   if (auto* aliases = api::object_at(from, {"aliases"}))
@@ -102,7 +84,7 @@ generation_rule parse_generation(std::string_view text) {
   return text == "fixed" ? generation_rule::fixed : generation_rule::none;
 }
 
-void fill_rules(descriptor& d, const json::object& from) {
+void fill_rules(descriptor& d, const json::value& from) {
   d.generation = parse_generation(string_at(from, {"generation"}));
   d.first_generation = static_cast<int>(api::int_at(from, {"firstGeneration"}));
   d.create_on_update = api::bool_at(from, {"createOnUpdate"});
@@ -117,15 +99,15 @@ void fill_rules(descriptor& d, const json::object& from) {
                                          : garbage_default::background;
 }
 
-descriptor load(const json::object& from, const type_tables_loaded& types) {
+descriptor load(const json::value& from, const type_tables_loaded& types) {
   descriptor d;
   d.gvk = {std::string(string_at(from, {"group"})), std::string(string_at(from, {"version"})),
            std::string(string_at(from, {"kind"}))};
   d.resource = {d.gvk.group, std::string(string_at(from, {"plural"}))};
   d.singular = string_at(from, {"singular"});
   d.list_kind = d.gvk.kind + "List";
-  d.short_names = texts(from, "short");
-  d.categories = texts(from, "categories");
+  d.short_names = api::strings_at(from, {"short"});
+  d.categories = api::strings_at(from, {"categories"});
   d.namespaced = api::bool_at(from, {"namespaced"});
   d.verbs = parse_verbs(string_at(from, {"verbs"}));
   d.storage_version_hash = string_at(from, {"hash"});
@@ -158,7 +140,7 @@ std::vector<descriptor> load_descriptors(std::string_view table, const type_tabl
   std::vector<descriptor> out;
   out.reserve(document.get_array().size());
   for (auto& entry : document.get_array())
-    out.push_back(load(entry.get_object(), types));
+    out.push_back(load(entry, types));
   return out;
 }
 

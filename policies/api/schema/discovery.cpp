@@ -13,10 +13,10 @@ std::string aggregated_type(std::string_view version) {
   return fmt::format("application/json;g=apidiscovery.k8s.io;v={};as=APIGroupDiscoveryList", version);
 }
 
-static_document_ptr make(const json::value& body, std::string type) {
+static_document_ptr make(const json::value& body, std::string_view type = plain_type) {
   auto out = std::make_shared<static_document>();
   out->body = json::serialize(body) + "\n";
-  out->content_type = std::move(type);
+  out->content_type = type;
   out->etag = fmt::format("\"{:016X}\"", fingerprint(out->body));
   return out;
 }
@@ -176,9 +176,8 @@ form wanted(std::string_view range) {
   auto type = trim(range.substr(0, range.find(';')));
   if (type != plain_type && type != "*/*" && type != "application/*") return form::none;
   std::string_view group, version, as;
-  while (range.find(';') != range.npos) {
-    range.remove_prefix(range.find(';') + 1);
-    auto parameter = trim(range.substr(0, range.find(';')));
+  for (const auto part : text::split(range, ';')) {
+    auto parameter = trim(part);
     auto equals = parameter.find('=');
     auto name = parameter.substr(0, equals);
     auto value = equals == parameter.npos ? std::string_view() : parameter.substr(equals + 1);
@@ -194,7 +193,7 @@ form wanted(std::string_view range) {
 } // namespace
 
 discovery::discovery(const registry& types, std::string_view server_address) {
-  documents_["/api"] = {make(api_versions(server_address), std::string(plain_type)),
+  documents_["/api"] = {make(api_versions(server_address)),
                         make(aggregated(types, true, "v2"), aggregated_type("v2")),
                         make(aggregated(types, true, "v2beta1"), aggregated_type("v2beta1"))};
   json::object groups{{"kind", "APIGroupList"}, {"apiVersion", "v1"}};
@@ -202,17 +201,17 @@ discovery::discovery(const registry& types, std::string_view server_address) {
   for (auto& gv : types.group_versions()) {
     auto path =
         gv.group.empty() ? fmt::format("/api/{}", gv.version) : fmt::format("/apis/{}/{}", gv.group, gv.version);
-    documents_[path].plain = make(legacy_resources(types, gv), std::string(plain_type));
+    documents_[path].plain = make(legacy_resources(types, gv));
     auto group_path = fmt::format("/apis/{}", gv.group);
     if (gv.group.empty() || documents_.contains(group_path)) continue;
     auto entry = group_entry(types, gv.group);
     json::object group{{"kind", "APIGroup"}, {"apiVersion", "v1"}};
     for (auto& member : entry)
       group[member.key()] = member.value();
-    documents_[group_path].plain = make(group, std::string(plain_type));
+    documents_[group_path].plain = make(group);
     list.push_back(std::move(entry));
   }
-  documents_["/apis"] = {make(groups, std::string(plain_type)),
+  documents_["/apis"] = {make(groups),
                          make(aggregated(types, false, "v2"), aggregated_type("v2")),
                          make(aggregated(types, false, "v2beta1"), aggregated_type("v2beta1"))};
 }
@@ -221,10 +220,8 @@ static_document_ptr discovery::answer(std::string_view path, std::string_view ac
   auto found = documents_.find(path);
   if (found == documents_.end()) return nullptr;
   auto& have = found->second;
-  while (!accept.empty()) {
-    auto end = accept.find(',');
-    auto asked = wanted(accept.substr(0, end));
-    accept.remove_prefix(end == accept.npos ? accept.size() : end + 1);
+  for (const auto range : text::split(accept, ',')) {
+    const auto asked = wanted(range);
     if (asked == form::plain) return have.plain;
     if (asked == form::v2 && have.v2) return have.v2;
     if (asked == form::v2beta1 && have.v2beta1) return have.v2beta1;

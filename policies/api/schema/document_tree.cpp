@@ -87,6 +87,11 @@ void find_duplicates(const node& in, const std::string& path, std::vector<std::s
 
 } // namespace
 
+std::string_view word_of(const node& value) noexcept {
+  static constexpr std::string_view by_shape[] = {"null", "bool", "number", "string", "object", "array"};
+  return by_shape[static_cast<std::size_t>(value.is)];
+}
+
 std::vector<std::string> duplicate_members(const node& root) {
   std::vector<std::string> out;
   find_duplicates(root, {}, out);

@@ -25,6 +25,9 @@ struct node {
   node* next = nullptr;
 };
 
+/// Returns the type's name in Go's decoding errors, such as "bool" or "object".
+[[nodiscard]] std::string_view word_of(const node& value) noexcept;
+
 /// Holds the nodes of one document.
 class document_tree {
 public:

@@ -67,11 +67,7 @@ private:
     json::array parameters;
     auto add = [&](std::string_view name, std::string_view description) {
       json::object p{{"name", name}, {"in", "path"}, {"description", description}, {"required", true}};
-      if (v2_)
-        p["type"] = "string", p["uniqueItems"] = true;
-      else
-        p["schema"] = json::object{{"type", "string"}, {"uniqueItems", true}};
-      parameters.push_back(std::move(p));
+      parameters.push_back(with_type(std::move(p), "string"));
     };
     if (with_name) add("name", fmt::format("Name of the {}.", of_.gvk.kind));
     if (with_namespace) add("namespace", "Namespace of the object.");
@@ -80,19 +76,15 @@ private:
     return out;
   }
 
-  json::value query(const parameter& p) const {
-    json::object out{{"name", p.name}, {"in", "query"}, {"description", p.description}};
-    if (v2_)
-      out["type"] = p.type, out["uniqueItems"] = true;
-    else
-      out["schema"] = json::object{{"type", p.type}, {"uniqueItems", true}};
+  json::value with_type(json::object out, std::string_view type) const {
+    auto& schema = v2_ ? out : out["schema"].emplace_object();
+    schema["type"] = type;
+    schema["uniqueItems"] = true;
     return out;
   }
 
-  json::array write_parameters(std::string_view action) const {
-    json::array out{query(dry_run), query(field_manager), query(field_validation_query)};
-    if (action == "patch") out.push_back(query(force));
-    return out;
+  json::value query(const parameter& p) const {
+    return with_type({{"name", p.name}, {"in", "query"}, {"description", p.description}}, p.type);
   }
 
   void add_body(json::object& operation, std::string_view type_name, const std::vector<std::string_view>& media,
@@ -155,51 +147,49 @@ private:
     return operation("list", id("list", tail), of_.gvk, std::move(parameters), answer);
   }
 
-  void write_collection(json::object& out) const {
-    if (of_.verbs.has(verb::list)) out["get"] = list_operation("");
-    if (of_.verbs.has(verb::create)) {
-      auto create = operation("post", id("create"), of_.gvk, write_parameters("post"), of_.type->name);
-      add_body(create, of_.type->name, {"application/json"}, true);
-      out["post"] = std::move(create);
+  /// `action` is "post", "put" or "patch".
+  json::object write_operation(std::string_view action, std::string_view name, const api::group_version_kind& kind,
+                               const type_info& type) const {
+    json::array parameters{query(dry_run), query(field_manager), query(field_validation_query)};
+    std::vector<std::string_view> media{"application/json"};
+    if (action == "patch") {
+      parameters.push_back(query(force));
+      media = {"application/json-patch+json", "application/merge-patch+json", "application/strategic-merge-patch+json",
+               "application/apply-patch+yaml"};
+      // kubectl chooses the type of a patch from this list.
+      if (of_.custom) std::erase(media, "application/strategic-merge-patch+json");
     }
-    if (of_.verbs.has(verb::delete_collection)) {
-      json::array parameters{query(dry_run)};
-      for (auto& p : delete_parameters)
-        parameters.push_back(query(p));
+    auto out = operation(action, name, kind, std::move(parameters), type.name);
+    add_body(out, action == "patch" ? std::string(meta) + "Patch" : std::string(type.name), media, true);
+    return out;
+  }
+
+  json::object delete_operation(std::string_view action, std::string_view name,
+                                const api::group_version_kind& kind) const {
+    json::array parameters{query(dry_run)};
+    for (auto& p : delete_parameters)
+      parameters.push_back(query(p));
+    if (action == "deletecollection")
       for (auto& p : list_parameters)
         if (p.name != "watch" && p.name != "allowWatchBookmarks") parameters.push_back(query(p));
-      auto remove = operation("deletecollection", id("deleteCollection"), of_.gvk, std::move(parameters),
-                              std::string(meta) + "Status");
-      add_body(remove, std::string(meta) + "DeleteOptions", {"application/json"}, false);
-      out["delete"] = std::move(remove);
-    }
+    auto out = operation(action, name, kind, std::move(parameters), std::string(meta) + "Status");
+    add_body(out, std::string(meta) + "DeleteOptions", {"application/json"}, false);
+    return out;
+  }
+
+  void write_collection(json::object& out) const {
+    if (of_.verbs.has(verb::list)) out["get"] = list_operation("");
+    if (of_.verbs.has(verb::create)) out["post"] = write_operation("post", id("create"), of_.gvk, *of_.type);
+    if (of_.verbs.has(verb::delete_collection))
+      out["delete"] = delete_operation("deletecollection", id("deleteCollection"), of_.gvk);
   }
 
   void write_item(json::object& out, verb_set verbs, const api::group_version_kind& kind, const type_info* type,
                   std::string_view tail) const {
     if (verbs.has(verb::get)) out["get"] = operation("get", id("read", tail), kind, {}, type->name);
-    if (verbs.has(verb::update)) {
-      auto put = operation("put", id("replace", tail), kind, write_parameters("put"), type->name);
-      add_body(put, type->name, {"application/json"}, true);
-      out["put"] = std::move(put);
-    }
-    if (verbs.has(verb::patch)) {
-      auto patch = operation("patch", id("patch", tail), kind, write_parameters("patch"), type->name);
-      std::vector<std::string_view> media{"application/json-patch+json", "application/merge-patch+json",
-                                          "application/strategic-merge-patch+json", "application/apply-patch+yaml"};
-      // By this kubectl learns which kind of patch to make.
-      if (of_.custom) std::erase(media, "application/strategic-merge-patch+json");
-      add_body(patch, std::string(meta) + "Patch", media, true);
-      out["patch"] = std::move(patch);
-    }
-    if (verbs.has(verb::remove)) {
-      json::array parameters{query(dry_run)};
-      for (auto& p : delete_parameters)
-        parameters.push_back(query(p));
-      auto remove = operation("delete", id("delete", tail), kind, std::move(parameters), std::string(meta) + "Status");
-      add_body(remove, std::string(meta) + "DeleteOptions", {"application/json"}, false);
-      out["delete"] = std::move(remove);
-    }
+    if (verbs.has(verb::update)) out["put"] = write_operation("put", id("replace", tail), kind, *type);
+    if (verbs.has(verb::patch)) out["patch"] = write_operation("patch", id("patch", tail), kind, *type);
+    if (verbs.has(verb::remove)) out["delete"] = delete_operation("delete", id("delete", tail), kind);
   }
 
   json::array option_parameters(const type_info& options) const {
@@ -233,11 +223,7 @@ private:
         if (sub.verbs.has(needed))
           out[method] = operation("connect", id(name, tail), sub.kind, option_parameters(*sub.type), "");
     } else {
-      if (sub.verbs.has(verb::create)) {
-        auto create = operation("post", id("create", tail), sub.kind, write_parameters("post"), sub.type->name);
-        add_body(create, sub.type->name, {"application/json"}, true);
-        out["post"] = std::move(create);
-      }
+      if (sub.verbs.has(verb::create)) out["post"] = write_operation("post", id("create", tail), sub.kind, *sub.type);
       write_item(out, sub.verbs, sub.kind, sub.type, tail);
     }
   }

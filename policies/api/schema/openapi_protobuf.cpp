@@ -1,4 +1,5 @@
 #include "policies/api/schema/openapi_protobuf.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/api/schema/protobuf_wire.hpp"
 
 // Field numbers are those of gnostic's OpenAPIv2.proto.
@@ -16,28 +17,26 @@ void put_text(std::string& out, std::uint32_t number, const json::object& from, 
 }
 
 void put_texts(std::string& out, std::uint32_t number, const json::object& from, std::string_view name) {
-  auto* value = from.if_contains(name);
-  if (!value || !value->is_array()) return;
-  for (auto& item : value->get_array())
+  for (auto& item : api::list_at(from, {name}))
     wire_writer(out).bytes(number, item.get_string());
 }
 
 void put_flag(std::string& out, std::uint32_t number, const json::object& from, std::string_view name) {
-  auto* value = from.if_contains(name);
-  if (value && value->is_bool() && value->get_bool()) wire_writer(out).number(number, 1);
+  if (api::bool_at(from, {name})) wire_writer(out).number(number, 1);
 }
 
-/// `Any` {2: yaml}: JSON text is YAML, too.
-std::string any(const json::value& value) {
+std::string wrapped(std::uint32_t number, std::string_view message) {
   std::string out;
-  wire_writer(out).bytes(2, json::serialize(value));
+  wire_writer(out).bytes(number, message);
   return out;
 }
 
+/// `Any` {2: yaml}: JSON text is YAML, too.
+std::string any(const json::value& value) { return wrapped(2, json::serialize(value)); }
+
 /// A pair of name and message, as all maps of gnostic are.
 std::string named(std::string_view name, std::string_view message) {
-  std::string out;
-  wire_writer(out).bytes(1, name);
+  auto out = wrapped(1, name);
   wire_writer(out).bytes(2, message);
   return out;
 }
@@ -45,12 +44,6 @@ std::string named(std::string_view name, std::string_view message) {
 void put_extensions(std::string& out, std::uint32_t number, const json::object& from) {
   for (auto& member : from)
     if (member.key().starts_with("x-")) wire_writer(out).bytes(number, named(member.key(), any(member.value())));
-}
-
-std::string wrapped(std::uint32_t number, std::string_view message) {
-  std::string out;
-  wire_writer(out).bytes(number, message);
-  return out;
 }
 
 std::string schema(const json::object& from) {
@@ -104,9 +97,7 @@ std::string parameter(const json::object& from) {
 }
 
 void put_parameters(std::string& out, std::uint32_t number, const json::object& from) {
-  auto* list = from.if_contains("parameters");
-  if (!list) return;
-  for (auto& item : list->get_array())
+  for (auto& item : api::list_at(from, {"parameters"}))
     wire_writer(out).bytes(number, parameter(item.get_object()));
 }
 
@@ -137,14 +128,11 @@ std::string operation(const json::object& from) {
 }
 
 std::string path_item(const json::object& from) {
-  struct method {
-    std::string_view name;
-    std::uint32_t number;
-  };
-  constexpr method methods[] = {{"get", 2}, {"put", 3}, {"post", 4}, {"delete", 5}, {"patch", 8}};
+  constexpr std::pair<std::string_view, std::uint32_t> methods[] = {
+      {"get", 2}, {"put", 3}, {"post", 4}, {"delete", 5}, {"patch", 8}};
   std::string out;
-  for (auto& m : methods)
-    if (auto* value = from.if_contains(m.name)) wire_writer(out).bytes(m.number, operation(value->get_object()));
+  for (auto& [name, number] : methods)
+    if (auto* value = from.if_contains(name)) wire_writer(out).bytes(number, operation(value->get_object()));
   put_parameters(out, 9, from);
   return out;
 }

@@ -84,18 +84,11 @@ json::object field_schema(const field_info& field, openapi_version version) {
     out["default"] = json::parse(field.default_value);
   else if (version == openapi_version::v3 && field.value.kind == value_kind::object && !field.pointer)
     out["default"] = json::object();
-  if (!field.values.empty()) {
-    auto& values = out["enum"].emplace_array();
-    for (auto value : field.values)
-      values.emplace_back(value);
-  }
+  if (!field.values.empty()) out["enum"] = json::array(field.values.begin(), field.values.end());
   if (field.list != list_kind::unmarked) out["x-kubernetes-list-type"] = list_text(field.list);
   if (field.atomic_map) out["x-kubernetes-map-type"] = "atomic";
-  if (!field.list_map_keys.empty()) {
-    auto& keys = out["x-kubernetes-list-map-keys"].emplace_array();
-    for (auto key : field.list_map_keys)
-      keys.emplace_back(key);
-  }
+  if (!field.list_map_keys.empty())
+    out["x-kubernetes-list-map-keys"] = json::array(field.list_map_keys.begin(), field.list_map_keys.end());
   if (!field.merge_key.empty()) out["x-kubernetes-patch-merge-key"] = field.merge_key;
   if (field.patch.merge || field.patch.retain_keys)
     out["x-kubernetes-patch-strategy"] = field.patch.merge && field.patch.retain_keys ? "merge,retainKeys"

@@ -14,24 +14,9 @@ namespace {
 
 /// Go's kind of a value in a document without a type.
 std::string_view kind_of(const json::value& from) noexcept {
-  switch (from.kind()) {
-  case json::kind::null:
-    return "invalid";
-  case json::kind::bool_:
-    return "bool";
-  case json::kind::int64:
-  case json::kind::uint64:
-    return "int64";
-  case json::kind::double_:
-    return "float64";
-  case json::kind::string:
-    return "string";
-  case json::kind::array:
-    return "slice";
-  case json::kind::object:
-    return "map";
-  }
-  return {};
+  if (from.is_number()) return from.is_double() ? "float64" : "int64";
+  if (from.is_structured()) return from.is_array() ? "slice" : "map";
+  return from.is_string() ? "string" : from.is_bool() ? "bool" : "invalid";
 }
 
 std::string_view kind_of(value_kind to) noexcept {

@@ -31,30 +31,17 @@ using text::is_digit;
 
 /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`
 bool looks_like_float(std::string_view t) {
-  std::size_t at = 0;
-  auto sign = [&] {
-    if (at < t.size() && (t[at] == '-' || t[at] == '+')) ++at;
+  const auto skip = [&](std::string_view characters) {
+    const bool found = t.substr(0, 1).find_first_of(characters) == 0;
+    t.remove_prefix(found);
+    return found;
   };
-  auto digits = [&] {
-    auto first = at;
-    while (at < t.size() && is_digit(t[at]))
-      ++at;
-    return at - first;
-  };
-  sign();
-  if (at < t.size() && t[at] == '.') {
-    ++at;
-    if (digits() == 0) return false;
-  } else {
-    if (digits() == 0) return false;
-    if (at < t.size() && t[at] == '.') ++at, digits();
-  }
-  if (at < t.size() && (t[at] == 'e' || t[at] == 'E')) {
-    ++at;
-    sign();
-    if (digits() == 0) return false;
-  }
-  return at == t.size();
+  skip("+-");
+  auto digits = text::take_while(t, is_digit).size();
+  if (skip(".")) digits += text::take_while(t, is_digit).size();
+  if (digits == 0 || !skip("eE")) return digits > 0 && t.empty();
+  skip("+-");
+  return text::all_digits(t);
 }
 
 /// strconv.ParseInt with base 0: prefixes 0x, 0o, 0b, and a leading 0 for octal. Text in decimal, empty if it is none.
@@ -71,11 +58,9 @@ std::string parse_integer(std::string_view t) {
     base = 2, t.remove_prefix(2);
   else if (t.size() > 1 && t[0] == '0')
     base = 8, t.remove_prefix(1);
-  std::uint64_t number = 0;
-  auto [end, error] = std::from_chars(t.data(), t.data() + t.size(), number, base);
-  if (t.empty() || error != std::errc{} || end != t.data() + t.size()) return {};
-  if (negative && number > 9223372036854775808ull) return {};
-  return (negative && number != 0 ? "-" : "") + std::to_string(number);
+  const auto number = text::parse_integer<std::uint64_t>(t, base);
+  if (!number || (negative && *number > 9223372036854775808ull)) return {};
+  return (negative && *number != 0 ? "-" : "") + std::to_string(*number);
 }
 
 /// A double as Go's encoding/json writes it.

@@ -21,21 +21,8 @@ constexpr std::string_view new_token = "create a new one with 'troupe token crea
 
 api::failure refused(api::status s) { return api::failure(std::move(s)); }
 
-api::status forbidden(std::string message) {
-  api::status s;
-  s.code = 403;
-  s.reason = "Forbidden";
-  s.message = std::move(message);
-  return s;
-}
-
-api::status taken(std::string message) {
-  api::status s;
-  s.code = 409;
-  s.reason = "Conflict";
-  s.message = std::move(message);
-  return s;
-}
+api::status forbidden(std::string message) { return {403, "Forbidden", std::move(message)}; }
+api::status taken(std::string message) { return {409, "Conflict", std::move(message)}; }
 
 struct version_number {
   int major = 0, minor = 0;

@@ -26,17 +26,17 @@ bool read_port(const json::object& o, std::string_view name, std::uint16_t& to) 
   return n >= 0 && n <= 65535;
 }
 
-/// Documents of replies carry records in the form that the store has them in.
-tl::expected<cluster::node_record, std::string> record_in(const json::object& o, std::string_view name) {
-  auto* inner = api::object_at(o, {name});
-  if (!inner) return tl::make_unexpected(fmt::format("the response has no {}", name));
-  return cluster::decode_node_record(json::serialize(*inner));
-}
-
-tl::expected<std::vector<cluster::node_record>, std::string> nodes_in(const json::object& o) {
-  auto* inner = api::array_at(o, {"roster"});
-  if (!inner) return tl::make_unexpected(std::string("the response has no node list"));
-  return cluster::decode_nodes(json::serialize(*inner));
+/// Replies contain node records in the format of the store.
+tl::expected<void, std::string> read_nodes(const json::object& reply, cluster::node_record& node,
+                                           std::vector<cluster::node_record>& nodes) {
+  auto* own = api::object_at(reply, {"node"});
+  if (!own) return tl::make_unexpected(std::string("the response has no node"));
+  auto record = cluster::decode_node_record(json::serialize(*own));
+  if (!record) return tl::make_unexpected(record.error());
+  node = std::move(*record);
+  auto* roster = api::array_at(reply, {"roster"});
+  if (!roster) return tl::make_unexpected(std::string("the response has no node list"));
+  return cluster::decode_nodes(json::serialize(*roster)).map([&](auto all) { nodes = std::move(all); });
 }
 
 tl::expected<json::object, std::string> read_reply(std::string_view text) {
@@ -122,12 +122,7 @@ tl::expected<join_reply, std::string> decode_join_reply(std::string_view text) {
   auto o = read_reply(text);
   if (!o) return tl::make_unexpected(o.error());
   join_reply r;
-  auto node = record_in(*o, "node");
-  if (!node) return tl::make_unexpected(node.error());
-  r.node = std::move(*node);
-  auto nodes = nodes_in(*o);
-  if (!nodes) return tl::make_unexpected(nodes.error());
-  r.nodes = std::move(*nodes);
+  if (auto found = read_nodes(*o, r.node, r.nodes); !found) return tl::make_unexpected(found.error());
   auto* c = api::object_at(*o, {"cluster"});
   if (!c) return tl::make_unexpected(std::string("the response has no cluster"));
   r.settings = settings_in(*c);
@@ -177,12 +172,7 @@ tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text)
   auto o = read_reply(text);
   if (!o) return tl::make_unexpected(o.error());
   renew_reply r;
-  auto node = record_in(*o, "node");
-  if (!node) return tl::make_unexpected(node.error());
-  r.node = std::move(*node);
-  auto nodes = nodes_in(*o);
-  if (!nodes) return tl::make_unexpected(nodes.error());
-  r.nodes = std::move(*nodes);
+  if (auto found = read_nodes(*o, r.node, r.nodes); !found) return tl::make_unexpected(found.error());
   r.certificate = text_of(*o, "certificate");
   r.authority = text_of(*o, "authority");
   return r;
