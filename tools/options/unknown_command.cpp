@@ -15,9 +15,8 @@ constexpr std::size_t typing_errors_max = 2;
 std::vector<std::string> names_like(const CLI::App& at, const std::string& word) {
   std::vector<std::string> out;
   for (auto* each : at.get_subcommands({}))
-    if (!each->get_group().empty() &&
-        (each->get_name().starts_with(word) ||
-         policies::documents::edit_distance(each->get_name(), word) <= typing_errors_max))
+    if (!each->get_group().empty() && (each->get_name().starts_with(word) ||
+                                       policies::documents::edit_distance(each->get_name(), word) <= typing_errors_max))
       out.push_back(each->get_name());
   return out;
 }
