@@ -1,7 +1,7 @@
 #include "actors/kubelet/pod/pod.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/kubelet/pod/container_start.hpp"
+#include "actors/kubelet/pod/pod_start.hpp"
 #include "actors/kubelet/pod/pod_devices.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"

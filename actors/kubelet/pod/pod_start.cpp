@@ -1,4 +1,4 @@
-#include "actors/kubelet/pod/container_start.hpp"
+#include "actors/kubelet/pod/pod_start.hpp"
 #include "actors/kubelet/pod/container_image.hpp"
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_containers.hpp"
