@@ -1,8 +1,6 @@
 #include "actors/kubelet/pod/pod.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/kubelet/pod/pod_start.hpp"
-#include "actors/kubelet/pod/pod_devices.hpp"
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
@@ -98,9 +96,10 @@ void pod_state::sync() {
     state.waiting_reason = wait.reason;
     state.waiting_message = wait.message;
   }
-  if (plan.make_sandbox) start_task(context_.record.sandbox_id.empty() ? start_sandbox() : sandbox_.remove_broken());
+  if (plan.make_sandbox)
+    start_task(context_.record.sandbox_id.empty() ? start_sandbox(context_, services_) : sandbox_.remove_broken());
   for (const auto& planned : plan.starts)
-    start_task(start_container(context_, {sources_, images_, claims_, containers_}, planned));
+    start_task(start_container(context_, services_, planned));
   if (!context_.record.reason.empty())
     for (const auto& container : plan.kills)
       containers_.stop(container,
@@ -116,40 +115,6 @@ void pod_state::sync() {
   if (plan.wake) context_.wake_in(*plan.wake - context_.steady_now());
   resizer_.sync();
   report();
-}
-
-/// Gets everything that the sandbox needs, and returns its runtime handler.
-task<std::string> pod_state::prepare_sandbox() {
-  if (const auto why = node::sandbox_complaint(*context_.pod, context_.config().abilities); !why.empty())
-    throw pod_sandbox::creation_failed(why);
-  co_await allocate_devices(context_);
-  co_await volumes_.mount();
-  co_await resource_claims_.prepare();
-  co_return co_await sandbox_.runtime_handler();
-}
-
-task<> pod_state::start_sandbox() {
-  context_.record.sandbox_busy = true;
-  std::optional<sandbox_failure> failure;
-  try {
-    auto preparation = prepare_sandbox();
-    preparation.cancel_if([this] { return context_.record.ending; });
-    const auto handler = co_await preparation;
-    co_await sandbox_.run(handler); // Not cancelled: the pod must learn the ID to remove the sandbox.
-    eviction_.watch_disk_usage();
-  } catch (const task_cancelled&) {
-    // The sync below cleans up.
-  } catch (const request_error& error) {
-    failure = pod_sandbox::creation_failed(user_text(error.cause()));
-  } catch (const sandbox_failure& thrown) {
-    failure = thrown;
-  }
-  if (failure) {
-    if (!failure->event_reason.empty()) context_.event(true, failure->event_reason, failure->message);
-    context_.record.sandbox_hold_until = context_.steady_now() + failure->backoff;
-  }
-  context_.record.sandbox_busy = false;
-  sync();
 }
 
 /// Kills all containers at once, without their hooks, and starts the pod again when none is left.

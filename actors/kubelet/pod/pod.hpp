@@ -10,6 +10,7 @@
 #include "actors/kubelet/pod/pod_resource_claims.hpp"
 #include "actors/kubelet/pod/pod_sandbox.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
+#include "actors/kubelet/pod/pod_start.hpp"
 #include "actors/kubelet/pod/pod_status_manager.hpp"
 #include "actors/kubelet/pod/pod_termination.hpp"
 #include "actors/kubelet/pod/pod_volumes.hpp"
@@ -43,8 +44,6 @@ public:
 private:
   void admit(const std::optional<policies::node::refusal>& misfit);
   void sync();
-  task<> start_sandbox();
-  task<std::string> prepare_sandbox();
   void restart_all(const std::vector<std::string>& running);
   void report();
 
@@ -67,6 +66,7 @@ private:
   pod_eviction eviction_{context_};
   pod_status_manager status_;
   pod_termination termination_{context_, containers_, volumes_, resource_claims_, status_};
+  const start_services services_{volumes_, resource_claims_, sandbox_, eviction_, sources_, images_, claims_, containers_};
 };
 
 caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,

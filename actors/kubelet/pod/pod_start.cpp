@@ -4,13 +4,18 @@
 #include "actors/kubelet/pod/pod_containers.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/kubelet/pod/pod_devices.hpp"
+#include "actors/kubelet/pod/pod_eviction.hpp"
+#include "actors/kubelet/pod/pod_resource_claims.hpp"
+#include "actors/kubelet/pod/pod_sandbox.hpp"
 #include "actors/kubelet/pod/pod_sources.hpp"
+#include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/kubelet/pod/start_failure.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/pod/env_file.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <optional>
 
 namespace troupe::actors::kubelet {
 
@@ -20,44 +25,65 @@ namespace {
 
 constexpr const char* config_error = "CreateContainerConfigError";
 
-/// One attempt to start a container. The pod may be replaced by a newer version at every `co_await`, so nothing here
-/// keeps a reference into it.
-class container_attempt {
+/// One attempt to start the sandbox or a container. The pod may be replaced by a newer version at every `co_await`, so
+/// nothing here keeps a reference into it.
+class start_attempt {
 public:
-  container_attempt(pod_context& context, container_services services, const node::pod_plan::start& planned)
-      : context_(context), services_(services), config_(context.config()), name_(planned.name),
-        sandbox_(context.record.sandbox_id), attempt_(planned.attempt) {}
+  /// Without a container name, the attempt is for the sandbox.
+  start_attempt(pod_context& context, const start_services& services, std::string container, std::uint32_t attempt)
+      : context_(context), services_(services), config_(context.config()), name_(std::move(container)),
+        sandbox_(context.record.sandbox_id), attempt_(attempt) {}
 
-  /// Throws `container_failure` or `task_cancelled`.
   task<> run() {
-    auto preparation = prepare();
-    preparation.cancel_if([this] { return !still_wanted(); });
-    co_await preparation;
-    const auto id = co_await create();
-    co_await start(id);
+    auto steps = start_pod();
+    steps.cancel_if([this] { return cancellable_ && !still_wanted(); });
+    return steps;
+  }
+
+  [[nodiscard]] container_failure failed(const char* reason, const std::string& message) const {
+    context_.event(true, "Failed", "Error: " + message, name_);
+    return {reason, message};
   }
 
 private:
-  task<> prepare() {
-    try {
-      const auto sources = co_await services_.sources.read();
-      const auto image = co_await services_.images.ensure(name_, sources);
-      const auto devices = co_await devices_of(context_, name_);
-      if (config_.disk) {
-        co_await services_.claims.publish(sources);
-        const auto claims = services_.claims.published();
-        const auto places = checked(node::volume_places(*context_.pod, context_.directory(), claims));
-        co_await resolve_environment(sources, places);
-        inputs_.devices = checked(node::volume_devices(spec(), claims));
-        co_await resolve_mounts(places);
-        add_devices(inputs_, devices);
-      }
-      add_node_settings(image);
-    } catch (const request_error& error) {
-      throw failed(config_error, user_text(error.cause()));
-    } catch (const volume_error& error) {
-      throw failed(config_error, error.what());
+  /// All steps of a pod's start. The first half runs once per sandbox, and the second half once per start of a
+  /// container. Between them, `plan_pod` decides which container is next: init containers run one at a time.
+  task<> start_pod() {
+    if (name_.empty()) {
+      if (const auto reason = node::sandbox_complaint(*context_.pod, config_.abilities); !reason.empty())
+        throw pod_sandbox::creation_failed(reason);
+      co_await allocate_devices(context_);
+      co_await services_.volumes.mount();
+      co_await services_.resource_claims.prepare();
+      const auto handler = co_await services_.sandbox.runtime_handler();
+      cancellable_ = false; // The pod must learn the ID to remove the sandbox.
+      co_await services_.sandbox.run(handler);
+      services_.eviction.watch_disk_usage();
+      co_return;
     }
+
+    const auto sources = co_await services_.sources.read();
+    const auto image = co_await services_.images.ensure(name_, sources);
+    co_await resolve_inputs(sources);
+    add_node_settings(image);
+    cancellable_ = false; // The remaining steps check `still_wanted` themselves.
+    const auto id = co_await create();
+    // `pod_containers::on_running` runs the postStart hook once the runtime reports that the container is running.
+    record().hooked = static_cast<bool>(spec().lifecycle().post_start());
+    co_await start(id);
+  }
+
+  /// Collects the container's devices, environment and mounts.
+  task<> resolve_inputs(const shared<found_objects>& sources) {
+    const auto devices = co_await devices_of(context_, name_);
+    if (!config_.disk) co_return;
+    co_await services_.claims.publish(sources);
+    const auto claims = services_.claims.published();
+    const auto places = checked(node::volume_places(*context_.pod, context_.directory(), claims));
+    co_await resolve_environment(sources, places);
+    inputs_.devices = checked(node::volume_devices(spec(), claims));
+    co_await resolve_mounts(places);
+    add_devices(inputs_, devices);
   }
 
   task<> resolve_environment(const shared<found_objects>& sources, const std::vector<node::volume_place>& places) {
@@ -93,13 +119,12 @@ private:
     }
     context_.event(false, "Created", "Container created", name_);
     if (!still_wanted()) throw task_cancelled();
+    remove_oldest_run();
     co_return id;
   }
 
   /// The container stays busy until the pod knows the state of this run.
   task<> start(const runtime::container_id& id) {
-    remove_oldest_run();
-    record().hooked = static_cast<bool>(spec().lifecycle().post_start());
     try {
       co_await context_.cri().start_container(id);
     } catch (const request_error& error) {
@@ -174,6 +199,7 @@ private:
   /// In a new sandbox the init containers run first, so the pod must plan again.
   [[nodiscard]] bool still_wanted() const {
     const auto& pod = context_.record;
+    if (name_.empty()) return !pod.ending;
     return !pod.ending && !pod.restarting_all && pod.sandbox_ready && pod.sandbox_id == sandbox_;
   }
 
@@ -185,43 +211,68 @@ private:
     return found;
   }
 
-  [[nodiscard]] container_failure failed(const char* reason, const std::string& message) const {
-    context_.event(true, "Failed", "Error: " + message, name_);
-    return {reason, message};
-  }
-
   template <class T> [[nodiscard]] T checked(tl::expected<T, std::string> result) const {
     if (!result) throw failed(config_error, result.error());
     return std::move(*result);
   }
 
   pod_context& context_;
-  container_services services_;
+  const start_services& services_;
   const kubelet_config& config_;
   std::string name_;
   std::string sandbox_;
   std::uint32_t attempt_;
   node::container_inputs inputs_;
+  bool cancellable_ = true;
 };
 
 } // namespace
 
-task<> start_container(pod_context& context, container_services services, node::pod_plan::start planned) {
+task<> start_sandbox(pod_context& context, const start_services& services) {
+  context.record.sandbox_busy = true;
+  start_attempt attempt(context, services, std::string(), 0);
+  std::optional<sandbox_failure> failure;
+  try {
+    co_await attempt.run();
+  } catch (const task_cancelled&) {
+    // The sync below cleans up.
+  } catch (const request_error& error) {
+    failure = pod_sandbox::creation_failed(user_text(error.cause()));
+  } catch (const sandbox_failure& thrown) {
+    failure = thrown;
+  }
+  if (failure) {
+    if (!failure->event_reason.empty()) context.event(true, failure->event_reason, failure->message);
+    context.record.sandbox_hold_until = context.steady_now() + failure->backoff;
+  }
+  context.record.sandbox_busy = false;
+  context.sync();
+}
+
+task<> start_container(pod_context& context, const start_services& services, node::pod_plan::start planned) {
   auto& record = context.record_of(planned.name);
   record.busy = true;
   record.holds_next = planned.holds_next;
   if (planned.restart) record.crash.next(context.steady_now(), record.current->ended.value_or(context.steady_now()));
   services.claims.recheck_remote_volumes();
-  container_attempt attempt(context, services, planned);
+  start_attempt attempt(context, services, planned.name, planned.attempt);
+  std::optional<container_failure> failure;
   try {
     co_await attempt.run();
     co_return;
   } catch (const task_cancelled&) {
     record.hooked = false;
-  } catch (const container_failure& failure) {
-    record.waiting_reason = failure.waiting_reason;
-    record.waiting_message = failure.message;
-    if (failure.backoff > api::duration::zero()) record.hold_until = context.steady_now() + failure.backoff;
+  } catch (const request_error& error) {
+    failure = attempt.failed(config_error, user_text(error.cause()));
+  } catch (const volume_error& error) {
+    failure = attempt.failed(config_error, error.what());
+  } catch (const container_failure& thrown) {
+    failure = thrown;
+  }
+  if (failure) {
+    record.waiting_reason = failure->waiting_reason;
+    record.waiting_message = failure->message;
+    if (failure->backoff > api::duration::zero()) record.hold_until = context.steady_now() + failure->backoff;
   }
   record.busy = record.holds_next = false;
   context.sync();

@@ -7,18 +7,28 @@ namespace troupe::actors::kubelet {
 class pod_claims;
 class pod_containers;
 class pod_context;
+class pod_eviction;
 class pod_images;
+class pod_resource_claims;
+class pod_sandbox;
 class pod_sources;
+class pod_volumes;
 
-/// The parts of a pod that the start of a container uses.
-struct container_services {
+/// The parts of a pod that its start uses.
+struct start_services {
+  pod_volumes& volumes;
+  pod_resource_claims& resource_claims;
+  pod_sandbox& sandbox;
+  pod_eviction& eviction;
   pod_sources& sources;
   pod_images& images;
   pod_claims& claims;
   pod_containers& containers;
 };
 
+/// Takes a pod from its devices to its sandbox. A failure becomes an Event.
+task<> start_sandbox(pod_context& context, const start_services& services);
 /// Takes one container from its image to its start. A failure becomes the container's waiting reason.
-task<> start_container(pod_context& context, container_services services, policies::node::pod_plan::start planned);
+task<> start_container(pod_context& context, const start_services& services, policies::node::pod_plan::start planned);
 
 } // namespace troupe::actors::kubelet
