@@ -16,15 +16,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// Runs file work and turns what it throws into an error for the asker.
-template <class Result, class Work> caf::result<Result> guarded(Work work) {
-  try {
-    return work();
-  } catch (const std::exception& e) {
-    return make_error(errc::runtime_failed, e.what());
-  }
-}
-
 caf::result<void> make_all(const pod_order& order) {
   for (auto& v : order.volumes) {
     try {
@@ -93,17 +84,12 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
   tell_state(self, [] { return api::json::object{}; });
   return {
     [](write_atom, const shared<pod_order>& order) { return make_all(*order); },
-    [](start_atom, const shared<container_order>& order) {
-      return guarded<shared<resolved_mounts>>([&] { return make_container(*order); });
-    },
-    [=](remove_atom, const std::string& directory, const std::string& logs) -> caf::result<void> {
-      try {
+    [](start_atom, const shared<container_order>& order) { return respond_with([&] { return make_container(*order); }); },
+    [=](remove_atom, const std::string& directory, const std::string& logs) {
+      return respond_with([&] {
         if (!directory.empty()) remove_pod_directory(net::owned::directory(pods_dir), path_below(pods_dir, directory));
         if (!logs.empty()) (void)runtime::remove_pod_logs(logs_dir, path_below(logs_dir, logs));
-      } catch (const std::exception& e) {
-        return make_error(errc::runtime_failed, e.what());
-      }
-      return caf::unit;
+      });
     },
     [](logs_atom, const shared<log_order>& order) { return large_logs(*order); },
     [](read_atom, const shared<disk_limits>& all) {
@@ -112,7 +98,7 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
       return out;
     },
     [](read_atom, const shared<env_file_places>& places) {
-      return guarded<shared<policies::node::env_file_texts>>([&] { return share(read_env_files(*places)); });
+      return respond_with([&] { return share(read_env_files(*places)); });
     },
     [](stats_atom, const shared<disk_limits>& all) { return first_exceeded(*all); },
     [](stats_atom, const std::vector<std::string>& paths) {

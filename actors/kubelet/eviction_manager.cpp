@@ -1,5 +1,4 @@
 #include "actors/kubelet/eviction_manager.hpp"
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/vitals.hpp"
@@ -12,11 +11,14 @@ namespace troupe::actors::kubelet {
 
 namespace node = policies::node;
 
-std::function<void(caf::error&)> eviction_manager_state::give_up() {
-  return [this](caf::error& e) {
-    busy = false;
-    spdlog::warn("kubelet: pressure_not_relieved why=\"{}\"", text_of(e));
-  };
+task<> eviction_manager_state::relieve(task<> steps) {
+  busy = true;
+  try {
+    co_await steps;
+  } catch (const request_error& error) {
+    spdlog::warn("kubelet: pressure_not_relieved why=\"{}\"", error.what());
+  }
+  busy = false;
 }
 
 void eviction_manager_state::look() {
@@ -34,60 +36,58 @@ void eviction_manager_state::look() {
   if (!disk_short) cleared = false;
   if (disk_short && !cleared) {
     cleared = true;
-    return collect_images(machine.disk.capacity_bytes);
+    return start_task(relieve(collect_images(machine.disk.capacity_bytes)));
   }
-  if (!now_short.empty()) return evict_for(now_short.front());
+  if (!now_short.empty()) return start_task(relieve(evict_for(now_short.front())));
   if (capacity > 0 && used > capacity * static_cast<std::uint64_t>(config.images_high))
-    collect_images(used - capacity * static_cast<std::uint64_t>(config.images_low));
+    start_task(relieve(collect_images(used - capacity * static_cast<std::uint64_t>(config.images_low))));
 }
 
-void eviction_manager_state::collect_images(std::uint64_t bytes) {
-  busy = true;
-  self->request(config.runtime.images, config.timeout, list_atom::value)
-      .then(
-          [this, bytes](const shared<std::vector<runtime::image_info>>& all) {
-            self->request(config.runtime.pods, config.timeout, list_atom::value)
-                .then(
-                    [this, bytes, all](const shared<runtime::inventory>& inventory) {
-                      busy = false;
-                      std::set<std::string> used;
-                      for (auto& c : inventory->containers)
-                        used.insert(c.image_id);
-                      std::vector<node::image_gc::image> present;
-                      for (auto& i : *all)
-                        present.push_back({i.id, i.size_bytes});
-                      images.see(present, used, env->now());
-                      for (auto& i : images.choose(bytes, env->now())) {
-                        spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
-                        ++images_removed;
-                        actors::notify(config.runtime.images, remove_atom::value, i.id);
-                      }
-                    },
-                    give_up());
-          },
-          give_up());
-}
-
-void eviction_manager_state::evict_for(const node::shortage& s) {
-  busy = true;
-  self->request(kubelet, config.timeout, list_atom::value)
-      .then(
-          [this, s](const shared<pod_list>& pods) {
-            self->request(config.runtime.pods, config.timeout, list_atom::value)
-                .then([this, s, pods](const shared<runtime::inventory>& all) { measure(s, pods, all); }, give_up());
-          },
-          give_up());
+task<> eviction_manager_state::collect_images(std::uint64_t bytes) {
+  const auto all = co_await self->request(config.runtime.images, config.timeout, list_atom::value);
+  const auto inventory = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
+  std::set<std::string> used;
+  for (const auto& c : inventory->containers)
+    used.insert(c.image_id);
+  std::vector<node::image_gc::image> present;
+  for (const auto& i : *all)
+    present.push_back({i.id, i.size_bytes});
+  images.see(present, used, env->now());
+  for (const auto& i : images.choose(bytes, env->now())) {
+    spdlog::info("kubelet: unused_image_removed id={} bytes={}", i.id, i.size_bytes);
+    ++images_removed;
+    actors::notify(config.runtime.images, remove_atom::value, i.id);
+  }
 }
 
 namespace {
 
-/// Containers that run, with their pods.
-template <class Use> void each_running(const pod_list& pods, const runtime::inventory& all, Use use) {
-  for (auto& pod : pods)
-    for (auto& sandbox : all.sandboxes)
+struct pod_container {
+  api::object_ptr pod;
+  const runtime::container_status* status;
+};
+
+std::vector<pod_container> running_containers(const pod_list& pods, const runtime::inventory& all) {
+  std::vector<pod_container> out;
+  for (const auto& pod : pods)
+    for (const auto& sandbox : all.sandboxes)
       if (sandbox.config.uid == pod->uid())
-        for (auto& c : all.containers)
-          if (c.sandbox == sandbox.id && c.state == runtime::container_state::running) use(pod, sandbox, c);
+        for (const auto& c : all.containers)
+          if (c.sandbox == sandbox.id && c.state == runtime::container_state::running) out.push_back({pod, &c});
+  return out;
+}
+
+/// Lists the directory of each pod, then the logs and the writable layer of each container.
+shared<disk_limits> directories_to_measure(const std::string& pods_dir, const pod_list& pods,
+                                           const std::vector<pod_container>& running) {
+  disk_limits places;
+  for (const auto& pod : pods)
+    places.push_back({{}, INT64_MAX, {pods_dir + "/" + std::string(pod->uid())}, {}});
+  for (const auto& c : running) {
+    const auto logs = std::filesystem::path(c.status->config.log_path).parent_path().string();
+    places.push_back({{}, INT64_MAX, {logs}, {c.status->pid}});
+  }
+  return share(std::move(places));
 }
 
 node::pod_use& use_of(std::vector<node::pod_use>& uses, const api::object_ptr& pod) {
@@ -97,55 +97,31 @@ node::pod_use& use_of(std::vector<node::pod_use>& uses, const api::object_ptr& p
 
 } // namespace
 
-void eviction_manager_state::measure(const node::shortage& s, const shared<pod_list>& pods,
-                                     const shared<runtime::inventory>& all) {
-  if (s.what == node::signal::memory || s.what == node::signal::processes) {
-    auto wanted = s.what == node::signal::memory ? runtime::detail::resources : runtime::detail::all;
-    self->request(config.runtime.pods, config.timeout, stats_atom::value, wanted)
-        .then(
-            [this, s, pods, all](const shared<std::vector<runtime::container_usage>>& used) {
-              std::vector<node::pod_use> uses;
-              each_running(*pods, *all, [&](auto& pod, auto&, auto& c) {
-                auto found = std::ranges::find(*used, c.id, &runtime::container_usage::id);
-                if (found == used->end()) return;
-                auto amount = s.what == node::signal::memory ? found->now.working_set_bytes : found->now.processes;
-                use_of(uses, pod).containers[c.config.name] = static_cast<std::int64_t>(amount);
-              });
-              choose(s, std::move(uses));
-            },
-            give_up());
-    return;
+task<> eviction_manager_state::evict_for(node::shortage s) {
+  const auto pods = co_await self->request(kubelet, config.timeout, list_atom::value).as<shared<pod_list>>();
+  const auto all = co_await self->request(config.runtime.pods, config.timeout, list_atom::value);
+  const auto running = running_containers(*pods, *all);
+  std::vector<node::pod_use> uses;
+  const bool memory = s.what == node::signal::memory;
+  if (memory || s.what == node::signal::processes) {
+    const auto wanted = memory ? runtime::detail::resources : runtime::detail::all;
+    const auto used = co_await self->request(config.runtime.pods, config.timeout, stats_atom::value, wanted);
+    for (const auto& c : running)
+      if (auto found = std::ranges::find(*used, c.status->id, &runtime::container_usage::id); found != used->end())
+        use_of(uses, c.pod).containers[c.status->config.name] =
+            static_cast<std::int64_t>(memory ? found->now.working_set_bytes : found->now.processes);
+  } else {
+    const auto places = directories_to_measure(config.pods_dir, *pods, running);
+    auto bytes = co_await self->request(config.disk, config.timeout, read_atom::value, places);
+    bytes.resize(places->size());
+    std::size_t next = 0;
+    for (const auto& pod : *pods)
+      use_of(uses, pod).others += bytes[next++];
+    for (const auto& c : running)
+      use_of(uses, c.pod).containers[c.status->config.name] += bytes[next++];
   }
-  // In the order of `places`: each container by itself, and volumes of each pod.
-  std::vector<std::pair<api::object_ptr, std::string>> owners;
-  disk_limits places;
-  for (auto& pod : *pods) {
-    owners.emplace_back(pod, std::string());
-    places.push_back({{}, INT64_MAX, {config.pods_dir + "/" + std::string(pod->uid())}, {}});
-  }
-  each_running(*pods, *all, [&](auto& pod, auto&, auto& c) {
-    owners.emplace_back(pod, c.config.name);
-    auto logs = std::filesystem::path(c.config.log_path).parent_path().string();
-    places.push_back({{}, INT64_MAX, {logs}, {c.pid}});
-  });
-  self->request(config.disk, config.timeout, read_atom::value, share(std::move(places)))
-      .then(
-          [this, s, owners](const std::vector<std::int64_t>& bytes) {
-            std::vector<node::pod_use> uses;
-            for (std::size_t i = 0; i < owners.size() && i < bytes.size(); ++i) {
-              auto& [pod, container] = owners[i];
-              auto& use = use_of(uses, pod);
-              (container.empty() ? use.others : use.containers[container]) += bytes[i];
-            }
-            choose(s, std::move(uses));
-          },
-          give_up());
-}
-
-void eviction_manager_state::choose(const node::shortage& s, std::vector<node::pod_use> uses) {
-  busy = false;
-  auto victim = node::choose_victim(s, std::move(uses));
-  if (!victim) return;
+  const auto victim = node::choose_victim(s, std::move(uses));
+  if (!victim) co_return;
   ++pods_evicted;
   spdlog::warn("kubelet: pod_evicted pod={} why=\"{}\"", victim->pod->key().text(), victim->message);
   actors::notify(kubelet, stop_atom::value, std::string(victim->pod->uid()), victim->message);

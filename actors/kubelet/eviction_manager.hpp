@@ -36,13 +36,10 @@ struct eviction_manager_state {
   explicit eviction_manager_state(self_pointer s) : self(s) {}
 
   void look();
-  void collect_images(std::uint64_t bytes);
-  void evict_for(const policies::node::shortage& s);
-  void measure(const policies::node::shortage& s, const shared<pod_list>& pods, const shared<runtime::inventory>& all);
-  void choose(const policies::node::shortage& s, std::vector<policies::node::pod_use> uses);
-  /// What was begun has ended, well or not.
-  std::function<void(caf::error&)> give_up();
-
+  /// Runs `steps`, during which the manager is busy.
+  task<> relieve(task<> steps);
+  task<> collect_images(std::uint64_t bytes);
+  task<> evict_for(policies::node::shortage s);
   self_pointer self;
   environment_ptr env;
   caf::actor kubelet;

@@ -37,7 +37,7 @@ void kubelet_state::begin(directory::directory_actor dir, node_context_ptr conte
   auto me = caf::actor_cast<caf::actor>(self);
   const dependencies needs(self, dir);
   needs.bind("apiserver", api, [this] {
-    if (api && !node) register_node();
+    if (api && !node) start_task(register_node());
   });
   needs.follow("pods", ctx->config.facts.name);
   // Subscribe first: what happens while the inventory travels is heard twice rather than not at all.
@@ -67,6 +67,10 @@ void kubelet_state::take_inventory() {
       });
 }
 
+void kubelet_state::entry::mark_gone() {
+  if (!std::exchange(gone, true)) actors::notify(actor, changed_atom::value, object_handle{});
+}
+
 void kubelet_state::pods_changed(const informer::update& all) {
   auto rest = take_mirrors(all);
   auto& u = rest ? *rest : all;
@@ -87,11 +91,7 @@ void kubelet_state::pods_changed(const informer::update& all) {
     // A pod of the same name with another uid takes the place of one that was deleted.
     if (c.before && now_there && c.before->uid() != now_there->uid()) {
       forget(c.before->uid());
-      auto old = pods.find(std::string(c.before->uid()));
-      if (old != pods.end() && !old->second.gone) {
-        old->second.gone = true;
-        actors::notify(old->second.actor, changed_atom::value, object_handle{});
-      }
+      if (auto old = pods.find(std::string(c.before->uid())); old != pods.end()) old->second.mark_gone();
     }
     auto found = pods.find(uid);
     if (found == pods.end()) {
@@ -107,18 +107,14 @@ void kubelet_state::pods_changed(const informer::update& all) {
       if (now_there->revision() == found->second.pod->revision()) continue;
       found->second.pod = now_there;
       actors::notify(found->second.actor, changed_atom::value, now_there);
-    } else if (!found->second.gone) {
-      found->second.gone = true;
-      actors::notify(found->second.actor, changed_atom::value, object_handle{});
+    } else {
+      found->second.mark_gone();
     }
   }
   if (u.replace)
     for (auto& [uid, e] : pods)
-      if (!present.contains(uid) && !e.gone && !is_own(uid)) {
-        e.gone = true;
-        actors::notify(e.actor, changed_atom::value, object_handle{});
-      }
-  for (auto& pod : fresh) spawn_pod(std::string(pod->uid()), pod);
+      if (!present.contains(uid) && !is_own(uid)) e.mark_gone();
+  for (auto& pod : fresh) spawn_pod(pod, inventory);
 }
 
 /// Why a pod that comes anew cannot be here, beside those that have not ended.
@@ -127,23 +123,14 @@ std::optional<policies::node::refusal> kubelet_state::misplaced(const object_han
                                                  std::string(policies::node::too_late_message)};
   if (auto refused = pressure.refuse(*pod)) return refused;
   if (!node) return std::nullopt;
-  auto others = active();
-  std::erase_if(others, [&](auto& other) { return other->uid() == pod->uid(); });
-  return node_rules::misplaced(pod, node, others);
+  return node_rules::misplaced(pod, node, active(pod->uid()));
 }
 
-pod_list kubelet_state::active() const {
+pod_list kubelet_state::active(std::string_view except_uid) const {
   pod_list out;
   for (auto& [uid, e] : pods)
-    if (!e.gone && !api::is_terminal(*e.pod)) out.push_back(e.pod);
+    if (uid != except_uid && !e.gone && !api::is_terminal(*e.pod)) out.push_back(e.pod);
   return out;
-}
-
-policies::node::refusal kubelet_state::growth_refused(const object_handle& pod) const {
-  if (!node) return {};
-  auto others = active();
-  std::erase_if(others, [&](auto& other) { return other->uid() == pod->uid(); });
-  return node_rules::no_room_to_grow(pod, node, others).value_or(policies::node::refusal{});
 }
 
 void kubelet_state::settle() {
@@ -152,22 +139,23 @@ void kubelet_state::settle() {
   for (auto& c : inventory->containers)
     if (c.state == runtime::container_state::running) logs.emplace(c.id, c.config.log_path);
   arm_rotation();
-  for (auto& pod : desired) spawn_pod(std::string(pod->uid()), pod);
+  for (auto& pod : desired) spawn_pod(pod, inventory);
   remove_orphans();
   tell_pods_of_node(ctx->config.resource_claims, desired);
   desired.clear();
   inventory = {};
 }
 
-void kubelet_state::spawn_pod(const std::string& uid, const object_handle& object) {
+void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime::inventory>& existing) {
+  const std::string uid(object->uid());
   // A pod that ended and that left nothing on this node is history; it needs nobody.
   std::vector<runtime::sandbox_status> sandboxes;
   std::vector<runtime::container_status> runs;
-  if (inventory) {
-    for (auto& s : inventory->sandboxes) ctx->users->keep(s.config.uid, s.config.first_user); // before others take them
-    for (auto& s : inventory->sandboxes)
+  if (existing) {
+    for (auto& s : existing->sandboxes) ctx->users->keep(s.config.uid, s.config.first_user); // before others take them
+    for (auto& s : existing->sandboxes)
       if (s.config.uid == uid) sandboxes.push_back(s);
-    for (auto& c : inventory->containers)
+    for (auto& c : existing->containers)
       if (std::any_of(sandboxes.begin(), sandboxes.end(), [&](auto& s) { return s.id == c.sandbox; }))
         runs.push_back(c);
   }
@@ -243,13 +231,9 @@ void kubelet_state::revive(const std::string& uid) {
       [this, uid](const shared<runtime::inventory>& all) {
         auto found = pods.find(uid);
         if (found == pods.end()) return;
-        bool was_gone = found->second.gone;
-        auto others = std::exchange(inventory, all);
-        spawn_pod(uid, found->second.pod);
-        inventory = std::move(others);
-        if (!was_gone) return;
-        found->second.gone = true;
-        actors::notify(found->second.actor, changed_atom::value, object_handle{});
+        const bool was_gone = std::exchange(found->second.gone, false);
+        spawn_pod(found->second.pod, all);
+        if (was_gone) found->second.mark_gone();
       },
       [this, uid](caf::error&) { self->delayed_send(self, revive_pause, restart_atom::value, uid); });
 }
@@ -319,7 +303,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
       [self](event_atom, const shared<runtime::container_event>& e) { self->state.happened(e); },
       [self](tick_atom) {
         self->delayed_send(self, self->state.ctx->config.lease_interval, tick_atom::value);
-        self->state.renew_lease();
+        start_task(self->state.renew_lease());
       },
       [self](status_atom) {
         self->delayed_send(self, self->state.ctx->config.status_interval, status_atom::value);
@@ -371,7 +355,9 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         self->state.look_at_node();
       },
       [self](runtime::resize_atom, const object_handle& pod) -> caf::result<std::string, std::string> {
-        auto why = self->state.growth_refused(pod);
+        auto& s = self->state;
+        node_rules::refusal why;
+        if (s.node) why = node_rules::no_room_to_grow(pod, s.node, s.active(pod->uid())).value_or(why);
         return {std::move(why.reason), std::move(why.message)};
       },
       [self](tick_atom, const std::string& ns, const std::string& name) { self->state.mirror_rested({ns, name}); },
@@ -381,7 +367,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         auto& s = self->state;
         s.retrying = false;
         if (!s.adopted && s.listed) s.take_inventory();
-        if (!s.node) s.register_node();
+        if (!s.node) start_task(s.register_node());
       },
   };
 }

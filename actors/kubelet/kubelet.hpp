@@ -1,11 +1,11 @@
 #pragma once
+#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/kubelet/pod_list.hpp"
-#include "actors/kubelet/static_pods.hpp"
 #include "policies/api/object_table.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -14,6 +14,16 @@
 #include <string>
 
 namespace troupe::actors::kubelet {
+
+/// A pod that a file on this node describes. Its actor speaks to the kubelet as to the API, which only gets an image of
+/// it: the mirror pod.
+struct static_entry {
+  object_handle wanted;  ///< as the file has it; null: no file does
+  object_handle running; ///< the reading that its actor began with; null: there is no actor
+  object_handle mirror;  ///< as the API has it; null: it has none
+  bool starting = false, telling = false;
+};
+using static_entries = std::map<api::object_key, static_entry>;
 
 /// What a kubelet hears beside its outward interface.
 using kubelet_inside = kubelet_actor::extend<
@@ -59,10 +69,10 @@ struct kubelet_state {
   void arm_rotation();
   void pods_changed(const informer::update& u);
   void settle();
-  void spawn_pod(const std::string& uid, const object_handle& pod);
+  /// `existing` lists what the runtime already has, and may be null.
+  void spawn_pod(const object_handle& pod, const shared<runtime::inventory>& existing);
   [[nodiscard]] std::optional<policies::node::refusal> misplaced(const object_handle& pod) const;
-  [[nodiscard]] pod_list active() const;
-  [[nodiscard]] policies::node::refusal growth_refused(const object_handle& pod) const;
+  [[nodiscard]] pod_list active(std::string_view except_uid = {}) const;
   void happened(const shared<runtime::container_event>& event);
   void pod_down(const caf::down_msg& down);
   void revive(const std::string& uid);
@@ -88,21 +98,24 @@ struct kubelet_state {
   caf::result<std::uint32_t, std::string, std::string> metrics_with_volumes();
 
   // kubelet_node.cpp: the node
-  void register_node();
+  [[nodiscard]] apiserver::user node_user() const { return apiserver::node(ctx->config.facts.name); }
+  /// Returns null if the API server does not respond.
+  task<shared<apiserver::reply>> try_call(apiserver::call_ptr call);
+  task<> register_node();
   void registered(const object_handle& node);
   void pressure_changed(const policies::node::node_pressure& now);
   void look_at_node();
+  task<> update_node_status();
   void see(const api::json::object& status);
-  void judge_node();
-  void write_node_status(api::json::object status);
-  void renew_lease();
-  void create_lease();
+  task<> renew_lease();
   void retry_later();
 
   struct entry {
     caf::actor actor;
     object_handle pod;    ///< the newest version that the actor was sent
     bool gone = false;    ///< the API has it no more
+    /// Notifies the actor once that the Pod was deleted.
+    void mark_gone();
   };
   self_pointer self;
   node_context_ptr ctx;

@@ -22,18 +22,28 @@ constexpr std::chrono::milliseconds first_pause{100}, longest_pause{7000};
 rules::node_health runtime_down(const caf::error& e) { return {.problem = "container runtime is down: " + text_of(e)}; }
 
 /// Finds out whether the host has everything that the runtime needs to start containers.
-void check_runtime(kubelet_state& k, const std::function<void(rules::node_health)>& then) {
-  auto& config = k.ctx->config;
-  if (!config.disk) return then({}); // A hollow node needs nothing from its host.
-  k.self->request(config.runtime.pods, config.runtime_timeout, runtime::version_atom::value)
-      .then(
-          [then](const shared<runtime::version>& found) {
-            std::string problem;
-            for (auto& c : found->conditions)
-              if (c.fatal) problem += (problem.empty() ? "container runtime is not ready: " : "; ") + c.message;
-            then({.problem = std::move(problem)});
-          },
-          [then](caf::error& e) { then(runtime_down(e)); });
+task<rules::node_health> check_runtime(kubelet_state& k) {
+  const auto& config = k.ctx->config;
+  rules::node_health health;
+  if (!config.disk) co_return health; // A hollow node needs nothing from its host.
+  try {
+    const auto found =
+        co_await k.self->request(config.runtime.pods, config.runtime_timeout, runtime::version_atom::value);
+    for (const auto& c : found->conditions)
+      if (c.fatal) health.problem += (health.problem.empty() ? "container runtime is not ready: " : "; ") + c.message;
+  } catch (const request_error& error) {
+    health = runtime_down(error.cause());
+  }
+  co_return health;
+}
+
+apiserver::call_ptr lease_call(const kubelet_state& k) {
+  const auto& config = k.ctx->config;
+  auto lease = rules::lease_object(config.facts.name, k.node->uid(), config.lease_seconds, k.ctx->env->now());
+  if (!k.lease_made) return apiserver::create(k.node_user(), leases, std::move(lease));
+  api::json::object patch;
+  patch["spec"] = lease.at("spec");
+  return apiserver::merge_patch(k.node_user(), leases, {"kube-node-lease", config.facts.name}, patch);
 }
 
 std::vector<rules::node_image> node_images_of(const std::vector<runtime::image_info>& images) {
@@ -54,34 +64,40 @@ void kubelet_state::retry_later() {
   self->delayed_send(self, retry_pause, retry_atom::value);
 }
 
-void kubelet_state::register_node() {
-  if (registering || !api) return;
+task<shared<apiserver::reply>> kubelet_state::try_call(apiserver::call_ptr call) {
+  try {
+    co_return co_await self->request(api, ctx->config.call_timeout, call_atom::value, call);
+  } catch (const request_error&) {
+    co_return shared<apiserver::reply>();
+  }
+}
+
+task<> kubelet_state::register_node() {
+  if (registering || !api) co_return;
   registering = true;
-  auto who = apiserver::node(ctx->config.facts.name);
-  auto failed = [this](std::string_view why) {
-    registering = false;
-    spdlog::warn("kubelet: registration_failed node={} why=\"{}\"", ctx->config.facts.name, why);
-    retry_later();
-  };
-  auto created = [this, failed, who](const shared<apiserver::reply>& reply) {
-    if (reply->ok()) return registered(reply->object);
-    if (reply->code != 409) return failed(reply->message());
-    // The Node already exists: read it, and update its labels.
-    self->request(api, ctx->config.call_timeout, call_atom::value,
-                  apiserver::get(who, nodes, {"", ctx->config.facts.name}))
-        .then(
-            [this, failed](const shared<apiserver::reply>& found) {
-              if (!found->ok()) return failed(found->message());
-              registered(found->object);
-            },
-            [failed](caf::error& e) { failed(text_of(e)); });
-  };
+  const auto& config = ctx->config;
+  const auto server = api;
   // A Node that is created as Ready would get pods before its first status update.
-  check_runtime(*this, [this, created, failed, who, server = api](const rules::node_health& health) {
-    self->request(server, ctx->config.call_timeout, call_atom::value,
-                  apiserver::create(who, nodes, rules::node_object(ctx->config.facts, health, ctx->env->now())))
-        .then(created, [failed](caf::error& e) { failed(text_of(e)); });
-  });
+  const auto health = co_await check_runtime(*this);
+  auto call = apiserver::create(node_user(), nodes, rules::node_object(config.facts, health, ctx->env->now()));
+  std::string reason;
+  try {
+    auto reply = co_await self->request(server, config.call_timeout, call_atom::value, call);
+    if (reply->code == 409) { // The Node already exists.
+      call = apiserver::get(node_user(), nodes, {"", config.facts.name});
+      reply = co_await self->request(api, config.call_timeout, call_atom::value, call);
+    }
+    if (reply->ok()) {
+      registered(reply->object);
+      co_return;
+    }
+    reason = reply->message();
+  } catch (const request_error& error) {
+    reason = error.what();
+  }
+  registering = false;
+  spdlog::warn("kubelet: registration_failed node={} why=\"{}\"", config.facts.name, reason);
+  retry_later();
 }
 
 void kubelet_state::registered(const object_handle& object) {
@@ -93,16 +109,13 @@ void kubelet_state::registered(const object_handle& object) {
   auto labels = rules::node_label_changes(ctx->config.facts, *object);
   if (!labels.empty() && api)
     self->request(api, ctx->config.call_timeout, call_atom::value,
-                  apiserver::merge_patch(apiserver::node(ctx->config.facts.name), nodes, {"", ctx->config.facts.name},
-                                         {{"metadata", {{"labels", labels}}}}))
+                  apiserver::merge_patch(node_user(), nodes, object->key(), {{"metadata", {{"labels", labels}}}}))
       .then([](const shared<apiserver::reply>&) {}, [](caf::error&) {});
-  renew_lease();
+  start_task(renew_lease());
   look_at_node();
   settle_statics();
 }
 
-/// The node as the API has it, not as it was told last: a control plane that missed the leases, or whose clock jumped,
-/// has called it unreachable, and only its kubelet can take that back.
 void kubelet_state::pressure_changed(const rules::node_pressure& now) {
   auto& host = ctx->config.facts.name;
   for (auto& cause : now.begun_since(pressure)) {
@@ -116,18 +129,7 @@ void kubelet_state::pressure_changed(const rules::node_pressure& now) {
 }
 
 void kubelet_state::look_at_node() {
-  if (!node || !api || status_busy) return;
-  status_busy = true;
-  apiserver::call question = *apiserver::get(apiserver::node(ctx->config.facts.name), nodes,
-                                             {"", ctx->config.facts.name});
-  question.query["resourceVersion"] = "0"; // What a cache has will do.
-  self->request(api, ctx->config.call_timeout, call_atom::value, share(std::move(question)))
-    .then(
-      [this](const shared<apiserver::reply>& found) {
-        if (found->ok() && found->object) see(found->object->status());
-        judge_node();
-      },
-      [this](caf::error&) { judge_node(); });
+  if (node && api && !status_busy) start_task(update_node_status());
 }
 
 /// Of what was reported, what others have put in its place.
@@ -142,84 +144,65 @@ void kubelet_state::see(const api::json::object& status) {
   corev1::node_status_editor(reported).set_conditions(conditions);
 }
 
-void kubelet_state::judge_node() {
-  auto judge = [this](rules::node_health health, std::vector<rules::node_image> images) {
-    status_busy = false;
-    if (going_down) health.problem = "node is shutting down";
-    health.memory_pressure = pressure.memory();
-    health.disk_pressure = pressure.disk();
-    health.pid_pressure = pressure.processes();
-    health.network_reason = network_reason;
-    health.network_message = network_message;
-    auto now = ctx->env->now();
-    auto facts = ctx->config.facts;
-    facts.devices = devices;
-    auto status = rules::node_status(facts, health, std::move(images), reported, now);
-    auto every = std::chrono::duration_cast<api::duration>(ctx->config.status_report);
-    if (rules::node_status_due(reported, status, reported_at, now, every)) write_node_status(std::move(status));
-  };
-  check_runtime(*this, [this, judge](const rules::node_health& health) {
-    self->request(ctx->config.runtime.images, ctx->config.runtime_timeout, list_atom::value)
-        .then([=](const shared<std::vector<runtime::image_info>>& images) { judge(health, node_images_of(*images)); },
-              [judge](caf::error& e) { judge(runtime_down(e), {}); });
-  });
-}
-
-void kubelet_state::write_node_status(api::json::object status) {
-  if (!api) return;
+task<> kubelet_state::update_node_status() {
   status_busy = true;
-  auto call = apiserver::strategic_patch(apiserver::node(ctx->config.facts.name), nodes, {"", ctx->config.facts.name},
-                                         {{"status", status}}, "status");
-  self->request(api, ctx->config.call_timeout, call_atom::value, call)
-    .then(
-      [this, status = std::move(status)](const shared<apiserver::reply>& reply) {
-        status_busy = false;
-        if (reply->ok()) {
-          reported = status;
-          reported_at = ctx->env->now();
-        } else if (reply->code == 404) { // Somebody deleted the node: a kubelet that lives makes it again.
-          node = {};
-          lease_made = false;
-          register_node();
-        }
-      },
-      [this](caf::error&) { status_busy = false; });
+  const auto& config = ctx->config;
+  const api::object_key key{"", config.facts.name};
+  // A control plane that missed the leases has marked the Node as unreachable, and only its kubelet can undo that.
+  apiserver::call cached_read = *apiserver::get(node_user(), nodes, key);
+  cached_read.query["resourceVersion"] = "0";
+  const auto get_node = share(std::move(cached_read));
+  const auto found = co_await try_call(get_node);
+  if (found && found->ok() && found->object) see(found->object->status());
+
+  auto health = co_await check_runtime(*this);
+  std::vector<rules::node_image> images;
+  try {
+    const auto present = co_await self->request(config.runtime.images, config.runtime_timeout, list_atom::value);
+    images = node_images_of(*present);
+  } catch (const request_error& error) {
+    health = runtime_down(error.cause());
+  }
+  if (going_down) health.problem = "node is shutting down";
+  health.memory_pressure = pressure.memory();
+  health.disk_pressure = pressure.disk();
+  health.pid_pressure = pressure.processes();
+  health.network_reason = network_reason;
+  health.network_message = network_message;
+  const auto now = ctx->env->now();
+  auto facts = config.facts;
+  facts.devices = devices;
+  const auto status = rules::node_status(facts, health, std::move(images), reported, now);
+  const auto every = std::chrono::duration_cast<api::duration>(config.status_report);
+  status_busy = api && rules::node_status_due(reported, status, reported_at, now, every);
+  if (!status_busy) co_return;
+
+  const auto patch = apiserver::strategic_patch(node_user(), nodes, key, {{"status", status}}, "status");
+  const auto reply = co_await try_call(patch);
+  status_busy = false;
+  if (reply && reply->ok()) {
+    reported = status;
+    reported_at = ctx->env->now();
+  } else if (reply && reply->code == 404) { // A running kubelet recreates its deleted Node.
+    node = object_handle();
+    lease_made = false;
+    start_task(register_node());
+  }
 }
 
-void kubelet_state::renew_lease() {
-  if (!node || !api || lease_busy) return;
-  if (!lease_made) return create_lease();
-  lease_busy = true;
-  api::json::object patch{{"spec", {{"holderIdentity", ctx->config.facts.name},
-                                    {"leaseDurationSeconds", ctx->config.lease_seconds},
-                                    {"renewTime", api::format_micro_time(ctx->env->now())}}}};
-  self->request(api, ctx->config.call_timeout, call_atom::value,
-                apiserver::merge_patch(apiserver::node(ctx->config.facts.name), leases,
-                                       {"kube-node-lease", ctx->config.facts.name}, patch))
-    .then(
-      [this](const shared<apiserver::reply>& reply) {
-        lease_busy = false;
-        if (reply->code == 404) {
-          lease_made = false;
-          create_lease();
-        }
-      },
-      [this](caf::error&) { lease_busy = false; });
-}
-
-void kubelet_state::create_lease() {
-  lease_busy = true;
-  auto lease = rules::lease_object(ctx->config.facts.name, node->uid(), ctx->config.lease_seconds, ctx->env->now());
-  self->request(api, ctx->config.call_timeout, call_atom::value,
-                apiserver::create(apiserver::node(ctx->config.facts.name), leases, std::move(lease)))
-    .then(
-      [this](const shared<apiserver::reply>& reply) {
-        lease_busy = false;
-        // There from before, it is renewed now.
-        lease_made = reply->ok() || reply->code == 409;
-        if (reply->code == 409) renew_lease();
-      },
-      [this](caf::error&) { lease_busy = false; });
+/// Creates the Lease if it is missing, and renews it if it exists.
+task<> kubelet_state::renew_lease() {
+  if (std::exchange(lease_busy, true)) co_return;
+  while (node && api) {
+    const bool renewing = lease_made;
+    const auto call = lease_call(*this);
+    const auto reply = co_await try_call(call);
+    if (!reply) break;
+    if (!renewing) lease_made = reply->ok() || reply->code == 409;
+    if (renewing && reply->code == 404) lease_made = false;
+    if (reply->code != (renewing ? 404 : 409)) break;
+  }
+  lease_busy = false;
 }
 
 } // namespace troupe::actors::kubelet

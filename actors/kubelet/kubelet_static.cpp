@@ -63,9 +63,7 @@ void kubelet_state::start_static(const api::object_key& key) {
             s.starting = false;
             if (!s.wanted || s.running) return tell_mirror(key);
             s.running = s.wanted;
-            auto others = std::exchange(inventory, all);
-            spawn_pod(std::string(s.running->uid()), s.running);
-            inventory = std::move(others);
+            spawn_pod(s.running, all);
             tell_mirror(key);
           },
           [this, key](caf::error&) {
@@ -151,7 +149,7 @@ void kubelet_state::tell_mirror(const api::object_key& key) {
     return;
   }
   if (!api || !node || s.telling) return;
-  auto who = apiserver::node(ctx->config.facts.name);
+  auto who = node_user();
   auto running = s.running ? pods.find(std::string(s.running->uid())) : pods.end();
   auto* pod = running == pods.end() ? nullptr : running->second.pod.pointer().get();
   apiserver::call_ptr call;

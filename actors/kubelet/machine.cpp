@@ -18,14 +18,6 @@ std::string first_line(const std::string& path) {
   return text.substr(0, text.find('\n'));
 }
 
-/// "MemTotal:", "SwapTotal:"
-std::int64_t memory_bytes(std::string_view what) {
-  std::istringstream lines(text_of_file("/proc/meminfo"));
-  for (std::string line; std::getline(lines, line);)
-    if (line.starts_with(what)) return std::strtoll(line.c_str() + what.size(), nullptr, 10) * 1024;
-  return 0;
-}
-
 /// Bytes in huge pages by the size of one.
 std::map<std::int64_t, std::int64_t> huge_pages() {
   std::map<std::int64_t, std::int64_t> out;
@@ -95,12 +87,11 @@ policies::node::node_facts machine_facts(const std::string& data_dir) {
   cpu_set_t set;
   f.milli_cpu =
       ::sched_getaffinity(0, sizeof set, &set) == 0 ? CPU_COUNT(&set) * 1000 : ::sysconf(_SC_NPROCESSORS_ONLN) * 1000;
-  f.memory_bytes = memory_bytes("MemTotal:");
-  f.swap_bytes = memory_bytes("SwapTotal:");
+  const auto memory = policies::metrics::usage_of_machine({.meminfo = text_of_file("/proc/meminfo")}, 0);
+  f.memory_bytes = static_cast<std::int64_t>(memory.memory_capacity);
+  f.swap_bytes = static_cast<std::int64_t>(memory.swap_capacity);
   f.huge_pages = huge_pages();
-  struct statvfs disk {};
-  if (::statvfs(data_dir.c_str(), &disk) == 0)
-    f.storage_bytes = static_cast<std::int64_t>(disk.f_blocks) * static_cast<std::int64_t>(disk.f_frsize);
+  f.storage_bytes = static_cast<std::int64_t>(file_system_of(data_dir).capacity_bytes);
   utsname system{};
   if (::uname(&system) == 0) {
     f.kernel = system.release;

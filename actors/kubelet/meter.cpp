@@ -39,73 +39,60 @@ void meter_state::measure(detail wanted, on_measured then) {
   auto fresh = std::chrono::duration_cast<api::duration>(config.fresh).count();
   if (last && last_detail >= wanted && steady_us() - last_us < fresh) return then(last);
   waiting.push_back({wanted, std::move(then)});
-  if (!busy) ask_runtime();
+  if (!busy) start_task(collect());
 }
 
-void meter_state::ask_runtime() {
+task<> meter_state::collect() {
   busy = true;
-  auto wanted = std::ranges::max_element(waiting, {}, &question::wanted)->wanted;
-  self->request(config.runtime.pods, config.runtime_timeout, list_atom::value)
-      .then([=, this](const shared<runtime::inventory>& all) { read(all, wanted); },
-            [=, this](caf::error& e) {
-              spdlog::warn("kubelet: not_measured node={} why=\"{}\"", config.node, text_of(e));
-              finish(wanted, nullptr);
-            });
+  const auto wanted = std::ranges::max_element(waiting, {}, &question::wanted)->wanted;
+  std::shared_ptr<measures::node_stats> result;
+  try {
+    const auto all = co_await self->request(config.runtime.pods, config.runtime_timeout, list_atom::value);
+    clock_was_set();
+    const auto used = co_await self->request(config.runtime.pods, config.runtime_timeout, stats_atom::value, wanted);
+    result = assemble(*all, *used);
+    if (wanted == detail::all) {
+      co_await add_images(*result);
+      co_await add_volumes(*result);
+    }
+  } catch (const request_error& error) {
+    // If only the volumes are missing, the rest of the result is valid.
+    if (!result) spdlog::warn("kubelet: not_measured node={} why=\"{}\"", config.node, error.what());
+  }
+  finish(wanted, result);
 }
 
-void meter_state::read(const shared<runtime::inventory>& all, detail wanted) {
-  clock_was_set();
-  self->request(config.runtime.pods, config.runtime_timeout, stats_atom::value, wanted)
-      .then(
-          [=, this](const shared<std::vector<runtime::container_usage>>& used) {
-            auto result = assemble(*all, *used);
-            wanted == detail::all ? read_images(result) : finish(wanted, result);
-          },
-          [=, this](caf::error& e) {
-            spdlog::warn("kubelet: not_measured node={} why=\"{}\"", config.node, text_of(e));
-            finish(wanted, nullptr);
-          });
+task<> meter_state::add_images(measures::node_stats& result) {
+  try {
+    const auto d = co_await self->request(config.runtime.images, config.runtime_timeout, stats_atom::value);
+    if (d.capacity_bytes > 0)
+      result.images = measures::file_system{.capacity_bytes = d.capacity_bytes,
+                                            .available_bytes = d.available_bytes,
+                                            .used_bytes = d.used_bytes,
+                                            .inodes = d.capacity_inodes,
+                                            .inodes_free = d.available_inodes,
+                                            .inodes_used = d.used_inodes};
+  } catch (const request_error&) {
+    // The result then has no image file system.
+  }
 }
 
-void meter_state::read_images(const measured& result) {
-  auto whole = std::make_shared<measures::node_stats>(*result);
-  self->request(config.runtime.images, config.runtime_timeout, stats_atom::value)
-      .then(
-          [=, this](const runtime::disk_usage& d) {
-            if (d.capacity_bytes > 0)
-              whole->images = measures::file_system{.capacity_bytes = d.capacity_bytes,
-                                                    .available_bytes = d.available_bytes,
-                                                    .used_bytes = d.used_bytes,
-                                                    .inodes = d.capacity_inodes,
-                                                    .inodes_free = d.available_inodes,
-                                                    .inodes_used = d.used_inodes};
-            read_volumes(whole);
-          },
-          [=, this](caf::error&) { read_volumes(whole); });
-}
-
-void meter_state::read_volumes(const std::shared_ptr<measures::node_stats>& result) {
-  std::vector<std::pair<measures::pod_stats*, measures::volume_stats>> found;
+task<> meter_state::add_volumes(measures::node_stats& result) {
+  if (!config.claims || !config.disk) co_return;
+  std::vector<std::pair<measures::pod_stats*, const claim_places::place*>> found;
   std::vector<std::string> paths;
-  auto places = config.claims ? config.claims->all() : claim_places::by_pod{};
-  for (auto& p : result->pods)
-    if (auto of_pod = places.find(p.uid); of_pod != places.end())
-      for (auto& [volume, place] : of_pod->second) {
-        found.push_back({&p, {place.volume, place.claim, {}}});
-        paths.push_back(place.path);
+  const auto places = config.claims->all();
+  for (auto& pod : result.pods)
+    if (const auto of_pod = places.find(pod.uid); of_pod != places.end())
+      for (const auto& each : of_pod->second) {
+        found.emplace_back(&pod, &each.second);
+        paths.push_back(each.second.path);
       }
-  if (paths.empty() || !config.disk) return finish(detail::all, result);
-  self->request(config.disk, config.runtime_timeout, stats_atom::value, std::move(paths))
-      .then(
-          [=, this](const file_systems& all) mutable {
-            for (std::size_t i = 0; i < found.size() && i < all.size(); ++i) {
-              if (all[i].capacity_bytes == 0) continue;
-              found[i].second.disk = all[i];
-              found[i].first->volumes.push_back(std::move(found[i].second));
-            }
-            finish(detail::all, result);
-          },
-          [=, this](caf::error&) { finish(detail::all, result); });
+  if (paths.empty()) co_return;
+  const auto all = co_await self->request(config.disk, config.runtime_timeout, stats_atom::value, paths);
+  for (std::size_t i = 0; i < found.size() && i < all.size(); ++i)
+    if (all[i].capacity_bytes > 0)
+      found[i].first->volumes.push_back({found[i].second->volume, found[i].second->claim, all[i]});
 }
 
 /// Questions that came meanwhile and want more are asked next.
@@ -119,11 +106,11 @@ void meter_state::finish(detail wanted, const measured& result) {
   auto asked = std::exchange(waiting, {});
   for (auto& q : asked)
     q.wanted <= wanted ? q.then(result) : waiting.push_back(std::move(q));
-  if (!waiting.empty() && !busy) ask_runtime();
+  if (!waiting.empty() && !busy) start_task(collect());
 }
 
-meter_state::measured meter_state::assemble(const runtime::inventory& all,
-                                            const std::vector<runtime::container_usage>& used) {
+std::shared_ptr<measures::node_stats> meter_state::assemble(const runtime::inventory& all,
+                                                            const std::vector<runtime::container_usage>& used) {
   auto out = std::make_shared<measures::node_stats>();
   // Nobody can say how long before a new time of the clock something was.
   const bool counts = !clock_was_set();

@@ -44,15 +44,15 @@ struct meter_state {
   using measured = std::shared_ptr<const policies::metrics::node_stats>;
   using on_measured = std::function<void(const measured&)>; ///< null: the runtime does not answer
   void measure(runtime::detail wanted, on_measured then);
-  void ask_runtime();
-  void read(const shared<runtime::inventory>& all, runtime::detail wanted);
-  void read_images(const measured& result);
-  void read_volumes(const std::shared_ptr<policies::metrics::node_stats>& result);
+  task<> collect();
+  task<> add_images(policies::metrics::node_stats& result);
+  task<> add_volumes(policies::metrics::node_stats& result);
   void finish(runtime::detail wanted, const measured& result);
   bool clock_was_set();
   [[nodiscard]] std::int64_t now_us() const { return env->now().time_since_epoch().count(); }
   [[nodiscard]] std::int64_t steady_us() const;
-  [[nodiscard]] measured assemble(const runtime::inventory& all, const std::vector<runtime::container_usage>& used);
+  [[nodiscard]] std::shared_ptr<policies::metrics::node_stats>
+  assemble(const runtime::inventory& all, const std::vector<runtime::container_usage>& used);
   caf::result<std::uint32_t, std::string, std::string> page(const std::string& target);
   caf::result<std::string> objects();
 

@@ -1,4 +1,5 @@
 #include "actors/kubelet/csi/mounts.hpp"
+#include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "policies/api/storage/storage.hpp"
@@ -6,7 +7,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <iterator>
 
 namespace troupe::actors::csi {
@@ -31,10 +31,8 @@ std::string target_of(const std::string& directory) { return directory + "/mount
 std::string handle_in(const mount_order& o) { return std::string(volumes::handle_of(*o.use->what.volume)); }
 
 api::json::object read_record(const std::string& directory) {
-  std::ifstream in(directory + std::string(record_name), std::ios::binary);
-  std::string text(std::istreambuf_iterator<char>(in), {});
   boost::system::error_code broken;
-  auto value = api::json::parse(text, broken);
+  auto value = api::json::parse(kubelet::text_of_file(directory + std::string(record_name)), broken);
   return !broken && value.is_object() ? value.get_object() : api::json::object();
 }
 

@@ -127,14 +127,11 @@ void puller_state::finish(const std::string& key, const shared<pulled_image>& re
     else
       promise.deliver(problem);
   }
-  for (auto each = watchers.begin(); each != watchers.end();) {
-    if (each->second.image != node.mapped().order->image) {
-      ++each;
-      continue;
-    }
-    each->second.answer.deliver(runtime::pull_progress{});
-    each = watchers.erase(each);
-  }
+  std::erase_if(watchers, [&](const auto& each) {
+    if (each.second.image != node.mapped().order->image) return false;
+    each.second.answer.deliver(runtime::pull_progress{});
+    return true;
+  });
   next();
 }
 

@@ -1,4 +1,5 @@
 #include "actors/framework/base/error.hpp"
+#include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
@@ -7,7 +8,6 @@
 #include "policies/kubelet/volumes/volume.hpp"
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <iterator>
 
 /// Disks on the network. What pods have of them is kept in files, so that a later process knows when the last one is
@@ -26,10 +26,8 @@ std::string disks_below(const std::string& home) { return home + "/plugins/kuber
 std::string uid_of(const std::string& pod_directory) { return fs::path(pod_directory).filename().string(); }
 
 volumes::iscsi_disk read_disk(const fs::path& place) {
-  std::ifstream in(place / "disk.json", std::ios::binary);
-  const std::string text(std::istreambuf_iterator<char>(in), {});
   boost::system::error_code broken;
-  auto value = api::json::parse(text, broken);
+  auto value = api::json::parse(kubelet::text_of_file(place / "disk.json"), broken);
   return broken || !value.is_object() ? volumes::iscsi_disk() : volumes::iscsi_disk::of_record(value.get_object());
 }
 

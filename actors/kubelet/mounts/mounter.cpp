@@ -2,12 +2,12 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/volumes/directory_volumes.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <iterator>
 
 namespace troupe::actors::mounts {
@@ -19,11 +19,6 @@ namespace {
 
 constexpr std::uint32_t workers = 2;
 constexpr std::chrono::milliseconds first_pause{2}, longest_pause{100};
-
-std::string table_of_kernel() {
-  std::ifstream in("/proc/self/mountinfo", std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), {}};
-}
 
 } // namespace
 
@@ -181,7 +176,7 @@ mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environme
   auto& s = self->state;
   s.env = env;
   s.config = std::move(config);
-  if (!s.config.mounted) s.config.mounted = table_of_kernel;
+  if (!s.config.mounted) s.config.mounted = [] { return kubelet::text_of_file("/proc/self/mountinfo"); };
   s.programs.emplace(s.config.path, [self] { return self->clock().now(); });
   s.pool.emplace(self, *env, workers);
   dependencies(self, dir).bind("apiserver", s.api);

@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/pod_files.hpp"
+#include "net/process/fd.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
@@ -21,26 +22,21 @@ std::optional<std::string> text_in_volume(const std::string& root, const std::st
   auto fail = [&](std::string_view why) -> std::runtime_error {
     return std::runtime_error(fmt::format("cannot read environment variable file \"{}\": {}", path, why));
   };
-  const int directory = ::open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
-  if (directory < 0) return std::nullopt;
+  const net::process::fd directory(::open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!directory) return std::nullopt;
   open_how how{};
   how.flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK; // A pipe of the pod's making must not hold anybody up.
   how.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
-  const int fd = static_cast<int>(::syscall(SYS_openat2, directory, path.c_str(), &how, sizeof how));
-  const int problem = errno;
-  ::close(directory);
-  if (fd < 0) {
-    if (problem == ENOENT || problem == ENOTDIR) return std::nullopt;
-    throw fail(std::strerror(problem));
-  }
+  const net::process::fd file(
+      static_cast<int>(::syscall(SYS_openat2, directory.number(), path.c_str(), &how, sizeof how)));
+  if (!file && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
+  if (!file) throw fail(std::strerror(errno));
   std::string out(env_file_max + 1, '\0');
   std::size_t size = 0;
   ssize_t n = 0;
-  while (size < out.size() && (n = ::read(fd, out.data() + size, out.size() - size)) > 0)
+  while (size < out.size() && (n = ::read(file.number(), out.data() + size, out.size() - size)) > 0)
     size += static_cast<std::size_t>(n);
-  const int broken = n < 0 ? errno : 0;
-  ::close(fd);
-  if (broken != 0) throw fail(std::strerror(broken));
+  if (n < 0) throw fail(std::strerror(errno));
   if (size > env_file_max) throw fail("it is larger than 1 MiB");
   out.resize(size);
   return out;

@@ -76,26 +76,17 @@ void settle_links(const fs::path& root, const volume_files& files) {
 
 void write_new(const fs::path& path, const volume_file& file, std::int64_t group) {
   make_open_directories(path.parent_path());
-  int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) fail("open", path.string());
-  std::size_t done = 0;
-  while (done < file.bytes.size()) {
-    auto n = ::write(fd, file.bytes.data() + done, file.bytes.size() - done);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) {
-      ::close(fd);
-      fail("write", path.string());
-    }
-    done += static_cast<std::size_t>(n);
+  const net::process::fd out(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!out) fail("open", path.string());
+  for (std::string_view rest = file.bytes; !rest.empty();) {
+    const auto n = ::write(out.number(), rest.data(), rest.size());
+    if (n < 0 && errno != EINTR) fail("write", path.string());
+    if (n > 0) rest.remove_prefix(static_cast<std::size_t>(n));
   }
-  // A group may read what the owner may.
-  auto mode = group >= 0 ? file.mode | (file.mode & 0400) >> 3 : file.mode;
-  if (::fchown(fd, static_cast<uid_t>(file.owner), static_cast<gid_t>(group)) != 0 && errno != EPERM) {
-    ::close(fd);
+  if (::fchown(out.number(), static_cast<uid_t>(file.owner), static_cast<gid_t>(group)) != 0 && errno != EPERM)
     fail("chown", path.string());
-  }
-  ::fchmod(fd, mode);
-  ::close(fd);
+  // The group may read the file if its owner may.
+  ::fchmod(out.number(), group >= 0 ? file.mode | (file.mode & 0400) >> 3 : file.mode);
 }
 
 void make_host_path(const policies::node::volume_place& place) {

@@ -1,9 +1,25 @@
 #pragma once
+#include "actors/framework/base/error.hpp"
 #include "actors/kubelet/disk.hpp"
 #include <string>
+#include <type_traits>
 
 /// The file work behind the disk actor. All functions block. They throw std::runtime_error with a text for the user.
 namespace troupe::actors::kubelet {
+
+/// Returns the result of `work`, or the message of its exception as an error.
+template <class Work, class Result = std::invoke_result_t<Work>> caf::result<Result> respond_with(Work work) {
+  try {
+    if constexpr (!std::is_void_v<Result>) {
+      return work();
+    } else {
+      work();
+      return caf::unit;
+    }
+  } catch (const std::exception& e) {
+    return make_error(errc::runtime_failed, e.what());
+  }
+}
 
 /// Makes the volume, or brings its content up to date.
 void make_volume(const volume_order& order, std::int64_t group, api::time_point now);

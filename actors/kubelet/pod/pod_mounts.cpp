@@ -20,16 +20,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// A descriptor that closes itself.
-struct descriptor {
-  int fd;
-  explicit descriptor(int n) : fd(n) {}
-  ~descriptor() {
-    if (fd >= 0) ::close(fd);
-  }
-  descriptor(const descriptor&) = delete;
-  descriptor& operator=(const descriptor&) = delete;
-};
+using descriptor = net::process::fd;
 
 int open_beneath(int root, const std::string& path) {
   open_how how{};
@@ -51,12 +42,12 @@ int open_or_make(int root, const std::string& path) {
     if (part.empty() || part == ".") continue;
     auto next = done.empty() ? part : done + "/" + part;
     descriptor there(open_beneath(root, next));
-    if (there.fd < 0) {
+    if (!there) {
       if (errno != ENOENT) return -1;
       descriptor parent(done.empty() ? ::dup(root) : open_beneath(root, done));
-      if (parent.fd < 0 || (::mkdirat(parent.fd, part.c_str(), 0700) != 0 && errno != EEXIST)) return -1;
-      descriptor made(::openat(parent.fd, part.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-      if (made.fd < 0 || ::fchmod(made.fd, like.st_mode & 07777) != 0) return -1;
+      if (!parent || (::mkdirat(parent.number(), part.c_str(), 0700) != 0 && errno != EEXIST)) return -1;
+      descriptor made(::openat(parent.number(), part.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+      if (!made || ::fchmod(made.number(), like.st_mode & 07777) != 0) return -1;
     }
     done = next;
   }
@@ -119,13 +110,14 @@ resolved_mounts resolve_mounts(const std::vector<policies::node::planned_mount>&
     ++number;
     if (m.sub_path.empty()) continue;
     descriptor root(::open(m.mount.host_path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-    if (root.fd < 0) throw std::runtime_error(fmt::format("open {}: {}", m.mount.host_path, std::strerror(errno)));
-    descriptor target(open_or_make(root.fd, m.sub_path));
-    if (target.fd < 0)
+    if (!root) throw std::runtime_error(fmt::format("open {}: {}", m.mount.host_path, std::strerror(errno)));
+    descriptor target(open_or_make(root.number(), m.sub_path));
+    if (!target)
       throw std::runtime_error(fmt::format("failed to prepare subPath for volumeMount of \"{}\": {}",
                                            m.mount.container_path, std::strerror(errno)));
     auto name = std::to_string(number - 1);
-    out.back().host_path = !pins.empty() && bind(target.fd, pins, name) ? pins + "/" + name : resolved_path(target.fd);
+    const bool pinned = !pins.empty() && bind(target.number(), pins, name);
+    out.back().host_path = pinned ? pins + "/" + name : resolved_path(target.number());
   }
   return out;
 }

@@ -1,5 +1,5 @@
-#include "actors/kubelet/probes/grpc_fetch.hpp"
 #include "actors/kubelet/probes/check_connection.hpp"
+#include "actors/kubelet/probes/http_fetch.hpp"
 #include "net/asio/guard.hpp"
 #include "net/rpc/wire.hpp"
 #include "policies/api/release.hpp"

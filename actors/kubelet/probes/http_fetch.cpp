@@ -1,6 +1,5 @@
 #include "actors/kubelet/probes/http_fetch.hpp"
 #include "actors/kubelet/probes/check_connection.hpp"
-#include "actors/kubelet/probes/grpc_fetch.hpp"
 #include "policies/api/release.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
@@ -10,6 +9,7 @@
 #include <chrono>
 #include <cstring>
 #include <fmt/format.h>
+#include <set>
 
 namespace troupe::actors::kubelet {
 
@@ -48,17 +48,14 @@ answer parse(std::string_view text) {
 
 std::string request_text(const network_check& c, const std::string& path) {
   std::string text = fmt::format("GET {} HTTP/1.1\r\n", path);
-  bool host = false, agent = false, accept = false;
+  std::set<std::string> given;
   for (auto& [name, value] : c.headers) {
-    auto key = text::lower(name);
-    host = host || key == "host";
-    agent = agent || key == "user-agent";
-    accept = accept || key == "accept";
+    given.insert(text::lower(name));
     text += fmt::format("{}: {}\r\n", name, value);
   }
-  if (!host) text += fmt::format("Host: {}\r\n", text::join_host_port(c.host, c.port));
-  if (!agent) text += "User-Agent: kube-probe/" TROUPE_KUBERNETES_RELEASE "\r\n";
-  if (!accept) text += "Accept: */*\r\n";
+  if (!given.contains("host")) text += fmt::format("Host: {}\r\n", text::join_host_port(c.host, c.port));
+  if (!given.contains("user-agent")) text += "User-Agent: kube-probe/" TROUPE_KUBERNETES_RELEASE "\r\n";
+  if (!given.contains("accept")) text += "Accept: */*\r\n";
   return text + "Connection: close\r\n\r\n";
 }
 

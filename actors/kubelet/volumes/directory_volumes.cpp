@@ -1,5 +1,4 @@
 #include "actors/kubelet/volumes/directory_volumes.hpp"
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/volumes/project_quota.hpp"
@@ -34,11 +33,9 @@ std::string place_of(const std::string& home, std::string_view volume) {
 
 /// What is in a directory lasts only when that is written, too.
 void sync_directory(const std::string& path) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) failed("open", path);
-  int done = ::fsync(fd);
-  ::close(fd);
-  if (done != 0) failed("sync", path);
+  const net::process::fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory) failed("open", path);
+  if (::fsync(directory.number()) != 0) failed("sync", path);
 }
 
 /// A volume that is a device: a `local` one whose path leads to it.
@@ -72,8 +69,6 @@ std::string publish(const std::string& home, const volume_use& use) {
   use_directory(path, use);
   return path;
 }
-
-caf::error error_of(const std::exception& e) { return make_error(errc::runtime_failed, e.what()); }
 
 } // namespace
 
@@ -123,30 +118,14 @@ directory_volumes(stateful<directory_volumes_state, directory_volumes_actor::bas
   tell_state(self, [home] { return api::json::object{{"directory", home}}; });
   return {
       [](prepare_atom, const shared<volume_use>&) {},
-      [home](publish_atom, const shared<volume_use>& use) -> caf::result<std::string> {
-        try {
-          return publish(home, *use);
-        } catch (const std::exception& e) {
-          return error_of(e);
-        }
-      },
+      [home](publish_atom, const shared<volume_use>& use) { return respond_with([&] { return publish(home, *use); }); },
       [](unpublish_atom, const std::string&) {},
       [](grow_atom, const shared<volume_use>&) {}, // Its provisioner has done it.
-      [home](make_atom, const std::string& volume, std::int64_t bytes) -> caf::result<void> {
-        try {
-          create_directory_volume(home, volume, bytes);
-        } catch (const std::exception& e) {
-          return error_of(e);
-        }
-        return caf::unit;
+      [home](make_atom, const std::string& volume, std::int64_t bytes) {
+        return respond_with([&] { create_directory_volume(home, volume, bytes); });
       },
-      [home](remove_atom, const std::string& volume) -> caf::result<void> {
-        try {
-          delete_directory_volume(home, volume);
-        } catch (const std::exception& e) {
-          return error_of(e);
-        }
-        return caf::unit;
+      [home](remove_atom, const std::string& volume) {
+        return respond_with([&] { delete_directory_volume(home, volume); });
       },
   };
 }

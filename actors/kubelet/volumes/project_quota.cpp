@@ -1,4 +1,5 @@
 #include "actors/kubelet/volumes/project_quota.hpp"
+#include "net/process/fd.hpp"
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <linux/quota.h>
@@ -38,11 +39,8 @@ bool limit(int fd, std::int64_t bytes) {
 } // namespace
 
 bool limit_directory(const std::string& path, std::int64_t bytes) {
-  int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return false;
-  bool done = limit(fd, bytes);
-  ::close(fd);
-  return done;
+  const net::process::fd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return directory && limit(directory.number(), bytes);
 }
 
 } // namespace troupe::actors::kubelet

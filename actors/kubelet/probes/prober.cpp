@@ -47,4 +47,18 @@ prober_actor spawn_socket_prober(caf::actor_system& system, const environment& e
   return system.spawn(socket_prober, std::move(all));
 }
 
+namespace {
+
+struct hollow_prober_state {
+  static inline const char* name = "hollow_prober";
+};
+prober_actor::behavior_type hollow_prober(stateful<hollow_prober_state, prober_actor::base>* self) {
+  tell_state(self, [] { return api::json::object{}; });
+  return {[](http_atom, const shared<network_check>&) { return check_result{true, "ok"}; }};
+}
+
+} // namespace
+
+prober_actor spawn_hollow_prober(caf::actor_system& system) { return system.spawn(hollow_prober); }
+
 } // namespace troupe::actors::kubelet
