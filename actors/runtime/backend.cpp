@@ -1,7 +1,9 @@
-#include "actors/runtime/termination.hpp"
+#include "actors/runtime/backend.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/json_codec.hpp"
 #include "net/process/fd.hpp"
 #include "policies/runtime/log_line.hpp"
+#include <cstdlib>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -30,6 +32,55 @@ std::string end_of_log(const std::string& path) {
   return out;
 }
 } // namespace
+
+operation_meter::operation_meter(const char* type) {
+  auto& all = actors::metrics::instruments::instance();
+  count_ = all.count({"kubelet_runtime_operations_total", "counter",
+                      "[ALPHA] Cumulative number of runtime operations by operation type."},
+                     {{"operation_type", type}});
+  errors_ = all.count({"kubelet_runtime_operations_errors_total", "counter",
+                       "[ALPHA] Cumulative number of runtime operation errors by operation type."},
+                      {{"operation_type", type}});
+  duration_ = all.measure({"kubelet_runtime_operations_duration_seconds", "histogram",
+                           "[ALPHA] Duration in seconds of runtime operations. Broken down by operation type."},
+                          {{"operation_type", type}},
+                          {0.005, 0.0125, 0.03125, 0.078125, 0.1953125, 0.48828125, 1.220703125, 10});
+}
+
+void operation_meter::record(std::chrono::steady_clock::time_point started, bool success) const {
+  duration_->observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count());
+  count_->fetch_add(1, std::memory_order_relaxed);
+  if (!success) errors_->fetch_add(1, std::memory_order_relaxed);
+}
+
+bool read_state(const std::string& directory, sandbox_record& record) {
+  return from_json(files::read(directory + "/state.json").value_or(""), record);
+}
+
+bool read_state(const std::string& directory, container_record& record) {
+  return from_json(files::read(directory + "/state.json").value_or(""), record);
+}
+
+backend::outcome write_state(const std::string& directory, const sandbox_record& record) {
+  return files::write(directory + "/state.json", to_json(record));
+}
+
+backend::outcome write_state(const std::string& directory, const container_record& record) {
+  return files::write(directory + "/state.json", to_json(record));
+}
+
+bool is_last_in_cgroup(const std::string& directory, const sandbox_record& sandbox) {
+  for (const auto& id : files::names(directory))
+    if (sandbox_record other; id != sandbox.status.id && read_state(fmt::format("{}/{}", directory, id), other))
+      if (other.cgroup == sandbox.cgroup) return false;
+  return !sandbox.status.config.cgroup_parent.empty();
+}
+
+std::chrono::seconds grace_period(const container_config& config) {
+  const auto found = config.annotations.find(oci::grace_annotation);
+  const bool is_set = found != config.annotations.end();
+  return std::chrono::seconds(is_set ? std::strtoll(found->second.c_str(), nullptr, 10) : 30);
+}
 
 std::string termination_message(const oci::container_config& config, std::int32_t exit_code) {
   std::string out;

@@ -1,7 +1,11 @@
 #pragma once
+#include "actors/framework/base/exceptions.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "actors/runtime/interface/messages.hpp"
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -24,6 +28,24 @@ struct container_record {
   std::string cgroup;
   std::int32_t stop_signal = 15;
   std::uint64_t start_ticks = 0; ///< start time of `status.pid` as in /proc/<pid>/stat
+};
+
+/// Counts and times one kind of operation, under the names that dashboards for kubelets use.
+class operation_meter {
+public:
+  explicit operation_meter(const char* type);
+  /// Returns the result of `work`. An exception becomes its error.
+  template <class Work> auto operator()(Work work) const {
+    const auto started = std::chrono::steady_clock::now();
+    auto out = or_error(work);
+    record(started, out.has_value());
+    return out;
+  }
+
+private:
+  void record(std::chrono::steady_clock::time_point started, bool success) const;
+  std::shared_ptr<actors::metrics::cell> count_, errors_;
+  std::shared_ptr<actors::metrics::histogram> duration_;
 };
 
 /// What the embedded runtime does to the kernel and the disk. The verbs block and are called on worker threads, never
@@ -73,7 +95,26 @@ public:
   /// From now on calls `ended` with the id of each container that ends and of each sandbox that breaks, on any thread;
   /// perhaps twice, perhaps too early.
   virtual void watch(std::function<void(std::string)> ended) = 0;
+
+  /// Callers wrap the operations above in these.
+  struct {
+    operation_meter run_sandbox{"run_podsandbox"}, stop_sandbox{"stop_podsandbox"}, remove_sandbox{"remove_podsandbox"},
+        update{"update_container"}, create{"create_container"}, start{"start_container"}, stop{"stop_container"},
+        remove{"remove_container"};
+  } meters;
 };
+
+/// Read and write "state.json" in the directory of a sandbox or container. Reading fails if the file is not JSON.
+bool read_state(const std::string& directory, sandbox_record& record);
+bool read_state(const std::string& directory, container_record& record);
+[[nodiscard]] backend::outcome write_state(const std::string& directory, const sandbox_record& record);
+[[nodiscard]] backend::outcome write_state(const std::string& directory, const container_record& record);
+/// Whether the sandbox has a pod cgroup that no other sandbox below `directory` uses, so that it can be removed.
+[[nodiscard]] bool is_last_in_cgroup(const std::string& directory, const sandbox_record& sandbox);
+/// The grace period for a stop without the API server.
+[[nodiscard]] std::chrono::seconds grace_period(const container_config& config);
+/// Returns the container's termination file, or the end of its log if it failed and uses FallbackToLogsOnError.
+[[nodiscard]] std::string termination_message(const container_config& config, std::int32_t exit_code);
 
 template <class Visitor> void describe(Visitor&& v, sandbox_record& x) {
   v("x.status, x.cgroup, x.network, x.pod_cidr, x.pause_pid, x.pause_ticks", x.status, x.cgroup, x.network, x.pod_cidr,

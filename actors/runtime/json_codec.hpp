@@ -25,85 +25,56 @@ inline std::string_view next_name(std::string_view& names) {
   return name;
 }
 
-template <class T> json::value encode(const T& x);
-template <class T> void decode(const json::value& v, T& x);
-
-inline json::value encode_value(const std::string& x) { return json::string(x); }
-inline json::value encode_value(const bool& x) { return x; }
-template <class T>
-  requires(std::is_integral_v<T> && !std::is_same_v<T, bool>)
-json::value encode_value(const T& x) {
-  return static_cast<std::int64_t>(x);
-}
-template <class T>
-  requires std::is_enum_v<T>
-json::value encode_value(const T& x) {
-  return static_cast<std::int64_t>(x);
-}
-template <class T> json::value encode_value(const std::vector<T>& x) {
-  json::array out;
-  for (auto& e : x) out.push_back(encode(e));
-  return out;
-}
-template <class T> json::value encode_value(const std::map<std::string, T>& x) {
-  json::object out;
-  for (auto& [k, e] : x) out[k] = encode(e);
-  return out;
-}
-inline json::value encode_value(const std::pair<std::string, std::string>& x) {
-  return json::array{json::value(x.first), json::value(x.second)};
-}
-
-inline void decode_value(const json::value& v, std::string& x) {
-  if (v.is_string()) x = v.as_string();
-}
-inline void decode_value(const json::value& v, bool& x) {
-  if (v.is_bool()) x = v.as_bool();
-}
-template <class T>
-  requires((std::is_integral_v<T> && !std::is_same_v<T, bool>) || std::is_enum_v<T>)
-void decode_value(const json::value& v, T& x) {
-  if (v.is_int64()) x = static_cast<T>(v.as_int64());
-}
-template <class T> void decode_value(const json::value& v, std::vector<T>& x) {
-  if (!v.is_array()) return;
-  x.clear();
-  for (auto& e : v.as_array()) decode(e, x.emplace_back());
-}
-template <class T> void decode_value(const json::value& v, std::map<std::string, T>& x) {
-  if (!v.is_object()) return;
-  x.clear();
-  for (auto& [k, e] : v.as_object()) decode(e, x[std::string(k)]);
-}
-inline void decode_value(const json::value& v, std::pair<std::string, std::string>& x) {
-  if (!v.is_array() || v.as_array().size() != 2) return;
-  decode_value(v.as_array()[0], x.first);
-  decode_value(v.as_array()[1], x.second);
-}
-
-template <class T>
-concept plain = requires(const T& x) { encode_value(x); };
+template <class T, template <class...> class Template> inline constexpr bool is_a = false;
+template <template <class...> class Template, class... Ts> inline constexpr bool is_a<Template<Ts...>, Template> = true;
 
 template <class T> json::value encode(const T& x) {
-  if constexpr (plain<T>) {
-    return encode_value(x);
+  if constexpr (std::is_same_v<T, std::string>) {
+    return json::string(x);
+  } else if constexpr (std::is_same_v<T, bool>) {
+    return x;
+  } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
+    return static_cast<std::int64_t>(x);
+  } else if constexpr (is_a<T, std::pair>) {
+    return json::array{json::value(x.first), json::value(x.second)};
+  } else if constexpr (is_a<T, std::vector>) {
+    json::array out;
+    for (auto& e : x) out.push_back(encode(e));
+    return out;
+  } else if constexpr (is_a<T, std::map>) {
+    json::object out;
+    for (auto& [k, e] : x) out[k] = encode(e);
+    return out;
   } else {
     json::object out;
-    describe(
-      [&](std::string_view names, auto&... fields) { ((out[next_name(names)] = encode(fields)), ...); },
-      const_cast<T&>(x));
+    describe([&](std::string_view names, auto&... fields) { ((out[next_name(names)] = encode(fields)), ...); },
+             const_cast<T&>(x));
     return out;
   }
 }
 
 template <class T> void decode(const json::value& v, T& x) {
-  if constexpr (plain<T>) {
-    decode_value(v, x);
-  } else {
+  if constexpr (std::is_same_v<T, std::string>) {
+    if (v.is_string()) x = v.as_string();
+  } else if constexpr (std::is_same_v<T, bool>) {
+    if (v.is_bool()) x = v.as_bool();
+  } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
+    if (v.is_int64()) x = static_cast<T>(v.as_int64());
+  } else if constexpr (is_a<T, std::pair>) {
+    if (!v.is_array() || v.as_array().size() != 2) return;
+    decode(v.as_array()[0], x.first);
+    decode(v.as_array()[1], x.second);
+  } else if constexpr (is_a<T, std::vector>) {
+    if (!v.is_array()) return;
+    x.clear();
+    for (auto& e : v.as_array()) decode(e, x.emplace_back());
+  } else if constexpr (is_a<T, std::map>) {
     if (!v.is_object()) return;
-    auto& members = v.as_object();
+    x.clear();
+    for (auto& [k, e] : v.as_object()) decode(e, x[std::string(k)]);
+  } else if (v.is_object()) {
     auto one = [&](std::string_view name, auto& field) {
-      if (auto* found = members.if_contains(name)) decode(*found, field);
+      if (auto* found = v.as_object().if_contains(name)) decode(*found, field);
     };
     describe([&](std::string_view names, auto&... fields) { (one(next_name(names), fields), ...); }, x);
   }

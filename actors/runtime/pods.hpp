@@ -61,6 +61,8 @@ struct pods_state {
   void exec_done(std::uint64_t ticket, const exec_result& result);
 
   using promise = response_promise<void>;
+  using then = std::function<void()>;
+  using job_work = std::function<then()>;
   struct sandbox_entry {
     sandbox_record record;
     bool stopped = false;             ///< its network and namespaces are given back
@@ -82,11 +84,15 @@ struct pods_state {
 
   // Steps of the verbs.
   void signal(const std::string& id, int number);
+  void kill_containers(const std::string& sandbox);
   void advance_stop(const std::string& sandbox);
   void finish_remove(const std::string& sandbox);
   void remove_now(const std::string& id);
   void set_exited(const std::string& id, const container_record& record);
   void notify(container_event::kind what, const container_status& status);
+  /// These two return null if the container is not running, or the sandbox is not ready.
+  container_entry* running(const std::string& id);
+  sandbox_entry* ready(const std::string& id);
   std::string lane_of(const std::string& container) const;
   std::string fresh_id();
 

@@ -3,7 +3,6 @@
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/runtime/description.hpp"
-#include "actors/runtime/measured_backend.hpp"
 #include "actors/runtime/pods.hpp"
 #include <fmt/format.h>
 
@@ -11,6 +10,16 @@ namespace troupe::actors::runtime {
 
 std::string pods_state::fresh_id() {
   return fmt::format("{:016x}{:016x}{:016x}{:016x}", random(), random(), random(), random());
+}
+
+pods_state::container_entry* pods_state::running(const std::string& id) {
+  const auto at = containers.find(id);
+  return at != containers.end() && at->second.record.status.state == container_state::running ? &at->second : nullptr;
+}
+
+pods_state::sandbox_entry* pods_state::ready(const std::string& id) {
+  const auto at = sandboxes.find(id);
+  return at != sandboxes.end() && at->second.record.status.ready ? &at->second : nullptr;
 }
 
 std::string pods_state::lane_of(const std::string& container) const {
@@ -49,12 +58,9 @@ caf::result<void> pods_state::set_pod_cidr(const std::string& cidr) {
     if (!e.record.pod_cidr.empty() && e.record.pod_cidr != cidr)
       return make_error(errc::invalid_argument, "sandbox " + id + " already has an address in " + e.record.pod_cidr);
   auto answer = self->make_promise<void>();
-  pool->submit("network", [=, this, m = machine]() -> std::function<std::function<void()>()> {
-    return [=]() -> std::function<void()> {
-      auto done = m->set_pod_cidr(cidr);
-      return [=]() mutable {
-        fulfil(answer, done, errc::invalid_argument);
-      };
+  pool->submit("network", [=, this, m = machine]() -> job_work {
+    return [=]() -> then {
+      return [answer, done = m->set_pod_cidr(cidr)] { fulfil(answer, done, errc::invalid_argument); };
     };
   });
   return answer;
@@ -62,17 +68,14 @@ caf::result<void> pods_state::set_pod_cidr(const std::string& cidr) {
 
 caf::result<shared<std::vector<container_usage>>> pods_state::stats(detail wanted) {
   auto answer = self->make_promise<shared<std::vector<container_usage>>>();
-  pool->submit("stats", [=, this, m = machine]() -> std::function<std::function<void()>()> {
+  pool->submit("stats", [=, this, m = machine]() -> job_work {
     std::vector<sandbox_record> s;
     std::vector<container_record> c;
     for (auto& [id, e] : sandboxes)
       if (e.record.status.ready) s.push_back(e.record);
     for (auto& [id, e] : containers)
       if (e.record.status.state == container_state::running) c.push_back(e.record);
-    return [=]() -> std::function<void()> {
-      auto usage = share(m->stats(s, c, wanted));
-      return [=]() mutable { answer.deliver(usage); };
-    };
+    return [=]() -> then { return [answer, used = share(m->stats(s, c, wanted))] { answer.deliver(used); }; };
   });
   return answer;
 }
@@ -105,7 +108,7 @@ api::json::object describe(const pods_state& s) {
 pods_actor::behavior_type pods(pods_state::self_pointer self, std::shared_ptr<backend> machine, environment_ptr env,
                                std::uint32_t workers, backend::recovered found) {
   auto& s = self->state;
-  s.machine = measured(std::move(machine));
+  s.machine = std::move(machine);
   s.env = env;
   s.random = env->random();
   s.pool.emplace(self, *env, workers);

@@ -5,11 +5,9 @@
 #include <csignal>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
+#include <utility>
 
 namespace troupe::actors::runtime {
-
-using then = std::function<void()>;
-using job_work = std::function<then()>;
 
 caf::result<container_id> pods_state::create(const std::string& sandbox, const shared<container_config>& config) {
   auto answer = self->make_promise<container_id>();
@@ -18,19 +16,14 @@ caf::result<container_id> pods_state::create(const std::string& sandbox, const s
   wanted.status.sandbox = sandbox;
   wanted.status.config = *config;
   pool->submit(sandbox, [=, this, m = machine]() mutable -> job_work {
-    auto found = sandboxes.find(sandbox);
-    if (found == sandboxes.end() || !found->second.record.status.ready) {
+    if (!ready(sandbox)) {
       answer.deliver(make_error(errc::not_found, fmt::format("failed to find sandbox id \"{}\": not found", sandbox)));
       return {};
     }
-    auto record = found->second.record;
-    return [=, this]() -> then {
-      auto made = m->make_container(record, wanted);
+    return [=, this, record = ready(sandbox)->record]() -> then {
+      auto made = m->meters.create([&] { return m->make_container(record, wanted); });
       return [=, this]() mutable {
-        if (!made) {
-          answer.deliver(make_error(errc::runtime_failed, made.error()));
-          return;
-        }
+        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
         containers[made->status.id].record = *made;
         answer.deliver(container_id{made->status.id});
       };
@@ -53,15 +46,12 @@ caf::result<void> pods_state::start(const std::string& id) {
       answer.deliver();
       return {};
     }
-    auto sandbox = sandboxes.find(record.status.sandbox);
-    if (record.status.state == container_state::exited || sandbox == sandboxes.end() ||
-        !sandbox->second.record.status.ready) {
-      answer.deliver(
-          make_error(errc::invalid_argument, fmt::format("container \"{}\" can no longer be started", id)));
+    if (record.status.state == container_state::exited || !ready(record.status.sandbox)) {
+      answer.deliver(make_error(errc::invalid_argument, fmt::format("container \"{}\" can no longer be started", id)));
       return {};
     }
     return [=, this]() -> then {
-      auto started = m->start_container(record);
+      auto started = m->meters.start([&] { return m->start_container(record); });
       return [=, this]() mutable {
         auto at = containers.find(id);
         if (at == containers.end()) return;
@@ -87,12 +77,11 @@ caf::result<void> pods_state::start(const std::string& id) {
 
 void pods_state::signal(const std::string& id, int number) {
   pool->submit(lane_of(id), [=, this, m = machine]() -> job_work {
-    auto found = containers.find(id);
-    if (found == containers.end() || found->second.record.status.state != container_state::running) return {};
-    auto record = found->second.record;
+    if (!running(id)) return {};
+    auto record = running(id)->record;
     auto sent = number == 0 ? record.stop_signal : number;
     return [=]() -> then {
-      if (auto done = m->signal(record, sent); !done)
+      if (auto done = m->meters.stop([&] { return m->signal(record, sent); }); !done)
         spdlog::warn("runtime: signal_failed container={} signal={} why=\"{}\"", id, sent, done.error());
       return {};
     };
@@ -100,26 +89,21 @@ void pods_state::signal(const std::string& id, int number) {
 }
 
 caf::result<void> pods_state::stop(const std::string& id, std::uint32_t grace_seconds) {
-  auto found = containers.find(id);
-  if (found == containers.end()) return caf::unit;
+  if (!containers.contains(id)) return caf::unit;
   auto answer = self->make_promise<void>();
   // In the lane, so that a start under way has come to its end.
   pool->submit(lane_of(id), [=, this]() mutable -> job_work {
-    auto at = containers.find(id);
-    if (at == containers.end() || at->second.record.status.state != container_state::running) {
+    if (!running(id)) {
       answer.deliver();
       return {};
     }
-    auto& e = at->second;
+    auto& e = *running(id);
     e.stopping.push_back(answer);
     if (grace_seconds == 0) {
       signal(id, SIGKILL);
       return {};
     }
-    if (!e.signalled) {
-      e.signalled = true;
-      signal(id, 0);
-    }
+    if (!std::exchange(e.signalled, true)) signal(id, 0);
     // Several stops leave several timers; the first to fire kills, the others find nothing to do.
     self->delayed_send(self, std::chrono::seconds(grace_seconds), kill_atom::value, container_id{id});
     return {};
@@ -131,9 +115,8 @@ void pods_state::ended(const std::string& id) {
   if (sandboxes.contains(id)) return sandbox_broke(id);
   if (!containers.contains(id)) return;
   pool->submit(lane_of(id), [=, this, m = machine]() -> job_work {
-    auto found = containers.find(id);
-    if (found == containers.end() || found->second.record.status.state != container_state::running) return {};
-    auto record = found->second.record;
+    if (!running(id)) return {};
+    auto record = running(id)->record;
     return [=, this]() -> then {
       auto now = m->collect(record);
       return [=, this]() {
@@ -150,9 +133,7 @@ void pods_state::set_exited(const std::string& id, const container_record& recor
   e.record = record;
   if (record.status.reason == "OOMKilled") notify(container_event::kind::oom, record.status);
   notify(container_event::kind::exited, record.status);
-  auto waiting = std::move(e.stopping);
-  e.stopping.clear();
-  for (auto& p : waiting) p.deliver();
+  for (auto& p : std::exchange(e.stopping, {})) p.deliver();
   auto sandbox = record.status.sandbox;
   if (e.removing) remove_now(id);
   advance_stop(sandbox);
@@ -185,16 +166,15 @@ void pods_state::remove_now(const std::string& id) {
     if (found == containers.end()) return {};
     auto record = found->second.record;
     return [=, this]() -> then {
-      auto done = m->remove_container(record);
+      auto done = m->meters.remove([&] { return m->remove_container(record); });
       return [=, this]() {
         auto at = containers.find(id);
         if (at == containers.end()) return;
-        auto waiting = std::move(at->second.removing_for);
+        auto waiting = std::exchange(at->second.removing_for, {});
         if (done) {
           notify(container_event::kind::removed, at->second.record.status);
           containers.erase(at);
         } else {
-          at->second.removing_for.clear();
           spdlog::warn("runtime: remove_container_failed id={} why=\"{}\"", id, done.error());
         }
         for (auto& p : waiting) fulfil(p, done);
@@ -235,21 +215,15 @@ void pods_state::exec_done(std::uint64_t ticket, const exec_result& result) {
 }
 
 caf::result<void> pods_state::rotate(const std::string& id, std::uint32_t keep) {
-  auto found = containers.find(id);
-  if (found == containers.end()) return no_container(id);
+  if (!containers.contains(id)) return no_container(id);
   auto answer = self->make_promise<void>();
   pool->submit(lane_of(id), [=, this, m = machine]() mutable -> job_work {
-    auto at = containers.find(id);
-    if (at == containers.end() || at->second.record.status.state != container_state::running) {
+    if (!running(id)) {
       answer.deliver(make_error(errc::invalid_argument, fmt::format("container \"{}\" is not running", id)));
       return {};
     }
-    auto record = at->second.record;
-    return [=]() -> then {
-      auto done = m->rotate_log(record, keep);
-      return [=]() mutable {
-        fulfil(answer, done);
-      };
+    return [=, record = running(id)->record]() -> then {
+      return [answer, done = m->rotate_log(record, keep)] { fulfil(answer, done); };
     };
   });
   return answer;

@@ -3,12 +3,11 @@
 #include "actors/runtime/pods.hpp"
 #include <algorithm>
 #include <csignal>
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
+#include <utility>
 
 namespace troupe::actors::runtime {
-
-using then = std::function<void()>;
-using job_work = std::function<then()>;
 
 caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox_config>& config) {
   auto answer = self->make_promise<shared<sandbox_status>>();
@@ -17,12 +16,9 @@ caf::result<shared<sandbox_status>> pods_state::run_sandbox(const shared<sandbox
   wanted.status.config = *config;
   pool->submit(wanted.status.id, [=, this, m = machine]() -> job_work {
     return [=, this]() -> then {
-      auto made = m->make_sandbox(wanted);
+      auto made = m->meters.run_sandbox([&] { return m->make_sandbox(wanted); });
       return [=, this]() mutable {
-        if (!made) {
-          answer.deliver(make_error(errc::runtime_failed, made.error()));
-          return;
-        }
+        if (!made) return answer.deliver(make_error(errc::runtime_failed, made.error()));
         sandboxes[made->status.id].record = *made;
         answer.deliver(share(made->status));
         watch_ports();
@@ -66,6 +62,16 @@ void pods_state::look_at_ports() {
   watch_ports();
 }
 
+/// This runs in the lane of the sandbox, so a container that is starting is killed after its start.
+void pods_state::kill_containers(const std::string& id) {
+  pool->submit(id, [=, this]() -> job_work {
+    for (auto& [cid, c] : containers)
+      if (c.record.status.sandbox == id && c.record.status.state == container_state::running) signal(cid, SIGKILL);
+    advance_stop(id);
+    return {};
+  });
+}
+
 caf::result<void> pods_state::stop_sandbox(const std::string& id) {
   auto found = sandboxes.find(id);
   if (found == sandboxes.end() || found->second.stopped) return caf::unit;
@@ -73,27 +79,18 @@ caf::result<void> pods_state::stop_sandbox(const std::string& id) {
   auto& e = found->second;
   e.stopping.push_back(answer);
   e.record.status.ready = false; // From now on nothing new starts in it.
-  // What starts just now is killed after it has started.
-  pool->submit(id, [=, this]() -> job_work {
-    for (auto& [cid, c] : containers)
-      if (c.record.status.sandbox == id && c.record.status.state == container_state::running) signal(cid, SIGKILL);
-    advance_stop(id);
-    return {};
-  });
+  kill_containers(id);
   return answer;
 }
 
 void pods_state::sandbox_broke(const std::string& id) {
   pool->submit(id, [=, this, m = machine]() -> job_work {
-    auto at = sandboxes.find(id);
-    if (at == sandboxes.end() || !at->second.record.status.ready) return {};
-    auto record = at->second.record;
-    return [=, this]() -> then {
+    if (!ready(id)) return {};
+    return [=, this, record = ready(id)->record]() -> then {
       bool lives = m->sandbox_lives(record);
       return [=, this]() {
-        auto entry = sandboxes.find(id);
-        if (lives || entry == sandboxes.end() || !entry->second.record.status.ready) return;
-        auto& status = entry->second.record.status;
+        if (lives || !ready(id)) return;
+        auto& status = ready(id)->record.status;
         status.ready = false;
         container_status about;
         about.sandbox = id;
@@ -117,14 +114,12 @@ void pods_state::advance_stop(const std::string& id) {
     bool done_before = at->second.stopped;
     return [=, this]() -> then {
       backend::outcome done;
-      if (!done_before) done = m->stop_sandbox(record);
+      if (!done_before) done = m->meters.stop_sandbox([&] { return m->stop_sandbox(record); });
       return [=, this]() {
         auto entry = sandboxes.find(id);
         if (entry == sandboxes.end()) return;
         entry->second.stopped = done.has_value();
-        auto waiting = std::move(entry->second.stopping);
-        entry->second.stopping.clear();
-        for (auto& p : waiting) fulfil(p, done);
+        for (auto& p : std::exchange(entry->second.stopping, {})) fulfil(p, done);
         if (!done) spdlog::warn("runtime: stop_sandbox_failed id={} why=\"{}\"", id, done.error());
         if (entry->second.removing) finish_remove(id);
       };
@@ -141,12 +136,7 @@ caf::result<void> pods_state::remove_sandbox(const std::string& id) {
   if (e.removing) return answer;
   e.removing = true;
   e.record.status.ready = false;
-  pool->submit(id, [=, this]() -> job_work {
-    for (auto& [cid, c] : containers)
-      if (c.record.status.sandbox == id && c.record.status.state == container_state::running) signal(cid, SIGKILL);
-    advance_stop(id);
-    return {};
-  });
+  kill_containers(id);
   return answer;
 }
 
@@ -161,12 +151,12 @@ void pods_state::finish_remove(const std::string& id) {
     return [=, this]() -> then {
       backend::outcome done;
       for (auto& c : inside)
-        if (auto one = m->remove_container(c); !one && done) done = one;
-      if (done) done = m->remove_sandbox(record);
+        if (auto one = m->meters.remove([&] { return m->remove_container(c); }); !one && done) done = one;
+      if (done) done = m->meters.remove_sandbox([&] { return m->remove_sandbox(record); });
       return [=, this]() {
         auto entry = sandboxes.find(id);
         if (entry == sandboxes.end()) return;
-        auto waiting = std::move(entry->second.removing_for);
+        auto waiting = std::exchange(entry->second.removing_for, {});
         if (done) {
           for (auto& c : inside) {
             auto gone = containers.find(c.status.id);
@@ -178,13 +168,42 @@ void pods_state::finish_remove(const std::string& id) {
           sandboxes.erase(entry);
         } else {
           entry->second.removing = false;
-          entry->second.removing_for.clear();
           spdlog::warn("runtime: remove_sandbox_failed id={} why=\"{}\"", id, done.error());
         }
         for (auto& p : waiting) fulfil(p, done);
       };
     };
   });
+}
+
+caf::result<void> pods_state::resize(const shared<pod_limits>& wanted) {
+  auto answer = self->make_promise<void>();
+  pool->submit(wanted->sandbox, [=, this, m = machine]() mutable -> job_work {
+    if (!ready(wanted->sandbox)) {
+      answer.deliver(make_error(errc::not_found, fmt::format("sandbox \"{}\" not found", wanted->sandbox)));
+      return {};
+    }
+    auto pod = ready(wanted->sandbox)->record;
+    auto before = std::exchange(pod.status.config.limits, wanted->pod);
+    std::vector<container_record> those;
+    for (auto& [id, limits] : wanted->containers) {
+      if (!running(id)) continue;
+      those.push_back(running(id)->record);
+      those.back().status.config.limits = limits;
+    }
+    return [=, this]() -> then {
+      auto done = m->meters.update([&] { return m->resize(pod, before, those); });
+      return [=, this]() mutable {
+        if (auto at = sandboxes.find(pod.status.id); done && at != sandboxes.end())
+          at->second.record.status.config.limits = pod.status.config.limits;
+        for (auto& c : those)
+          if (auto at = containers.find(c.status.id); done && at != containers.end())
+            at->second.record.status.config.limits = c.status.config.limits;
+        fulfil(answer, done);
+      };
+    };
+  });
+  return answer;
 }
 
 } // namespace troupe::actors::runtime

@@ -5,7 +5,6 @@
 #include "actors/runtime/embedded/log_pump.hpp"
 #include "actors/runtime/embedded/stream_pump.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "actors/runtime/json_codec.hpp"
 #include "net/netlink/namespace.hpp"
 #include <arpa/inet.h>
 #include <cerrno>
@@ -40,7 +39,7 @@ private:
 /// The state as the last writer left it.
 container_status status_of(const layout& where, const std::string& id) {
   container_record record;
-  (void)from_json(files::read(where.container(id) + "/state.json").value_or(""), record);
+  read_state(where.container(id), record);
   return record.status;
 }
 

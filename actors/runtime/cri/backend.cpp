@@ -1,13 +1,9 @@
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/messages.hpp"
 #include "actors/runtime/cri/network_file.hpp"
-#include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/machine.hpp"
-#include "actors/runtime/embedded/process_end.hpp"
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "actors/runtime/json_codec.hpp"
-#include "actors/runtime/termination.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/runtime/interface/cgroup.hpp"
 #include <boost/asio/steady_timer.hpp>
@@ -32,6 +28,13 @@ constexpr auto look_interval = 3s;
 /// A runtime reads a new network configuration by itself, soon.
 constexpr auto network_patience = 10s;
 
+v1::PodSandboxStatusRequest sandbox_status_request(const std::string& id, bool verbose = true) {
+  v1::PodSandboxStatusRequest out;
+  out.set_pod_sandbox_id(id);
+  out.set_verbose(verbose);
+  return out;
+}
+
 template <class Filter> void select(const std::string& instance, Filter& filter) {
   (*filter.mutable_label_selector())[instance_label] = instance;
 }
@@ -41,8 +44,7 @@ template <class Filter> void select(const std::string& instance, Filter& filter)
 std::string text_of(const net::cri::failure& f) { return error_text(f.status, f.message); }
 
 v1::ContainerStatusRequest status_request(const std::string& id) {
-  v1::ContainerStatusRequest out;
-  out.set_container_id(id);
+  auto out = container_request<v1::ContainerStatusRequest>(id);
   out.set_verbose(true);
   return out;
 }
@@ -57,12 +59,12 @@ cri_backend::cri_backend(cri_config config, environment_ptr env, std::shared_ptr
 
 runtime::backend::outcome cri_backend::save(const sandbox_record& s) const {
   if (auto made = files::make_directories(where_.sandbox(s.status.id), 0700); !made) return made;
-  return files::write(where_.sandbox(s.status.id) + "/state.json", runtime::to_json(s));
+  return runtime::write_state(where_.sandbox(s.status.id), s);
 }
 
 runtime::backend::outcome cri_backend::save(const container_record& c) const {
   if (auto made = files::make_directories(where_.container(c.status.id), 0700); !made) return made;
-  return files::write(where_.container(c.status.id) + "/state.json", runtime::to_json(c));
+  return runtime::write_state(where_.container(c.status.id), c);
 }
 
 runtime::backend::recovered cri_backend::recover() {
@@ -79,14 +81,10 @@ runtime::backend::recovered cri_backend::recover() {
     std::this_thread::sleep_for(200ms);
   }
   for (auto& item : found->items()) {
-    v1::PodSandboxStatusRequest r;
-    r.set_pod_sandbox_id(item.id());
-    r.set_verbose(true);
-    auto status = client_.call(r);
+    auto status = client_.call(sandbox_status_request(item.id()));
     if (!status) continue; // Gone meanwhile.
     sandbox_record s;
-    if (!runtime::from_json(files::read(where_.sandbox(item.id()) + "/state.json").value_or(""), s))
-      s.status = sandbox_of(status->status());
+    if (!runtime::read_state(where_.sandbox(item.id()), s)) s.status = sandbox_of(status->status());
     s.status.ready = status->status().state() == v1::SANDBOX_READY;
     if (s.pod_cidr.empty() && !s.status.ips.empty()) s.pod_cidr = network_.cidr();
     s.pause_pid = process_of(status->info());
@@ -102,7 +100,7 @@ runtime::backend::recovered cri_backend::recover() {
     auto status = client_.call(status_request(item.id()));
     if (!status) continue;
     container_record c;
-    bool known = runtime::from_json(files::read(where_.container(item.id()) + "/state.json").value_or(""), c);
+    bool known = runtime::read_state(where_.container(item.id()), c);
     // An end that nobody has heard of is for `collect` to tell.
     if (!known || status->status().state() != v1::CONTAINER_EXITED) take_status(status->status(), c.status);
     c.status.sandbox = item.pod_sandbox_id();
@@ -164,10 +162,7 @@ runtime::backend::result<sandbox_record> cri_backend::make_sandbox(sandbox_recor
     return tl::unexpected(std::move(why));
   }
   s.status.id = made->pod_sandbox_id();
-  v1::PodSandboxStatusRequest look;
-  look.set_pod_sandbox_id(s.status.id);
-  look.set_verbose(true);
-  auto status = client_.call(look);
+  auto status = client_.call(sandbox_status_request(s.status.id));
   if (!status) {
     (void)remove_sandbox(s);
     return tl::unexpected(text_of(status.error()));
@@ -191,33 +186,20 @@ runtime::backend::outcome cri_backend::stop_sandbox(const sandbox_record& s) {
   forget(s.status.id);
   v1::StopPodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
-  if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
-    return tl::unexpected(text_of(done.error()));
-  return {};
+  return ignore_missing(client_.call(r));
 }
 
 runtime::backend::outcome cri_backend::remove_sandbox(const sandbox_record& s) {
   if (auto stopped = stop_sandbox(s); !stopped) return stopped;
   v1::RemovePodSandboxRequest r;
   r.set_pod_sandbox_id(s.status.id);
-  if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
-    return tl::unexpected(text_of(done.error()));
-  // Another sandbox of the same pod may use the group: then it stays for that one to remove.
-  bool shared = false;
-  for (auto& other : files::names(where_.sandboxes())) {
-    sandbox_record o;
-    if (other == s.status.id || !runtime::from_json(files::read(where_.sandbox(other) + "/state.json").value_or(""), o))
-      continue;
-    shared = shared || o.cgroup == s.cgroup;
-  }
-  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove({config_.node.instance, s.cgroup});
+  if (auto done = ignore_missing(client_.call(r)); !done) return done;
+  if (runtime::is_last_in_cgroup(where_.sandboxes(), s)) (void)cgroups_.remove({config_.node.instance, s.cgroup});
   return net::owned::directory(where_.sandboxes()).remove(s.status.id);
 }
 
 bool cri_backend::sandbox_lives(const sandbox_record& s) {
-  v1::PodSandboxStatusRequest r;
-  r.set_pod_sandbox_id(s.status.id);
-  auto status = client_.call(r);
+  auto status = client_.call(sandbox_status_request(s.status.id, false));
   // A runtime that is being restarted says nothing about its pods.
   if (!status) return !status.error().is(net::cri::code::not_found);
   return status->status().state() == v1::SANDBOX_READY;
@@ -229,8 +211,7 @@ runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci
   // The pod gets room first, and becomes narrower last.
   if (auto done = cgroups_.make(s.cgroup, oci::wider(before, wanted)); !done) return done;
   for (auto& c : containers) {
-    v1::UpdateContainerResourcesRequest r;
-    r.set_container_id(c.status.id);
+    auto r = container_request<v1::UpdateContainerResourcesRequest>(c.status.id);
     *r.mutable_linux() = resources_message(cgroups_.supported(c.status.config.limits), limits_.oom_score_min);
     if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
     if (auto done = save(c); !done) return done;
@@ -247,10 +228,8 @@ std::vector<runtime::container_usage> cri_backend::stats(const std::vector<sandb
 
 void cri_backend::exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
                        std::function<void(runtime::exec_result)> done) {
-  v1::ExecSyncRequest r;
-  r.set_container_id(c.status.id);
-  for (auto& part : command)
-    r.add_cmd(part);
+  auto r = container_request<v1::ExecSyncRequest>(c.status.id);
+  r.mutable_cmd()->Add(command.begin(), command.end());
   r.set_timeout((limit_ms + 999) / 1000);
   client_.begin(r, std::chrono::milliseconds(limit_ms), [done](const net::cri::answer<v1::ExecSyncResponse>& answer) {
     if (answer) return done({answer->exit_code(), false, answer->stdout(), answer->stderr()});
@@ -260,7 +239,7 @@ void cri_backend::exec(const container_record& c, const std::vector<std::string>
 
 std::string cri_backend::network_namespace(const std::string& sandbox) const {
   sandbox_record s;
-  (void)runtime::from_json(files::read(where_.sandbox(sandbox) + "/state.json").value_or(""), s);
+  runtime::read_state(where_.sandbox(sandbox), s);
   return s.network;
 }
 
@@ -316,11 +295,8 @@ void cri_backend::end_everything() {
   std::vector<std::future<void>> ending;
   for (auto& c : found.containers) {
     if (c.status.state != runtime::container_state::running) continue;
-    v1::StopContainerRequest r;
-    r.set_container_id(c.status.id);
-    auto& notes = c.status.config.annotations;
-    auto said = notes.find(oci::grace_annotation);
-    r.set_timeout(said == notes.end() ? 30 : std::strtoll(said->second.c_str(), nullptr, 10));
+    auto r = container_request<v1::StopContainerRequest>(c.status.id);
+    r.set_timeout(runtime::grace_period(c.status.config).count());
     // If no thread can be created, the call is deferred to `wait`.
     ending.push_back(std::async(std::launch::async | std::launch::deferred, [this, r] { (void)client_.call(r); }));
   }

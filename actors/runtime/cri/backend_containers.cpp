@@ -4,10 +4,8 @@
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/log_rotation.hpp"
 #include "actors/runtime/embedded/machine.hpp"
-#include "actors/runtime/embedded/process_end.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
-#include "actors/runtime/termination.hpp"
 #include "net/owned/directory.hpp"
 #include <algorithm>
 #include <chrono>
@@ -64,8 +62,7 @@ runtime::backend::result<container_record> cri_backend::make_container(const san
 }
 
 runtime::backend::result<container_record> cri_backend::start_container(const container_record& c) {
-  v1::StartContainerRequest r;
-  r.set_container_id(c.status.id);
+  auto r = container_request<v1::StartContainerRequest>(c.status.id);
   if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
   auto started = c;
   auto status = client_.call(status_request(c.status.id));
@@ -81,13 +78,8 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
 }
 
 runtime::backend::outcome cri_backend::signal(const container_record& c, int number) {
-  v1::StopContainerRequest r;
-  r.set_container_id(c.status.id);
-  if (number == SIGKILL) {
-    if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
-      return tl::unexpected(text_of(done.error()));
-    return {};
-  }
+  auto r = container_request<v1::StopContainerRequest>(c.status.id);
+  if (number == SIGKILL) return ignore_missing(client_.call(r));
   // Its own signal, which runtimes do not know of.
   if (c.stop_signal != 0 && c.status.pid != 0) {
     runtime::signal_process(c.status.pid, c.start_ticks, c.stop_signal);
@@ -136,20 +128,15 @@ container_record cri_backend::collect(const container_record& c) {
 runtime::backend::outcome cri_backend::remove_container(const container_record& c) {
   forget(c.status.id);
   runtime::host_logs(where_.data).unlink(c.status.config, c.status.id);
-  v1::RemoveContainerRequest r;
-  r.set_container_id(c.status.id);
-  if (auto done = client_.call(r); !done && !done.error().is(net::cri::code::not_found))
-    return tl::unexpected(text_of(done.error()));
+  auto r = container_request<v1::RemoveContainerRequest>(c.status.id);
+  if (auto done = ignore_missing(client_.call(r)); !done) return done;
   (void)net::owned::directory(where_.exits()).remove(c.status.id);
   return net::owned::directory(where_.containers()).remove(c.status.id);
 }
 
 runtime::backend::outcome cri_backend::rotate_log(const container_record& c, std::uint32_t keep) {
-  return runtime::rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep, [&]() -> outcome {
-    v1::ReopenContainerLogRequest r;
-    r.set_container_id(c.status.id);
-    if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
-    return {};
+  return runtime::rotate_log_file(c.status.config.log_path, api::format_time(env_->now()), keep, [&] {
+    return outcome_of(client_.call(container_request<v1::ReopenContainerLogRequest>(c.status.id)));
   });
 }
 

@@ -18,25 +18,18 @@ namespace {
 tl::expected<std::string, net::cri::failure> ask_for_streams(net::cri::client& client,
                                                              const runtime::session_request& r) {
   auto& what = r.what;
-  const bool err = what.err && !what.tty; // A terminal has one output.
-  if (what.what == streams::kind::attach) {
-    v1::AttachRequest attach;
-    attach.set_container_id(r.container);
-    attach.set_stdin(what.in);
-    attach.set_stdout(what.out);
-    attach.set_stderr(err);
-    attach.set_tty(what.tty);
-    return client.call(attach).map([](const auto& answer) { return answer.url(); });
-  }
+  const auto send = [&](auto request) {
+    request.set_container_id(r.container);
+    request.set_stdin(what.in);
+    request.set_stdout(what.out);
+    request.set_stderr(what.err && !what.tty); // A terminal has one output.
+    request.set_tty(what.tty);
+    return client.call(request).map([](const auto& answer) { return answer.url(); });
+  };
+  if (what.what == streams::kind::attach) return send(v1::AttachRequest());
   v1::ExecRequest exec;
-  exec.set_container_id(r.container);
-  for (auto& part : what.command)
-    exec.add_cmd(part);
-  exec.set_stdin(what.in);
-  exec.set_stdout(what.out);
-  exec.set_stderr(err);
-  exec.set_tty(what.tty);
-  return client.call(exec).map([](const auto& answer) { return answer.url(); });
+  exec.mutable_cmd()->Add(what.command.begin(), what.command.end());
+  return send(std::move(exec));
 }
 
 } // namespace
@@ -84,9 +77,7 @@ runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_c
   auto found = back->recover();
   auto command = [=](const runtime::session_request& r, caf::actor_addr session) -> std::shared_ptr<runtime::pump> {
     auto url = ask_for_streams(back->client(), r);
-    if (!url)
-      return runtime::failed_session(std::move(session),
-                                     runtime::failure_status(error_text(url.error().status, url.error().message)));
+    if (!url) return runtime::failed_session(std::move(session), runtime::failure_status(text_of(url.error())));
     auto where = parse_stream_url(*url);
     if (!where)
       return runtime::failed_session(

@@ -18,6 +18,10 @@ template <class Map> void add_all(const std::map<std::string, std::string>& from
     to[name] = value;
 }
 
+void add_all(const std::vector<std::string>& from, google::protobuf::RepeatedPtrField<std::string>& to) {
+  to.Add(from.begin(), from.end());
+}
+
 template <class Map> std::map<std::string, std::string> copy_of(const Map& from) { return {from.begin(), from.end()}; }
 
 v1::SecurityProfile profile_of(std::string_view text) {
@@ -89,12 +93,9 @@ void set_security(const runtime::container_config& c, const runtime::sandbox_con
     to.set_apparmor_profile(secure.app_armor); // Older runtimes know only this one.
   }
   if (secure.privileged || secure.unmasked_proc) return;
-  for (auto& path : oci::masked_paths())
-    to.add_masked_paths(path);
-  for (auto& path : facts.masked_paths)
-    to.add_masked_paths(path);
-  for (auto& path : oci::read_only_paths())
-    to.add_readonly_paths(path);
+  add_all(oci::masked_paths(), *to.mutable_masked_paths());
+  add_all(facts.masked_paths, *to.mutable_masked_paths());
+  add_all(oci::read_only_paths(), *to.mutable_readonly_paths());
 }
 
 void add_mounts(const runtime::container_config& c, const runtime::sandbox_config& pod, v1::ContainerConfig& to) {
@@ -141,12 +142,9 @@ v1::PodSandboxConfig sandbox_message(const runtime::sandbox_config& c, const std
   // Without a configuration the pod gets the node's own file.
   if (!c.dns.servers.empty() || !c.dns.searches.empty() || !c.dns.options.empty()) {
     auto& dns = *out.mutable_dns_config();
-    for (auto& server : c.dns.servers)
-      dns.add_servers(server);
-    for (auto& search : c.dns.searches)
-      dns.add_searches(search);
-    for (auto& option : c.dns.options)
-      dns.add_options(option);
+    add_all(c.dns.servers, *dns.mutable_servers());
+    add_all(c.dns.searches, *dns.mutable_searches());
+    add_all(c.dns.options, *dns.mutable_options());
   }
   for (auto& p : c.ports) {
     auto& port = *out.add_port_mappings();
@@ -195,10 +193,8 @@ v1::ContainerConfig container_message(const runtime::container_config& c, const 
   out.mutable_metadata()->set_name(c.name);
   out.mutable_metadata()->set_attempt(c.attempt);
   out.mutable_image()->set_image(c.image_ref.empty() ? c.image : c.image_ref);
-  for (auto& part : c.command)
-    out.add_command(part);
-  for (auto& part : c.args)
-    out.add_args(part);
+  add_all(c.command, *out.mutable_command());
+  add_all(c.args, *out.mutable_args());
   out.set_working_dir(c.working_dir);
   for (auto& [name, value] : c.env) {
     auto& variable = *out.add_envs();
@@ -243,17 +239,9 @@ runtime::image_info image_of(const v1::Image& image) {
 void take_status(const v1::ContainerStatus& from, runtime::container_status& to) {
   using runtime::container_state;
   to.id = from.id();
-  switch (from.state()) {
-  case v1::CONTAINER_CREATED:
-    to.state = container_state::created;
-    break;
-  case v1::CONTAINER_RUNNING:
-    to.state = container_state::running;
-    break;
-  default:
-    to.state = container_state::exited;
-    break;
-  }
+  to.state = from.state() == v1::CONTAINER_CREATED   ? container_state::created
+             : from.state() == v1::CONTAINER_RUNNING ? container_state::running
+                                                     : container_state::exited;
   to.created_us = us(from.created_at());
   to.started_us = us(from.started_at());
   to.finished_us = us(from.finished_at());

@@ -1,6 +1,7 @@
 #pragma once
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -26,5 +27,9 @@ private:
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   std::thread thread_;
 };
+
+/// Calls `ended` on the io thread when the process has ended, or at once if it is gone or out of sight. Nothing for pid
+/// 0.
+void tell_end(const std::shared_ptr<io_thread>& io, std::uint32_t pid, std::function<void()> ended);
 
 } // namespace troupe::actors::runtime

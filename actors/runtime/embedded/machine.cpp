@@ -1,11 +1,10 @@
 #include "actors/runtime/embedded/machine.hpp"
-#include "actors/runtime/embedded/process_end.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "policies/runtime/capabilities.hpp"
 #include <algorithm>
 #include <atomic>
-#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <charconv>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

@@ -68,19 +68,18 @@ private:
   outcome start_pause(sandbox_record& s);
   outcome write_sandbox_files(const sandbox_record& s);
   outcome mount_shm(const sandbox_record& s);
-  outcome save(const sandbox_record& s) const;
+  outcome save(const sandbox_record& s) const { return write_state(where_.sandbox(s.status.id), s); }
   // machine_container.cpp
   outcome mount_root(const sandbox_record& s, const container_record& c, const stored_image& image);
   result<policies::oci::spec_input> spec_input(const sandbox_record& s, const container_record& c,
                                                const stored_image& image) const;
-  outcome save(const container_record& c) const;
+  outcome save(const container_record& c) const { return write_state(where_.container(c.status.id), c); }
+  /// Mounts the container's image volumes, and sets their host paths.
+  outcome mount_image_volumes(container_record& c);
   /// The OCI runtime that runs this container.
   [[nodiscard]] std::string program_of(const std::string& container) const;
   // machine_run.cpp
   void release(const container_record& c);
-  /// Puts the images that the container mounts where its mounts say then.
-  outcome mount_image_volumes(container_record& c);
-  outcome mount_layers(const stored_image& image, const std::string& at);
   std::string pid_namespace(const sandbox_record& s, const container_record& c) const;
   // machine_recover.cpp
   std::optional<sandbox_record> recover_sandbox(const std::string& id, bool rebooted);
@@ -126,9 +125,5 @@ inline constexpr std::chrono::seconds kill_timeout{5};
 [[nodiscard]] std::optional<net::owned::process> running_process(std::uint32_t pid, std::uint64_t ticks);
 /// Signals it if it still is that process; false if it is gone.
 bool signal_process(std::uint32_t pid, std::uint64_t ticks, int number);
-
-/// All device nodes of this machine below /dev, for privileged containers.
-[[nodiscard]] std::vector<policies::oci::device_node> all_devices();
-[[nodiscard]] tl::expected<policies::oci::device_node, std::string> device_at(const policies::oci::device& d);
 
 } // namespace troupe::actors::runtime

@@ -1,13 +1,13 @@
 #include "actors/runtime/embedded/confinement.hpp"
 #include "actors/runtime/embedded/declared_volumes.hpp"
-#include "actors/runtime/embedded/devices.hpp"
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/layer_stack.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
-#include "actors/runtime/json_codec.hpp"
 #include "net/owned/directory.hpp"
+#include "policies/api/documents/document.hpp"
+#include "policies/runtime/cdi.hpp"
 #include "policies/runtime/interface/seccomp.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -17,12 +17,16 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
 namespace troupe::actors::runtime {
 
 namespace oci = policies::oci;
+
+namespace {
 
 tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
   struct stat s {};
@@ -38,6 +42,7 @@ tl::expected<oci::device_node, std::string> device_at(const oci::device& d) {
                           .gid = s.st_gid};
 }
 
+/// All device nodes below /dev, for privileged containers.
 std::vector<oci::device_node> all_devices() {
   std::vector<oci::device_node> out;
   std::error_code ec;
@@ -55,7 +60,22 @@ std::vector<oci::device_node> all_devices() {
   return out;
 }
 
-namespace {
+/// Adds devices that are described in /etc/cdi and /var/run/cdi to the configuration of a container.
+tl::expected<void, std::string> add_cdi_devices(api::json::object& spec, const std::vector<std::string>& names) {
+  if (names.empty()) return {};
+  std::vector<api::json::value> descriptions;
+  for (std::string directory : {"/etc/cdi", "/var/run/cdi"})
+    for (auto& name : files::names(directory)) {
+      if (!name.ends_with(".json") && !name.ends_with(".yaml")) continue;
+      auto path = directory + "/" + name;
+      auto document = policies::documents::document::read(files::read(path).value_or(""));
+      if (document)
+        descriptions.push_back(document->value());
+      else
+        spdlog::warn("runtime: bad_device_description why=\"{}\"", document.error().text(path));
+    }
+  return policies::oci::add_cdi(spec, names, descriptions, device_at);
+}
 
 /// The text of a system error as Go, and so Kubernetes, has it: "no such file or directory".
 std::string go_text(int error) {
@@ -78,10 +98,6 @@ backend::result<api::json::object> seccomp_file(const std::string& path) {
 }
 
 } // namespace
-
-backend::outcome machine::save(const container_record& c) const {
-  return files::write(where_.container(c.status.id) + "/state.json", to_json(c));
-}
 
 backend::outcome machine::mount_root(const sandbox_record& s, const container_record& c, const stored_image& image) {
   auto layer = where_.layer(c.status.id);
@@ -107,11 +123,48 @@ backend::outcome machine::mount_root(const sandbox_record& s, const container_re
                         .target = root});
 }
 
+namespace {
+
+/// A file or directory of an image, as a mount of its own: what the image's links say does not count outside of it.
+backend::outcome pin_below(const std::string& root, const std::string& path, const std::string& at) {
+  auto found = files::open_in_root(root, path, O_PATH | O_CLOEXEC);
+  struct stat s{};
+  if (!found || ::fstat(found.number(), &s) != 0)
+    return tl::unexpected(fmt::format("subPath \"{}\" does not exist in the image volume", path));
+  auto made = S_ISDIR(s.st_mode) ? files::make_directories(at) : files::write(at, "");
+  if (!made) return made;
+  auto from = fmt::format("/proc/self/fd/{}", found.number());
+  if (::mount(from.c_str(), at.c_str(), nullptr, MS_BIND, nullptr) != 0) return files::failure("mount " + path);
+  return {};
+}
+
+} // namespace
+
+backend::outcome machine::mount_image_volumes(container_record& c) {
+  auto directory = where_.container(c.status.id) + "/images";
+  std::size_t number = 0;
+  for (auto& m : c.status.config.mounts) {
+    if (m.image.empty()) continue;
+    auto image = images_.find(m.image);
+    if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", m.image));
+    m.host_path = fmt::format("{}/{}", directory, number++);
+    if (auto made = files::make_directories(m.host_path); !made) return made;
+    auto lowers = stack_layers(images_.layers(), image->layers, m.host_path + ".implied");
+    if (!lowers) return tl::unexpected(lowers.error());
+    if (auto done = mount_overlay({.base = images_.layer_root(), .lowers = *lowers, .target = m.host_path}); !done)
+      return done;
+    if (m.image_path.empty()) continue;
+    auto root = m.host_path;
+    m.host_path += ".part";
+    if (auto done = pin_below(root, m.image_path, m.host_path); !done) return done;
+  }
+  return {};
+}
+
 std::string machine::pid_namespace(const sandbox_record& s, const container_record& c) const {
   if (auto& target = c.status.config.target; !target.empty()) {
     container_record other;
-    auto text = files::read(where_.container(target) + "/state.json");
-    if (text && from_json(*text, other) && is_running(other.status.pid, other.start_ticks))
+    if (read_state(where_.container(target), other) && is_running(other.status.pid, other.start_ticks))
       return fmt::format("/proc/{}/ns/pid", other.status.pid);
   }
   return s.pause_pid != 0 ? fmt::format("/proc/{}/ns/pid", s.pause_pid) : std::string();

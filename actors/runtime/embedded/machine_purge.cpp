@@ -13,16 +13,13 @@ namespace troupe::actors::runtime {
 
 void machine::end_everything() {
   using clock = std::chrono::steady_clock;
-  constexpr std::chrono::seconds usual_grace{30}, kill_limit{2};
+  constexpr std::chrono::seconds kill_limit{2};
   std::multimap<clock::time_point, container_record> ending; // By the end of their grace periods.
   const auto now = clock::now();
   auto found = recover();
   for (auto& c : found.containers) {
     if (c.status.state != container_state::running) continue;
-    auto grace = usual_grace;
-    auto& notes = c.status.config.annotations;
-    if (auto said = notes.find(policies::oci::grace_annotation); said != notes.end())
-      grace = std::chrono::seconds(std::strtoll(said->second.c_str(), nullptr, 10));
+    const auto grace = grace_period(c.status.config);
     (void)signal(c, c.stop_signal);
     ending.emplace(now + grace, std::move(c));
   }

@@ -1,11 +1,11 @@
 #include "actors/runtime/embedded/conmon.hpp"
-#include "actors/runtime/embedded/leases.hpp"
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "actors/runtime/json_codec.hpp"
 #include "net/owned/directory.hpp"
 #include <algorithm>
+#include <arpa/inet.h>
 #include <csignal>
+#include <map>
 #include <set>
 #include <spdlog/spdlog.h>
 
@@ -37,6 +37,36 @@ bool is_helper_of(const std::string& arguments, const layout& where, const std::
          has(container);
 }
 
+bool is_lease_name(const std::string& name) {
+  in_addr address{};
+  return ::inet_pton(AF_INET, name.c_str(), &address) == 1;
+}
+
+/// Makes the lease files of the host-local IPAM plugin match the sandboxes. A lease without a sandbox would never be
+/// released, and the address of a ready sandbox without a lease would be given to a second pod.
+void reconcile_leases(const std::string& directory, const std::vector<sandbox_record>& sandboxes) {
+  std::set<std::string> valid;
+  std::map<std::string, std::string> in_use;
+  for (auto& s : sandboxes) {
+    // The plugin names the file by the address, and writes the sandbox ID and the interface into it.
+    const auto content = s.status.id + "\r\neth0";
+    if (!s.pod_cidr.empty()) valid.insert(content);
+    if (s.pod_cidr.empty() || !s.status.ready) continue;
+    for (auto& address : s.status.ips)
+      if (is_lease_name(address)) in_use[address] = content;
+  }
+  for (auto& name : files::names(directory))
+    if (is_lease_name(name) && !valid.contains(files::read(directory + "/" + name).value_or("")))
+      (void)net::owned::directory(directory).remove(name);
+  for (auto& [address, content] : in_use) {
+    const auto path = directory + "/" + address;
+    if (files::exists(path)) continue;
+    auto done = files::make_directories(directory, 0700);
+    if (done) done = files::write(path, content);
+    if (!done) spdlog::warn("runtime: lease_not_restored address={} why=\"{}\"", address, done.error());
+  }
+}
+
 /// A CNI plugin outlives the process that started it. It must not add a network after the sandbox has been removed.
 void wait_for_plugins(const layout& where) {
   const auto mark = "CNI_NETNS=" + where.sandboxes() + "/";
@@ -57,9 +87,7 @@ void wait_for_plugins(const layout& where) {
 
 std::optional<sandbox_record> machine::recover_sandbox(const std::string& id, bool rebooted) {
   sandbox_record s;
-  if (!from_json(files::read(where_.sandbox(id) + "/state.json").value_or(""), s) || s.status.id != id ||
-      !own(s.cgroup))
-    return std::nullopt;
+  if (!read_state(where_.sandbox(id), s) || s.status.id != id || !own(s.cgroup)) return std::nullopt;
   if (rebooted) {
     s.status.ready = false;
     s.pause_pid = 0;
@@ -74,7 +102,7 @@ std::optional<container_record> machine::recover_container(const std::string& id
                                                            bool rebooted) {
   container_record c;
   auto& status = c.status;
-  if (!from_json(files::read(where_.container(id) + "/state.json").value_or(""), c) || status.id != id ||
+  if (!read_state(where_.container(id), c) || status.id != id ||
       !own(c.cgroup) || !c.cgroup.ends_with("/" + id) || !has_record(found.sandboxes, status.sandbox))
     return std::nullopt;
   // Its start may have been interrupted at any step. Its command has not run, so it is safe to create it again.

@@ -1,12 +1,12 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/pause.hpp"
 #include "actors/runtime/interface/files.hpp"
-#include "actors/runtime/json_codec.hpp"
 #include "net/netlink/namespace.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include <algorithm>
+#include <boost/asio/ip/host_name.hpp>
 #include <cerrno>
 #include <csignal>
 #include <fcntl.h>
@@ -37,12 +37,6 @@ std::vector<cni::port> ports_of(const sandbox_config& config) {
   return out;
 }
 
-std::string node_hostname() {
-  char name[HOST_NAME_MAX + 1] = {};
-  ::gethostname(name, HOST_NAME_MAX);
-  return name;
-}
-
 api::json::object previous_result(const sandbox_record& s) {
   boost::system::error_code ec;
   auto v = api::json::parse(s.network, ec);
@@ -52,10 +46,6 @@ api::json::object previous_result(const sandbox_record& s) {
 } // namespace
 
 std::string machine::network_namespace(const std::string& sandbox) const { return where_.sandbox(sandbox) + "/net"; }
-
-backend::outcome machine::save(const sandbox_record& s) const {
-  return files::write(where_.sandbox(s.status.id) + "/state.json", to_json(s));
-}
 
 backend::outcome machine::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
@@ -95,7 +85,7 @@ backend::outcome machine::write_sandbox_files(const sandbox_record& s) {
   auto directory = where_.sandbox(s.status.id);
   auto resolv = oci::resolv_conf(config.dns);
   if (resolv.empty()) resolv = files::read("/etc/resolv.conf", 64 * 1024).value_or("");
-  auto hostname = config.hostname.empty() ? node_hostname() : config.hostname;
+  auto hostname = config.hostname.empty() ? boost::asio::ip::host_name() : config.hostname;
   for (auto& [name, content] : {std::pair{"/resolv.conf", resolv}, {"/hostname", hostname + "\n"}}) {
     auto path = directory + name;
     auto present = files::read(path);
@@ -147,20 +137,14 @@ backend::outcome place_pause(const std::string& path) {
 backend::outcome machine::start_pause(sandbox_record& s) {
   auto program = where_.run + "/pause";
   if (auto done = place_pause(program); !done) return done;
-  outcome out;
-  std::async(std::launch::async, [&] {
-    if (::unshare(CLONE_NEWPID) != 0) {
-      out = files::failure("unshare");
-      return;
-    }
+  const auto start = [&]() -> outcome {
+    if (::unshare(CLONE_NEWPID) != 0) return files::failure("unshare");
     auto started = net::process::start({.argv = {program}, .new_session = true});
-    if (!started) {
-      out = tl::unexpected(started.error());
-      return;
-    }
+    if (!started) return tl::unexpected(started.error());
     s.pause_pid = static_cast<std::uint32_t>(started->pid);
-  }).get();
-  if (!out) return out;
+    return {};
+  };
+  if (auto done = std::async(std::launch::async, start).get(); !done) return done;
   s.pause_ticks = start_ticks(s.pause_pid);
   auto group = oci::pause_group(s.cgroup, s.status.id);
   if (auto made = cgroups_.make(group, {}); !made) return made;
@@ -267,15 +251,7 @@ backend::outcome machine::remove_sandbox(const sandbox_record& s) {
   const net::owned::directory sandboxes(where_.sandboxes());
   if (auto done = sandboxes.unmount(s.status.id); !done) return done;
   if (s.status.config.share_processes) (void)cgroups_.remove(own(oci::pause_group(s.cgroup, s.status.id)));
-  // Another sandbox of the same pod may use the group: then it stays for that one to remove.
-  bool shared = false;
-  for (auto& other : files::names(where_.sandboxes())) {
-    if (other == s.status.id) continue;
-    sandbox_record o;
-    if (from_json(files::read(where_.sandbox(other) + "/state.json").value_or(""), o))
-      shared = shared || o.cgroup == s.cgroup;
-  }
-  if (!shared && !s.status.config.cgroup_parent.empty()) (void)cgroups_.remove(own(s.cgroup));
+  if (is_last_in_cgroup(where_.sandboxes(), s)) (void)cgroups_.remove(own(s.cgroup));
   return sandboxes.remove(s.status.id);
 }
 

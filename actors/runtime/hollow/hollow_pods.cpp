@@ -33,6 +33,13 @@ planned_end plan_of(const std::map<std::string, std::string>& annotations) {
   return out;
 }
 
+/// The container's annotation overrides that of its pod.
+planned_end plan_of(const hollow_state& s, const container_status& c) {
+  const auto own = plan_of(c.config.annotations);
+  const auto pod = s.sandboxes.find(c.sandbox);
+  return own.set || pod == s.sandboxes.end() ? own : plan_of(pod->second.status.config.annotations);
+}
+
 /// "250m,64Mi" of an annotation: CPU and memory that a container says it uses.
 void read_usage(const std::map<std::string, std::string>& annotations, std::int64_t& milli, std::int64_t& memory) {
   auto found = annotations.find("troupe.dev/hollow-usage");
@@ -67,11 +74,6 @@ void hollow_state::notify(container_event::kind what, const container_status& s)
   if (subscribers.empty()) return;
   auto event = share(container_event{what, s});
   for (auto& a : subscribers) actors::notify(a, event_atom::value, event);
-}
-
-void hollow_state::give_back(sandbox_entry& e) {
-  if (e.address != 0) taken.erase(e.address);
-  e.address = 0;
 }
 
 /// No id of an earlier process, which the API may still know as that of a container that is lost.
@@ -111,9 +113,7 @@ void hollow_state::sandbox_made(const std::string& id) {
   if (found == sandboxes.end() || found->second.making.empty()) return;
   auto& e = found->second;
   e.status.ready = true;
-  auto waiting = std::move(e.making);
-  e.making.clear();
-  for (auto& p : waiting) p.deliver(share(e.status));
+  for (auto& p : std::exchange(e.making, {})) p.deliver(share(e.status));
 }
 
 void hollow_state::stop_sandbox(const std::string& id) {
@@ -124,7 +124,7 @@ void hollow_state::stop_sandbox(const std::string& id) {
   found->second.making.clear();
   for (auto& [cid, c] : containers)
     if (c.status.sandbox == id) end(cid, 128 + SIGKILL);
-  give_back(found->second);
+  taken.erase(std::exchange(found->second.address, 0));
 }
 
 void hollow_state::remove_sandbox(const std::string& id) {
@@ -185,24 +185,14 @@ void hollow_state::started(const std::string& id) {
   e.status.started_us = now_us();
   e.running_since = self->clock().now();
   e.status.pid = static_cast<std::uint32_t>(ids % 30000 + 2);
-  auto waiting = std::move(e.starting);
-  e.starting.clear();
-  for (auto& p : waiting) p.deliver();
+  for (auto& p : std::exchange(e.starting, {})) p.deliver();
   notify(container_event::kind::started, e.status);
-  auto plan = plan_of(e.status.config.annotations);
-  if (auto s = sandboxes.find(e.status.sandbox); !plan.set && s != sandboxes.end())
-    plan = plan_of(s->second.status.config.annotations);
-  if (plan.set)
+  if (const auto plan = plan_of(*this, e.status); plan.set)
     self->delayed_send(self, std::chrono::seconds(plan.after_seconds), exited_atom::value, container_id{id});
 }
 
 void hollow_state::ended_by_itself(const std::string& id) {
-  auto found = containers.find(id);
-  if (found == containers.end()) return;
-  auto plan = plan_of(found->second.status.config.annotations);
-  if (auto s = sandboxes.find(found->second.status.sandbox); !plan.set && s != sandboxes.end())
-    plan = plan_of(s->second.status.config.annotations);
-  end(id, plan.code);
+  if (auto found = containers.find(id); found != containers.end()) end(id, plan_of(*this, found->second.status).code);
 }
 
 caf::result<void> hollow_state::stop(const std::string& id, std::uint32_t grace) {

@@ -47,7 +47,6 @@ struct hollow_state {
     std::vector<promise<void>> starting, stopping;
   };
   void notify(container_event::kind what, const container_status& s);
-  void give_back(sandbox_entry& e);
   [[nodiscard]] std::int64_t now_us() const { return env->now().time_since_epoch().count(); }
 
   self_pointer self;

@@ -50,8 +50,9 @@ struct plain_source {
     return packed();
   }
 
-  static la_ssize_t on_read(archive* a, void* self, const void** out) {
-    auto block = static_cast<plain_source*>(self)->next_packed();
+  /// The read callback of libarchive.
+  template <auto Next> static la_ssize_t on_read(archive* a, void* self, const void** out) {
+    auto block = (static_cast<plain_source*>(self)->*Next)();
     if (!block) {
       archive_set_error(a, EIO, "%s", block.error().c_str());
       return -1;
@@ -76,7 +77,7 @@ struct plain_source {
     archive_read_support_filter_bzip2(filter.get());
     archive_read_support_format_raw(filter.get());
     archive_read_support_format_empty(filter.get());
-    if (archive_read_open(filter.get(), this, nullptr, on_read, nullptr) != ARCHIVE_OK)
+    if (archive_read_open(filter.get(), this, nullptr, on_read<&plain_source::next_packed>, nullptr) != ARCHIVE_OK)
       return tl::unexpected(text_of(filter.get()));
     archive_entry* entry = nullptr;
     auto r = archive_read_next_header(filter.get(), &entry);
@@ -110,21 +111,12 @@ struct plain_source {
     return block;
   }
 
-  static la_ssize_t on_plain(archive* a, void* self, const void** out) {
-    auto block = static_cast<plain_source*>(self)->next_padded();
-    if (!block) {
-      archive_set_error(a, EIO, "%s", block.error().c_str());
-      return -1;
-    }
-    *out = block->data();
-    return static_cast<la_ssize_t>(block->size());
-  }
-
   reader tar() {
     reader out(archive_read_new());
     archive_read_support_format_tar(out.get());
     archive_read_support_format_empty(out.get());
-    if (archive_read_open(out.get(), this, nullptr, on_plain, nullptr) != ARCHIVE_OK) return nullptr;
+    if (archive_read_open(out.get(), this, nullptr, on_read<&plain_source::next_padded>, nullptr) != ARCHIVE_OK)
+      return nullptr;
     return out;
   }
 
@@ -160,17 +152,6 @@ outcome write_entry(archive* from, archive* to, archive_entry* entry) {
   return {};
 }
 
-/// Runs in the "C" locale, where libarchive leaves names as they are. In a UTF-8 locale it would normalize them.
-outcome unpack_entries(archive* from, layer_writer& to) {
-  archive_entry* entry = nullptr;
-  while (true) {
-    auto r = archive_read_next_header(from, &entry);
-    if (r == ARCHIVE_EOF) return {};
-    if (r < ARCHIVE_WARN || r == ARCHIVE_RETRY) return tl::unexpected(text_of(from));
-    if (auto done = to.write(from, entry); !done) return done;
-  }
-}
-
 /// A thread of its own gives the work its own root directory and its own locale.
 outcome in_own_root(const std::string& directory, const std::function<outcome()>& work) {
   outcome out;
@@ -199,7 +180,12 @@ outcome unpack_layer(const block_source& from, const std::string& diff_id, const
   auto tar = source->tar();
   if (!tar) return tl::unexpected(std::string("the layer is not a tar archive"));
   layer_writer to(directory);
-  if (auto done = unpack_entries(tar.get(), to); !done) return done;
+  // This runs in the "C" locale, where libarchive leaves names as they are. In a UTF-8 locale it would normalize them.
+  archive_entry* entry = nullptr;
+  for (int r = 0; (r = archive_read_next_header(tar.get(), &entry)) != ARCHIVE_EOF;) {
+    if (r < ARCHIVE_WARN || r == ARCHIVE_RETRY) return tl::unexpected(text_of(tar.get()));
+    if (auto done = to.write(tar.get(), entry); !done) return done;
+  }
   if (auto done = source->read_rest(); !done) return done;
   if (auto found = source->plain.text(); !diff_id.empty() && found != diff_id)
     return tl::unexpected(fmt::format("the unpacked layer's digest is {}, not {}", found, diff_id));

@@ -1,48 +1,18 @@
 #include "actors/runtime/images/images.hpp"
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/exceptions.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/blocking/answer.hpp"
 
 namespace troupe::actors::runtime {
 
-using then = std::function<void()>;
-using job_work = std::function<then()>;
-
 namespace {
 
-/// Runs `verb` in a lane and answers with what it gives.
 template <class T, class Verb> caf::result<T> in_lane(images_state& s, const std::string& lane, Verb verb) {
-  auto answer = s.self->make_promise<T>();
-  s.pool->submit(lane, [=, store = s.store]() -> job_work {
-    return [=]() -> then {
-      auto done = or_error([&] { return verb(*store); });
-      return [=]() mutable {
-        if (!done)
-          answer.deliver(make_error(errc::runtime_failed, done.error()));
-        else if constexpr (std::is_same_v<T, void>)
-          answer.deliver();
-        else
-          answer.deliver(*done);
-      };
-    };
-  });
-  return answer;
+  return s.in_lane<T>(lane, [verb, store = s.store] { return or_error([&] { return verb(*store); }); });
 }
 
 template <class T> using result = tl::expected<T, std::string>;
 
 } // namespace
-
-caf::result<shared<image_info>> images_state::pull(const shared<pull_request>& request) {
-  auto ref = policies::oci::parse_reference(request->image);
-  auto lane = ref ? ref->text() : request->image;
-  return in_lane<shared<image_info>>(*this, lane, [=](image_store& s) -> result<shared<image_info>> {
-    auto image = s.pull(*request);
-    if (!image) return tl::unexpected(image.error());
-    return share(image->info());
-  });
-}
 
 images_actor::behavior_type images(images_state::self_pointer self, std::shared_ptr<image_store> store,
                                    environment_ptr env, std::uint32_t pulls) {
@@ -61,7 +31,12 @@ images_actor::behavior_type images(images_state::self_pointer self, std::shared_
         return share(std::move(out));
       });
     },
-    [=](pull_atom, const shared<pull_request>& request) { return self->state.pull(request); },
+    [=](pull_atom, const shared<pull_request>& request) {
+      const auto ref = policies::oci::parse_reference(request->image);
+      return in_lane<shared<image_info>>(self->state, ref ? ref->text() : request->image, [=](image_store& s) {
+        return s.pull(*request).map([](const stored_image& image) { return share(image.info()); });
+      });
+    },
     [=](stats_atom, const std::string& image) { return self->state.store->progress(image); },
     [=](status_atom, const std::string& text) {
       return in_lane<shared<image_info>>(self->state, "read", [=](image_store& s) -> result<shared<image_info>> {

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/runtime/images/image_store.hpp"
@@ -7,12 +8,13 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <memory>
 #include <optional>
+#include <type_traits>
 
 namespace troupe::actors::runtime {
 
 using images_actor = image_actor::extend<caf::reacts_to<done_atom, std::uint32_t, std::string, continuation>>;
 
-/// The image service of the embedded runtime. Pulls of one image wait for each other and share the result; those of
+/// The image service of a runtime. Pulls of one image wait for each other and share the result; those of
 /// different images run at the same time, as many as there are workers. Look-ups read one small file and overtake.
 struct images_state {
   static inline const char* name = "images";
@@ -23,11 +25,26 @@ struct images_state {
     if (store) store->give_up();
   }
 
-  template <class T> using promise = response_promise<T>;
-  caf::result<shared<image_info>> pull(const shared<pull_request>& request);
+  /// Runs `verb` on a worker, and responds with the value or error that it returns.
+  template <class T, class Verb> caf::result<T> in_lane(const std::string& lane, Verb verb) {
+    auto answer = self->make_promise<T>();
+    pool->submit(lane, [=]() -> std::function<std::function<void()>()> {
+      return [=]() -> std::function<void()> {
+        return [answer, done = verb()] {
+          if (!done)
+            answer.deliver(make_error(errc::runtime_failed, done.error()));
+          else if constexpr (std::is_void_v<T>)
+            answer.deliver();
+          else
+            answer.deliver(*done);
+        };
+      };
+    });
+    return answer;
+  }
 
   self_pointer self;
-  std::shared_ptr<image_store> store;
+  std::shared_ptr<image_store> store; ///< Null with a CRI runtime.
   std::optional<worker_pool> pool;
 };
 

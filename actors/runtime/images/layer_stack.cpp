@@ -174,16 +174,11 @@ outcome mount_overlay(overlay_mount overlay) {
     if (auto done = files::make_directories(overlay.base + "/empty"); !done) return done;
     overlay.lowers.emplace_back("empty");
   }
-  outcome out;
-  std::async(std::launch::async,
-             [&] { // Only this thread changes its working directory.
-               if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0)
-                 out = files::failure("enter " + overlay.base);
-               else
-                 out = mount_overlay_here(overlay);
-             })
-      .get();
-  return out;
+  const auto mount_in_base = [&]() -> outcome { // Only this thread changes its working directory.
+    if (::unshare(CLONE_FS) != 0 || ::chdir(overlay.base.c_str()) != 0) return files::failure("enter " + overlay.base);
+    return mount_overlay_here(overlay);
+  };
+  return std::async(std::launch::async, mount_in_base).get();
 }
 
 } // namespace troupe::actors::runtime
