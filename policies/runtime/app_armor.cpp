@@ -1,4 +1,5 @@
 #include "policies/runtime/app_armor.hpp"
+#include "policies/text/words.hpp"
 #include <algorithm>
 
 namespace troupe::policies::oci {
@@ -46,10 +47,8 @@ tl::expected<std::string, std::string> app_armor_profile_for(const security& sec
 bool has_app_armor_profile(std::string_view loaded, std::string_view name) noexcept {
   // "name (enforce)", one a line; names may hold spaces.
   while (!loaded.empty()) {
-    auto end = std::min(loaded.find('\n'), loaded.size());
-    auto line = loaded.substr(0, end);
+    const auto line = metrics::next_line(loaded);
     if (auto mode = line.rfind(" ("); mode != std::string_view::npos && line.substr(0, mode) == name) return true;
-    loaded.remove_prefix(std::min(end + 1, loaded.size()));
   }
   return false;
 }

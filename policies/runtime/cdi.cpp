@@ -10,11 +10,7 @@ namespace json = api::json;
 
 namespace {
 
-json::object& object_in(json::object& in, std::string_view name) {
-  auto& value = in[name];
-  if (!value.is_object()) value.emplace_object();
-  return value.get_object();
-}
+json::object& object_in(json::object& in, std::string_view name) { return api::ensure_object(in, {name}); }
 
 json::array& array_in(json::object& in, std::string_view name) {
   auto& value = in[name];

@@ -9,14 +9,13 @@ namespace troupe::policies::node {
 
 namespace {
 
-bool is_lower_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
-bool is_alnum(char c) { return is_lower_or_digit(c) || (c >= 'A' && c <= 'Z'); }
+using text::is_alnum, text::is_lower_alnum;
 
 /// `alpha-numeric [separator alpha-numeric]*`, separators are ".", "_", "__" and dashes (distribution/reference).
 bool is_path_component(std::string_view s) {
-  if (s.empty() || !is_lower_or_digit(s.front()) || !is_lower_or_digit(s.back())) return false;
+  if (s.empty() || !is_lower_alnum(s.front()) || !is_lower_alnum(s.back())) return false;
   for (std::size_t i = 0; i < s.size();) {
-    if (is_lower_or_digit(s[i])) {
+    if (is_lower_alnum(s[i])) {
       ++i;
       continue;
     }
@@ -24,7 +23,7 @@ bool is_path_component(std::string_view s) {
     while (end < s.size() && s[end] == s[i]) ++end;
     auto length = end - i;
     bool fine = s[i] == '-' || (s[i] == '.' && length == 1) || (s[i] == '_' && length <= 2);
-    if (!fine || end == s.size() || !is_lower_or_digit(s[end])) return false;
+    if (!fine || end == s.size() || !is_lower_alnum(s[end])) return false;
     i = end;
   }
   return true;
@@ -33,9 +32,7 @@ bool is_path_component(std::string_view s) {
 bool is_domain(std::string_view s) {
   auto colon = s.rfind(':');
   if (colon != std::string_view::npos && s.find(']', colon) == std::string_view::npos) {
-    auto port = s.substr(colon + 1);
-    if (port.empty() || !std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; }))
-      return false;
+    if (!text::all_digits(s.substr(colon + 1))) return false;
     s = s.substr(0, colon);
   }
   if (s.starts_with('[')) return s.ends_with(']');
@@ -52,9 +49,7 @@ bool is_digest(std::string_view s) {
   auto colon = s.find(':');
   if (colon == std::string_view::npos || colon == 0) return false;
   auto hex = s.substr(colon + 1);
-  return hex.size() >= 32 && std::all_of(hex.begin(), hex.end(), [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-  });
+  return hex.size() >= 32 && hex.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
 struct reference {
@@ -82,18 +77,12 @@ reference parse(std::string_view image) {
   if (slash != std::string_view::npos) {
     auto first = path.substr(0, slash);
     if (first.find_first_of(".:") != std::string_view::npos || first == "localhost" ||
-        std::any_of(first.begin(), first.end(), [](char c) { return c >= 'A' && c <= 'Z'; })) {
+        std::ranges::any_of(first, text::is_upper)) {
       if (!is_domain(first)) return r;
       path.remove_prefix(slash + 1);
     }
   }
-  for (;;) {
-    slash = path.find('/');
-    if (!is_path_component(path.substr(0, slash))) return r;
-    if (slash == std::string_view::npos) break;
-    path.remove_prefix(slash + 1);
-  }
-  r.valid = true;
+  r.valid = std::ranges::all_of(text::split(path, '/'), is_path_component);
   return r;
 }
 
@@ -125,10 +114,9 @@ image_step image_step_for(std::string_view policy, std::string_view image, bool 
 
 std::optional<image_problem> image_name_problem(std::string_view image) {
   if (parse(image).valid) return std::nullopt;
-  bool upper = std::any_of(image.begin(), image.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
   const auto lower = text::lower(image);
-  auto why = upper && parse(lower).valid ? "invalid reference format: repository name must be lowercase"
-                                         : "invalid reference format";
+  auto why =
+      parse(lower).valid ? "invalid reference format: repository name must be lowercase" : "invalid reference format";
   auto text =
       fmt::format("Failed to apply default image tag \"{0}\": couldn't parse image name \"{0}\": {1}", image, why);
   return image_problem{"InvalidImageName", text, "InspectFailed", text};

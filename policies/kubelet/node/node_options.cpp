@@ -1,6 +1,7 @@
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -28,12 +29,8 @@ std::string key_value_error(const std::string& key, const std::string& value) {
 
 std::vector<std::string> list_items(std::string_view list) {
   std::vector<std::string> out;
-  while (!list.empty()) {
-    const auto item = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(item.size() + 1, list.size()));
-    if (const auto first = item.find_first_not_of(' '); first != item.npos)
-      out.emplace_back(item.substr(first, item.find_last_not_of(' ') - first + 1));
-  }
+  for (const auto part : text::split(list, ','))
+    if (const auto item = text::trim(part, " "); !item.empty()) out.emplace_back(item);
   return out;
 }
 

@@ -47,12 +47,8 @@ std::vector<std::pair<std::string, std::string>> service_variables(const std::ve
   for (auto& s : services) {
     auto ip = corev1::service(*s).spec().cluster_ip();
     if (ip.empty() || ip == "None") continue;
+    if (links && s->ns() == ns) chosen.insert_or_assign(s->name(), s);
     if (s->ns() == "default" && s->name() == "kubernetes") chosen.emplace(s->name(), s);
-  }
-  for (auto& s : services) {
-    auto ip = corev1::service(*s).spec().cluster_ip();
-    if (!links || ip.empty() || ip == "None" || s->ns() != ns) continue;
-    chosen.insert_or_assign(s->name(), s);
   }
   std::vector<std::pair<std::string, std::string>> out;
   for (auto& [name, service] : chosen) add_service(*service, out);

@@ -10,8 +10,6 @@ std::int64_t grace_seconds(corev1::pod pod) {
   return std::max<std::int64_t>(0, grace);
 }
 
-std::optional<api::time_point> deletion_deadline(corev1::pod pod) { return pod.metadata().deletion_timestamp(); }
-
 std::vector<std::vector<std::string>> stop_stages(corev1::pod pod, const pod_record& record) {
   std::vector<std::vector<std::string>> out;
   std::vector<std::string> apps;

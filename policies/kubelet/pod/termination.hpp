@@ -11,9 +11,6 @@ namespace troupe::policies::node {
 /// Seconds that a pod gets to end: of its deletion if it is being deleted, else of its spec; never less than 0.
 [[nodiscard]] std::int64_t grace_seconds(corev1::pod pod);
 
-/// When the grace of a pod that is being deleted is over, by its deletionTimestamp.
-[[nodiscard]] std::optional<api::time_point> deletion_deadline(corev1::pod pod);
-
 /// Running containers in the order in which they are stopped: those of one stage at the same time, the next stage when
 /// the one before is dead. App and ephemeral containers first, then sidecars, the last one first.
 [[nodiscard]] std::vector<std::vector<std::string>> stop_stages(corev1::pod pod, const pod_record& record);

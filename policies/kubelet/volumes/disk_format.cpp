@@ -1,4 +1,5 @@
 #include "policies/kubelet/volumes/disk_format.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::volumes {
@@ -9,9 +10,7 @@ command_line probe_command(std::string_view device) {
 
 std::string format_in(std::string_view answer) {
   bool partitions = false;
-  while (!answer.empty()) {
-    auto line = answer.substr(0, answer.find('\n'));
-    answer.remove_prefix(std::min(answer.size(), line.size() + 1));
+  for (const auto line : text::split(answer, '\n')) {
     if (line.starts_with("TYPE=") && line.size() > 5) return std::string(line.substr(5));
     partitions = partitions || line.starts_with("PTTYPE=");
   }

@@ -11,8 +11,6 @@ TEST(termination, grace_is_that_of_the_deletion) {
   auto deleted = make_pod(R"({"terminationGracePeriodSeconds":5,"containers":[]})",
                           R"({"deletionTimestamp":"2026-11-22T12:00:00Z","deletionGracePeriodSeconds":1})");
   EXPECT_EQ(grace_seconds(*deleted), 1);
-  EXPECT_EQ(deletion_deadline(*deleted), noon);
-  EXPECT_FALSE(deletion_deadline(*make_pod()));
 }
 
 TEST(termination, sidecars_stop_after_the_apps_and_in_reverse) {
