@@ -23,7 +23,6 @@
 #include "policies/runtime/interface/machine_usage.hpp"
 #include <functional>
 #include <string>
-#include <vector>
 
 namespace troupe::actors::kubelet {
 

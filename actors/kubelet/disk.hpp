@@ -10,7 +10,6 @@
 #include "policies/runtime/interface/machine_usage.hpp"
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
-#include <optional>
 #include <string>
 #include <vector>
 

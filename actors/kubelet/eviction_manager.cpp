@@ -1,7 +1,6 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
-#include "actors/framework/base/vitals.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <set>

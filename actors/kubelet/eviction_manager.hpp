@@ -9,7 +9,6 @@
 #include "policies/runtime/interface/machine_usage.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -9,12 +9,11 @@
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/placement.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
-#include "policies/kubelet/volumes/volume_place.hpp"
 #include <algorithm>
 #include <caf/send.hpp>
-#include <fmt/format.h>
 #include <set>
 #include <spdlog/spdlog.h>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 

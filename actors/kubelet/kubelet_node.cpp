@@ -7,6 +7,7 @@
 #include "policies/kubelet/node/node_object.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 

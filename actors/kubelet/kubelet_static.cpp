@@ -1,5 +1,4 @@
 #include "actors/framework/api_client/client.hpp"
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/kubelet/kubelet.hpp"
 #include "policies/kubelet/pod/static_pod.hpp"

@@ -7,7 +7,6 @@
 #include "policies/api/views/authorization_v1.hpp"
 #include "policies/apiserver/interface/kubelet_request.hpp"
 #include <caf/actor_cast.hpp>
-#include <fmt/format.h>
 
 namespace troupe::actors::kubelet_port {
 

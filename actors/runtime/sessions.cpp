@@ -26,12 +26,6 @@ class failed_pump final : public pump {
 public:
   failed_pump(caf::actor_addr session, std::string status) : pump(std::move(session)), status_(std::move(status)) {}
   void start() override { finish(status_); }
-  void input(std::string) override {}
-  void end_input() override {}
-  void resize(int, int) override {}
-  void grant(std::uint32_t) override {}
-  void stop() override {}
-
 private:
   std::string status_;
 };

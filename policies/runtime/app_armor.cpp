@@ -1,6 +1,5 @@
 #include "policies/runtime/app_armor.hpp"
 #include "policies/text/words.hpp"
-#include <algorithm>
 
 namespace troupe::policies::oci {
 

@@ -1,5 +1,4 @@
 #include "policies/runtime/cdi.hpp"
-#include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>

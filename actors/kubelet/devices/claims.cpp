@@ -1,7 +1,6 @@
 #include "actors/kubelet/devices/claims.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/blocking/answer.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/devices/dra_client.hpp"

@@ -4,7 +4,6 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/api/storage/driver_volume.hpp"
-#include "policies/kubelet/pod/environment.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 #include <filesystem>
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 #include "actors/framework/base/error.hpp"
-#include "actors/framework/blocking/answer.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include <filesystem>
 #include <fmt/format.h>

@@ -5,7 +5,6 @@
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
-#include "policies/kubelet/pod/references.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>

@@ -1,6 +1,5 @@
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/owned/directory.hpp"
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>

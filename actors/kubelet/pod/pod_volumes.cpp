@@ -3,7 +3,6 @@
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
-#include "policies/kubelet/pod/references.hpp"
 #include "policies/kubelet/volumes/memory_volume.hpp"
 #include <algorithm>
 #include <fmt/format.h>

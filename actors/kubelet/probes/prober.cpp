@@ -1,4 +1,3 @@
-#include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/probes/http_fetch.hpp"

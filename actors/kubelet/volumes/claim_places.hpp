@@ -3,7 +3,6 @@
 #include <mutex>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace troupe::actors::kubelet {
 

@@ -1,6 +1,5 @@
 #include "actors/kubelet/volumes/volume_plugins.hpp"
 #include "actors/framework/base/inspect.hpp"
-#include "actors/framework/blocking/answer.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <chrono>
 

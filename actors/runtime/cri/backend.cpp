@@ -10,7 +10,6 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
-#include <fmt/format.h>
 #include <future>
 #include <spdlog/spdlog.h>
 #include <thread>

@@ -27,9 +27,6 @@ public:
            log_request request);
 
   void start() override;
-  void input(std::string) override {}
-  void end_input() override {}
-  void resize(int, int) override {}
   void grant(std::uint32_t bytes) override;
   void stop() override;
 

@@ -2,11 +2,9 @@
 #include "actors/runtime/interface/files.hpp"
 #include "policies/runtime/capabilities.hpp"
 #include <algorithm>
-#include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <charconv>
-#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <sys/inotify.h>
 

@@ -6,13 +6,10 @@
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
 #include "policies/runtime/pull_error.hpp"
-#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <csignal>
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {

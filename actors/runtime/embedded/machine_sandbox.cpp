@@ -5,7 +5,6 @@
 #include "net/nftables/generation.hpp"
 #include "net/owned/directory.hpp"
 #include "net/process/process.hpp"
-#include <algorithm>
 #include <boost/asio/ip/host_name.hpp>
 #include <cerrno>
 #include <csignal>

@@ -27,14 +27,14 @@ public:
 
   virtual void start() = 0;
   /// Bytes for the process; answered with as much credit once they are written.
-  virtual void input(std::string bytes) = 0;
+  virtual void input(std::string /*bytes*/) {}
   /// No more input.
-  virtual void end_input() = 0;
-  virtual void resize(int width, int height) = 0;
+  virtual void end_input() {}
+  virtual void resize(int /*width*/, int /*height*/) {}
   /// Lets so many more bytes flow to the session.
-  virtual void grant(std::uint32_t bytes) = 0;
+  virtual void grant(std::uint32_t /*bytes*/) {}
   /// The session is gone: stop and say nothing any more.
-  virtual void stop() = 0;
+  virtual void stop() {}
 
 protected:
   void tell(pump_event e) const;

@@ -10,6 +10,7 @@
 #include <charconv>
 #include <csignal>
 #include <fmt/format.h>
+#include <utility>
 
 namespace troupe::actors::runtime {
 

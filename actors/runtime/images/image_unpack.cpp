@@ -6,7 +6,6 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <clocale>
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <future>
 #include <memory>

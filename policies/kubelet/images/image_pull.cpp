@@ -1,5 +1,4 @@
 #include "policies/kubelet/images/image_pull.hpp"
-#include "policies/kubelet/pod/back_off.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

@@ -1,7 +1,6 @@
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/api/label_syntax.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/kubelet/pod/resources.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <map>

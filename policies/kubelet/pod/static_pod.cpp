@@ -5,7 +5,6 @@
 #include "policies/api/schema/registry.hpp"
 #include "policies/apiserver/interface/pod_rules.hpp"
 #include "policies/text/strings.hpp"
-#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::static_pods {

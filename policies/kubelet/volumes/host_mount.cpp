@@ -1,5 +1,4 @@
 #include "policies/kubelet/volumes/host_mount.hpp"
-#include "policies/api/storage/storage.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>
