@@ -84,7 +84,9 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
   tell_state(self, [] { return api::json::object{}; });
   return {
     [](write_atom, const shared<pod_order>& order) { return make_all(*order); },
-    [](start_atom, const shared<container_order>& order) { return respond_with([&] { return make_container(*order); }); },
+    [](start_atom, const shared<container_order>& order) {
+      return respond_with([&] { return make_container(*order); });
+    },
     [=](remove_atom, const std::string& directory, const std::string& logs) {
       return respond_with([&] {
         if (!directory.empty()) remove_pod_directory(net::owned::directory(pods_dir), path_below(pods_dir, directory));

@@ -66,7 +66,8 @@ private:
   pod_eviction eviction_{context_};
   pod_status_manager status_;
   pod_termination termination_{context_, containers_, volumes_, resource_claims_, status_};
-  const start_services services_{volumes_, resource_claims_, sandbox_, eviction_, sources_, images_, claims_, containers_};
+  const start_services services_{volumes_, resource_claims_, sandbox_, eviction_,
+                                 sources_, images_,          claims_,  containers_};
 };
 
 caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,

@@ -19,6 +19,7 @@ using runtime::sandbox_record;
 
 /// A failed call as Go prints it.
 [[nodiscard]] std::string text_of(const net::cri::failure& f);
+
 template <class Response> runtime::backend::outcome outcome_of(const net::cri::answer<Response>& done) {
   if (!done) return tl::unexpected(text_of(done.error()));
   return {};
@@ -36,6 +37,7 @@ template <class Request> Request container_request(const std::string& id) {
 
 /// Requests everything that the runtime knows about a container.
 [[nodiscard]] v1::ContainerStatusRequest status_request(const std::string& id);
+
 /// Does the work of sandboxes and containers by calls to a runtime. What the runtime does not keep (the whole
 /// configuration, where messages of ended containers lie) is in state files as those of the embedded runtime.
 class cri_backend final : public runtime::backend, public std::enable_shared_from_this<cri_backend> {

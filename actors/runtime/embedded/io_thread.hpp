@@ -28,8 +28,7 @@ private:
   std::thread thread_;
 };
 
-/// Calls `ended` on the io thread when the process has ended, or at once if it is gone or out of sight. Nothing for pid
-/// 0.
+/// Calls `ended` on the io thread when the process exits, or at once if it cannot be found. Does nothing for PID 0.
 void tell_end(const std::shared_ptr<io_thread>& io, std::uint32_t pid, std::function<void()> ended);
 
 } // namespace troupe::actors::runtime

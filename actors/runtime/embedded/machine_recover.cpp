@@ -102,8 +102,8 @@ std::optional<container_record> machine::recover_container(const std::string& id
                                                            bool rebooted) {
   container_record c;
   auto& status = c.status;
-  if (!read_state(where_.container(id), c) || status.id != id ||
-      !own(c.cgroup) || !c.cgroup.ends_with("/" + id) || !has_record(found.sandboxes, status.sandbox))
+  if (!read_state(where_.container(id), c) || status.id != id || !own(c.cgroup) || !c.cgroup.ends_with("/" + id) ||
+      !has_record(found.sandboxes, status.sandbox))
     return std::nullopt;
   // Its start may have been interrupted at any step. Its command has not run, so it is safe to create it again.
   if (status.state == container_state::created) return std::nullopt;

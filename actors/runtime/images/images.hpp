@@ -14,8 +14,8 @@ namespace troupe::actors::runtime {
 
 using images_actor = image_actor::extend<caf::reacts_to<done_atom, std::uint32_t, std::string, continuation>>;
 
-/// The image service of a runtime. Pulls of one image wait for each other and share the result; those of
-/// different images run at the same time, as many as there are workers. Look-ups read one small file and overtake.
+/// The image service of the embedded runtime or a CRI runtime. Pulls of one image run one after another, and pulls of
+/// different images run in parallel. Lookups do not wait for pulls.
 struct images_state {
   static inline const char* name = "images";
   using self_pointer = stateful<images_state, images_actor::base>*;
