@@ -61,9 +61,7 @@ tl::expected<node_record, std::string> read(const json::value& value) {
 
 tl::expected<json::value, std::string> parse(std::string_view text) {
   boost::system::error_code error;
-  json::parse_options options;
-  options.max_depth = 4;
-  auto value = json::parse(text, error, {}, options);
+  auto value = json::parse(text, error, {}, {.max_depth = 4});
   if (error) return tl::make_unexpected("node record: invalid JSON: " + error.message());
   return value;
 }

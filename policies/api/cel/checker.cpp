@@ -9,45 +9,25 @@ namespace troupe::policies::cel {
 
 namespace {
 
-type_ptr error_type() { return std::make_shared<const type>(type{.kind = kind::error}); }
-
-type_ptr literal_type(kind k) {
-  switch (k) {
-  case kind::boolean:
-    return bool_type();
-  case kind::int64:
-    return int_type();
-  case kind::uint64:
-    return uint_type();
-  case kind::float64:
-    return double_type();
-  case kind::string:
-    return string_type();
-  case kind::bytes:
-    return bytes_type();
-  default:
-    return null_type();
-  }
-}
+type_ptr error_type() { return make_type({.kind = kind::error}); }
 
 /// The type that an expression means by this name; null if none.
 type_ptr type_named(std::string_view name) {
-  static const std::map<std::string_view, type_ptr> types = {
-      {"bool", bool_type()},
-      {"int", int_type()},
-      {"uint", uint_type()},
-      {"double", double_type()},
-      {"string", string_type()},
-      {"bytes", bytes_type()},
-      {"null_type", null_type()},
-      {"list", list_of(dyn_type())},
-      {"map", map_of(dyn_type(), dyn_type())},
-      {"type", std::make_shared<const type>(type{.kind = kind::type})},
-      {"optional_type", optional_of(dyn_type())},
-      {"google.protobuf.Timestamp", timestamp_type()},
-      {"google.protobuf.Duration", duration_type()},
-      {"net.IP", library_type("IP")},
-      {"net.CIDR", library_type("CIDR")}};
+  static const std::map<std::string_view, type_ptr> types = {{"bool", bool_type()},
+                                                             {"int", int_type()},
+                                                             {"uint", uint_type()},
+                                                             {"double", double_type()},
+                                                             {"string", string_type()},
+                                                             {"bytes", bytes_type()},
+                                                             {"null_type", null_type()},
+                                                             {"list", list_of(dyn_type())},
+                                                             {"map", map_of(dyn_type(), dyn_type())},
+                                                             {"type", make_type({.kind = kind::type})},
+                                                             {"optional_type", optional_of(dyn_type())},
+                                                             {"google.protobuf.Timestamp", timestamp_type()},
+                                                             {"google.protobuf.Duration", duration_type()},
+                                                             {"net.IP", library_type("IP")},
+                                                             {"net.CIDR", library_type("CIDR")}};
   const auto found = types.find(name);
   return found == types.end() ? nullptr : found->second;
 }
@@ -120,7 +100,7 @@ private:
     case node_kind::loop:
       return loop(n);
     default:
-      return literal_type(n.constant.kind);
+      return plain_type(n.constant.kind <= kind::bytes ? n.constant.kind : kind::null);
     }
   }
 
@@ -155,7 +135,7 @@ private:
     n.children.clear();
     n.name = name;
     n.constant = text_value(n.name, kind::type);
-    return std::make_shared<const type>(type{.kind = kind::type, .parameters = {named}});
+    return make_type({.kind = kind::type, .parameters = {named}});
   }
 
   /// In `has(variables.a)` and `variables.?a`, where `variables.a` is one name, the operand becomes a map with that
@@ -252,7 +232,7 @@ private:
       if (known->name == name) return known;
     for (const auto& root : how_.open_types)
       if (name == root || name.starts_with(root + "."))
-        return std::make_shared<const type>(type{.kind = kind::object, .name = std::string(name), .open = true});
+        return make_type({.kind = kind::object, .name = std::string(name), .open = true});
     return nullptr;
   }
 

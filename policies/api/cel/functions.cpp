@@ -23,12 +23,11 @@ type_ptr read_type(std::string_view& text, std::string_view instead_of_t) {
       generic.parameters.push_back(read_type(text, instead_of_t));
     while (skip_prefix(text, ", "));
     skip_prefix(text, ">");
-    return std::make_shared<const type>(std::move(generic));
+    return make_type(std::move(generic));
   }
-  if (word.size() == 1) return std::make_shared<const type>(type{.kind = kind::parameter, .name = std::string(word)});
-  for (const auto& plain : {dyn_type(), bool_type(), int_type(), uint_type(), double_type(), string_type(),
-                            bytes_type(), timestamp_type(), duration_type()})
-    if (to_text(*plain) == word) return plain;
+  if (word.size() == 1) return make_type({.kind = kind::parameter, .name = std::string(word)});
+  for (int k = 0; k <= int(kind::duration); ++k)
+    if (to_text(*plain_type(kind(k))) == word) return plain_type(kind(k));
   return library_type(word);
 }
 

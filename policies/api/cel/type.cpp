@@ -6,24 +6,24 @@ namespace troupe::policies::cel {
 
 namespace {
 
-type_ptr made(type t) { return std::make_shared<const type>(std::move(t)); }
+type_ptr sized_type(kind k, std::uint64_t max_size) {
+  return max_size == unbounded ? plain_type(k) : make_type({.kind = k, .max_size = max_size});
+}
+
+} // namespace
+
+type_ptr make_type(type t) { return std::make_shared<const type>(std::move(t)); }
 
 /// Types without parts are shared: a schema has thousands of them.
 const type_ptr& plain_type(kind k) {
   static const auto all = [] {
     std::vector<type_ptr> types;
     for (int i = 0; i <= int(kind::duration); ++i)
-      types.push_back(made({.kind = kind(i)}));
+      types.push_back(make_type({.kind = kind(i)}));
     return types;
   }();
   return all[std::size_t(k)];
 }
-
-type_ptr sized_type(kind k, std::uint64_t max_size) {
-  return max_size == unbounded ? plain_type(k) : made({.kind = k, .max_size = max_size});
-}
-
-} // namespace
 
 type_ptr dyn_type(std::uint64_t max_size) { return sized_type(kind::dyn, max_size); }
 type_ptr null_type() { return plain_type(kind::null); }
@@ -34,28 +34,28 @@ type_ptr double_type() { return plain_type(kind::float64); }
 type_ptr string_type(std::uint64_t max_size) { return sized_type(kind::string, max_size); }
 type_ptr bytes_type(std::uint64_t max_size) { return sized_type(kind::bytes, max_size); }
 type_ptr timestamp_type() { return plain_type(kind::timestamp); }
-type_ptr date_type() { return made({.kind = kind::timestamp, .date_only = true}); }
+type_ptr date_type() { return make_type({.kind = kind::timestamp, .date_only = true}); }
 type_ptr duration_type() { return plain_type(kind::duration); }
-type_ptr optional_of(type_ptr inner) { return made({.kind = kind::optional, .parameters = {std::move(inner)}}); }
-type_ptr opaque_type(std::string name) { return made({.kind = kind::opaque, .name = std::move(name)}); }
+type_ptr optional_of(type_ptr inner) { return make_type({.kind = kind::optional, .parameters = {std::move(inner)}}); }
+type_ptr opaque_type(std::string name) { return make_type({.kind = kind::opaque, .name = std::move(name)}); }
 
 type_ptr list_of(type_ptr element, std::uint64_t max_size, list_type order, std::vector<std::string> keys) {
-  return made({.kind = kind::list,
-               .parameters = {std::move(element)},
-               .max_size = max_size,
-               .order = order,
-               .keys = std::move(keys)});
+  return make_type({.kind = kind::list,
+                    .parameters = {std::move(element)},
+                    .max_size = max_size,
+                    .order = order,
+                    .keys = std::move(keys)});
 }
 
 type_ptr map_of(type_ptr key, type_ptr value, std::uint64_t max_size) {
-  return made({.kind = kind::map, .parameters = {std::move(key), std::move(value)}, .max_size = max_size});
+  return make_type({.kind = kind::map, .parameters = {std::move(key), std::move(value)}, .max_size = max_size});
 }
 
 type_ptr object_type(std::string name, std::vector<field> fields) {
   type object{.kind = kind::object, .name = std::move(name)};
   for (auto& each : fields)
     if (auto escaped = escape_name(each.name)) object.fields.emplace(std::move(*escaped), std::move(each));
-  return made(std::move(object));
+  return make_type(std::move(object));
 }
 
 std::optional<std::string> escape_name(std::string_view property) {

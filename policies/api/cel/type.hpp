@@ -57,6 +57,10 @@ struct type {
   bool open = false;             ///< an object that has any field, of type dyn
 };
 
+[[nodiscard]] type_ptr make_type(type t);
+/// `k` is one of the kinds from `dyn` to `duration`.
+[[nodiscard]] const type_ptr& plain_type(kind k);
+
 /// Also for `x-kubernetes-int-or-string`, with the size that the string may have.
 [[nodiscard]] type_ptr dyn_type(std::uint64_t max_size = unbounded);
 [[nodiscard]] type_ptr null_type();

@@ -43,7 +43,7 @@ void unifier::step(int depth) {
 }
 
 type_ptr unifier::fresh_variable() {
-  return std::make_shared<const type>(type{.kind = kind::parameter, .name = "_var" + std::to_string(variables_++)});
+  return make_type({.kind = kind::parameter, .name = "_var" + std::to_string(variables_++)});
 }
 
 std::vector<type_ptr> unifier::instantiate(std::span<const type_ptr> signature) {

@@ -8,13 +8,9 @@
 namespace troupe::policies::kubectl {
 
 words split(std::string_view text, char separator) {
-  words out;
-  for (std::size_t at = 0; !text.empty() && at <= text.size();) {
-    const auto end = std::min(text.find(separator, at), text.size());
-    out.emplace_back(text.substr(at, end - at));
-    at = end + 1;
-  }
-  return out;
+  if (text.empty()) return {};
+  const auto parts = text::split(text, separator);
+  return words(parts.begin(), parts.end());
 }
 
 std::pair<std::string, std::string> cut(std::string_view text, std::string_view separator) {

@@ -1,5 +1,6 @@
 #include "policies/api/cli/view.hpp"
 #include "policies/api/cli/failure.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -77,7 +78,7 @@ void write_json(std::string& to, const json::value& value, json_style style, std
 } // namespace
 
 view view::member(std::string_view name) const {
-  const auto* found = value().is_object() ? value_->get_object().if_contains(name) : nullptr;
+  const auto* found = api::find(value(), {name});
   return found != nullptr ? view(*found) : view();
 }
 
@@ -104,9 +105,8 @@ std::vector<view> view::items() const {
 std::vector<std::pair<std::string, view>> view::members() const {
   std::vector<std::pair<std::string, view>> out;
   if (!value().is_object()) return out;
-  for (const auto& each : value_->get_object())
-    out.emplace_back(std::string(each.key()), view(each.value()));
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  for (const auto* each : api::members_by_key(value_->get_object()))
+    out.emplace_back(std::string(each->key()), view(each->value()));
   return out;
 }
 
@@ -162,12 +162,7 @@ void erase(json::value& root, std::string_view path) {
   }
 }
 
-json::array array_of(const std::vector<std::string>& texts) {
-  json::array out;
-  for (const auto& each : texts)
-    out.emplace_back(each);
-  return out;
-}
+json::array array_of(const std::vector<std::string>& texts) { return json::array(texts.begin(), texts.end()); }
 
 std::string go_json(const json::value& value, json_style style) {
   std::string out;

@@ -6,18 +6,11 @@ namespace troupe::policies::dra {
 
 namespace {
 
-json::array list_of_names(const std::set<std::string>& names) {
-  json::array out;
-  for (auto& each : names)
-    out.emplace_back(each);
-  return out;
-}
+json::array list_of_names(const std::set<std::string>& names) { return json::array(names.begin(), names.end()); }
 
 std::set<std::string> names_at(const json::value& in, std::string_view member) {
-  std::set<std::string> out;
-  for (auto& each : api::list_at(in, {member}))
-    if (each.is_string()) out.insert(std::string(each.get_string()));
-  return out;
+  const auto names = api::strings_at(in, {member});
+  return {names.begin(), names.end()};
 }
 
 } // namespace

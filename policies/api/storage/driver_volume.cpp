@@ -2,6 +2,7 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -19,10 +20,7 @@ std::string hash_of(std::string_view text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
   unsigned length = 0;
   EVP_Digest(text.data(), text.size(), sum.data(), &length, EVP_sha256(), nullptr);
-  std::string out;
-  for (unsigned i = 0; i < length; ++i)
-    out += fmt::format("{:02x}", sum[i]);
-  return out;
+  return text::to_hex({reinterpret_cast<const char*>(sum.data()), length});
 }
 
 std::string attachment_name(std::string_view handle, std::string_view driver, std::string_view node) {

@@ -67,9 +67,7 @@ tl::expected<join_string, std::string> parse_join_string(std::string_view text) 
   }
   auto bytes = text::decode_base64url(text.substr(mark.size()));
   boost::system::error_code error;
-  json::parse_options options;
-  options.max_depth = 4;
-  auto value = bytes ? json::parse(*bytes, error, {}, options) : json::value();
+  auto value = bytes ? json::parse(*bytes, error, {}, {.max_depth = 4}) : json::value();
   auto* document = value.if_object();
   if (!bytes || error || !document) return unusable("the join string is damaged");
   join_string out;

@@ -11,9 +11,7 @@ json::value parsed(const std::string& text) { return json::parse(text); }
 
 tl::expected<json::object, std::string> read(std::string_view text, std::string_view what) {
   boost::system::error_code error;
-  json::parse_options options;
-  options.max_depth = 8;
-  auto value = json::parse(text, error, {}, options);
+  auto value = json::parse(text, error, {}, {.max_depth = 8});
   if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{} is not a JSON object", what));
   return std::move(value.get_object());
 }

@@ -36,9 +36,7 @@ bool read_roles(const json::object& o, bool& control_plane, bool& worker) {
 
 tl::expected<json::object, std::string> read(std::string_view text, std::string_view what) {
   boost::system::error_code error;
-  json::parse_options options;
-  options.max_depth = 4;
-  auto value = json::parse(text, error, {}, options);
+  auto value = json::parse(text, error, {}, {.max_depth = 4});
   if (error || !value.is_object()) return tl::make_unexpected(fmt::format("{}: not a JSON object", what));
   return std::move(value.get_object());
 }

@@ -1,4 +1,5 @@
 #include "policies/framework/tracing/steps.hpp"
+#include "policies/api/list_at.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -74,12 +75,8 @@ json::object document(const noted_step& s) {
 
 std::vector<noted_step> read_steps(const json::object& answers, std::string_view object) {
   std::vector<noted_step> out;
-  auto* nodes = api::array_at(answers, {"nodes"});
-  if (!nodes) return out;
-  for (auto& node : *nodes) {
-    auto* steps = api::array_at(node, {"steps"});
-    if (!steps) continue;
-    for (auto& s : *steps) {
+  for (auto& node : api::list_at(answers, {"nodes"})) {
+    for (auto& s : api::list_at(node, {"steps"})) {
       auto what = std::find(stage_names.begin(), stage_names.end(), api::string_at(s, {"step"}));
       if (api::string_at(s, {"object"}) != object || what == stage_names.end()) continue;
       out.push_back({api::time_point(api::duration(api::int_at(s, {"atUs"}))),

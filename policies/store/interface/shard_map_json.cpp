@@ -222,9 +222,7 @@ std::string encode(const shard_map& map) {
 
 tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
   boost::system::error_code error;
-  json::parse_options options;
-  options.max_depth = 8;
-  auto value = json::parse(text, error, {}, options);
+  auto value = json::parse(text, error, {}, {.max_depth = 8});
   if (error) return tl::make_unexpected("shard map: invalid JSON: " + error.message());
   if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
   strict in(value, "it");
