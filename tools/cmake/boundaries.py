@@ -1,4 +1,4 @@
-"""Checks the includes of every source file against the rules for layers and components. Every build runs this.
+"""Checks includes and interface messages against the rules for layers and components. Every build runs this.
 
 python3 tools/cmake/boundaries.py [ROOT]
 
@@ -25,6 +25,8 @@ LAYERS_WITH_COMPONENTS = ("policies", "actors")
 SHARED = ("text", "api", "framework")
 # This code assembles processes from components, so it may include their implementations.
 ASSEMBLY = ("actors/cluster/assembly/", "actors/diagnostics/simulation/", "tools/")
+# The only types that an interface may declare as not serializable. docs/internals/actors.md gives the reason for each.
+LOCAL_MESSAGES = ("troupe::actors::apiserver::http_exchange_ptr",)
 
 
 def component_of(path: str) -> str | None:
@@ -66,14 +68,25 @@ def problems(includes: dict[str, list[str]]) -> Iterator[str]:
         yield "components include each other: " + " -> ".join(reversed(error.args[1]))
 
 
+def unserializable_messages(sources: dict[str, str]) -> Iterator[str]:
+    """`sources` maps each file to its text."""
+    for file, text in sources.items():
+        if "interface" not in pathlib.PurePath(file).with_suffix("").parts:
+            continue
+        for name in re.findall(r"^\s*CAF_ALLOW_UNSAFE_MESSAGE_TYPE\s*\(\s*([^)]*?)\s*\)", text, re.M):
+            if name not in LOCAL_MESSAGES:
+                yield f"{file}: {name} must be serializable; add inspect(), or move it out of the interface"
+
+
 def main() -> int:
     root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".")
-    includes = {
-        str(path.relative_to(root)): re.findall(r'^#include "([^"]+/[^"]+)"', path.read_text("utf-8"), re.M)
+    sources = {
+        str(path.relative_to(root)): path.read_text("utf-8")
         for layer in LAYERS
         for path in sorted((root / layer).rglob("*.[ch]pp"))
     }
-    found = list(problems(includes))
+    includes = {file: re.findall(r'^#include "([^"]+/[^"]+)"', text, re.M) for file, text in sources.items()}
+    found = [*problems(includes), *unserializable_messages(sources)]
     for problem in found:
         print(problem)
     return 1 if found else 0

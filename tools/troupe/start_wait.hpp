@@ -1,6 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include "actors/cluster/interface/links.hpp"
+#include "actors/cluster/link/messages.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include <caf/actor_system.hpp>
 #include <string>

@@ -1,11 +1,11 @@
 #pragma once
 #include "actors/apiserver/outbound/messages.hpp"
+#include "actors/apiserver/types/messages.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
-#include "actors/framework/types/interface.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <map>
 

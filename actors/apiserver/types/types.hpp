@@ -1,9 +1,9 @@
 #pragma once
+#include "actors/apiserver/types/messages.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
-#include "actors/framework/types/interface.hpp"
 #include <map>
 #include <optional>
 #include <vector>

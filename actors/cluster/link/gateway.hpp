@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/interface/links.hpp"
+#include "actors/cluster/link/messages.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "policies/framework/identity.hpp"

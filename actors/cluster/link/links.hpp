@@ -1,6 +1,6 @@
 #pragma once
-#include "actors/cluster/interface/links.hpp"
 #include "actors/cluster/link/channels.hpp"
+#include "actors/cluster/link/messages.hpp"
 #include "actors/cluster/link/reachable.hpp"
 #include "actors/cluster/link/transport.hpp"
 #include "actors/framework/base/environment.hpp"

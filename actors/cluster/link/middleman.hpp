@@ -16,4 +16,8 @@ void configure(caf::actor_system_config& config, const middleman_config& setting
 /// The types of all messages between nodes (wire_types.cpp).
 void add_wire_types(caf::actor_system_config& config);
 
+/// The types of the remaining messages between components. `configure` must not register them while workers can address
+/// an actor that trusts one: a worker could send a forged informer update to its filtered cache.
+void add_component_types(caf::actor_system_config& config);
+
 } // namespace troupe::actors::link

@@ -1,5 +1,5 @@
 #pragma once
-#include "actors/cluster/interface/links.hpp"
+#include "actors/cluster/link/messages.hpp"
 #include "policies/framework/node_record.hpp"
 #include <functional>
 #include <memory>

@@ -1,11 +1,18 @@
 #include "actors/cluster/interface/links.hpp"
 #include "actors/cluster/link/middleman.hpp"
 #include "actors/framework/api_client/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/events/interface.hpp"
+#include "actors/framework/informer/interface.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "actors/framework/streams/interface.hpp"
+#include "actors/framework/types/interface.hpp"
 #include "actors/framework/watch/interface.hpp"
+#include "actors/metrics/interface/interface.hpp"
 #include "actors/store/interface/interface.hpp"
 #include "actors/store/interface/peer.hpp"
+#include "actors/store/interface/shards.hpp"
+#include "actors/store/interface/view.hpp"
 #include "storage/raft/messages.hpp"
 #include <caf/actor_system_config.hpp>
 #include <typeindex>
@@ -53,6 +60,17 @@ void add_wire_types(caf::actor_system_config& c) {
   add<streams::channel>(c, "troupe/channel");
   add<shared<node_list>>(c, "troupe/roster");
   add<std::vector<link_view>>(c, "troupe/link_views");
+}
+
+void add_component_types(caf::actor_system_config& c) {
+  add<shared<informer::update>>(c, "troupe/informer_update");
+  add<shared<events::report>>(c, "troupe/event_report");
+  add<types::type_set>(c, "troupe/type_set");
+  add<shared<std::vector<std::string>>>(c, "troupe/node_names");
+  add<shared<metrics::figures>>(c, "troupe/node_metrics");
+  add<shared<shards::shard_map>>(c, "troupe/shard_map");
+  add<shared<shards::shards_status>>(c, "troupe/shards_status");
+  add<store::shard_view>(c, "troupe/shard_view");
 }
 
 } // namespace troupe::actors::link

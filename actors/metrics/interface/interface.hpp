@@ -2,7 +2,6 @@
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/message.hpp"
 #include "policies/api/json.hpp"
-#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 #include <map>
 #include <memory>
@@ -22,11 +21,11 @@ struct node_figures {
 /// By node; those that did not answer are not in it.
 using figures = std::map<std::string, std::shared_ptr<const node_figures>, std::less<>>;
 
+caf::error inspect(caf::serializer& sink, shared<figures>& usage);
+caf::error inspect(caf::deserializer& source, shared<figures>& usage);
+
 using metrics_actor = caf::typed_actor<
     /// The figures of these nodes, at most a few seconds old. Always answered.
     caf::replies_to<read_atom, shared<std::vector<std::string>>>::with<shared<figures>>>;
 
 } // namespace troupe::actors::metrics
-
-// Only sent inside of a process.
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<troupe::actors::metrics::figures>)

@@ -3,7 +3,7 @@
 #include "storage/engine/engine.hpp"
 #include "storage/mvcc/types.hpp"
 #include <atomic>
-#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/error.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 #include <memory>
@@ -23,12 +23,13 @@ struct shard_view {
   std::shared_ptr<const viewing> group;
 };
 
+/// The encoding has the shard's entire state. The receiver holds a copy in memory, which the member cannot recall.
+caf::error inspect(caf::serializer& sink, shard_view& view);
+caf::error inspect(caf::deserializer& source, shard_view& view);
+
 /// A member of this process, as who reads all of it beside its work sees it.
 using viewable_actor = caf::typed_actor<
   /// What is applied here now; who wants no less than was acknowledged asks by `read_atom` first. Never waits.
   caf::replies_to<state_atom>::with<shard_view>>;
 
 } // namespace troupe::actors::store
-
-// Views never leave the process.
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::store::shard_view)

@@ -51,6 +51,17 @@ class BuildScripts(unittest.TestCase):
         cycle = {"actors/dns/a.cpp": "actors/proxy/interface/a.hpp", "actors/proxy/a.cpp": "actors/dns/interface/a.hpp"}
         self.assertIn("components include each other", self.violations(cycle))
 
+    def test_an_interface_cannot_declare_a_message_as_not_serializable(self):
+        def check(file, name="troupe::actors::dns::query"):
+            result = self.run_script("boundaries.py", {file: f"CAF_ALLOW_UNSAFE_MESSAGE_TYPE(\n    {name})\n"})
+            self.assertEqual(result.returncode, int(bool(result.stdout)), result.stderr)
+            return result.stdout
+
+        for file in ("actors/dns/interface/a.hpp", "actors/dns/interface.hpp", "actors/framework/a/interface.hpp"):
+            self.assertIn("troupe::actors::dns::query must be serializable", check(file))
+        self.assertEqual(check("actors/dns/messages.hpp"), "")
+        self.assertEqual(check("actors/apiserver/interface/a.hpp", "troupe::actors::apiserver::http_exchange_ptr"), "")
+
     def test_files_with_the_same_private_name_get_different_units(self):
         def file(namespace, declaration):
             return f"namespace {namespace} {{\nnamespace {{\n{declaration}\n}} // namespace\n}} // namespace {namespace}\n"

@@ -1,0 +1,67 @@
+#include "actors/framework/types/interface.hpp"
+#include "policies/apiserver/custom_resources/custom_version.hpp"
+#include <algorithm>
+#include <caf/deserializer.hpp>
+#include <caf/sec.hpp>
+#include <caf/serializer.hpp>
+#include <iterator>
+#include <map>
+#include <set>
+
+namespace troupe::actors::types {
+
+namespace {
+
+/// JSON of each CRD, by name.
+using encoded_definitions = std::map<std::string, std::string>;
+/// JSON of each APIService and of its APIResourceList, which is empty while the service is unavailable.
+using encoded_services = std::vector<std::pair<std::string, std::string>>;
+
+} // namespace
+
+caf::error inspect(caf::serializer& sink, type_set& set) {
+  if (!set.types) return caf::sec::invalid_argument;
+  encoded_definitions definitions;
+  for (const auto& type : set.types->all()) {
+    if (!type.custom) continue;
+    const auto& definition = policies::custom_resources::version_of(type).definition();
+    definitions.try_emplace(std::string(definition.name()), *definition.encoded());
+  }
+  // Address order is the order of the registry's vector, on which its fingerprint depends.
+  std::set<const policies::schema::remote_group*> groups;
+  for (const auto& served : set.types->group_versions())
+    if (const auto* group = set.types->remote(served.group, served.version)) groups.insert(group);
+  encoded_services services;
+  for (const auto* group : groups)
+    services.emplace_back(*group->service->encoded(),
+                          group->resources ? boost::json::serialize(*group->resources) : "");
+  auto revision = set.types->revision();
+  auto complete = set.types->complete();
+  return sink(revision, complete, definitions, services);
+}
+
+caf::error inspect(caf::deserializer& source, type_set& set) {
+  policies::schema::extensions added;
+  encoded_definitions definitions;
+  encoded_services services;
+  if (auto error = source(added.revision, added.complete, definitions, services)) return error;
+  for (const auto& [name, text] : definitions) {
+    const auto definition = api::object::parse(text);
+    if (!definition) return caf::sec::invalid_argument;
+    std::ranges::move(policies::custom_resources::descriptors_of(definition), std::back_inserter(added.custom));
+  }
+  for (const auto& [service, resources] : services) {
+    auto& group = added.remote.emplace_back();
+    group.service = api::object::parse(service);
+    if (!group.service) return caf::sec::invalid_argument;
+    if (resources.empty()) continue;
+    boost::system::error_code error;
+    auto list = boost::json::parse(resources, error);
+    if (!list.is_object()) return caf::sec::invalid_argument;
+    group.resources = std::make_shared<const boost::json::object>(std::move(list.get_object()));
+  }
+  set.types = policies::schema::registry::extended(std::move(added));
+  return caf::none;
+}
+
+} // namespace troupe::actors::types

@@ -1,0 +1,48 @@
+#pragma once
+#include "actors/cluster/interface/links.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/message.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "net/link/endpoint.hpp"
+#include <caf/actor.hpp>
+#include <caf/typed_actor.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace troupe::actors::link {
+
+using hello_atom = caf::atom_constant<caf::atom("hello")>;
+using met_atom = caf::atom_constant<caf::atom("met")>;
+using renew_atom = caf::atom_constant<caf::atom("renew")>;
+
+/// Holds the links of a process to other nodes: who is there, whom to dial, and what each may see. Directory: it offers
+/// "node/<own id>" to others, so that everybody can watch the life of this process, and puts what they offer into the
+/// own directory. Never reachable from outside; what peers talk to are gateways.
+using links_actor = caf::typed_actor<
+    /// The nodes have changed: dials who is new, drops who was removed after a while.
+    caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// The own certificate was renewed: later handshakes use it.
+    caf::reacts_to<renew_atom, net::link::credential>,
+    /// For each node that is known and not this one.
+    caf::replies_to<status_atom>::with<std::vector<link_view>>,
+    /// From the endpoint: a connection, and the node that was dialed (0: it came from outside).
+    caf::reacts_to<open_atom, net::link::channel_ptr, std::uint64_t>,
+    /// From the endpoint: dialing that node failed.
+    caf::reacts_to<open_atom, std::string, std::uint64_t>,
+    /// From a gateway: the peer's gateway has said hello on this link.
+    caf::reacts_to<met_atom, std::uint64_t, caf::actor>,
+    /// From the endpoint: this link is closed.
+    caf::reacts_to<close_atom, std::uint64_t>,
+    /// From the directory: this process plays a role, or no longer.
+    caf::reacts_to<offer_atom, std::string, caf::strong_actor_ptr>,
+    /// Its own timer: dials that node again.
+    caf::reacts_to<retry_atom, std::uint64_t>,
+    /// Its own timer: drops those that were removed a while ago.
+    caf::reacts_to<remove_atom>>;
+
+} // namespace troupe::actors::link
+
+// These never leave the process.
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::link::channel_ptr)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::net::link::credential)
