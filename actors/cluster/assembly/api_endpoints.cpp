@@ -77,25 +77,43 @@ void api_endpoints_state::reconcile() {
   }
   busy = true;
   again = false;
-  read();
+  start_task(run());
 }
 
-void api_endpoints_state::read() {
-  auto who = apiserver::admin();
-  auto failed = [this](caf::error&) { ended(false); };
-  auto endpoints_call = apiserver::get(who, endpoint_type, {"default", "kubernetes"});
-  self->request(api, config.call_timeout, call_atom::value, endpoints_call)
-    .then(
-      [=, this](const shared<apiserver::reply>& endpoints) {
-        if (!api) return ended(false);
-        self->request(api, config.call_timeout, call_atom::value, apiserver::list(who, slice_type, "default"))
-          .then([=, this](const shared<apiserver::reply>& slices) { plan(*endpoints, *slices); }, failed);
-      },
-      failed);
+task<> api_endpoints_state::run() {
+  bool synced = false;
+  try {
+    synced = co_await sync();
+  } catch (const request_error&) {
+    synced = false;
+  }
+  busy = false;
+  retry_delay = synced ? caf::timespan{0} : std::clamp(retry_delay * 2, config.retry_delay, config.retry_delay_max);
+  if (!synced) later(retry_delay);
+  else if (again) reconcile();
+  arm_missing();
+}
+
+task<bool> api_endpoints_state::sync() {
+  const auto get = apiserver::get(apiserver::admin(), endpoint_type, {"default", "kubernetes"});
+  const auto endpoints = co_await self->request(api, config.call_timeout, call_atom::value, get);
+  if (!api) co_return false;
+  const auto list = apiserver::list(apiserver::admin(), slice_type, "default");
+  const auto slices = co_await self->request(api, config.call_timeout, call_atom::value, list);
+  if ((!endpoints->ok() && endpoints->code != 404) || !slices->ok()) co_return false;
+  plan(*endpoints, *slices);
+  while (api && !calls.empty()) {
+    const auto call = calls.front();
+    calls.pop_front();
+    const auto response = co_await self->request(api, config.call_timeout, call_atom::value, call);
+    if (response->ok()) continue;
+    spdlog::warn("api_endpoints: refused code={} message=\"{}\"", response->code, response->message());
+    co_return false;
+  }
+  co_return calls.empty();
 }
 
 void api_endpoints_state::plan(const apiserver::reply& endpoints, const apiserver::reply& slices) {
-  if ((!endpoints.ok() && endpoints.code != 404) || !slices.ok()) return ended(false);
   auto now = self->clock().now();
   std::vector<policies::cluster::api_server> servers;
   for (auto& [id, n] : nodes) {
@@ -117,30 +135,6 @@ void api_endpoints_state::plan(const apiserver::reply& endpoints, const apiserve
       calls.push_back(apiserver::update(who, slice_type, std::move(slice)));
   }
   for (auto& [stale, slice] : present) calls.push_back(apiserver::remove(who, slice_type, slice->key()));
-  write_next();
-}
-
-void api_endpoints_state::write_next() {
-  if (calls.empty()) return ended(true);
-  if (!api) return ended(false);
-  auto call = calls.front();
-  calls.pop_front();
-  self->request(api, config.call_timeout, call_atom::value, call)
-    .then(
-      [this](const shared<apiserver::reply>& r) {
-        if (!r->ok()) spdlog::warn("api_endpoints: refused code={} message=\"{}\"", r->code, r->message());
-        r->ok() ? write_next() : ended(false);
-      },
-      [this](caf::error&) { ended(false); });
-}
-
-void api_endpoints_state::ended(bool good) {
-  busy = false;
-  // What is refused now may be refused for long.
-  retry_delay = good ? caf::timespan{0} : std::clamp(retry_delay * 2, config.retry_delay, config.retry_delay_max);
-  if (!good) later(retry_delay);
-  else if (again) reconcile();
-  arm_missing();
 }
 
 void api_endpoints_state::services_changed(const informer::update& u) {

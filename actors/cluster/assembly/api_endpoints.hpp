@@ -30,10 +30,10 @@ struct api_endpoints_state {
   void members_changed(const std::vector<policies::cluster::node_record>& nodes);
   /// Compares what should be with what is, and writes the difference.
   void reconcile();
-  void read();
+  task<> run();
+  /// Returns false if a request was rejected or the API server is gone.
+  task<bool> sync();
   void plan(const apiserver::reply& endpoints, const apiserver::reply& slices);
-  void write_next();
-  void ended(bool good);
   /// Watches over the service.
   void services_changed(const informer::update& u);
   void restore_service();

@@ -79,7 +79,7 @@ json::object extension_authentication(const trusted_authorities& trusted) {
 }
 
 const apiserver::resource_path namespaces{"", "v1", "namespaces"}, services{"", "v1", "services"},
-  endpoint_type{"", "v1", "endpoints"}, slice_type{"discovery.k8s.io", "v1", "endpointslices"},
+  endpoints{"", "v1", "endpoints"}, endpoint_slices{"discovery.k8s.io", "v1", "endpointslices"},
   priority_classes{"scheduling.k8s.io", "v1", "priorityclasses"},
   service_ranges{"networking.k8s.io", "v1", "servicecidrs"}, storage_classes{"storage.k8s.io", "v1", "storageclasses"},
   ingress_classes{"networking.k8s.io", "v1", "ingressclasses"};
@@ -103,9 +103,9 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
     out.push_back(create(who, {"", "v1", "configmaps"}, extension_authentication(trusted)));
   // The first ones; `api_endpoints` keeps them.
   std::vector<policies::cluster::api_server> servers{{c.node_ip, c.api_port}};
-  out.push_back(create(who, endpoint_type, policies::cluster::api_endpoints(servers)));
+  out.push_back(create(who, endpoints, policies::cluster::api_endpoints(servers)));
   for (auto& slice : policies::cluster::api_endpoint_slices(servers))
-    out.push_back(create(who, slice_type, std::move(slice)));
+    out.push_back(create(who, endpoint_slices, std::move(slice)));
   return out;
 }
 
@@ -119,74 +119,56 @@ json::object kubernetes_service(const cluster_config& c) {
                     {"ports", {{{"name", "https"}, {"port", 443}, {"protocol", "TCP"}, {"targetPort", c.api_port}}}}}}};
 }
 
-void bootstrap_state::again() { self->delayed_send(self, retry_delay, retry_atom::value); }
+/// Ensures that the first object in `calls` exists. Returns false if that must be retried.
+task<bool> bootstrap_state::ensure_first() {
+  // Read first, because creating an existing Service would fail on its own ClusterIP.
+  auto read = *calls.front();
+  read.what = apiserver::verb::get;
+  read.name = read.object->name();
+  read.object = {};
+  const auto get = share(std::move(read));
+  const auto existing = co_await self->request(api, call_timeout, call_atom::value, get);
+  if (existing->code != 404) co_return existing->ok();
 
-/// A creation asks first: an existing service would be refused for the address that it holds itself.
-void bootstrap_state::look() {
-  auto call = calls.front();
-  auto probe = *call;
-  probe.what = apiserver::verb::get;
-  probe.name = call->object->name();
-  probe.object = {};
-  self->request(api, call_timeout, call_atom::value, share(std::move(probe)))
-    .then(
-      [this](const shared<apiserver::reply>& r) {
-        bool storage_class = calls.front()->type() == policies::volumes::classes_type;
-        bool ingress_class = calls.front()->type() == policies::ingress::classes_type;
-        if (r->code == 404) return storage_class || ingress_class ? look_for_default(ingress_class) : make();
-        if (!r->ok()) return again();
-        calls.pop_front();
-        next();
-      },
-      [this](caf::error&) { again(); });
-}
-
-/// Where somebody has chosen another default class, there is none to be made; that of ingresses is made without the
-/// mark.
-void bootstrap_state::look_for_default(bool of_ingresses) {
-  auto all = apiserver::list(apiserver::admin(), of_ingresses ? ingress_classes : storage_classes);
-  self->request(api, call_timeout, call_atom::value, all)
-    .then(
-      [this, of_ingresses](const shared<apiserver::reply>& r) {
-        if (!r->ok()) return again();
-        if (of_ingresses) {
-          bool first = std::ranges::none_of(r->items, [](auto& each) { return policies::ingress::is_default(*each); });
-          calls.front() = apiserver::create(apiserver::admin(), ingress_classes, policies::ingress::own_class(first));
-          return make();
-        }
-        api::object_table present;
-        for (auto& each : r->items) present.put(each.pointer());
-        if (!policies::volumes::default_class(present)) return make();
-        calls.pop_front();
-        next();
-      },
-      [this](caf::error&) { again(); });
-}
-
-void bootstrap_state::next() {
-  if (!api || !started) return;
-  if (calls.empty()) {
-    done();
-    return self->quit();
+  // If there is another default class, the StorageClass is skipped and the IngressClass is not made the default.
+  const bool ingress = calls.front()->type() == policies::ingress::classes_type;
+  if (ingress || calls.front()->type() == policies::volumes::classes_type) {
+    const auto list = apiserver::list(apiserver::admin(), ingress ? ingress_classes : storage_classes);
+    const auto classes = co_await self->request(api, call_timeout, call_atom::value, list);
+    if (!classes->ok()) co_return false;
+    if (ingress) {
+      bool first = std::ranges::none_of(classes->items, [](auto& c) { return policies::ingress::is_default(*c); });
+      calls.front() = apiserver::create(apiserver::admin(), ingress_classes, policies::ingress::own_class(first));
+    } else {
+      api::object_table present;
+      for (auto& each : classes->items) present.put(each.pointer());
+      if (policies::volumes::default_class(present)) co_return true;
+    }
   }
-  look();
+
+  const auto create = calls.front();
+  const auto created = co_await self->request(api, call_timeout, call_atom::value, create);
+  if (created->ok() || created->reason() == "AlreadyExists") co_return true;
+  spdlog::debug("bootstrap: call_failed code={} message=\"{}\"", created->code, created->message());
+  // Caches start in any order, so these errors are temporary.
+  if (created->code >= 500 || created->code == 403 || created->code == 404) co_return false;
+  spdlog::error("bootstrap: object_refused message=\"{}\"", created->message());
+  co_return true;
 }
 
-void bootstrap_state::make() {
-  auto call = calls.front();
-  self->request(api, call_timeout, call_atom::value, call)
-    .then(
-      [this](const shared<apiserver::reply>& r) {
-        if (!r->ok() && r->reason() != "AlreadyExists") {
-          // Caches come up in any order, and a slice is refused only while something is still missing.
-          spdlog::debug("bootstrap: call_failed code={} message=\"{}\"", r->code, r->message());
-          if (r->code >= 500 || r->code == 403 || r->code == 404) return again();
-          spdlog::error("bootstrap: object_refused message=\"{}\"", r->message());
-        }
-        calls.pop_front();
-        next();
-      },
-      [this](caf::error&) { again(); });
+task<> bootstrap_state::run() {
+  try {
+    while (api && started && !calls.empty()) {
+      const bool exists = co_await ensure_first();
+      if (!exists) co_return self->delayed_send(self, retry_delay, retry_atom::value);
+      calls.pop_front();
+    }
+  } catch (const request_error&) {
+    co_return self->delayed_send(self, retry_delay, retry_atom::value);
+  }
+  if (!api || !started) co_return;
+  done();
+  self->quit();
 }
 
 namespace {
@@ -206,7 +188,7 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
   dependencies(self, directory).watch("apiserver", [self](const caf::strong_actor_ptr& provider) {
     const bool first = !self->state.api;
     self->state.api = caf::actor_cast<apiserver::apiserver_actor>(provider);
-    if (first) self->state.next();
+    if (first) start_task(self->state.run());
   });
   self->state.started = !env;
   auto begin = [to = caf::actor_cast<caf::actor_addr>(self)] {
@@ -215,10 +197,10 @@ caf::behavior bootstrap(bootstrap_state::self_pointer self, cluster_config confi
   if (env) self->spawn<caf::linked>(new_store, env, directory, begin);
   tell_state(self, [self] { return describe(self->state); });
   return {
-    [=](retry_atom) { self->state.next(); },
+    [=](retry_atom) { start_task(self->state.run()); },
     [=](start_atom) {
       self->state.started = true;
-      self->state.next();
+      start_task(self->state.run());
     },
   };
 }

@@ -25,11 +25,8 @@ struct bootstrap_state {
   static inline const char* name = "bootstrap";
   using self_pointer = stateful<bootstrap_state>*;
   explicit bootstrap_state(self_pointer s) : self(s) {}
-  void next();
-  void look();
-  void make();
-  void look_for_default(bool of_ingresses);
-  void again();
+  task<> run();
+  task<bool> ensure_first();
 
   self_pointer self;
   apiserver::apiserver_actor api;

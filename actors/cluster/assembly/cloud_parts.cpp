@@ -24,17 +24,13 @@ std::vector<supervisor::child_spec> cloud_controllers(const cluster_config& conf
     return {};
   }
   const cloud::controller_config c{.cluster_id = config.cluster_id, .cluster_cidr = config.cluster_cidr};
-  return {provider, {.name = "controller/cloud", .make = [=](caf::event_based_actor* parent) {
-                       return caf::actor(parent->spawn(cloud::controller, env, directory, c));
-                     }}};
+  return {provider, supervisor::child_of("controller/cloud", cloud::controller, env, directory, c)};
 }
 
 supervisor::child_spec address_speaker(const cluster_config& config, const directory::directory_actor& directory) {
   const load_balancer::speaker_config c{config.cluster_id, config.node_name,
                                         load_balancer::real_presence(config.node_ip)};
-  return {.name = "speaker", .make = [=](caf::event_based_actor* parent) {
-            return caf::actor(parent->spawn(load_balancer::speaker, directory, c));
-          }};
+  return supervisor::child_of("speaker", load_balancer::speaker, directory, c);
 }
 
 std::vector<std::string> cloud_taints(const cluster_config& config) {

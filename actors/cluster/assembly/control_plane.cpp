@@ -38,6 +38,7 @@ namespace troupe::actors::cluster {
 
 namespace {
 
+using supervisor::child_of;
 using supervisor::child_spec;
 
 constexpr std::string_view cache_prefix = "watch_cache/", informer_prefix = "informer/";
@@ -48,22 +49,13 @@ std::optional<child_spec> follower(const control_plane_parts& p, const std::stri
   const auto type =
       api::parse_group_resource(std::string_view(role).substr((cache ? cache_prefix : informer_prefix).size()));
   if (!p.env->types()->find_stored(type)) return std::nullopt;
-  if (!cache)
-    return child_spec{.name = role, .make = [p, type](caf::event_based_actor* parent) {
-                        informer::informer_config config;
-                        config.type = type;
-                        return caf::actor_cast<caf::actor>(
-                            parent->spawn(informer::informer, std::move(config), p.directory));
-                      }};
-  return child_spec{.name = role, .make = [p, type](caf::event_based_actor* parent) {
-                      watch_cache::watch_cache_config config;
-                      config.type = type;
-                      config.sharded = true;
-                      config.env = p.env;
-                      config.cipher = p.context->cipher;
-                      return caf::actor_cast<caf::actor>(
-                          parent->spawn(watch_cache::watch_cache, std::move(config), p.directory));
-                    }};
+  if (!cache) return child_of(role, informer::informer, informer::informer_config{.type = type}, p.directory);
+  watch_cache::watch_cache_config config;
+  config.type = type;
+  config.sharded = true;
+  config.env = p.env;
+  config.cipher = p.context->cipher;
+  return child_of(role, watch_cache::watch_cache, std::move(config), p.directory);
 }
 
 struct cache_reaper_state {
@@ -107,23 +99,13 @@ std::vector<child_spec> data_path(const cluster_config& c, const control_plane_p
                  .restart = {.rule = policies::supervision::restart_rule::on_failure,
                              .failures_max = 1,
                              .survives_exceptions = true}});
-  out.push_back({.name = "shards", .make = [p](caf::event_based_actor* parent) {
-                   shards::shards_config config;
-                   config.store = p.store;
-                   return caf::actor_cast<caf::actor>(parent->spawn(shards::shards, p.env, p.directory, config));
-                 }});
-  out.push_back({.name = "mover", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(shards::mover, p.directory, shards::mover_config{}));
-                 }});
+  out.push_back(child_of("shards", shards::shards, p.env, p.directory, shards::shards_config{.store = p.store}));
+  out.push_back(child_of("mover", shards::mover, p.directory, shards::mover_config{}));
   // Until the definitions are read, a type that is not there may still exist.
   p.env->serve(policies::schema::registry::extended({.complete = false}));
-  out.push_back({.name = "types", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(types::types, p.env, p.directory));
-                 }});
-  out.push_back({.name = "outbound", .make = [p, routed = runs_containers(c)](caf::event_based_actor* parent) {
-                   outbound::outbound_config config{p.front_proxy.certificate, p.front_proxy.key, routed};
-                   return caf::actor(parent->spawn(outbound::outbound, p.env, p.directory, std::move(config)));
-                 }});
+  out.push_back(child_of("types", types::types, p.env, p.directory));
+  const outbound::outbound_config front_proxy{p.front_proxy.certificate, p.front_proxy.key, runs_containers(c)};
+  out.push_back(child_of("outbound", outbound::outbound, p.env, p.directory, front_proxy));
   out.push_back({.name = "caches", .make = [p](caf::event_based_actor* parent) {
                    supervisor::supervisor_config all{.name = "caches", .children = {}};
                    all.children.push_back({.name = "cache_reaper", .make = [p](caf::event_based_actor* own) {
@@ -183,23 +165,12 @@ std::vector<child_spec> controllers(const cluster_config& config, const control_
                    api_endpoints_config c{.node_id = config.node_id, .service = kubernetes_service(config)};
                    return caf::actor(parent->spawn(api_endpoints, p.directory, std::move(c)));
                  }});
-  out.push_back({.name = "controller/garbage-collector", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(controller::garbage_collector, p.env, p.directory,
-                                                   controller::controller_config{}));
-                 }});
-  out.push_back({.name = "controller/horizontal-pod-autoscaler", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(controller::horizontal_autoscaler, p.env, p.directory,
-                                                   controller::autoscaler_settings{}));
-                 }});
+  out.push_back(child_of("controller/garbage-collector", controller::garbage_collector, p.env, p.directory,
+                         controller::controller_config{}));
+  out.push_back(child_of("controller/horizontal-pod-autoscaler", controller::horizontal_autoscaler, p.env, p.directory,
+                         controller::autoscaler_settings{}));
   for (auto& part : cloud_controllers(config, p.env, p.directory)) out.push_back(std::move(part));
   return out;
-}
-
-std::vector<child_spec> schedulers(const control_plane_parts& p) {
-  return {{.name = "scheduler", .make = [p](caf::event_based_actor* parent) {
-             return caf::actor_cast<caf::actor>(
-               parent->spawn(scheduler::scheduler, p.env, p.directory, scheduler::scheduler_config{}));
-           }}};
 }
 
 /// Children that run on one control-plane node at a time.
@@ -211,9 +182,7 @@ child_spec elected(const cluster_config& config, const control_plane_parts& p, c
   e.node_id = config.node_id;
   e.who = apiserver::component("system:" + lease);
   e.children = std::move(children);
-  return {.name = "election/" + lease, .make = [p, e](caf::event_based_actor* parent) {
-            return caf::actor(parent->spawn(election::election, p.env, p.directory, e));
-          }};
+  return child_of("election/" + lease, election::election, p.env, p.directory, std::move(e));
 }
 
 policies::cluster::node_record record_of(const cluster_config& c) {
@@ -244,29 +213,17 @@ child_spec event_recorder(const environment_ptr& env, const directory::directory
 
 std::vector<child_spec> control_plane(const cluster_config& config, const control_plane_parts& p) {
   auto out = data_path(config, p);
-  out.push_back({.name = "membership", .make = [p, config](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(membership, p.env, p.directory,
-                                                   membership_config{record_of(config), config.founder}));
-                 }});
-  out.push_back({.name = "autopilot", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(store::autopilot, p.directory, store::autopilot_settings{}));
-                 }});
-  out.push_back({.name = "references", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor_cast<caf::actor>(parent->spawn(node_api::references, p.directory));
-                 }});
+  out.push_back(
+      child_of("membership", membership, p.env, p.directory, membership_config{record_of(config), config.founder}));
+  out.push_back(child_of("autopilot", store::autopilot, p.directory, store::autopilot_settings{}));
+  out.push_back(child_of("references", node_api::references, p.directory));
   for (auto& type : node_api::excerpt_types())
     out.push_back({.name = "excerpts/" + type.text(), .make = [p, type](caf::event_based_actor* parent) {
                      return node_api::spawn_excerpts(*parent, p.directory, type);
                    }});
-  out.push_back({.name = "metrics", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor_cast<caf::actor>(
-                       parent->spawn(metrics::collector, p.directory, metrics::collector_config{}));
-                 }});
+  out.push_back(child_of("metrics", metrics::collector, p.directory, metrics::collector_config{}));
   if (p.make_registrar) out.push_back({.name = "registrar", .make = p.make_registrar});
-  out.push_back({.name = "apiserver", .make = [p, workers = config.workers](caf::event_based_actor* parent) {
-                   return caf::actor_cast<caf::actor>(
-                       parent->spawn(apiserver::pool, p.context, p.directory, std::size_t(workers), p.entry));
-                 }});
+  out.push_back(child_of("apiserver", apiserver::pool, p.context, p.directory, std::size_t(config.workers), p.entry));
   out.push_back(event_recorder(p.env, p.directory, p.recorder));
   out.push_back({.name = "bootstrap", .make = [p, config](caf::event_based_actor* parent) {
                    return caf::actor(parent->spawn(bootstrap, config, p.directory, p.bootstrapped,
@@ -274,16 +231,13 @@ std::vector<child_spec> control_plane(const cluster_config& config, const contro
                                                    trusted_authorities{p.authority_pem, p.front_proxy.authority}));
                  },
                  .restart = {.rule = policies::supervision::restart_rule::on_failure}});
-  out.push_back({.name = "access_defaults", .make = [p](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(access_defaults, p.directory));
-                 },
-                 .restart = {.rule = policies::supervision::restart_rule::on_failure}});
+  out.push_back(child_of("access_defaults", access_defaults, p.directory));
+  out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
   if (config.worker)
-    out.push_back({.name = "role_label", .make = [p, node = config.node_name](caf::event_based_actor* parent) {
-                     return caf::actor(parent->spawn(role_label, p.directory, role_label_config{.node = node}));
-                   }});
+    out.push_back(child_of("role_label", role_label, p.directory, role_label_config{.node = config.node_name}));
   out.push_back(elected(config, p, "kube-controller-manager", controllers(config, p)));
-  out.push_back(elected(config, p, "kube-scheduler", schedulers(p)));
+  const auto schedule = child_of("scheduler", scheduler::scheduler, p.env, p.directory, scheduler::scheduler_config{});
+  out.push_back(elected(config, p, "kube-scheduler", {schedule}));
   return out;
 }
 

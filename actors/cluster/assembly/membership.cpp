@@ -1,4 +1,5 @@
 #include "actors/cluster/assembly/membership.hpp"
+#include "actors/cluster/join/registry.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
@@ -101,13 +102,7 @@ void membership_state::announce(const store::mvcc::range_response& found) {
 void membership_state::write(const node_record& record, store::mvcc::revision of) {
   if (std::exchange(writing, true)) return;
   store::mvcc::txn_request txn;
-  auto key = policies::cluster::node_record_key(record.id);
-  txn.compares.push_back(
-      {{key, {}}, store::mvcc::compare_target::mod_revision, store::mvcc::compare_operator::equal, of, {}});
-  store::mvcc::put_request put;
-  put.key = key;
-  put.value = store::mvcc::make_bytes(policies::cluster::encode(record));
-  txn.success.emplace_back(std::move(put));
+  join::replace(txn, policies::cluster::node_record_key(record.id), of, policies::cluster::encode(record));
   self->request(store, config.timeout, write_atom::value, share(std::move(txn)))
       .then([this](const shared<store::mvcc::txn_response>&) { writing = false; },
             [this](caf::error& e) {

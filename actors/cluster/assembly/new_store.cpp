@@ -28,53 +28,40 @@ void new_store_state::finish() {
   self->quit();
 }
 
-/// No object but a namespace can be written before the first namespace is there.
-void new_store_state::look() {
-  if (!store || !shards || std::exchange(busy, true)) return;
-  mvcc::range_request any;
-  any.keys = mvcc::key_range::prefix(api::storage_prefix({"", "namespaces"}));
-  any.limit = 1;
-  any.keys_only = true;
-  self->request(store, timeout, list_atom::value, share(std::move(any)))
-      .then(
-          [this](const shared<mvcc::range_response>& found) {
-            if (!found->kvs.empty()) return finish();
-            self->request(store, timeout, list_atom::value, share(shards::map_range()))
-                .then(
-                    [this](const shared<mvcc::range_response>& at) {
-                      if (at->kvs.empty()) return encrypt({}, false, 0);
-                      auto map = policies::cluster::decode_shard_map(*at->kvs.front()->value);
-                      if (!map) return again();
-                      encrypt(*map, map->encrypted.has_value(), at->kvs.front()->mod_revision);
-                    },
-                    [this](caf::error&) { again(); });
-          },
-          [this](caf::error&) { again(); });
+task<> new_store_state::run() {
+  if (!store || !shards || std::exchange(busy, true)) co_return;
+  try {
+    // A store without a Namespace is new, because no other object can be written before the first one.
+    mvcc::range_request namespaces;
+    namespaces.keys = mvcc::key_range::prefix(api::storage_prefix({"", "namespaces"}));
+    namespaces.limit = 1;
+    namespaces.keys_only = true;
+    const auto namespace_query = share(std::move(namespaces));
+    const auto found = co_await self->request(store, timeout, list_atom::value, namespace_query);
+    if (!found->kvs.empty()) co_return finish();
+
+    const auto map_query = share(shards::map_range());
+    const auto response = co_await self->request(store, timeout, list_atom::value, map_query);
+    const auto stored = shards::stored_map_in(*response);
+    if (!stored) co_return again();
+    if (stored->map.encrypted) co_return confirm();
+
+    const std::set<std::string> types{"secrets"};
+    const auto next = policies::cluster::with_encryption(stored->map, storage::encryption::key_id(random()), types);
+    const auto update = share(shards::map_update(next, stored->revision));
+    const auto written = co_await self->request(store, timeout, write_atom::value, update);
+    if (!written->succeeded) co_return again();
+    spdlog::info("cluster: secrets_encrypted");
+    confirm();
+  } catch (const request_error&) {
+    again();
+  }
 }
 
-void new_store_state::encrypt(const policies::cluster::shard_map& map, bool there, mvcc::revision revision) {
-  // Whoever writes objects in this process hears of the map before this actor does.
-  auto confirm = [this] {
-    self->request(shards, timeout, read_atom::value)
-        .then([this](const shared<shards::shard_map>&, mvcc::revision) { finish(); }, [this](caf::error&) { again(); });
-  };
-  if (there) return confirm();
-  mvcc::txn_request txn;
-  auto key = shards::map_range().keys;
-  txn.compares.push_back({key, mvcc::compare_target::mod_revision, mvcc::compare_operator::equal, revision, {}});
-  mvcc::put_request put;
-  put.key = key.key;
-  put.value = mvcc::make_bytes(
-      encode(policies::cluster::with_encryption(map, storage::encryption::key_id(random()), {"secrets"})));
-  txn.success.emplace_back(std::move(put));
-  self->request(store, timeout, write_atom::value, share(std::move(txn)))
-      .then(
-          [=, this](const shared<mvcc::txn_response>& written) {
-            if (!written->succeeded) return again();
-            spdlog::info("cluster: secrets_encrypted");
-            confirm();
-          },
-          [this](caf::error&) { again(); });
+/// The shards actor notifies this process's API server of the new map before it responds.
+void new_store_state::confirm() {
+  self->request(shards, timeout, read_atom::value)
+      .then([this](const shared<shards::shard_map>&, mvcc::revision) { finish(); }, [this](caf::error&) { again(); });
 }
 
 namespace {
@@ -90,11 +77,11 @@ caf::behavior new_store(new_store_state::self_pointer self, environment_ptr env,
   self->state.random = env->random();
   self->state.done = std::move(done);
   const dependencies needs(self, directory);
-  needs.bind(shards::store_role(0), self->state.store, [self] { self->state.look(); });
-  needs.bind(shards::shards_role, self->state.shards, [self] { self->state.look(); });
+  needs.bind(shards::store_role(0), self->state.store, [self] { start_task(self->state.run()); });
+  needs.bind(shards::shards_role, self->state.shards, [self] { start_task(self->state.run()); });
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](retry_atom) { self->state.look(); },
+      [=](retry_atom) { start_task(self->state.run()); },
   };
 }
 

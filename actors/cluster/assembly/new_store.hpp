@@ -14,8 +14,8 @@ struct new_store_state {
   static inline const char* name = "new_store";
   using self_pointer = stateful<new_store_state>*;
   explicit new_store_state(self_pointer s) : self(s) {}
-  void look();
-  void encrypt(const policies::cluster::shard_map& map, bool there, store::mvcc::revision revision);
+  task<> run();
+  void confirm();
   void again();
   void finish();
 

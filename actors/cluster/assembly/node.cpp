@@ -318,9 +318,7 @@ child_spec node_of(const node_parts& p, const std::string& name, std::shared_ptr
                                          caf::actor_cast<caf::strong_actor_ptr>(made));
                             return caf::actor_cast<caf::actor>(made);
                           }});
-  return {.name = all.name, .make = [all](caf::event_based_actor* parent) {
-            return caf::actor(parent->spawn(supervisor::supervisor, all));
-          }};
+  return supervisor::child_of(all.name, supervisor::supervisor, all);
 }
 
 std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {

@@ -10,6 +10,7 @@ namespace troupe::actors::cluster {
 
 namespace {
 
+using supervisor::child_of;
 using supervisor::child_spec;
 
 struct readiness_state {
@@ -33,19 +34,11 @@ caf::behavior readiness(stateful<readiness_state>* self, directory::directory_ac
 std::vector<child_spec> worker(const worker_parts& p) {
   std::vector<child_spec> out;
   for (auto& type : node_api::worker_types())
-    out.push_back({.name = "informer/" + type.text(), .make = [p, type](caf::event_based_actor* parent) {
-                     informer::informer_config config;
-                     config.type = type;
-                     return caf::actor_cast<caf::actor>(
-                         parent->spawn(informer::informer, std::move(config), p.directory));
-                   }});
+    out.push_back(
+        child_of("informer/" + type.text(), informer::informer, informer::informer_config{.type = type}, p.directory));
   out.push_back(event_recorder(p.env, p.directory, p.recorder));
-  out.push_back({.name = "readiness",
-                 .make =
-                     [p](caf::event_based_actor* parent) {
-                       return caf::actor(parent->spawn(readiness, p.directory, p.connected));
-                     },
-                 .restart = {.rule = policies::supervision::restart_rule::on_failure}});
+  out.push_back(child_of("readiness", readiness, p.directory, p.connected));
+  out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
   return out;
 }
 

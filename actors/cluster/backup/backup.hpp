@@ -1,11 +1,17 @@
 #pragma once
-#include "actors/cluster/backup/interface.hpp"
+#include "actors/apiserver/interface/extension.hpp"
 #include "actors/cluster/backup/session.hpp"
 #include "policies/cluster/join/identity.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <set>
 
 namespace troupe::actors::backup {
+
+/// Gives backups of the whole cluster away, to whom the authorizers allow it. One on each control-plane node, directory
+/// role "backup"; each reads its own members of the store.
+///   GET    store/snapshot              a backup (docs/reference/formats/storage.md), as long as the client reads
+///   GET    store/snapshot?keys=false   the same without the keys of the cluster's CA and of its tokens
+using backup_actor = apiserver::extension_actor;
 
 struct backup_config {
   policies::joining::cluster_identity identity; ///< with the keys

@@ -62,17 +62,14 @@ void beacon_state::make_token(const registry& all) {
       [=, this, id = token.id](const shared<store::mvcc::txn_response>& r) {
         if (r->succeeded) spdlog::info("beacon: token_created id={}", id);
         // If not, another beacon was faster: look again.
-        if (of == attempt) token_made(r->succeeded);
+        if (of != attempt) return;
+        token_there = r->succeeded;
+        go_on();
       },
       [=, this](caf::error& e) {
         spdlog::warn("beacon: token_not_created error=\"{}\"", text_of(e));
         if (of == attempt) retry();
       });
-}
-
-void beacon_state::token_made(bool made) {
-  token_there = made;
-  go_on();
 }
 
 namespace {

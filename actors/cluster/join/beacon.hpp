@@ -34,7 +34,6 @@ struct beacon_state {
   /// The next step to a beacon that answers: the token, then the socket.
   void go_on();
   void make_token(const registry& all);
-  void token_made(bool made);
   void tell();
   void retry();
 

@@ -79,25 +79,14 @@ void registrar_state::ask_encryption(const job_ptr& j) {
 
 void registrar_state::change_encryption(const job_ptr& j,
                                         std::function<cluster::shard_map(cluster::shard_map)> change) {
-  start(j, [this, change = std::move(change)](const job_ptr& same, const registry& all) {
-    self->request(store, config.timeout, list_atom::value, share(shards::map_range()))
-        .then(
-            [=, this, others = unable(all)](const shared<mvcc::range_response>& found) {
-              const bool there = !found->kvs.empty();
-              auto map = there ? cluster::decode_shard_map(*found->kvs.front()->value) : cluster::shard_map{};
-              if (!map) return same->done(refusal(api::internal_error(map.error())));
-              auto next = change ? change(*map) : *map;
-              if (next == *map) return same->done({200, json::serialize(describe(next))});
-              if (next.encrypted && !others.empty())
-                return same->done(refusal(api::bad_request(
-                    "these control-plane nodes run a version without encryption support; upgrade them first: " +
-                    others)));
-              mvcc::txn_request txn;
-              replace(txn, std::string(cluster::shard_map_key), there ? found->kvs.front()->mod_revision : 0,
-                      encode(next));
-              commit(same, std::move(txn), [=] { same->done({200, json::serialize(describe(next))}); });
-            },
-            [=](caf::error& e) { same->done(refusal(e)); });
+  start_with_map(j, [this, change](const job_ptr& same, const registry& all, const shards::stored_map& stored) {
+    const auto next = change ? change(stored.map) : stored.map;
+    const auto finish = [same, text = json::serialize(describe(next))] { same->done({200, text}); };
+    if (next == stored.map) return finish();
+    if (const auto outdated = unable(all); next.encrypted && !outdated.empty())
+      return same->done(refusal(api::bad_request(
+          "these control-plane nodes run a version without encryption support; upgrade them first: " + outdated)));
+    commit(same, shards::map_update(next, stored.revision), finish);
   });
 }
 

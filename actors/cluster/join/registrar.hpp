@@ -6,7 +6,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/store/interface/interface.hpp"
-#include "actors/store/interface/shards.hpp"
+#include "actors/store/interface/stores.hpp"
 #include "actors/store/interface/values.hpp"
 #include "net/certificates/certificate.hpp"
 #include "policies/cluster/join/departure.hpp"
@@ -95,6 +95,9 @@ struct registrar_state {
   void show_shards(const job_ptr& j);
   using map_change =
     std::function<tl::expected<policies::cluster::shard_map, std::string>(policies::cluster::shard_map)>;
+  using map_decision = std::function<void(const job_ptr&, const registry&, const shards::stored_map&)>;
+  /// As `start`, but also reads the shard map.
+  void start_with_map(const job_ptr& j, map_decision decide);
   void change_shards(const job_ptr& j, map_change change);
 
   // encryption.cpp

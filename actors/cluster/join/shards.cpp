@@ -102,31 +102,31 @@ void registrar_state::show_shards(const job_ptr& j) {
   });
 }
 
-void registrar_state::change_shards(const job_ptr& j, map_change change) {
-  start(j, [this, change = std::move(change)](const job_ptr& same, const registry&) {
-    store::mvcc::range_request range;
-    range.keys = {std::string(cluster::shard_map_key), {}};
-    self->request(store, config.timeout, list_atom::value, share(std::move(range)))
+void registrar_state::start_with_map(const job_ptr& j, map_decision decide) {
+  start(j, [this, decide = std::move(decide)](const job_ptr& same, const registry& all) {
+    self->request(store, config.timeout, list_atom::value, share(shards::map_range()))
         .then(
-            [=, this](const shared<store::mvcc::range_response>& found) {
-              bool there = !found->kvs.empty();
-              auto map = there ? cluster::decode_shard_map(*found->kvs.front()->value) : cluster::shard_map{};
-              if (!map) return same->done(refusal(api::internal_error(map.error())));
-              auto next = change(*map);
-              if (!next) return same->done(refusal(api::bad_request(next.error())));
-              if (*next == *map) return show_shards(same);
-              store::mvcc::txn_request txn;
-              replace(txn, std::string(cluster::shard_map_key), there ? found->kvs.front()->mod_revision : 0,
-                      cluster::encode(*next));
-              commit(same, std::move(txn), [=, this] {
-                if (!shards) return show_shards(same);
-                // This process may hear of the change a moment later than its client.
-                self->request(shards, config.timeout, read_atom::value)
-                    .then([=, this](const shared<cluster::shard_map>&, std::int64_t) { show_shards(same); },
-                          [=, this](caf::error&) { show_shards(same); });
-              });
+            [same, all, decide](const shared<store::mvcc::range_response>& found) {
+              const auto stored = shards::stored_map_in(*found);
+              if (!stored) return same->done(refusal(api::internal_error(stored.error())));
+              decide(same, all, *stored);
             },
-            [=](caf::error& e) { same->done(refusal(e)); });
+            [same](caf::error& e) { same->done(refusal(e)); });
+  });
+}
+
+void registrar_state::change_shards(const job_ptr& j, map_change change) {
+  start_with_map(j, [this, change](const job_ptr& same, const registry&, const shards::stored_map& stored) {
+    const auto next = change(stored.map);
+    if (!next) return same->done(refusal(api::bad_request(next.error())));
+    if (*next == stored.map) return show_shards(same);
+    commit(same, shards::map_update(*next, stored.revision), [this, same] {
+      if (!shards) return show_shards(same);
+      // Wait for this process's copy of the map, so that the response shows the change.
+      self->request(shards, config.timeout, read_atom::value)
+          .then([this, same](const shared<cluster::shard_map>&, std::int64_t) { show_shards(same); },
+                [this, same](caf::error&) { show_shards(same); });
+    });
   });
 }
 

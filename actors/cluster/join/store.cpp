@@ -15,9 +15,8 @@ namespace json = api::json;
 namespace cluster = policies::cluster;
 
 std::string node_name(const registry& all, std::uint64_t id) {
-  for (auto& n : all.nodes)
-    if (n.value.id == id) return n.value.name;
-  return {};
+  const auto* node = all.node(id);
+  return node ? node->value.name : std::string();
 }
 
 json::object describe(const registrar_state& r, const store::store_status& s, const registry& all) {

@@ -4,6 +4,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "policies/framework/supervision/restart.hpp"
 #include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
 #include <functional>
 #include <optional>
 #include <string>
@@ -19,6 +20,14 @@ struct child_spec {
   std::function<caf::actor(caf::event_based_actor* parent)> make;
   policies::supervision::restart_config restart{.rule = policies::supervision::restart_rule::always};
 };
+
+/// Returns a child that is spawned as `function(self, arguments...)`.
+template <class Function, class... Arguments>
+child_spec child_of(std::string name, Function function, Arguments... arguments) {
+  return {.name = std::move(name), .make = [function, arguments...](caf::event_based_actor* parent) {
+            return caf::actor_cast<caf::actor>(parent->spawn(function, arguments...));
+          }};
+}
 
 /// What is made again when a child has ended.
 enum class restart_scope : std::uint8_t {

@@ -61,6 +61,13 @@ store::mvcc::range_request map_range() {
   return range;
 }
 
+tl::expected<stored_map, std::string> stored_map_in(const store::mvcc::range_response& found) {
+  if (found.kvs.empty()) return stored_map{};
+  auto map = policies::cluster::decode_shard_map(*found.kvs.front()->value);
+  if (!map) return tl::make_unexpected(std::move(map.error()));
+  return stored_map{std::move(*map), found.kvs.front()->mod_revision};
+}
+
 store::mvcc::txn_request map_update(const shard_map& next, store::mvcc::revision expected) {
   namespace mvcc = store::mvcc;
   const auto keys = map_range().keys;

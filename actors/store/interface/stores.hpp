@@ -36,6 +36,12 @@ private:
 
 /// Where shard 0 keeps the map.
 [[nodiscard]] store::mvcc::range_request map_range();
+struct stored_map {
+  shard_map map;
+  store::mvcc::revision revision = 0; ///< Of the map's key, or 0 if the key does not exist.
+};
+/// Decodes the response to `map_range`. A missing key gives the default map.
+[[nodiscard]] tl::expected<stored_map, std::string> stored_map_in(const store::mvcc::range_response& found);
 /// Writes the map if its key was last modified at revision `expected`.
 [[nodiscard]] store::mvcc::txn_request map_update(const shard_map& next, store::mvcc::revision expected);
 

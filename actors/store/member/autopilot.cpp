@@ -17,49 +17,62 @@ std::string_view verb_of(policies::cluster::member_step_kind k) {
   return k == add_voter ? "promote" : k == add_learner ? "learn" : k == remove ? "remove" : "hand_over";
 }
 
+std::uint32_t wanted_voters_in(const mvcc::range_response& found) {
+  auto wanted = found.kvs.empty() ? std::nullopt : policies::cluster::parse_wanted_voters(*found.kvs.front()->value);
+  return wanted.value_or(policies::cluster::autopilot_config{}.voters);
+}
+
+policies::cluster::ballot ballot_for(const store_status& s, const autopilot_state::steps& wanted) {
+  std::vector<std::uint64_t> voters;
+  for (auto& m : s.members)
+    if (m.voter) voters.push_back(m.id);
+  policies::cluster::ballot b;
+  b.leader = s.self;
+  b.term = s.term;
+  b.voters.push_back(voters);
+  if (auto next = policies::cluster::voters_after(voters, wanted); next != voters) b.voters.push_back(std::move(next));
+  return b;
+}
+
 } // namespace
 
 void autopilot_state::again() { self->delayed_send(self, config.interval, tick_atom::value); }
 
-void autopilot_state::look() {
-  if (!store || !shard_0 || !nodes) return again();
-  self->request(store, config.timeout, status_atom::value)
-    .then(
-      [this](const store_status& s) {
-        meter->show(s);
-        if (!s.leading) heard.clear();
-        if (!s.leading || s.changing) return again();
-        ask_wanted(s);
-      },
-      [this](caf::error&) { again(); });
-}
+task<> autopilot_state::look() {
+  if (!store || !shard_0 || !nodes) co_return again();
+  try {
+    const auto status = co_await self->request(store, config.timeout, status_atom::value);
+    meter->show(status);
+    if (!status.leading) heard.clear();
+    if (!status.leading || status.changing) co_return again();
 
-void autopilot_state::ask_wanted(const store_status& s) {
-  mvcc::range_request range;
-  range.keys = {std::string(policies::cluster::wanted_voters_key), {}};
-  range.linearizable = false; // What this process has heard of is enough: it is asked again soon.
-  self->request(shard_0, config.timeout, list_atom::value, share(std::move(range)))
-    .then(
-      [=, this](const shared<mvcc::range_response>& found) {
-        auto wanted = found->kvs.empty() ? std::nullopt
-                                         : policies::cluster::parse_wanted_voters(*found->kvs.front()->value);
-        config.rules.voters = wanted.value_or(policies::cluster::autopilot_config{}.voters);
-        ask_allowed(s);
-      },
-      [this](caf::error&) { again(); });
-}
+    mvcc::range_request range;
+    range.keys.key = policies::cluster::wanted_voters_key;
+    range.linearizable = false; // A stale value is acceptable, because the next round reads it again.
+    const auto query = share(std::move(range));
+    const auto found = co_await self->request(shard_0, config.timeout, list_atom::value, query);
+    config.rules.voters = wanted_voters_in(*found);
 
-void autopilot_state::ask_allowed(const store_status& s) {
-  if (config.ballots) {
-    self->request(config.ballots, config.timeout, member_atom::value, config.shard)
-      .then([=, this](const std::vector<std::uint64_t>& allowed) { decide(s, allowed); },
-            [this](caf::error&) { again(); });
-    return;
+    std::vector<std::uint64_t> allowed;
+    if (config.ballots) {
+      allowed = co_await self->request(config.ballots, config.timeout, member_atom::value, config.shard);
+    } else {
+      for (auto& n : *nodes)
+        if (n.control_plane && !n.removed) allowed.push_back(n.id);
+    }
+    const auto wanted = decide(status, std::move(allowed));
+    if (config.ballots) {
+      // A volatile shard records its voters before they change, so that the loss of a majority can be detected.
+      const auto ballot = ballot_for(status, wanted);
+      const bool recorded =
+          co_await self->request(config.ballots, config.timeout, ballot_atom::value, config.shard, ballot);
+      if (!recorded) co_return again();
+    }
+    if (wanted.empty()) co_return again();
+    carry_out(status.term, wanted);
+  } catch (const request_error&) {
+    again();
   }
-  std::vector<std::uint64_t> allowed;
-  for (auto& n : *nodes)
-    if (n.control_plane && !n.removed) allowed.push_back(n.id);
-  decide(s, std::move(allowed));
 }
 
 /// The nodes that are being taken out.
@@ -78,7 +91,7 @@ std::set<std::uint64_t> autopilot_state::leaving() {
   return out;
 }
 
-void autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed) {
+autopilot_state::steps autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed) {
   auto now = self->clock().now();
   policies::cluster::group_view view{s.self, s.last_index, {}, std::move(allowed), {}};
   const auto going = leaving();
@@ -90,29 +103,7 @@ void autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> a
     auto dead = std::chrono::duration_cast<std::chrono::seconds>(now - last).count();
     view.members.push_back({m.id, m.voter, m.match, m.alive, dead});
   }
-  auto wanted = policies::cluster::next_change(view, config.rules);
-  if (config.ballots) return tell(s, wanted);
-  if (wanted.empty()) return again();
-  carry_out(s.term, wanted);
-}
-
-/// Of a volatile shard it must be known at any time whose loss would be the loss of a majority.
-void autopilot_state::tell(const store_status& s, const steps& wanted) {
-  std::vector<std::uint64_t> voters;
-  for (auto& m : s.members)
-    if (m.voter) voters.push_back(m.id);
-  policies::cluster::ballot b;
-  b.leader = s.self;
-  b.term = s.term;
-  b.voters.push_back(voters);
-  if (auto next = policies::cluster::voters_after(voters, wanted); next != voters) b.voters.push_back(std::move(next));
-  self->request(config.ballots, config.timeout, ballot_atom::value, config.shard, std::move(b))
-    .then(
-      [=, this, term = s.term](bool noted) {
-        if (!noted || wanted.empty()) return again();
-        carry_out(term, wanted);
-      },
-      [this](caf::error&) { again(); });
+  return policies::cluster::next_change(view, config.rules);
 }
 
 void autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
@@ -162,7 +153,7 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {
-      [=](tick_atom) { self->state.look(); },
+      [=](tick_atom) { start_task(self->state.look()); },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes = nodes; },
   };
 }

@@ -29,13 +29,9 @@ struct autopilot_state {
   explicit autopilot_state(self_pointer s) : self(s) {}
 
   using steps = std::vector<policies::cluster::member_step>;
-  void look();
-  /// Learns how many voters are wanted, then who may be one.
-  void ask_wanted(const store_status& s);
-  void ask_allowed(const store_status& s);
-  /// `allowed`: who may be a member.
-  void decide(const store_status& s, std::vector<std::uint64_t> allowed);
-  void tell(const store_status& s, const steps& wanted);
+  task<> look();
+  /// `allowed` has the IDs that may be members.
+  [[nodiscard]] steps decide(const store_status& s, std::vector<std::uint64_t> allowed);
   void carry_out(std::uint64_t term, const steps& wanted);
   void again();
   [[nodiscard]] std::set<std::uint64_t> leaving();

@@ -1,8 +1,46 @@
 #include "actors/store/interface/error.hpp"
-#include "actors/store/member/hasher.hpp"
 #include "actors/store/member/shard.hpp"
+#include "storage/mvcc/state.hpp"
 
 namespace troupe::actors::store {
+
+/// A state to sum up, and at which revision.
+struct hash_job {
+  mvcc::revision at = 0, current = 0, compacted = 0;
+  std::shared_ptr<shard_files> files;                ///< into which the view looks
+  std::shared_ptr<int> under_way;                    ///< held until the answer is there
+  std::shared_ptr<const storage::engine::view> view; ///< last, as it goes first
+};
+
+} // namespace troupe::actors::store
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::store::hash_job)
+
+namespace troupe::actors::store {
+
+namespace {
+
+/// Walks over all of a state, so that the shard does not wait for it. Answers once and ends.
+using hasher_actor = caf::typed_actor<caf::replies_to<state_atom, hash_job>::with<shared<command_response>>>;
+
+struct hasher_state {
+  static inline const char* name = "hasher";
+};
+
+hasher_actor::behavior_type hasher(stateful<hasher_state, hasher_actor::base>* self) {
+  return {[self](state_atom, const hash_job& job) -> caf::result<shared<command_response>> {
+    self->quit();
+    auto hash = storage::mvcc::state_hash(*job.view, job.at, job.compacted);
+    if (!hash) return make_error(errc::storage_failed, hash.error().text());
+    command_response out;
+    out.header_revision = job.current;
+    out.hash = *hash;
+    out.compact_revision = job.compacted;
+    return share(std::move(out));
+  }};
+}
+
+} // namespace
 
 caf::result<shard_view> shard::view() const {
   if (member_.stopped()) return store_stopped();

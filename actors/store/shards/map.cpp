@@ -63,17 +63,13 @@ void shards_state::events(const store::event_batch& batch) {
 bool shards_state::take(const store::mvcc::range_response& found) {
   auto revision = found.kvs.empty() ? 0 : found.kvs.front()->mod_revision;
   if (map && revision <= map_revision) return true;
-  shard_map fresh;
-  if (revision > 0) {
-    auto decoded = policies::cluster::decode_shard_map(*found.kvs.front()->value);
-    // Without the map nobody knows where to write: better nothing than the wrong shard.
-    if (!decoded) {
-      spdlog::critical("shards: map_refused error=\"{}\"", decoded.error());
-      return false;
-    }
-    fresh = std::move(*decoded);
+  auto stored = stored_map_in(found);
+  // Keep the previous map: a default one would direct writes to the wrong shard.
+  if (!stored) {
+    spdlog::critical("shards: map_refused error=\"{}\"", stored.error());
+    return false;
   }
-  accept(std::move(fresh), revision);
+  accept(std::move(stored->map), revision);
   return true;
 }
 
