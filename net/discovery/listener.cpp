@@ -1,9 +1,9 @@
 #include "net/discovery/listener.hpp"
 #include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
 #include "net/discovery/message.hpp"
 #include <array>
 #include <boost/asio/ip/udp.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <cstring>
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -75,9 +75,8 @@ void listener::core::join() {
     if (set(socket.native_handle(), IP_ADD_MEMBERSHIP, &request, sizeof request) || errno == EADDRINUSE)
       joined.insert(index);
   }
-  timer.expires_after(look_again);
-  timer.async_wait([self = shared_from_this()](error_code e) {
-    if (!e && !self->closed) self->join();
+  start_timer(timer, look_again, [self = shared_from_this()] {
+    if (!self->closed) self->join();
   });
 }
 

@@ -1,10 +1,9 @@
 #include "net/discovery/search.hpp"
+#include "net/asio/operations.hpp"
 #include "net/discovery/message.hpp"
 #include <algorithm>
 #include <array>
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/udp.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -48,10 +47,7 @@ struct asking {
       socket.send_to(asio::buffer(make_query()), to, 0, e);
       if (!e) ++sent;
     }
-    timer.expires_after(config.repeat);
-    timer.async_wait([this](error_code e) {
-      if (!e) send();
-    });
+    start_timer(timer, config.repeat, [this] { send(); });
   }
   void receive() {
     socket.async_receive_from(asio::buffer(buffer), from, [this](error_code e, std::size_t n) {

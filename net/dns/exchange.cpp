@@ -1,12 +1,9 @@
 #include "net/dns/exchange.hpp"
+#include "net/asio/operations.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
 #include <memory>
 #include <utility>
 
@@ -47,8 +44,9 @@ public:
         tcp_(context) {}
 
   void start(const exchange_options& options) {
-    timer_.expires_after(options.timeout);
-    timer_.async_wait(step([this] { finish(tl::unexpected(exchange_error::timeout)); }));
+    start_timer(timer_, options.timeout, [self = shared_from_this()] {
+      if (self->done_) self->finish(tl::unexpected(exchange_error::timeout));
+    });
     if (!options.stream) {
       // The kernel drops datagrams from other senders on a connected socket.
       udp_.async_connect({options.server, options.port},
@@ -56,10 +54,9 @@ public:
       return;
     }
     length_ = {static_cast<std::uint8_t>(out_.size() >> 8), static_cast<std::uint8_t>(out_.size() & 255)};
-    tcp_.async_connect({options.server, options.port}, step([this] {
-                         const std::array framed{asio::buffer(length_), asio::buffer(out_)};
-                         asio::async_write(tcp_, framed, step([this] { receive_length(); }));
-                       }));
+    out_.insert(out_.begin(), length_.begin(), length_.end());
+    start_connect(tcp_, {options.server, options.port},
+                  step([this] { start_write(tcp_, asio::buffer(out_), step([this] { receive_length(); })); }));
   }
 
 private:
@@ -82,15 +79,13 @@ private:
                        }));
   }
 
-  void receive_length() {
-    asio::async_read(tcp_, asio::buffer(length_), step([this] { receive_message(); }));
-  }
+  void receive_length() { start_read(tcp_, asio::buffer(length_), step([this] { receive_message(); })); }
 
   void receive_message() {
     in_.resize(static_cast<std::size_t>(length_[0] << 8 | length_[1]));
-    asio::async_read(tcp_, asio::buffer(in_), step([this] {
-                       if (!accept(decode(in_))) finish(tl::unexpected(exchange_error::unreachable));
-                     }));
+    start_read(tcp_, asio::buffer(in_), step([this] {
+                 if (!accept(decode(in_))) finish(tl::unexpected(exchange_error::unreachable));
+               }));
   }
 
   bool accept(std::optional<message> response) {

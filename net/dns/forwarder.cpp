@@ -1,7 +1,7 @@
 #include "net/dns/forwarder.hpp"
+#include "net/asio/operations.hpp"
 #include "net/dns/exchange.hpp"
 #include <algorithm>
-#include <boost/asio/steady_timer.hpp>
 #include <utility>
 
 namespace troupe::net::dns {
@@ -99,9 +99,8 @@ void forwarder::check_health(const std::shared_ptr<upstream>& server) {
              if (result) checked->healthy = true;
              checked->checking = !checked->healthy;
              if (checked->healthy) return;
-             checked->next_check.expires_after(config_.health_check_interval);
-             checked->next_check.async_wait([this, weak](boost::system::error_code e) {
-               if (const auto due = weak.lock(); due && !e) check_health(due);
+             start_timer(checked->next_check, config_.health_check_interval, [this, weak] {
+               if (const auto due = weak.lock()) check_health(due);
              });
            });
 }

@@ -1,13 +1,10 @@
 #include "net/dns/server.hpp"
 #include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
 #include "net/dns/client_budget.hpp"
 #include <algorithm>
 #include <array>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
 #include <set>
 
 namespace troupe::net::dns {
@@ -51,15 +48,12 @@ public:
   connection& operator=(const connection&) = delete;
 
   void read() {
-    timer_.expires_after(core_->config.idle);
-    timer_.async_wait([self = shared_from_this()](error_code e) {
-      if (!e) self->close();
-    });
-    asio::async_read(socket_, asio::buffer(head_), [self = shared_from_this()](error_code e, std::size_t) {
+    start_timer(timer_, core_->config.idle, [self = shared_from_this()] { self->close(); });
+    start_read(socket_, asio::buffer(head_), [self = shared_from_this()](error_code e) {
       if (e) return self->close();
       self->bytes_.resize(static_cast<std::size_t>(self->head_[0] << 8 | self->head_[1]));
-      asio::async_read(self->socket_, asio::buffer(self->bytes_),
-                       [self](error_code failed, std::size_t) { failed ? self->close() : self->answer(); });
+      start_read(self->socket_, asio::buffer(self->bytes_),
+                 [self](error_code failed) { failed ? self->close() : self->answer(); });
     });
   }
   void close() {
@@ -81,8 +75,8 @@ private:
     bytes_ = {static_cast<std::uint8_t>(body.size() >> 8), static_cast<std::uint8_t>(body.size() & 255)};
     bytes_.insert(bytes_.end(), body.begin(), body.end());
     if (!socket_.is_open()) return;
-    asio::async_write(socket_, asio::buffer(bytes_),
-                      [self = shared_from_this()](error_code e, std::size_t) { e ? self->close() : self->read(); });
+    start_write(socket_, asio::buffer(bytes_),
+                [self = shared_from_this()](error_code e) { e ? self->close() : self->read(); });
   }
 
   std::shared_ptr<core> core_;
@@ -148,7 +142,7 @@ void server::core::datagram(std::size_t size) {
 }
 
 void server::core::accept() {
-  acceptor.async_accept([self = shared_from_this()](error_code e, tcp::socket s) {
+  start_accept(acceptor, acceptor.get_executor(), [self = shared_from_this()](error_code e, tcp::socket s) {
     if (self->closed) return;
     error_code gone;
     auto peer = e ? tcp::endpoint() : s.remote_endpoint(gone);
@@ -161,9 +155,8 @@ void server::core::accept() {
     }
     if (!e) return self->accept();
     // Out of descriptors, as a rule: try again a little later.
-    self->pause.expires_after(std::chrono::milliseconds(100));
-    self->pause.async_wait([self](error_code stopped) {
-      if (!stopped && !self->closed) self->accept();
+    start_timer(self->pause, std::chrono::milliseconds(100), [self] {
+      if (!self->closed) self->accept();
     });
   });
 }

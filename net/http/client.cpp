@@ -1,8 +1,8 @@
 #include "net/http/client.hpp"
+#include "net/asio/operations.hpp"
 #include "net/http/client_session.hpp"
 #include <algorithm>
 #include <boost/asio/connect.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <deque>
 #include <fmt/format.h>
 #include <future>
@@ -137,7 +137,7 @@ private:
     const auto then = [weak = weak_from_this(), socket](boost::system::error_code failed) {
       if (const auto self = weak.lock()) self->io_->step([&] { self->connected(socket, failed); });
     };
-    if (!error) return socket->async_connect({address, config_.port}, then);
+    if (!error) return start_connect(*socket, {address, config_.port}, then);
     auto resolver = std::make_shared<tcp::resolver>(io_->context());
     resolver->async_resolve(
         config_.host, std::to_string(config_.port),

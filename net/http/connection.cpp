@@ -1,7 +1,7 @@
 #include "net/http/connection.hpp"
 #include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
 #include <algorithm>
-#include <boost/asio/post.hpp>
 #include <cerrno>
 #include <cstring>
 #include <linux/sockios.h>
@@ -87,26 +87,25 @@ void connection::handshake() {
 void connection::wait_readable() {
   if (reading_ || phase_ == phase::over || (paused_ && phase_ != phase::lingering)) return;
   reading_ = true;
-  socket_.async_wait(asio::ip::tcp::socket::wait_read, [self = shared_from_this()](boost::system::error_code error) {
-    step_of(*self, [&] {
-      self->reading_ = false;
-      if (error || self->phase_ == phase::over) return;
-      if (self->phase_ == phase::handshake) self->handshake();
-      else if (self->phase_ == phase::lingering) self->linger_read();
-      else self->on_readable();
-    });
-  });
+  await(asio::socket_base::wait_read);
 }
 
 void connection::wait_writable() {
   if (writing_ || phase_ == phase::over) return;
   writing_ = true;
-  socket_.async_wait(asio::ip::tcp::socket::wait_write, [self = shared_from_this()](boost::system::error_code error) {
+  await(asio::socket_base::wait_write);
+}
+
+void connection::await(asio::socket_base::wait_type direction) {
+  const bool read = direction == asio::socket_base::wait_read;
+  socket_.async_wait(direction, [self = shared_from_this(), read](boost::system::error_code error) {
     step_of(*self, [&] {
-      self->writing_ = false;
+      (read ? self->reading_ : self->writing_) = false;
       if (error || self->phase_ == phase::over) return;
       if (self->phase_ == phase::handshake) self->handshake();
-      else self->touch();
+      else if (!read) self->touch();
+      else if (self->phase_ == phase::lingering) self->linger_read();
+      else self->on_readable();
     });
   });
 }
@@ -136,7 +135,7 @@ void connection::resume_reading() {
   paused_ = false;
   // Through the socket rather than at once: the caller may be in the middle of handling earlier bytes.
   if (channel_->has_buffered()) {
-    asio::post(socket_.get_executor(), [self = shared_from_this()] {
+    post_task(io_.context(), [self = shared_from_this()] {
       step_of(*self, [&] {
         if (self->phase_ == phase::open) self->on_readable();
       });

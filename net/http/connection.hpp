@@ -105,6 +105,7 @@ private:
   void handshake();
   void wait_readable();
   void wait_writable();
+  void await(boost::asio::socket_base::wait_type direction);
   void await_room();
   void on_readable();
   void linger_read();

@@ -1,4 +1,5 @@
 #pragma once
+#include "net/http/connection.hpp"
 #include "net/http/exchange.hpp"
 #include "net/http/h1_body.hpp"
 #include "net/http/h1_head.hpp"

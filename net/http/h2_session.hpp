@@ -1,4 +1,5 @@
 #pragma once
+#include "net/http/connection.hpp"
 #include "net/http/server_core.hpp"
 #include <map>
 

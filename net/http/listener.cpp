@@ -1,9 +1,9 @@
 #include "net/http/listener.hpp"
 #include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
+#include "net/http/connection.hpp"
 #include <algorithm>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/v6_only.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <condition_variable>
 #include <fmt/format.h>
 #include <future>
@@ -108,15 +108,14 @@ tl::expected<void, std::string> listener::impl::listen() {
 
 void listener::impl::accept() {
   const auto at = next++ % loops.size();
-  acceptor->async_accept(loops[at]->context(), [this, at](boost::system::error_code error, tcp::socket socket) {
+  const asio::any_io_executor executor = loops[at]->context().get_executor();
+  start_accept(*acceptor, executor, [this, at](boost::system::error_code error, tcp::socket socket) {
     loops.front()->step([&] {
       if (!accepting || error == asio::error::operation_aborted) return;
       if (error) {
-        retry->expires_after(accept_pause);
-        retry->async_wait([this](boost::system::error_code aborted) {
-          if (!aborted && accepting) accept();
+        return start_timer(*retry, accept_pause, [this] {
+          if (accepting) accept();
         });
-        return;
       }
       if (admit()) {
         if (at == 0) {

@@ -1,12 +1,18 @@
 #pragma once
-#include "net/http/connection.hpp"
 #include "net/tls/context.hpp"
 #include <atomic>
+#include <chrono>
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <tl/expected.hpp>
 
 namespace troupe::net::http {
+
+class connection;
+class driver;
+struct traffic;
 
 struct listener_config {
   std::string address = "127.0.0.1"; ///< IP address to listen on, "::" for all

@@ -1,9 +1,8 @@
 #include "net/http/loop.hpp"
 #include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
 #include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <cassert>
 #include <csignal>
 #include <ctime>
@@ -29,6 +28,15 @@ constexpr int rounds_max = 64;
 template <class Owner> void run_for(Owner& owner, void (Owner::*work)()) {
   auto* connection = dynamic_cast<resident*>(&owner); // Other owners may not outlive their work.
   if (!guarded("http", [&] { (owner.*work)(); }) && connection) guarded("http", [&] { connection->evict(); });
+}
+
+/// Queues a step that runs `work`, if there is any, and then the pending commands.
+void post_step(loop& io, void (loop::*work)() = nullptr) {
+  asio::post(io.context(), [&io, work] {
+    io.step([&] {
+      if (work) (io.*work)();
+    });
+  });
 }
 
 class task final : public target {
@@ -63,7 +71,7 @@ std::shared_ptr<loop> loop::start(std::string name) {
     pthread_setname_np(pthread_self(), raw->name_.substr(0, 15).c_str());
     while (!guarded("http", [raw] { raw->context_->run(); })) {
       raw->in_step_ = false; // The next step completes the one that threw.
-      asio::post(*raw->context_, [raw] { raw->step([] {}); });
+      post_step(*raw);
     }
   });
   return self;
@@ -105,7 +113,7 @@ bool loop::submit(command what) {
     inbox_.push_back(std::move(what));
     if (!awake_ && !(on_thread() && in_step_)) wake = awake_ = true;
   }
-  if (wake) asio::post(*context_, [this] { step([] {}); });
+  if (wake) post_step(*this);
   return true;
 }
 
@@ -134,7 +142,7 @@ void loop::after_round(const std::function<void()>& action) {
   if (round_end_) return;
   round_end_ = action;
   round_start_ = now_;
-  asio::post(*context_, [this] { step([this] { end_round(); }); });
+  post_step(*this, &loop::end_round);
 }
 
 void loop::end_round() {
@@ -158,7 +166,7 @@ bool loop::run_commands() {
 void loop::settle() {
   for (int rounds = 0;; ++rounds) {
     if (rounds == rounds_max) {
-      asio::post(*context_, [this] { step([] {}); });
+      post_step(*this);
       return;
     }
     bool busy = run_commands();
@@ -211,10 +219,7 @@ void loop::arm_timer() {
   const auto first = deadlines_.begin()->first + timer_slack;
   if (first >= timers_->armed) return;
   timers_->armed = first;
-  timers_->timer.expires_at(first);
-  timers_->timer.async_wait([this](const boost::system::error_code& error) {
-    if (!error) step([this] { on_timer(); });
-  });
+  start_timer(timers_->timer, first, [this] { step([this] { on_timer(); }); });
 }
 
 void loop::on_timer() {

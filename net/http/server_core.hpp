@@ -1,5 +1,5 @@
 #pragma once
-#include "net/http/connection.hpp"
+#include "net/http/loop.hpp"
 #include "net/http/server.hpp"
 #include <atomic>
 

@@ -1,10 +1,10 @@
 #include "net/lan/presence.hpp"
 #include "net/asio/guard.hpp"
+#include "net/asio/operations.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/lan/relay.hpp"
 #include "net/netlink/leased_address.hpp"
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/post.hpp>
 #include <cstring>
 #include <map>
 #include <net/ethernet.h>
@@ -42,7 +42,7 @@ public:
   /// What was asked for before is still done.
   ~ethernet_presence() override {
     if (!thread_.joinable()) return;
-    boost::asio::post(io_, [this] {
+    post_task(io_, [this] {
       take({});
       io_.stop();
     });
@@ -50,19 +50,19 @@ public:
   }
 
   void hold(std::vector<address> addresses, std::vector<relay_rule> rules) override {
-    boost::asio::post(io_, [this, all = std::move(addresses), relayed = std::move(rules)] {
+    post_task(io_, [this, all = std::move(addresses), relayed = std::move(rules)] {
       take({all.begin(), all.end()});
       relay_.set(relayed);
     });
   }
   void announce(std::vector<address> addresses) override {
-    boost::asio::post(io_, [this, all = std::move(addresses)] {
+    post_task(io_, [this, all = std::move(addresses)] {
       for (auto& each : all)
         if (auto* on = find(each)) is_ipv4(each) ? announce_ipv4(each, *on) : announce_ipv6(each, *on);
     });
   }
   void advertise(advertisement message) override {
-    boost::asio::post(io_, [this, all = std::move(message)] {
+    post_task(io_, [this, all = std::move(message)] {
       std::map<std::uint32_t, advertisement> by_interface;
       for (auto& claim : all.claims)
         if (auto* on = find(claim.address))

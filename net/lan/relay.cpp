@@ -1,8 +1,7 @@
 #include "net/lan/relay.hpp"
+#include "net/asio/operations.hpp"
 #include <algorithm>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <spdlog/spdlog.h>
 
@@ -48,7 +47,7 @@ struct relayed_connection : std::enable_shared_from_this<relayed_connection> {
       : client(std::move(accepted)), server(client.get_executor()), count(std::move(counted)) {}
 
   void start(const tcp::endpoint& target) {
-    server.async_connect(target, [this, alive = shared_from_this()](error_code error) {
+    start_connect(server, target, [this, alive = shared_from_this()](error_code error) {
       if (error) return;
       for (auto* socket : {&client, &server}) {
         socket->set_option(tcp::no_delay(true), error);
@@ -98,12 +97,11 @@ public:
 
 private:
   void accept() {
-    acceptor_.async_accept([this, alive = shared_from_this()](error_code error, tcp::socket client) {
+    const auto alive = shared_from_this();
+    start_accept(acceptor_, acceptor_.get_executor(), [this, alive](error_code error, tcp::socket client) {
       if (!acceptor_.is_open()) return;
-      if (error) { // Without descriptors it would fail again at once.
-        pause_.expires_after(std::chrono::milliseconds(100));
-        return pause_.async_wait([this, alive](const error_code&) { accept(); });
-      }
+      // Without free descriptors, an immediate retry would fail again.
+      if (error) return start_timer(pause_, std::chrono::milliseconds(100), [this, alive] { accept(); });
       const auto from = client.remote_endpoint(error);
       if (!error && lets_in(from.address()) && static_cast<std::size_t>(count_.use_count()) <= relay::clients_max)
         std::make_shared<relayed_connection>(std::move(client), count_)
@@ -179,9 +177,7 @@ private:
     });
   }
   void sweep_later() {
-    sweep_.expires_after(std::chrono::seconds(30));
-    sweep_.async_wait([this, alive = shared_from_this()](const error_code& error) {
-      if (error) return;
+    start_timer(sweep_, std::chrono::seconds(30), [this, alive = shared_from_this()] {
       std::erase_if(flows_, [](auto& each) { return !each.second.used; });
       for (auto& [client, each] : flows_)
         each.used = false;

@@ -1,4 +1,5 @@
 #include "net/link/connection.hpp"
+#include "net/asio/operations.hpp"
 #include <algorithm>
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/post.hpp>
@@ -54,9 +55,8 @@ void connection::handshake(const tls::context& context, tls::role side, std::chr
   auto unacknowledged_ms = static_cast<unsigned>(limits_without_reading * silence_.count());
   ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms, sizeof unacknowledged_ms);
   tls_ = std::make_unique<tls::channel>(socket_.native_handle(), context, side);
-  timer_.expires_after(limit);
-  timer_.async_wait([weak = weak_from_this()](error_code error) {
-    if (auto self = weak.lock(); self && !error) self->shut();
+  start_timer(timer_, limit, [weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->shut();
   });
   go_on(std::move(done));
 }
@@ -102,8 +102,7 @@ tl::expected<int, std::string> connection::begin(std::unique_ptr<basp_filter> fi
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
     return tl::make_unexpected(fmt::format("socketpair: {}", std::strerror(errno)));
   auto filters = std::make_shared<std::unique_ptr<basp_filter>>(std::move(filter)); // What is dispatched is copied.
-  asio::dispatch(socket_.get_executor(), [self = shared_from_this(), fd = fds[0], filters,
-                                          closed = std::move(closed)]() mutable {
+  dispatch([self = shared_from_this(), fd = fds[0], filters, closed = std::move(closed)]() mutable {
     if (self->shut_) {
       ::close(fd);
       if (closed) closed();
@@ -127,16 +126,25 @@ tl::expected<int, std::string> connection::begin(std::unique_ptr<basp_filter> fi
   return fds[1];
 }
 
+void connection::dispatch(std::function<void()> task) { asio::dispatch(socket_.get_executor(), std::move(task)); }
+
+void connection::post(step next) {
+  asio::post(socket_.get_executor(), [self = shared_from_this(), next] { (*self.*next)(); });
+}
+
+void connection::await(asio::socket_base::wait_type direction, step next) {
+  socket_.async_wait(direction, [self = shared_from_this(), next](error_code) { (*self.*next)(); });
+}
+
 void connection::close() {
-  asio::dispatch(socket_.get_executor(), [self = shared_from_this()] { self->shut(); });
+  dispatch([self = shared_from_this()] { self->shut(); });
 }
 
 void connection::expect_settled(std::chrono::milliseconds limit) {
   if (shut_ || settled_) return;
-  timer_.expires_after(limit);
-  timer_.async_wait([weak = weak_from_this()](error_code error) {
+  start_timer(timer_, limit, [weak = weak_from_this()] {
     auto self = weak.lock();
-    if (error || !self || self->settled_) return;
+    if (!self || self->settled_) return;
     spdlog::info("link: silent_peer peer={} address={} why=\"timed out waiting for the peer's hello message\"",
                  self->peer_.common_name, self->address_);
     self->shut();
@@ -144,7 +152,7 @@ void connection::expect_settled(std::chrono::milliseconds limit) {
 }
 
 void connection::settled() {
-  asio::dispatch(socket_.get_executor(), [self = shared_from_this()] {
+  dispatch([self = shared_from_this()] {
     self->settled_ = true;
     self->timer_.cancel();
   });
@@ -166,10 +174,9 @@ void connection::shut() {
 }
 
 void connection::listen_for_life(std::chrono::steady_clock::time_point until) {
-  life_.expires_at(until);
-  life_.async_wait([weak = weak_from_this()](error_code error) {
+  start_timer(life_, until, [weak = weak_from_this()] {
     auto self = weak.lock();
-    if (error || !self || self->shut_) return;
+    if (!self || self->shut_) return;
     auto now = std::chrono::steady_clock::now();
     if (!self->listening_) return self->listen_for_life(now + self->silence_);
     auto heard = std::max(self->heard_, now - since_last_byte(self->socket_.native_handle()));
@@ -186,12 +193,8 @@ void connection::inbound() {
   std::unique_lock guard(mutex_);
   const bool ahead = tls_->has_buffered(); // For this the socket does not signal again.
   guard.unlock();
-  if (!ahead) return await(asio::ip::tcp::socket::wait_read);
-  asio::post(socket_.get_executor(), [self = shared_from_this()] { self->read(); });
-}
-
-void connection::await(asio::ip::tcp::socket::wait_type what) {
-  socket_.async_wait(what, [self = shared_from_this()](error_code) { self->read(); });
+  if (!ahead) return await(asio::socket_base::wait_read, &connection::read);
+  post(&connection::read);
 }
 
 void connection::read() try {
@@ -201,8 +204,9 @@ void connection::read() try {
     std::lock_guard guard(mutex_);
     got = tls_->read(in_);
   }
-  if (got.state == tls::progress::want_read) return await(asio::ip::tcp::socket::wait_read);
-  if (got.state == tls::progress::want_write) return await(asio::ip::tcp::socket::wait_write); // It answers for itself.
+  if (got.state == tls::progress::want_read) return await(asio::socket_base::wait_read, &connection::read);
+  // TLS itself may have to write during a read.
+  if (got.state == tls::progress::want_write) return await(asio::socket_base::wait_write, &connection::read);
   listening_ = false;
   const std::string_view said(in_.data(), got.bytes);
   clean_.clear();
@@ -254,13 +258,12 @@ bool connection::say(std::uint64_t to, std::string_view said, haste h) {
   if (midway_ || blocked_ || write_due_) return true;
   if (h == haste::soon) {
     said_soon_ = true;
-    if (!std::exchange(soon_due_, true))
-      asio::post(socket_.get_executor(), [self = shared_from_this()] { self->write_soon(); });
+    if (!std::exchange(soon_due_, true)) post(&connection::write_soon);
   } else if (waiting_.size() - sent_ <= short_max) {
     flush();
   } else {
     write_due_ = true;
-    asio::post(socket_.get_executor(), [self = shared_from_this()] { self->write(); });
+    post(&connection::write);
   }
   return true;
 }
@@ -273,10 +276,9 @@ void connection::write_soon() {
     soon_due_ = std::exchange(said_soon_, false);
     if (!soon_due_) return;
   }
-  soon_.expires_after(soon);
-  soon_.async_wait([weak = weak_from_this()](error_code error) {
+  start_timer(soon_, soon, [weak = weak_from_this()] {
     auto self = weak.lock();
-    if (error || !self || self->shut_) return;
+    if (!self || self->shut_) return;
     self->write();
     self->write_soon();
   });
@@ -295,6 +297,16 @@ void connection::write() {
   outbound();
 }
 
+void connection::await_writable() { await(asio::socket_base::wait_write, &connection::unblock); }
+
+void connection::unblock() {
+  {
+    std::lock_guard guard(mutex_);
+    blocked_ = false;
+  }
+  write();
+}
+
 /// With the lock, on any thread.
 void connection::flush() {
   while (sent_ < waiting_.size()) {
@@ -306,16 +318,7 @@ void connection::flush() {
       waiting_.erase(0, sent_);
       passed_ -= std::min(passed_, std::exchange(sent_, 0));
     }
-    return asio::post(socket_.get_executor(), [self = shared_from_this(), state = wrote.state] {
-      if (state != tls::progress::want_write) return self->shut();
-      self->socket_.async_wait(asio::ip::tcp::socket::wait_write, [self](error_code) {
-        {
-          std::lock_guard guard(self->mutex_);
-          self->blocked_ = false;
-        }
-        self->write();
-      });
-    });
+    return post(wrote.state == tls::progress::want_write ? &connection::await_writable : &connection::shut);
   }
   constexpr std::size_t kept_max = 1U << 20;
   if (waiting_.capacity() > kept_max) std::string().swap(waiting_);

@@ -81,13 +81,18 @@ public:
   void keep(std::shared_ptr<void> place) { place_ = std::move(place); }
 
 private:
+  // These continue on the endpoint's thread. Each has one handler type, so that Asio is instantiated once for it.
+  using step = void (connection::*)();
+  void dispatch(std::function<void()> task);
+  void post(step next);
+  void await(asio::socket_base::wait_type direction, step next);
+
   void go_on(done_handler done);
   void read_peer();
   [[nodiscard]] tl::expected<int, std::string> begin(std::unique_ptr<basp_filter> filter, std::function<void()> closed);
   void inbound(), read();
-  void await(asio::ip::tcp::socket::wait_type what);
   void outbound(), pass(std::string_view said);
-  void flush(), write(), write_soon();
+  void flush(), write(), write_soon(), await_writable(), unblock();
   void listen_for_life(std::chrono::steady_clock::time_point until);
   void shut();
 

@@ -1,6 +1,6 @@
 #include "net/link/endpoint.hpp"
 #include "net/asio/guard.hpp"
-#include <boost/asio/post.hpp>
+#include "net/asio/operations.hpp"
 #include <fmt/format.h>
 #include <pthread.h>
 #include <spdlog/spdlog.h>
@@ -85,14 +85,11 @@ tl::expected<void, std::string> endpoint::renew(const credential& own) {
 }
 
 void endpoint::accept() {
-  acceptor_.async_accept([this](error_code error, tcp::socket socket) {
+  start_accept(acceptor_, acceptor_.get_executor(), [this](error_code error, tcp::socket socket) {
     if (error == asio::error::operation_aborted) return;
     if (error) { // Out of descriptors, most likely: trying at once would only burn a core.
       spdlog::warn("link: accept_failed why=\"{}\"", error.message());
-      pause_.expires_after(std::chrono::milliseconds(200));
-      return pause_.async_wait([this](error_code e) {
-        if (!e) accept();
-      });
+      return start_timer(pause_, std::chrono::milliseconds(200), [this] { accept(); });
     }
     guarded("link", [&] { welcome(std::move(socket)); });
     accept();
@@ -126,18 +123,17 @@ void endpoint::let_in(const connection_ptr& c) {
 
 void endpoint::dial(const std::string& address, std::uint16_t port,
                     std::function<void(tl::expected<connection_ptr, std::string>)> done) {
-  asio::post(io_, [this, address, port, done = std::move(done)]() mutable {
+  post_task(io_, [this, address, port, done = std::move(done)]() mutable {
     error_code error;
     auto where = asio::ip::make_address(address, error);
     if (error) return done(tl::make_unexpected(fmt::format("{} is not an IP address", address)));
     auto a = std::make_shared<attempt>(io_, std::move(done));
-    a->timer.expires_after(config_.connect_limit);
-    a->timer.async_wait([a](error_code e) {
+    start_timer(a->timer, config_.connect_limit, [a] {
       error_code ignored;
-      if (!e) a->socket.close(ignored);
+      a->socket.close(ignored);
     });
     const tcp::endpoint to(where, port);
-    a->socket.async_connect(to, [this, a, address, port, protocol = to.protocol()](error_code e) {
+    start_connect(a->socket, to, [this, a, address, port, protocol = to.protocol()](error_code e) {
       a->timer.cancel();
       if (e) {
         auto why = e == asio::error::operation_aborted ? std::string("timed out") : e.message();

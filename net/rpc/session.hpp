@@ -1,4 +1,5 @@
 #pragma once
+#include "net/http/connection.hpp"
 #include "net/rpc/server.hpp"
 #include <unordered_map>
 

@@ -1,4 +1,5 @@
 #include "net/http/listener.hpp"
+#include "net/http/connection.hpp"
 #include "tests/net/http/loopback.hpp"
 
 namespace troupe::net::http {
