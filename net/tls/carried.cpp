@@ -1,5 +1,5 @@
 #include "net/tls/carried.hpp"
-#include "net/tls/errors.hpp"
+#include "net/tls/openssl.hpp"
 #include <array>
 #include <new>
 #include <openssl/err.h>

@@ -1,5 +1,5 @@
 #include "net/tls/channel.hpp"
-#include "net/tls/errors.hpp"
+#include "net/tls/openssl.hpp"
 #include "net/tls/socket_bio.hpp"
 #include "policies/text/ip.hpp"
 #include <cerrno>

@@ -1,5 +1,5 @@
 #include "net/tls/context.hpp"
-#include "net/tls/errors.hpp"
+#include "net/tls/openssl.hpp"
 #include <fmt/format.h>
 #include <memory>
 #include <openssl/err.h>

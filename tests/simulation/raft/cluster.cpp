@@ -1,5 +1,5 @@
 #include "tests/simulation/raft/cluster.hpp"
-#include "storage/raft/describe.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include <cstdio>
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
-#include "storage/raft/invariants.hpp"
-#include "storage/raft/memory_storage.hpp"
 #include "tests/simulation/raft/random.hpp"
+#include "tests/storage/raft/invariants.hpp"
+#include "tests/storage/raft/memory_storage.hpp"
 #include <functional>
 #include <queue>
 

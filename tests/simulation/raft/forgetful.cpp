@@ -1,6 +1,6 @@
 #include "tests/simulation/raft/forgetful.hpp"
-#include "storage/raft/describe.hpp"
 #include "storage/raft/encoding.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include <cstdio>
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 #pragma once
 #include "policies/store/interface/autopilot.hpp"
 #include "policies/store/interface/volatile_group.hpp"
-#include "storage/raft/invariants.hpp"
-#include "storage/raft/memory_storage.hpp"
 #include "tests/simulation/raft/random.hpp"
+#include "tests/storage/raft/invariants.hpp"
+#include "tests/storage/raft/memory_storage.hpp"
 #include <functional>
 #include <queue>
 #include <tuple>

@@ -1,6 +1,6 @@
-#include "storage/raft/describe.hpp"
 #include "storage/raft/encoding.hpp"
 #include "tests/simulation/raft/cluster.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include <fmt/format.h>
 
 namespace troupe::tests::simulation {

@@ -1,4 +1,4 @@
-#include "storage/raft/describe.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include "tests/storage/raft/member.hpp"
 
 namespace troupe::tests::raft {

@@ -1,4 +1,4 @@
-#include "storage/raft/invariants.hpp"
+#include "tests/storage/raft/invariants.hpp"
 #include "tests/storage/raft/member.hpp"
 
 namespace troupe::tests::raft {

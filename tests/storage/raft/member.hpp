@@ -1,7 +1,7 @@
 #pragma once
 #include "storage/raft/encoding.hpp"
 #include "storage/raft/fsm.hpp"
-#include "storage/raft/memory_storage.hpp"
+#include "tests/storage/raft/memory_storage.hpp"
 #include <gtest/gtest.h>
 
 /// Builders for the unit tests, and one fsm with a disk.

@@ -1,5 +1,5 @@
 #include "tests/storage/raft/script.hpp"
-#include "storage/raft/describe.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <sstream>

@@ -1,6 +1,6 @@
 #pragma once
-#include "storage/raft/invariants.hpp"
-#include "storage/raft/memory_storage.hpp"
+#include "tests/storage/raft/invariants.hpp"
+#include "tests/storage/raft/memory_storage.hpp"
 #include <deque>
 #include <map>
 #include <string>

@@ -3,7 +3,7 @@
 #include "storage/raft/progress.hpp"
 #include <string>
 
-/// Short texts for logs, inspection and scenario scripts. `7/2` is index 7 of term 2; `(1,2)&&(1,2,3) learners=(4)`
+/// Short texts for test failures and scenario scripts. `7/2` is index 7 of term 2; `(1,2)&&(1,2,3) learners=(4)`
 /// is a configuration, incoming half first.
 namespace troupe::storage::raft {
 

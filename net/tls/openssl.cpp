@@ -1,4 +1,4 @@
-#include "net/tls/errors.hpp"
+#include "net/tls/openssl.hpp"
 #include <openssl/err.h>
 
 namespace troupe::net::tls {

@@ -1,5 +1,5 @@
-#include "storage/raft/invariants.hpp"
-#include "storage/raft/describe.hpp"
+#include "tests/storage/raft/invariants.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include <fmt/format.h>
 #include <functional>
 

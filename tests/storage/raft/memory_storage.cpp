@@ -1,4 +1,4 @@
-#include "storage/raft/memory_storage.hpp"
+#include "tests/storage/raft/memory_storage.hpp"
 #include <algorithm>
 
 namespace troupe::storage::raft {

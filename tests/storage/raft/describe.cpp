@@ -1,4 +1,4 @@
-#include "storage/raft/describe.hpp"
+#include "tests/storage/raft/describe.hpp"
 #include "storage/raft/encoding.hpp"
 #include <fmt/format.h>
 

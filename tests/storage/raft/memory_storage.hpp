@@ -3,7 +3,7 @@
 
 namespace troupe::storage::raft {
 
-/// What a server has persisted, in memory: for tests, simulation and groups that need no disk. A copy of it is what
+/// What a server has persisted, in memory: for tests and simulation. A copy of it is what
 /// a crash leaves behind.
 class memory_storage final : public log_reader {
 public:

@@ -1,4 +1,4 @@
-#include "net/tls/errors.hpp"
+#include "net/tls/openssl.hpp"
 #include <gtest/gtest.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
