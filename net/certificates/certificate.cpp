@@ -1,28 +1,16 @@
 #include "net/certificates/certificate.hpp"
-#include "net/certificates/issuing.hpp"
-#include "policies/text/strings.hpp"
+#include "net/certificates/digest.hpp"
+#include "net/certificates/openssl.hpp"
 #include <fmt/format.h>
-#include <openssl/pem.h>
-#include <openssl/sha.h>
 
 namespace troupe::net::certificates {
 
 namespace {
 
-x509_ptr parse(std::string_view pem) {
-  return x509_ptr(PEM_read_bio_X509(reader(pem).get(), nullptr, nullptr, nullptr));
-}
-
-bool add_name(X509_NAME* name, int kind, const std::string& value) {
-  return X509_NAME_add_entry_by_NID(name, kind, MBSTRING_UTF8,
-                                    reinterpret_cast<unsigned char*>(const_cast<char*>(value.data())),
-                                    static_cast<int>(value.size()), -1, 0) == 1;
-}
-
 /// SAN entries as objects, not as configuration text, in which a comma of a name would start the next entry.
 bool add_alternative_names(X509* certificate, const certificate_request& what) {
   if (what.dns_names.empty() && what.ip_addresses.empty()) return true;
-  const std::unique_ptr<GENERAL_NAMES, releaser<GENERAL_NAMES_free>> names(sk_GENERAL_NAME_new_null());
+  const names_ptr names(sk_GENERAL_NAME_new_null());
   const auto push = [&](int kind, ASN1_STRING* value) {
     auto* name = GENERAL_NAME_new();
     GENERAL_NAME_set0_value(name, kind, value);
@@ -48,17 +36,9 @@ time_point to_time(const ASN1_TIME* when) {
 }
 
 void read_alternative_names(X509* certificate, certificate_facts& facts) {
-  const std::unique_ptr<GENERAL_NAMES, releaser<GENERAL_NAMES_free>> names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
-  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const auto* name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type != GEN_DNS && name->type != GEN_IPADD) continue;
-    const std::string_view bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
-                                 static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
-    if (name->type == GEN_DNS) {
-      facts.dns_names.emplace_back(bytes);
-      continue;
-    }
+  const auto names = tls::alternative_names(certificate);
+  facts.dns_names = tls::names_of_type(names, GEN_DNS);
+  for (const auto& bytes : tls::names_of_type(names, GEN_IPADD)) {
     const auto octet = [&](std::size_t at) { return static_cast<unsigned char>(bytes[at]); };
     if (bytes.size() == 4) {
       facts.ip_addresses.push_back(fmt::format("{}.{}.{}.{}", octet(0), octet(1), octet(2), octet(3)));
@@ -93,7 +73,7 @@ result<credential> make_authority(const std::string& common_name, const key& own
 
 result<std::string> issue_for(const credential& authority, const key& subject, const certificate_request& what,
                               const validity& when, const random_source& random) {
-  const auto issuer = parse(authority.certificate_pem);
+  const auto issuer = parse_certificate(authority.certificate_pem);
   if (!issuer) return crypto_failure("read the CA certificate", errc::malformed);
   const x509_ptr certificate(X509_new());
   auto* leaf = certificate.get();
@@ -127,16 +107,14 @@ result<credential> issue(const credential& authority, const certificate_request&
 }
 
 result<certificate_facts> inspect(std::string_view certificate_pem) {
-  const auto certificate = parse(certificate_pem);
+  const auto certificate = parse_certificate(certificate_pem);
   if (!certificate) return crypto_failure("read a certificate", errc::malformed);
   certificate_facts facts;
   const auto* subject = X509_get_subject_name(certificate.get());
-  if (auto names = entries(subject, NID_commonName); !names.empty()) facts.common_name = names.back();
-  facts.organizations = entries(subject, NID_organizationName);
-  if (auto names = entries(X509_get_issuer_name(certificate.get()), NID_commonName); !names.empty())
-    facts.issuer = names.back();
-  const std::unique_ptr<BIGNUM, releaser<BN_free>> number(
-      ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate.get()), nullptr));
+  facts.common_name = tls::common_name_of(subject);
+  facts.organizations = tls::organizations_of(subject);
+  facts.issuer = tls::common_name_of(X509_get_issuer_name(certificate.get()));
+  const number_ptr number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate.get()), nullptr));
   if (auto* text = BN_bn2hex(number.get())) {
     facts.serial = text;
     OPENSSL_free(text);
@@ -153,7 +131,7 @@ result<certificate_facts> inspect(std::string_view certificate_pem) {
 }
 
 result<void> verify(std::string_view certificate_pem, std::string_view authority_pem, purpose use, time_point now) {
-  const auto leaf = parse(certificate_pem), authority = parse(authority_pem);
+  const auto leaf = parse_certificate(certificate_pem), authority = parse_certificate(authority_pem);
   if (!leaf || !authority) return crypto_failure("read a certificate", errc::malformed);
   const std::unique_ptr<X509_STORE, releaser<X509_STORE_free>> store(X509_STORE_new());
   const std::unique_ptr<X509_STORE_CTX, releaser<X509_STORE_CTX_free>> context(X509_STORE_CTX_new());
@@ -169,15 +147,14 @@ result<void> verify(std::string_view certificate_pem, std::string_view authority
 }
 
 result<std::string> public_key_hash(std::string_view certificate_pem) {
-  const auto certificate = parse(certificate_pem);
+  const auto certificate = parse_certificate(certificate_pem);
   if (!certificate) return crypto_failure("read a certificate", errc::malformed);
   unsigned char* der = nullptr;
   const auto size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate.get()), &der);
   if (size <= 0) return crypto_failure("read a public key");
-  unsigned char digest[SHA256_DIGEST_LENGTH];
-  SHA256(der, static_cast<std::size_t>(size), digest);
+  auto hash = sha256({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
   OPENSSL_free(der);
-  return text::to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
+  return hash;
 }
 
 } // namespace troupe::net::certificates

@@ -1,7 +1,6 @@
 #include "net/certificates/jwt.hpp"
 #include "net/certificates/openssl.hpp"
 #include "policies/text/base64.hpp"
-#include "policies/text/strings.hpp"
 #include <boost/json.hpp>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>
@@ -19,7 +18,6 @@ constexpr int half = 32;
 constexpr std::chrono::seconds leeway{60};
 
 using signature_ptr = std::unique_ptr<ECDSA_SIG, releaser<ECDSA_SIG_free>>;
-using number_ptr = std::unique_ptr<BIGNUM, releaser<BN_free>>;
 
 std::string_view algorithm(const key& with) { return with.type() == key::kind::ec_p256 ? "ES256" : "RS256"; }
 
@@ -179,16 +177,6 @@ result<void> check_times(const json::object& claims, std::chrono::system_clock::
     if (const auto from = at(name); from && current < *from - slack)
       return failure(error{errc::expired, "service account token is not valid yet"});
   return {};
-}
-
-bool looks_like_token(std::string_view text) noexcept {
-  int dots = 0;
-  for (const char c : text) {
-    const bool allowed = text::is_alnum(c) || c == '-' || c == '_';
-    if (c == '.') ++dots;
-    else if (!allowed) return false;
-  }
-  return dots == 2;
 }
 
 } // namespace troupe::net::certificates

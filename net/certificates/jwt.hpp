@@ -45,7 +45,4 @@ private:
 /// `exp`, `nbf` and `iat` against `now`, in seconds since 1970; with the leeway of a minute that Kubernetes gives.
 [[nodiscard]] result<void> check_times(const boost::json::object& claims, std::chrono::system_clock::time_point now);
 
-/// True if the text has the shape of a JWT: three base64url pieces.
-[[nodiscard]] bool looks_like_token(std::string_view text) noexcept;
-
 } // namespace troupe::net::certificates

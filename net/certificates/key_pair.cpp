@@ -78,8 +78,7 @@ std::string pair_complaint(std::string_view certificate_pem, std::string_view ke
   ERR_clear_error();
   if (!shown) return "x509: malformed certificate";
   bytes = reinterpret_cast<const unsigned char*>(key->bytes.data());
-  const std::unique_ptr<EVP_PKEY, releaser<EVP_PKEY_free>> secret(
-      d2i_AutoPrivateKey(nullptr, &bytes, static_cast<long>(key->bytes.size())));
+  const key_ptr secret(d2i_AutoPrivateKey(nullptr, &bytes, static_cast<long>(key->bytes.size())));
   ERR_clear_error();
   if (!secret) return "tls: failed to parse private key";
   if (EVP_PKEY_get_base_id(secret.get()) != EVP_PKEY_get_base_id(shown))

@@ -9,14 +9,12 @@ namespace troupe::net::certificates {
 
 namespace {
 
-using jwk_number = std::unique_ptr<BIGNUM, releaser<BN_free>>;
-
 std::string jwk_bytes(const boost::json::object& jwk, std::string_view name) {
   return text::decode_base64url_strict(string_member(jwk, name)).value_or("");
 }
 
-jwk_number number_of(const std::string& bytes) {
-  return jwk_number(
+number_ptr number_of(const std::string& bytes) {
+  return number_ptr(
       BN_bin2bn(reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()), nullptr));
 }
 

@@ -1,6 +1,5 @@
 #include "net/certificates/signing_request.hpp"
-#include "net/certificates/issuing.hpp"
-#include <openssl/pem.h>
+#include "net/certificates/openssl.hpp"
 
 namespace troupe::net::certificates {
 
@@ -8,7 +7,6 @@ namespace {
 
 constexpr std::size_t request_max = 16 * 1024;
 using request_ptr = std::unique_ptr<X509_REQ, releaser<X509_REQ_free>>;
-using names_ptr = std::unique_ptr<GENERAL_NAMES, releaser<GENERAL_NAMES_free>>;
 
 void free_extensions(STACK_OF(X509_EXTENSION) * all) { sk_X509_EXTENSION_pop_free(all, X509_EXTENSION_free); }
 using extensions_ptr = std::unique_ptr<STACK_OF(X509_EXTENSION), releaser<free_extensions>>;
@@ -31,9 +29,7 @@ result<std::string> make_signing_request(const key& holder, const std::string& c
   auto* name = X509_REQ_get_subject_name(request.get());
   const bool ok =
     X509_REQ_set_version(request.get(), X509_REQ_VERSION_1) == 1 &&
-    X509_NAME_add_entry_by_NID(name, NID_commonName, MBSTRING_UTF8,
-                               reinterpret_cast<unsigned char*>(const_cast<char*>(common_name.data())),
-                               static_cast<int>(common_name.size()), -1, 0) == 1 &&
+    add_name(name, NID_commonName, common_name) &&
     X509_REQ_set_pubkey(request.get(), holder.native()) == 1 &&
     X509_REQ_sign(request.get(), holder.native(), EVP_sha256()) > 0;
   if (!ok) return crypto_failure("create a signing request");
@@ -44,7 +40,7 @@ result<std::string> make_signing_request(const key& holder, const std::string& c
 
 result<key> verify_signing_request(std::string_view pem) {
   if (pem.size() > request_max) return failure(error{errc::malformed, "the signing request is too large"});
-  const request_ptr request(PEM_read_bio_X509_REQ(reader(pem).get(), nullptr, nullptr, nullptr));
+  const auto request = parse_request(pem);
   if (!request) return crypto_failure("read a signing request", errc::malformed);
   auto* inside = X509_REQ_get0_pubkey(request.get());
   if (inside == nullptr) return crypto_failure("read the key of a signing request", errc::malformed);
@@ -66,14 +62,12 @@ result<request_facts> inspect_signing_request(std::string_view pem) {
   if (!request) return crypto_failure("read a signing request", errc::malformed);
   request_facts out;
   const auto* subject = X509_REQ_get_subject_name(request.get());
-  if (auto names = entries(subject, NID_commonName); !names.empty()) out.common_name = names.back();
-  out.organizations = entries(subject, NID_organizationName);
+  out.common_name = tls::common_name_of(subject);
+  out.organizations = tls::organizations_of(subject);
   const auto names = alternative_names(request.get());
+  out.dns_names = tls::names_of_type(names, GEN_DNS);
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const auto* name = sk_GENERAL_NAME_value(names.get(), i);
-    if (name->type == GEN_DNS)
-      out.dns_names.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.ia5)),
-                                 static_cast<std::size_t>(ASN1_STRING_length(name->d.ia5)));
     out.ip_addresses += name->type == GEN_IPADD;
     out.email_addresses += name->type == GEN_EMAIL;
     out.uris += name->type == GEN_URI;
@@ -86,7 +80,7 @@ result<std::string> sign_request(const credential& authority, std::string_view p
   const auto holder = verify_signing_request(pem);
   if (!holder) return failure(holder.error());
   const auto request = parse_request(pem);
-  const x509_ptr issuer(PEM_read_bio_X509(reader(authority.certificate_pem).get(), nullptr, nullptr, nullptr));
+  const auto issuer = parse_certificate(authority.certificate_pem);
   if (!request || !issuer) return crypto_failure("read a certificate", errc::malformed);
   const x509_ptr certificate(X509_new());
   auto* leaf = certificate.get();

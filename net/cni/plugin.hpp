@@ -1,10 +1,24 @@
 #pragma once
 #include "net/cni/config.hpp"
-#include "net/cni/result.hpp"
+#include "policies/api/json.hpp"
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
 
 namespace troupe::net::cni {
+
+struct result {
+  std::vector<std::string> ips; ///< without prefix length
+  api::json::object document;   ///< for the next plugin's `prevResult`
+};
+
+/// Reads what a plugin wrote after a successful ADD.
+[[nodiscard]] tl::expected<result, std::string> parse_result(std::string_view text);
+
+/// The reason of a failed call: the plugin's own words from its standard output, else from its standard error.
+[[nodiscard]] std::string parse_error(std::string_view plugin, int exit_code, std::string_view out,
+                                      std::string_view err);
 
 /// Where distributions and the project itself put plugins.
 inline constexpr const char* usual_places = "/usr/lib/cni:/usr/libexec/cni:/opt/cni/bin";

@@ -1,13 +1,12 @@
 #include "net/csi/client.hpp"
 #include "net/csi/csi.grpc.pb.h"
 #include "net/csi/registration.grpc.pb.h"
-#include <array>
+#include "net/rpc/wire.hpp"
 #include <chrono>
 #include <grpc/support/log.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
-#include <string_view>
 
 namespace troupe::net::csi {
 
@@ -26,17 +25,6 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
   return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
 }
 
-/// Users know them from kubelets.
-std::string_view name_of(grpc::StatusCode code) {
-  constexpr std::array<std::string_view, 17> names{
-      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
-      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
-      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
-      "DataLoss", "Unauthenticated"};
-  auto at = static_cast<std::size_t>(code);
-  return at < names.size() ? names[at] : "Unknown";
-}
-
 template <class Stub, class Request, class Response>
 answer<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*, const Request&, Response*),
                      const Request& request) {
@@ -44,8 +32,7 @@ answer<Response> ask(Stub& stub, grpc::Status (Stub::*verb)(grpc::ClientContext*
   context.set_deadline(std::chrono::system_clock::now() + limit);
   Response out;
   if (auto done = (stub.*verb)(&context, request, &out); !done.ok())
-    return tl::unexpected("rpc error: code = " + std::string(name_of(done.error_code())) +
-                          " desc = " + done.error_message());
+    return tl::unexpected(rpc::error_text(done.error_code(), done.error_message()));
   return out;
 }
 

@@ -1,5 +1,4 @@
 #include "net/curl/transfer.hpp"
-#include "net/curl/proxy.hpp"
 #include "net/curl/url.hpp"
 #include "net/http/message.hpp"
 #include "policies/text/strings.hpp"

@@ -3,13 +3,12 @@
 #include "net/devices/dra_client.hpp"
 #include "net/devices/plugin.grpc.pb.h"
 #include "net/process/fd.hpp"
-#include <array>
+#include "net/rpc/wire.hpp"
 #include <chrono>
 #include <grpc/support/log.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/impl/client_unary_call.h>
 #include <grpcpp/security/credentials.h>
-#include <string_view>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -28,15 +27,7 @@ std::shared_ptr<grpc::Channel> open(const std::string& socket) {
   return grpc::CreateCustomChannel("unix://" + socket, grpc::InsecureChannelCredentials(), own);
 }
 
-std::string text_of(const grpc::Status& s) {
-  constexpr std::array<std::string_view, 17> names{
-      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
-      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
-      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
-      "DataLoss", "Unauthenticated"};
-  auto at = static_cast<std::size_t>(s.error_code());
-  return "rpc error: code = " + std::string(at < names.size() ? names[at] : "Unknown") + " desc = " + s.error_message();
-}
+std::string text_of(const grpc::Status& s) { return rpc::error_text(s.error_code(), s.error_message()); }
 
 template <class Response>
 answer<Response> ask_driver(const dra_client& driver, const char* verb, const dra::Request& request) {

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -9,6 +10,16 @@
 /// DNS messages (RFC 1035), with EDNS0 (RFC 6891). Names are text without the last dot, "" for the root, kept in the
 /// case in which they came; labels with dots or bytes beyond printable ASCII are written with \ddd.
 namespace troupe::net::dns {
+
+/// Reads the name at `at`, following compression pointers, which must point backwards (RFC 1035 section 4.1.4); `at`
+/// then is behind it. Nothing for a name that is too long, leaves the message or points forwards.
+[[nodiscard]] std::optional<std::string> read_name(std::span<const std::uint8_t> bytes, std::size_t& at);
+
+/// Where names were written before, lower case, for compression.
+using name_offsets = std::map<std::string, std::uint16_t, std::less<>>;
+
+/// Appends a name; with `offsets` compressed. False if it is not a name: label over 63, whole over 255 bytes.
+[[nodiscard]] bool write_name(std::vector<std::uint8_t>& out, std::string_view name, name_offsets* offsets);
 
 enum class type : std::uint16_t {
   a = 1,

@@ -1,13 +1,29 @@
 #include "net/dns/server.hpp"
 #include "net/asio/guard.hpp"
 #include "net/asio/operations.hpp"
-#include "net/dns/client_budget.hpp"
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/udp.hpp>
 #include <set>
 
 namespace troupe::net::dns {
+
+bool client_budget::take(std::uint32_t client) {
+  auto found = taken_.find(client);
+  if (found == taken_.end()) {
+    if (each_ == 0) return false;
+    taken_.emplace(client, 1);
+    return true;
+  }
+  if (found->second >= each_) return false;
+  ++found->second;
+  return true;
+}
+
+void client_budget::give(std::uint32_t client) {
+  auto found = taken_.find(client);
+  if (found != taken_.end() && --found->second == 0) taken_.erase(found);
+}
 
 namespace asio = boost::asio;
 using asio::ip::tcp;

@@ -1,5 +1,4 @@
 #pragma once
-#include "net/http/backlog.hpp"
 #include "net/http/headers.hpp"
 #include "net/http/loop.hpp"
 #include "net/http/responder.hpp"

@@ -3,7 +3,7 @@
 #include "net/asio/operations.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/lan/relay.hpp"
-#include "net/netlink/leased_address.hpp"
+#include "net/netlink/address.hpp"
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstring>
 #include <map>

@@ -1,4 +1,6 @@
 #pragma once
+#include <array>
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <tl/expected.hpp>
@@ -17,5 +19,14 @@ struct address {
 [[nodiscard]] tl::expected<std::vector<address>, std::string> addresses();
 /// Fine if it is there.
 [[nodiscard]] tl::expected<void, std::string> add_address(const std::string& device, std::uint32_t ip, int bits);
+
+using ipv6_address = std::array<std::uint8_t, 16>;
+
+/// Gives the interface an IPv6 address that the kernel takes away after `lease` unless it is given again. It can be
+/// used at once, and is not chosen as the source of connections.
+[[nodiscard]] tl::expected<void, std::string> lease_address(std::uint32_t index, const ipv6_address& ip,
+                                                            std::chrono::seconds lease);
+/// Fine if it is gone.
+[[nodiscard]] tl::expected<void, std::string> end_lease(std::uint32_t index, const ipv6_address& ip);
 
 } // namespace troupe::net::netlink

@@ -2,6 +2,7 @@
 #include "net/netlink/link.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
+#include "net/process/fd.hpp"
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
@@ -29,18 +30,19 @@ tl::unexpected<std::string> failure(std::string_view what) {
   return tl::unexpected(fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
+/// Errors refer to the file as `name`.
+outcome write_file(const std::string& path, const std::string& text, const std::string& name) {
+  const process::fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  if (!file) return failure("open " + name);
+  if (::write(file.number(), text.data(), text.size()) < 0) return failure("write " + name);
+  return {};
+}
+
 outcome write_sysctl(const std::string& name, const std::string& value) {
   auto path = "/proc/sys/" + name;
   std::replace(path.begin() + 10, path.end(), '.', '/');
   if (path.find("/../") != std::string::npos) return tl::unexpected("bad sysctl name " + name);
-  int n = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
-  if (n < 0) return failure("open sysctl " + name);
-  auto written = ::write(n, value.data(), value.size());
-  auto saved = errno;
-  ::close(n);
-  errno = saved;
-  if (written < 0) return failure("write sysctl " + name);
-  return {};
+  return write_file(path, value, "sysctl " + name);
 }
 
 outcome pin(const std::string& source, const std::string& path) {
@@ -82,32 +84,18 @@ private:
   pid_t pid_;
 };
 
-outcome put_text(const std::string& path, const std::string& text) {
-  int n = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
-  if (n < 0) return failure("open " + path);
-  auto written = ::write(n, text.data(), text.size());
-  auto saved = errno;
-  ::close(n);
-  errno = saved;
-  if (written < 0) return failure("write " + path);
-  return {};
-}
-
 /// Makes them with a user namespace above, and brings the thread into all but that one.
 outcome enter_owned(const namespace_request& r, int flags) {
   const holder first(flags | CLONE_NEWUSER);
   if (!first.lives()) return failure("create a user namespace");
-  for (auto* map : {"uid_map", "gid_map"})
-    if (auto done = put_text(first.file(map), fmt::format("0 {} {}", r.first_user, users_of_namespace)); !done)
-      return done;
+  for (const auto& map : {first.file("uid_map"), first.file("gid_map")})
+    if (auto done = write_file(map, fmt::format("0 {} {}", r.first_user, users_of_namespace), map); !done) return done;
   if (auto done = pin(first.file("ns/user"), r.user); !done) return done;
   for (auto [name, flag] : {std::pair{"ns/net", CLONE_NEWNET}, {"ns/ipc", CLONE_NEWIPC}, {"ns/uts", CLONE_NEWUTS}}) {
     if ((flags & flag) == 0) continue;
-    int n = ::open(first.file(name).c_str(), O_RDONLY | O_CLOEXEC);
-    if (n < 0) return failure("open a namespace");
-    auto entered = ::setns(n, flag);
-    ::close(n);
-    if (entered != 0) return failure("enter a namespace");
+    const process::fd space(::open(first.file(name).c_str(), O_RDONLY | O_CLOEXEC));
+    if (!space) return failure("open a namespace");
+    if (::setns(space.number(), flag) != 0) return failure("enter a namespace");
   }
   return {};
 }
@@ -130,12 +118,13 @@ outcome make_in_this_thread(const namespace_request& r) {
   return {};
 }
 
+/// Changing namespaces affects the calling thread permanently, so `work` gets a thread that then exits.
+outcome on_own_thread(const std::function<outcome()>& work) { return std::async(std::launch::async, work).get(); }
+
 } // namespace
 
 outcome make_namespaces(const namespace_request& request) {
-  outcome out;
-  // Unsharing changes the calling thread for good, so a thread is spent on it.
-  std::async(std::launch::async, [&] { out = make_in_this_thread(request); }).get();
+  auto out = on_own_thread([&] { return make_in_this_thread(request); });
   if (!out)
     for (auto* path : {&request.net, &request.ipc, &request.uts, &request.user})
       if (!path->empty()) (void)unpin(*path);
@@ -156,18 +145,15 @@ bool is_pinned(const std::string& path) {
 }
 
 outcome in_network(const std::string& path, const std::function<void()>& work) {
-  outcome out;
-  std::async(std::launch::async, [&] {
-    int n = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (n < 0) {
-      out = failure("open " + path);
-      return;
+  return on_own_thread([&]() -> outcome {
+    {
+      const process::fd space(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+      if (!space) return failure("open " + path);
+      if (::setns(space.number(), CLONE_NEWNET) != 0) return failure("enter " + path);
     }
-    if (::setns(n, CLONE_NEWNET) != 0) out = failure("enter " + path);
-    ::close(n);
-    if (out) work();
-  }).get();
-  return out;
+    work();
+    return {};
+  });
 }
 
 } // namespace troupe::net::netlink

@@ -9,11 +9,6 @@ namespace troupe::net::netlink {
 
 namespace {
 
-struct closer {
-  void operator()(mnl_socket* s) const { mnl_socket_close(s); }
-};
-using socket_ptr = std::unique_ptr<mnl_socket, closer>;
-
 int give_message(const nlmsghdr* message, void* data) {
   auto& each = *static_cast<const std::function<void(const nlmsghdr*)>*>(data);
   if (each) each(message);
@@ -28,7 +23,8 @@ int give_attribute(const nlattr* attribute, void* data) {
 } // namespace
 
 int exchange(nlmsghdr* header, const std::function<void(const nlmsghdr*)>& on_message) {
-  socket_ptr s(mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC));
+  const std::unique_ptr<mnl_socket, int (*)(mnl_socket*)> s(mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC),
+                                                            mnl_socket_close);
   if (!s || mnl_socket_bind(s.get(), 0, MNL_SOCKET_AUTOPID) < 0) return errno;
   auto port = mnl_socket_get_portid(s.get());
   if (mnl_socket_sendto(s.get(), header, header->nlmsg_len) < 0) return errno;

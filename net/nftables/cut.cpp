@@ -1,5 +1,6 @@
 #include "net/nftables/cut.hpp"
-#include <algorithm>
+#include "net/nftables/ruleset.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::nftables {
@@ -10,23 +11,16 @@ std::string table(std::string_view instance, std::uint64_t number) {
   return fmt::format("troupe-{}-cut-{}", instance, number);
 }
 
-/// Deleting fails where there is nothing to delete.
-std::string without(std::string_view table) { return fmt::format("add table ip {0}\ndelete table ip {0}\n", table); }
-
 } // namespace
 
-std::string mend(std::string_view instance, std::uint64_t number) { return without(table(instance, number)); }
+std::string mend(std::string_view instance, std::uint64_t number) { return no_table(table(instance, number)); }
 
 std::string mend_all(std::string_view instance, std::string_view tables) {
   constexpr std::string_view family = "table ip ";
   const auto ours = fmt::format("{}troupe-{}-cut-", family, instance);
   std::string out;
-  while (!tables.empty()) {
-    auto end = std::min(tables.find('\n'), tables.size());
-    auto line = tables.substr(0, end);
-    if (line.starts_with(ours)) out += without(line.substr(family.size()));
-    tables.remove_prefix(std::min(end + 1, tables.size()));
-  }
+  for (const auto line : text::split(tables, '\n'))
+    if (line.starts_with(ours)) out += no_table(line.substr(family.size()));
   return out;
 }
 

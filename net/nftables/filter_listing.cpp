@@ -1,5 +1,5 @@
 #include "net/nftables/filter_listing.hpp"
-#include "net/nftables/filter_words.hpp"
+#include "net/nftables/filter.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>

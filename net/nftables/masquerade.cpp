@@ -1,14 +1,12 @@
 #include "net/nftables/masquerade.hpp"
+#include "net/nftables/ruleset.hpp"
 #include <fmt/format.h>
 
 namespace troupe::net::nftables {
 
 std::string masquerade_table(std::string_view instance) { return fmt::format("troupe-{}-pods", instance); }
 
-std::string no_masquerade(std::string_view instance) {
-  // Deleting fails where there is nothing to delete.
-  return fmt::format("add table ip {0}\ndelete table ip {0}\n", masquerade_table(instance));
-}
+std::string no_masquerade(std::string_view instance) { return no_table(masquerade_table(instance)); }
 
 std::string masquerade(std::string_view instance, std::string_view pods, const std::vector<std::string>& inside) {
   auto ranges = std::string(pods);

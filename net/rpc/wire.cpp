@@ -1,6 +1,7 @@
 #include "net/rpc/wire.hpp"
 #include "policies/text/encoding.hpp"
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 namespace troupe::net::rpc {
@@ -82,6 +83,16 @@ std::optional<std::chrono::nanoseconds> parse_timeout(std::string_view text) noe
 
 std::string percent_encoded(std::string_view text) {
   return text::percent_encode(text, [](char c) { return c >= ' ' && c <= '~' && c != '%'; });
+}
+
+std::string error_text(int code, const std::string& message) {
+  constexpr std::array<std::string_view, 17> names{
+      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+      "DataLoss", "Unauthenticated"};
+  const auto at = static_cast<std::size_t>(code);
+  return "rpc error: code = " + std::string(at < names.size() ? names[at] : "Unknown") + " desc = " + message;
 }
 
 } // namespace troupe::net::rpc

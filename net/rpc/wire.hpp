@@ -49,4 +49,7 @@ private:
 /// Value of the field `grpc-message`: everything but printable ASCII, and '%', as %XX.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
 
+/// Formats a failed call as Go's gRPC does: "rpc error: code = NotFound desc = no such volume".
+[[nodiscard]] std::string error_text(int code, const std::string& message);
+
 } // namespace troupe::net::rpc

@@ -1,11 +1,30 @@
 #include "net/spdy/header_block.hpp"
-#include "net/spdy/dictionary.hpp"
 #include <cstdint>
+#include <string_view>
 #include <zlib.h>
 
 namespace troupe::net::spdy {
 
 namespace {
+
+/// Each with its length in four bytes in front.
+constexpr std::string_view words[] = {
+    "options", "head", "post", "put", "delete", "trace", "accept", "accept-charset", "accept-encoding",
+    "accept-language", "accept-ranges", "age", "allow", "authorization", "cache-control", "connection", "content-base",
+    "content-encoding", "content-language", "content-length", "content-location", "content-md5", "content-range",
+    "content-type", "date", "etag", "expect", "expires", "from", "host", "if-match", "if-modified-since",
+    "if-none-match", "if-range", "if-unmodified-since", "last-modified", "location", "max-forwards", "pragma",
+    "proxy-authenticate", "proxy-authorization", "range", "referer", "retry-after", "server", "te", "trailer",
+    "transfer-encoding", "upgrade", "user-agent", "vary", "via", "warning", "www-authenticate", "method", "get",
+    "status", "200 OK", "version", "HTTP/1.1", "url", "public", "set-cookie", "keep-alive", "origin"};
+
+constexpr std::string_view tail =
+    "100101201202205206300302303304305306307402405406407408409410411412413414415416417502504505"
+    "203 Non-Authoritative Information204 No Content301 Moved Permanently400 Bad Request401 Unauthorized"
+    "403 Forbidden404 Not Found500 Internal Server Error501 Not Implemented503 Service Unavailable"
+    "Jan Feb Mar Apr May Jun Jul Aug Sept Oct Nov Dec 00:00:00 Mon, Tue, Wed, Thu, Fri, Sat, Sun, GMT"
+    "chunked,text/html,image/png,image/jpg,image/gif,application/xml,application/xhtml+xml,text/plain,"
+    "text/javascript,publicprivatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.";
 
 constexpr std::size_t block_max = 64 * 1024;
 constexpr std::uint32_t fields_max = 256;
@@ -47,6 +66,19 @@ std::optional<header_list> parse(std::string_view text) {
 const Bytef* raw(std::string_view text) { return reinterpret_cast<const Bytef*>(text.data()); }
 
 } // namespace
+
+const std::string& dictionary() {
+  static const std::string bytes = [] {
+    std::string all;
+    for (const auto word : words) {
+      all.append(3, '\0');
+      all += static_cast<char>(word.size());
+      all.append(word);
+    }
+    return all.append(tail);
+  }();
+  return bytes;
+}
 
 std::string_view find(const header_list& fields, std::string_view name) noexcept {
   for (const auto& [key, value] : fields)

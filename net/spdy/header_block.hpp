@@ -8,6 +8,10 @@
 
 namespace troupe::net::spdy {
 
+/// The compression dictionary of SPDY/3 header blocks (SPDY Protocol draft 3, section 2.6.10.1): 1423 bytes, Adler-32
+/// e3c6a7c2.
+[[nodiscard]] const std::string& dictionary();
+
 using header_list = std::vector<std::pair<std::string, std::string>>;
 
 /// The value of the first field of that name, or an empty view. Names are lower case on the wire.

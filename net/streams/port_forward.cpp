@@ -2,8 +2,7 @@
 #include "net/http/target.hpp"
 #include "net/streams/channel_forward.hpp"
 #include "net/streams/forward_session.hpp"
-#include "net/streams/tunnel.hpp"
-#include "net/streams/upgrade.hpp"
+#include "net/streams/spdy_streams.hpp"
 #include "net/websocket/handshake.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>

@@ -1,6 +1,5 @@
 #include "net/streams/remote_streams.hpp"
 #include "net/streams/spdy_streams.hpp"
-#include "net/streams/upgrade.hpp"
 #include "net/streams/websocket_streams.hpp"
 #include "net/websocket/handshake.hpp"
 

@@ -2,6 +2,8 @@
 #include "net/spdy/session.hpp"
 #include "net/streams/remote_streams.hpp"
 #include <array>
+#include <string_view>
+#include <vector>
 
 namespace troupe::net::streams {
 
@@ -32,5 +34,10 @@ private:
   std::array<spdy::stream_id, 5> streams_{};  ///< by channel; 0: none. Complete, and constant, once ready.
   bool ready_ = false;
 };
+
+/// Answers a request with `Upgrade: SPDY/3.1`: chooses the first of the client's X-Stream-Protocol-Version that is in
+/// `supported`, and hands over the session, not started yet. The texts of refusals are those of Kubernetes.
+[[nodiscard]] tl::expected<std::shared_ptr<spdy::session>, refusal> accept_spdy(
+    const http::request& what, const http::responder& answer, const std::vector<std::string_view>& supported);
 
 } // namespace troupe::net::streams

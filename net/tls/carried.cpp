@@ -2,7 +2,6 @@
 #include "net/tls/openssl.hpp"
 #include <array>
 #include <new>
-#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <utility>
 

@@ -5,42 +5,10 @@
 #include <cerrno>
 #include <cstring>
 #include <memory>
-#include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <sys/socket.h>
 
 namespace troupe::net::tls {
-
-namespace {
-
-std::vector<std::string> entries(X509_NAME* name, int kind) {
-  std::vector<std::string> values;
-  for (int at = X509_NAME_get_index_by_NID(name, kind, -1); at >= 0; at = X509_NAME_get_index_by_NID(name, kind, at)) {
-    unsigned char* text = nullptr;
-    const auto size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at)));
-    if (size < 0) continue;
-    values.emplace_back(reinterpret_cast<char*>(text), static_cast<std::size_t>(size));
-    OPENSSL_free(text);
-  }
-  return values;
-}
-
-std::vector<std::string> dns_names_of(X509* certificate) {
-  std::vector<std::string> out;
-  auto* names = static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
-  for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
-    const auto* name = sk_GENERAL_NAME_value(names, i);
-    if (name->type != GEN_DNS) continue;
-    out.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(name->d.dNSName)),
-                     static_cast<std::size_t>(ASN1_STRING_length(name->d.dNSName)));
-  }
-  GENERAL_NAMES_free(names);
-  return out;
-}
-
-} // namespace
 
 channel::channel(int descriptor) noexcept : descriptor_(descriptor) {}
 
@@ -154,20 +122,15 @@ identity channel::peer() const {
   who.verified = result == X509_V_OK && (SSL_get_verify_mode(ssl_) & SSL_VERIFY_PEER) != 0;
   if (!who.verified) who.error = result == X509_V_OK ? "not checked" : X509_verify_cert_error_string(result);
   auto* subject = X509_get_subject_name(certificate);
-  if (auto names = entries(subject, NID_commonName); !names.empty()) who.common_name = std::move(names.back());
-  who.organizations = entries(subject, NID_organizationName);
-  who.dns_names = dns_names_of(certificate);
+  who.common_name = common_name_of(subject);
+  who.organizations = organizations_of(subject);
+  who.dns_names = names_of_type(alternative_names(certificate), GEN_DNS);
   return who;
 }
 
 std::string channel::peer_certificate_pem() const {
   auto* certificate = ssl_ == nullptr ? nullptr : SSL_get0_peer_certificate(ssl_);
-  if (certificate == nullptr) return {};
-  const std::unique_ptr<BIO, decltype(&BIO_free)> out(BIO_new(BIO_s_mem()), &BIO_free);
-  if (out == nullptr || PEM_write_bio_X509(out.get(), certificate) != 1) return {};
-  char* bytes = nullptr;
-  const auto size = BIO_get_mem_data(out.get(), &bytes);
-  return {bytes, static_cast<std::size_t>(size)};
+  return certificate == nullptr ? std::string() : to_pem(certificate);
 }
 
 } // namespace troupe::net::tls

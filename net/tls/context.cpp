@@ -2,29 +2,17 @@
 #include "net/tls/openssl.hpp"
 #include <fmt/format.h>
 #include <memory>
-#include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
 namespace troupe::net::tls {
 
 namespace {
 
-template <auto Free> struct deleter {
-  template <class T> void operator()(T* p) const noexcept { Free(p); }
-};
-using bio_ptr = std::unique_ptr<BIO, deleter<BIO_free_all>>;
-using x509_ptr = std::unique_ptr<X509, deleter<X509_free>>;
-using key_ptr = std::unique_ptr<EVP_PKEY, deleter<EVP_PKEY_free>>;
-
-bio_ptr memory(std::string_view text) { return bio_ptr(BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))); }
-
 using failure = tl::unexpected<std::string>;
 using step = tl::expected<void, std::string>;
 
 step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_view key_pem) {
-  const auto source = memory(certificate_pem);
+  const auto source = reader(certificate_pem);
   const x509_ptr leaf(PEM_read_bio_X509_AUX(source.get(), nullptr, nullptr, nullptr));
   if (!leaf || SSL_CTX_use_certificate(ctx, leaf.get()) != 1)
     return failure(fmt::format("cannot read the certificate: {}", take_error()));
@@ -34,7 +22,7 @@ step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_vi
       return failure(fmt::format("cannot use the certificate chain: {}", take_error()));
     }
   ERR_clear_error();
-  const key_ptr key(PEM_read_bio_PrivateKey(memory(key_pem).get(), nullptr, nullptr, nullptr));
+  const key_ptr key(PEM_read_bio_PrivateKey(reader(key_pem).get(), nullptr, nullptr, nullptr));
   if (!key) return failure(fmt::format("cannot read the private key: {}", take_error()));
   if (SSL_CTX_use_PrivateKey(ctx, key.get()) != 1 || SSL_CTX_check_private_key(ctx) != 1)
     return failure(fmt::format("the private key does not match the certificate: {}", take_error()));
@@ -42,7 +30,7 @@ step use_identity(SSL_CTX* ctx, std::string_view certificate_pem, std::string_vi
 }
 
 step trust(SSL_CTX* ctx, std::string_view ca_pem, bool announce) {
-  const auto source = memory(ca_pem);
+  const auto source = reader(ca_pem);
   auto* store = SSL_CTX_get_cert_store(ctx);
   int count = 0;
   while (BIO_pending(source.get()) > 0) {

@@ -1,5 +1,6 @@
 #include "net/websocket/handshake.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <openssl/sha.h>
@@ -14,14 +15,8 @@ std::vector<std::string_view> offered_protocols(const http::headers& fields) {
   std::vector<std::string_view> all;
   for (auto [name, value] : fields) {
     if (!http::iequals(name, "sec-websocket-protocol")) continue;
-    while (!value.empty()) {
-      const auto comma = value.find(',');
-      auto one = value.substr(0, comma);
-      while (one.starts_with(' ') || one.starts_with('\t')) one.remove_prefix(1);
-      while (one.ends_with(' ') || one.ends_with('\t')) one.remove_suffix(1);
-      if (!one.empty()) all.push_back(one);
-      value = comma == std::string_view::npos ? std::string_view() : value.substr(comma + 1);
-    }
+    for (const auto element : text::split(value, ','))
+      if (const auto one = text::trim_blanks(element); !one.empty()) all.push_back(one);
   }
   return all;
 }

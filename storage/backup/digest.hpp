@@ -3,6 +3,8 @@
 #include <string>
 #include <string_view>
 
+struct evp_md_ctx_st;
+
 namespace troupe::storage::backup {
 
 /// SHA-256 of bytes that come in pieces.
@@ -10,16 +12,12 @@ class digest {
 public:
   static constexpr std::size_t bytes = 32;
   digest();
-  ~digest();
-  digest(const digest&) = delete;
-  digest& operator=(const digest&) = delete;
   void add(std::string_view piece);
   /// `bytes` long. Ends it: nothing may be added afterwards.
   [[nodiscard]] std::string finish();
 
 private:
-  struct context;
-  std::unique_ptr<context> context_;
+  std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> context_;
 };
 
 } // namespace troupe::storage::backup

@@ -89,4 +89,6 @@ result<void> memory_engine::write(const batch& changes, durability) {
 
 result<void> memory_engine::flush(bool) { return {}; }
 
+std::unique_ptr<engine> open_memory(const options& o) { return std::make_unique<memory_engine>(o.families.size()); }
+
 } // namespace troupe::storage::engine

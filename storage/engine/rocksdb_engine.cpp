@@ -376,4 +376,6 @@ result<void> rocksdb_engine::verify() const {
   return {};
 }
 
+result<std::unique_ptr<engine>> open_rocksdb(const options& o) { return rocksdb_engine::open(o); }
+
 } // namespace troupe::storage::engine

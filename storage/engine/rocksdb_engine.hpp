@@ -11,7 +11,7 @@ namespace troupe::storage::engine {
 /// Maps what RocksDB says to our errors; never called with an OK status.
 [[nodiscard]] failure from_status(const rocksdb::Status& s, std::string_view doing);
 
-/// Included by engine.cpp only: nothing else in the project sees a RocksDB header.
+/// Use `open_rocksdb`, so that no RocksDB header is needed outside this directory.
 class rocksdb_engine final : public engine {
 public:
   static result<std::unique_ptr<engine>> open(const options& o);

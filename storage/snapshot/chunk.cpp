@@ -1,5 +1,6 @@
 #include "storage/snapshot/chunk.hpp"
 #include "storage/engine/checksum.hpp"
+#include "storage/snapshot/record.hpp"
 #include <cstring>
 #include <fmt/format.h>
 
@@ -10,15 +11,10 @@ namespace {
 constexpr std::string_view magic = "TSNP";
 constexpr char format_version = 1;
 
-template <class T> void append(std::string& out, T x) { out.append(reinterpret_cast<const char*>(&x), sizeof x); }
 template <class T> T load(std::string_view bytes, std::size_t at) {
   T x;
   std::memcpy(&x, bytes.data() + at, sizeof x);
   return x;
-}
-
-engine::failure fail(engine::errc code, std::string detail) {
-  return engine::failure(engine::error{code, "snapshot: " + std::move(detail)});
 }
 
 } // namespace
@@ -29,9 +25,9 @@ std::string frame(chunk_kind kind, std::uint32_t number, std::string_view payloa
   out.reserve(chunk_header_bytes + payload.size());
   out.push_back(format_version);
   out.push_back(static_cast<char>(kind));
-  append(out, number);
-  append(out, static_cast<std::uint32_t>(payload.size()));
-  append(out, engine::crc32c(payload, engine::crc32c(out)));
+  append_number(out, number);
+  append_number(out, static_cast<std::uint32_t>(payload.size()));
+  append_number(out, engine::crc32c(payload, engine::crc32c(out)));
   out.append(payload);
   return out;
 }

@@ -4,14 +4,6 @@
 
 namespace troupe::storage::snapshot {
 
-namespace {
-
-engine::failure fail(engine::errc code, std::string detail) {
-  return engine::failure(engine::error{code, "snapshot: " + std::move(detail)});
-}
-
-} // namespace
-
 engine::result<void> importer::accept(const chunk& c) {
   engine::result<void> ok;
   if (phase_ == phase::failed || phase_ == phase::finished) return fail(engine::errc::invalid, "unexpected chunk");

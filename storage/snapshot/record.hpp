@@ -1,4 +1,5 @@
 #pragma once
+#include "storage/engine/error.hpp"
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -6,6 +7,10 @@
 
 /// Fields of payloads: little-endian integers of fixed size, text with a 32-bit length in front.
 namespace troupe::storage::snapshot {
+
+inline engine::failure fail(engine::errc code, const std::string& detail) {
+  return engine::failure(engine::error{code, "snapshot: " + detail});
+}
 
 template <class T> void append_number(std::string& out, T x) {
   out.append(reinterpret_cast<const char*>(&x), sizeof x);

@@ -1,6 +1,7 @@
 #include "net/certificates/jwt.hpp"
 #include "policies/text/base64.hpp"
 #include <boost/json.hpp>
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <random>
 
@@ -23,7 +24,7 @@ const keys& all() {
 TEST(jwt, both_algorithms_verify_what_they_signed) {
   for (const auto& signer : {all().ec, all().rsa}) {
     const auto token = sign_token(claims, signer).value();
-    EXPECT_TRUE(looks_like_token(token));
+    EXPECT_THAT(token, testing::MatchesRegex("[-_a-zA-Z0-9]+(\\.[-_a-zA-Z0-9]+){2}"));
     const auto read = all().both.verify_token(token);
     ASSERT_TRUE(read.has_value()) << read.error().message;
     EXPECT_EQ(*read, claims);

@@ -1,4 +1,4 @@
-#include "net/cni/result.hpp"
+#include "net/cni/plugin.hpp"
 #include <gtest/gtest.h>
 #include <random>
 

@@ -1,4 +1,4 @@
-#include "net/curl/proxy.hpp"
+#include "net/curl/url.hpp"
 #include <gtest/gtest.h>
 #include <map>
 

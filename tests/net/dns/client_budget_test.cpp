@@ -1,4 +1,4 @@
-#include "net/dns/client_budget.hpp"
+#include "net/dns/server.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::dns {

@@ -1,4 +1,4 @@
-#include "net/dns/name.hpp"
+#include "net/dns/message.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::dns {

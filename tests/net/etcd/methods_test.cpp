@@ -1,4 +1,4 @@
-#include "net/etcd/methods.hpp"
+#include "net/etcd/server.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::etcd {

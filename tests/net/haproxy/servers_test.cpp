@@ -1,4 +1,4 @@
-#include "net/haproxy/servers.hpp"
+#include "net/haproxy/daemon.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::haproxy {

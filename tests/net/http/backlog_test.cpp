@@ -1,4 +1,4 @@
-#include "net/http/backlog.hpp"
+#include "net/http/upgraded_stream.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::http {

@@ -1,4 +1,4 @@
-#include "net/nftables/filter_words.hpp"
+#include "net/nftables/filter.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::net::nftables {

@@ -1,4 +1,4 @@
-#include "net/spdy/dictionary.hpp"
+#include "net/spdy/header_block.hpp"
 #include <gtest/gtest.h>
 #include <zlib.h>
 

@@ -1,4 +1,4 @@
-#include "net/streams/tunnel.hpp"
+#include "net/streams/forward_session.hpp"
 #include "tests/net/streams/pipe.hpp"
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "storage/log/engine_log.hpp"
+#include "storage/log/log.hpp"
 #include "storage/log/journal.hpp"
 #include "storage/raft/encoding.hpp"
 #include <filesystem>

@@ -1,5 +1,5 @@
 #include "storage/log/journal.hpp"
-#include "storage/log/engine_log.hpp"
+#include "storage/log/log.hpp"
 #include <atomic>
 #include <filesystem>
 #include <fstream>

@@ -1,4 +1,4 @@
-#include "net/certificates/issuing.hpp"
+#include "net/certificates/openssl.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
 
