@@ -79,7 +79,9 @@ private:
                        }));
   }
 
-  void receive_length() { start_read(tcp_, asio::buffer(length_), step([this] { receive_message(); })); }
+  void receive_length() {
+    start_read(tcp_, asio::buffer(length_), step([this] { receive_message(); }));
+  }
 
   void receive_message() {
     in_.resize(static_cast<std::size_t>(length_[0] << 8 | length_[1]));
