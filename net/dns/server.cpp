@@ -8,6 +8,11 @@
 
 namespace troupe::net::dns {
 
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using asio::ip::udp;
+using boost::system::error_code;
+
 bool client_budget::take(std::uint32_t client) {
   auto found = taken_.find(client);
   if (found == taken_.end()) {
@@ -24,11 +29,6 @@ void client_budget::give(std::uint32_t client) {
   auto found = taken_.find(client);
   if (found != taken_.end() && --found->second == 0) taken_.erase(found);
 }
-
-namespace asio = boost::asio;
-using asio::ip::tcp;
-using asio::ip::udp;
-using boost::system::error_code;
 
 struct server::core : std::enable_shared_from_this<core> {
   core(asio::io_context& context, const server_config& c, resolver r)

@@ -1,5 +1,4 @@
 #include "net/nftables/filter_legacy.hpp"
-#include "net/nftables/filter.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>

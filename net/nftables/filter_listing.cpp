@@ -1,5 +1,4 @@
 #include "net/nftables/filter_listing.hpp"
-#include "net/nftables/filter.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>

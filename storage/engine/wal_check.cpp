@@ -157,10 +157,6 @@ result<void> check_manifest(const std::string& path) {
   return {};
 }
 
-} // namespace
-
-namespace {
-
 /// The logs of a directory, oldest first.
 result<std::vector<std::filesystem::path>> find_logs(const std::string& path) {
   std::vector<std::filesystem::path> logs;

@@ -1,7 +1,7 @@
 #include "tools/backup/restore_directory.hpp"
 #include "actors/framework/base/chance.hpp"
 #include "net/owned/directory.hpp"
-#include "storage/engine/rocksdb_engine.hpp"
+#include "storage/engine/engine.hpp"
 #include "storage/log/journal.hpp"
 #include "storage/mvcc/state.hpp"
 #include <filesystem>
