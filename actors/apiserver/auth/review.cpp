@@ -47,9 +47,8 @@ void review_handler::review_access(const operation_ptr& op, const api::json::obj
     return conclude_review(op, review, authorization::review_status(verdict));
   if (auto* extra = api::object_at(spec, {"extra"}))
     for (auto& member : *extra)
-      policies::validation::for_each_string(member.value().if_array(), [&](std::size_t, std::string_view value) {
+      for (const auto value : policies::validation::strings_in(member.value().if_array()))
         who.extra[std::string(member.key())].emplace_back(value);
-      });
   providers_.authorize(wanted, who, [=](const authorization::verdict& said) {
     conclude_review(op, review, authorization::review_status(said));
   });

@@ -1,11 +1,8 @@
 #include "policies/apiserver/admission/amounts.hpp"
-#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 
 namespace troupe::policies::admission {
 
 namespace json = api::json;
-
-resource_amounts read_amounts(const json::object* list) { return defaulting::read_amounts(list); }
 
 resource_amounts pod_amounts(const json::object& pod, std::string_view list) {
   auto* spec = api::object_at(pod, {"spec"});

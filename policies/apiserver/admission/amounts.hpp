@@ -1,10 +1,11 @@
 #pragma once
 #include "policies/apiserver/interface/resource_quota.hpp"
+#include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 
 namespace troupe::policies::admission {
 
-/// The amounts of a resource list; entries that are no quantities are left out.
-[[nodiscard]] resource_amounts read_amounts(const api::json::object* list);
+using defaulting::read_amounts;
+
 /// What a pod takes at its peak: its containers and sidecars together, or the largest init container, and overhead.
 /// Amounts of the pod as a whole go before those of its containers. `list` is "requests" or "limits".
 [[nodiscard]] resource_amounts pod_amounts(const api::json::object& pod, std::string_view list);

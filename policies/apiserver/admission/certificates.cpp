@@ -40,12 +40,6 @@ bool has_organization(std::string_view der, std::string_view name) {
   return false;
 }
 
-bool same_status(const request& req, std::string_view field) {
-  static const json::value nothing;
-  auto *now = api::find(*req.object, {"status", field}), *old = api::find(*req.old, {"status", field});
-  return api::semantically_equal(now ? *now : nothing, old ? *old : nothing);
-}
-
 /// Nobody becomes an administrator of the cluster by a certificate that somebody approves in passing.
 outcome check_subject(const request& req) {
   if (api::string_at(*req.object, {"spec", "signerName"}) != client_signer) return {};
@@ -64,7 +58,8 @@ outcome check_certificates(const request& req) {
   auto signer = api::string_at(*req.old, {"spec", "signerName"});
   if (req.subresource == "approval" && !may_with_signer(req, "approve", signer))
     return refuse(req, fmt::format("user not permitted to approve requests with signerName \"{}\"", signer));
-  bool signs = req.subresource == "status" && !(same_status(req, "certificate") && same_status(req, "conditions"));
+  const auto same = [&](std::string_view field) { return same_at(*req.object, *req.old, {"status", field}); };
+  const bool signs = req.subresource == "status" && !(same("certificate") && same("conditions"));
   if (signs && !may_with_signer(req, "sign", signer))
     return refuse(req, fmt::format("user not permitted to sign requests with signerName \"{}\"", signer));
   return {};

@@ -5,23 +5,20 @@
 namespace troupe::policies::admission {
 
 api::failure refuse(const request& req, std::string_view why) {
+  const api::view object(req.object);
   std::string_view name = req.name;
-  if (name.empty()) {
-    name = "Unknown";
-    if (req.object) {
-      auto given = api::string_at(*req.object, {"metadata", "name"}),
-           base = api::string_at(*req.object, {"metadata", "generateName"});
-      if (!given.empty())
-        name = given;
-      else if (!base.empty())
-        name = base;
-    }
-  }
+  for (const auto* field : {"name", "generateName"})
+    if (name.empty()) name = api::string_at(object.document(), {"metadata", field});
+  if (name.empty()) name = "Unknown";
   return api::failure(api::forbidden(req.resource, name, why));
 }
 
-bool about_pod(const request& req) {
-  return req.resource.group.empty() && req.resource.resource == "pods" && req.subresource.empty();
+bool is_about(const request& req, const api::group_resource& type, std::string_view subresource) {
+  return req.resource == type && req.subresource == subresource;
+}
+
+bool creates(const request& req, const api::group_resource& type) {
+  return req.what == operation::create && is_about(req, type);
 }
 
 namespace {

@@ -21,22 +21,18 @@ api::object_ptr default_of(const std::vector<api::object_ptr>& classes, std::str
   return best;
 }
 
-bool about(const request& req, std::string_view group, std::string_view resource) {
-  return req.resource.group == group && req.resource.resource == resource && req.subresource.empty();
-}
-
 } // namespace
 
 void apply_default_classes(request& req, const lookup& view) {
   if (req.what != operation::create) return;
   auto& object = *req.object;
-  if (about(req, "", "persistentvolumeclaims")) {
+  if (is_about(req, types::claims)) {
     if (api::find(object, {"spec", "storageClassName"}) ||
         api::find(object, {"metadata", "annotations", "volume.beta.kubernetes.io/storage-class"}))
       return;
     if (auto found = default_of(view.list(types::storage_classes), "storageclass.kubernetes.io/is-default-class"))
       api::set_at(object, {"spec", "storageClassName"}, json::value(found->name()));
-  } else if (about(req, "networking.k8s.io", "ingresses")) {
+  } else if (is_about(req, {"networking.k8s.io", "ingresses"})) {
     if (api::find(object, {"spec", "ingressClassName"}) ||
         api::find(object, {"metadata", "annotations", "kubernetes.io/ingress.class"}))
       return;
@@ -46,7 +42,7 @@ void apply_default_classes(request& req, const lookup& view) {
 }
 
 outcome check_claim_growth(const request& req, const lookup& view) {
-  if (!about(req, "", "persistentvolumeclaims") || req.what != operation::update || !req.old) return {};
+  if (!is_about(req, types::claims) || req.what != operation::update || !req.old) return {};
   auto size = [](const json::object& claim) {
     return api::quantity::parse(api::string_at(claim, {"spec", "resources", "requests", "storage"}, "0"));
   };

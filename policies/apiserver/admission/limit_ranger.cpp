@@ -10,15 +10,7 @@ namespace {
 
 using strings = std::vector<std::string>;
 
-bool about_claim(const request& req) {
-  return req.resource.group.empty() && req.resource.resource == "persistentvolumeclaims" && req.subresource.empty();
-}
-
-template <class Act> void for_each_limit(const api::object& range, Act act) {
-  if (auto* limits = api::array_at(range.spec(), {"limits"}))
-    for (auto& limit : *limits)
-      if (auto* object = limit.if_object()) act(*object, api::string_at(*object, {"type"}));
-}
+auto limits_of(const api::object& range) { return objects_in(api::array_at(range.spec(), {"limits"})); }
 
 /// Sets what a container leaves out; gives the names that were set.
 strings fill(json::object& container, std::string_view list, const json::object& defaults) {
@@ -37,38 +29,30 @@ strings fill(json::object& container, std::string_view list, const json::object&
 std::size_t rules_for_containers(const json::object& pod, const std::vector<api::object_ptr>& ranges) {
   std::size_t rules = 0;
   for (auto& range : ranges)
-    for_each_limit(*range, [&](const json::object& limit, std::string_view) {
+    for (auto& limit : limits_of(*range))
       for (auto& member : limit)
         if (auto* amounts = member.value().if_object()) rules += amounts->size();
-    });
   return rules *
          (api::list_at(pod, {"spec", "containers"}).size() + api::list_at(pod, {"spec", "initContainers"}).size());
 }
 
 void apply_defaults(json::object& pod, const api::object& range, strings& notes) {
   json::object requests, limits;
-  for_each_limit(range, [&](const json::object& limit, std::string_view type) {
-    if (type != "Container") return;
-    if (auto* list = api::object_at(limit, {"defaultRequest"}))
-      for (auto& m : *list)
-        requests[m.key()] = m.value();
-    if (auto* list = api::object_at(limit, {"default"}))
-      for (auto& m : *list)
-        limits[m.key()] = m.value();
-  });
-  for (auto [list, word] : {std::pair{"containers", "container"}, {"initContainers", "init container"}}) {
-    auto* containers = pod["spec"].get_object().if_contains(list);
-    if (!containers || !containers->is_array()) continue;
-    for (auto& element : containers->get_array()) {
-      auto* container = element.if_object();
-      if (!container) continue;
-      auto name = std::string(api::string_at(*container, {"name"}));
-      if (auto set = fill(*container, "requests", requests); !set.empty())
-        notes.push_back(fmt::format("{} request for {} {}", fmt::join(set, ", "), word, name));
-      if (auto set = fill(*container, "limits", limits); !set.empty())
-        notes.push_back(fmt::format("{} limit for {} {}", fmt::join(set, ", "), word, name));
-    }
+  for (auto& limit : limits_of(range)) {
+    if (api::string_at(limit, {"type"}) != "Container") continue;
+    for (auto& m : object_or_empty(limit, {"defaultRequest"}))
+      requests[m.key()] = m.value();
+    for (auto& m : object_or_empty(limit, {"default"}))
+      limits[m.key()] = m.value();
   }
+  for (auto [list, word] : {std::pair{"containers", "container"}, {"initContainers", "init container"}})
+    defaulting::each(pod["spec"].get_object(), list, [&, word = word](json::object& container) {
+      auto name = std::string(api::string_at(container, {"name"}));
+      if (auto set = fill(container, "requests", requests); !set.empty())
+        notes.push_back(fmt::format("{} request for {} {}", fmt::join(set, ", "), word, name));
+      if (auto set = fill(container, "limits", limits); !set.empty())
+        notes.push_back(fmt::format("{} limit for {} {}", fmt::join(set, ", "), word, name));
+    });
 }
 
 const api::quantity* find(const resource_amounts& amounts, const std::string& name) {
@@ -129,10 +113,10 @@ void check_pod(strings& errors, const json::object& pod, const json::object& lim
   if (type == "Pod")
     return check_amounts(errors, limit, type, pod_amounts(pod, "requests"), pod_amounts(pod, "limits"));
   if (type != "Container") return;
-  for_each_container(pod, {"containers", "initContainers"}, [&](const json::object& container) {
-    check_amounts(errors, limit, type, read_amounts(api::object_at(container, {"resources", "requests"})),
-                  read_amounts(api::object_at(container, {"resources", "limits"})));
-  });
+  for (auto list : {"containers", "initContainers"})
+    for (auto& container : objects_in(api::array_at(pod, {"spec", list})))
+      check_amounts(errors, limit, type, read_amounts(api::object_at(container, {"resources", "requests"})),
+                    read_amounts(api::object_at(container, {"resources", "limits"})));
 }
 
 /// Claims have requests only.
@@ -154,7 +138,7 @@ void check_claim(strings& errors, const json::object& claim, const json::object&
 } // namespace
 
 outcome apply_limit_ranges(request& req, const lookup& view) {
-  if (!about_pod(req) || req.what != operation::create || !api::object_at(*req.object, {"spec"})) return {};
+  if (!creates(req, types::pods) || !api::object_at(*req.object, {"spec"})) return {};
   const auto ranges = view.list(types::limit_ranges, req.ns);
   constexpr std::size_t rules_max = 100'000;
   if (const auto rules = rules_for_containers(*req.object, ranges); rules > rules_max)
@@ -171,16 +155,13 @@ outcome apply_limit_ranges(request& req, const lookup& view) {
 }
 
 outcome check_limit_ranges(const request& req, const lookup& view) {
-  bool pod = (about_pod(req) && req.what == operation::create) || resizes_pod(req);
-  if (!pod && !(about_claim(req) && (req.what == operation::create || req.what == operation::update))) return {};
+  bool pod = creates(req, types::pods) || resizes_pod(req);
+  if (!pod && !(is_about(req, types::claims) && (req.what == operation::create || req.what == operation::update)))
+    return {};
   for (auto& range : view.list(types::limit_ranges, req.ns)) {
     strings errors;
-    for_each_limit(*range, [&](const json::object& limit, std::string_view type) {
-      if (pod)
-        check_pod(errors, *req.object, limit, type);
-      else
-        check_claim(errors, *req.object, limit, type);
-    });
+    for (auto& limit : limits_of(*range))
+      (pod ? check_pod : check_claim)(errors, *req.object, limit, api::string_at(limit, {"type"}));
     if (errors.empty()) continue;
     return refuse(req, errors.size() == 1 ? errors.front() : fmt::format("[{}]", fmt::join(errors, ", ")));
   }

@@ -21,25 +21,10 @@ std::optional<std::string_view> asking_node(const user& by) {
   return std::string_view(by.name).substr(prefix.size());
 }
 
-bool same(const request& req, std::initializer_list<std::string_view> where) {
-  static const json::value nothing;
-  auto *now = api::find(*req.object, where), *before = api::find(*req.old, where);
-  return api::semantically_equal(now ? *now : nothing, before ? *before : nothing);
-}
-
 /// The operation as Kubernetes writes it.
 std::string_view word(operation what) {
-  switch (what) {
-  case operation::create:
-    return "CREATE";
-  case operation::update:
-    return "UPDATE";
-  case operation::remove:
-    return "DELETE";
-  case operation::connect:
-    return "CONNECT";
-  }
-  return "";
+  constexpr std::string_view words[] = {"CREATE", "UPDATE", "DELETE", "CONNECT"};
+  return words[static_cast<std::size_t>(what)];
 }
 
 std::string_view node_of(corev1::pod pod) { return pod.spec().node_name(); }
@@ -104,9 +89,9 @@ outcome check_pod_status(const request& req, std::string_view node) {
   if (node_of(req.old) != node)
     return refuse(
         req, fmt::format("node \"{}\" can only update pod status for pods with spec.nodeName set to itself", node));
-  if (!same(req, {"metadata", "labels"}))
+  if (!same_at(*req.object, *req.old, {"metadata", "labels"}))
     return refuse(req, fmt::format("node \"{}\" cannot update labels through pod status", node));
-  if (!same(req, {"status", "resourceClaimStatuses"}))
+  if (!same_at(*req.object, *req.old, {"status", "resourceClaimStatuses"}))
     return refuse(req, fmt::format("node \"{}\" cannot update resource claim statues", node));
   return {};
 }
@@ -166,13 +151,13 @@ outcome check_node(const request& req, std::string_view node) {
     return {};
   }
   if (req.what != operation::update || !req.old) return {};
-  if (configured && !same(req, {"spec", "configSource"}))
+  if (configured && !same_at(*req.object, *req.old, {"spec", "configSource"}))
     return refuse(req,
                   fmt::format("node \"{}\" is not allowed to update configSource to a new non-nil configSource", node));
-  if (!same(req, {"spec", "taints"}))
+  if (!same_at(*req.object, *req.old, {"spec", "taints"}))
     return refuse(req, fmt::format("node \"{}\" is not allowed to modify taints", node));
   if (!labels.empty()) return refuse(req, fmt::format("is not allowed to modify labels: {}", fmt::join(labels, ", ")));
-  if (!same(req, {"metadata", "ownerReferences"}))
+  if (!same_at(*req.object, *req.old, {"metadata", "ownerReferences"}))
     return refuse(req, fmt::format("node \"{}\" is not allowed to modify ownerReferences", node));
   return {};
 }
@@ -193,10 +178,8 @@ outcome check_claim(const request& req, std::string_view node) {
   auto now = stripped(*req.object), before = stripped(*req.old);
   if (api::semantically_equal(now, before)) return {};
   std::vector<std::string_view> fields;
-  for (std::string_view field : {"metadata", "spec", "status"}) {
-    auto *a = now.if_contains(field), *b = before.if_contains(field);
-    if (!api::semantically_equal(a ? *a : json::value(), b ? *b : json::value())) fields.push_back(field);
-  }
+  for (std::string_view field : {"metadata", "spec", "status"})
+    if (!same_at(now, before, {field})) fields.push_back(field);
   return refuse(req, fmt::format("node \"{}\" is not allowed to update fields other than status.capacity and "
                                  "status.conditions: {}",
                                  node, fmt::join(fields, ", ")));
@@ -253,7 +236,7 @@ void find_restricted(const request& req, references& out) {
   auto node = asking_node(req.by);
   if (!node || node->empty() || !req.resource.group.empty() || !req.object) return;
   auto& resource = req.resource.resource;
-  if (about_pod(req) && req.what == operation::create) out.push_back({types::nodes, {"", std::string(*node)}});
+  if (creates(req, types::pods)) out.push_back({types::nodes, {"", std::string(*node)}});
   if (resource == "pods" && req.subresource == "eviction") out.push_back({types::pods, {req.ns, req.name}});
   if (resource != "serviceaccounts" || req.subresource != "token") return;
   auto name = api::string_at(*req.object, {"spec", "boundObjectRef", "name"});

@@ -1,4 +1,5 @@
 #include "policies/apiserver/admission/optional_plugins.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/admission/chain.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 #include <algorithm>
@@ -10,12 +11,9 @@ namespace {
 
 constexpr std::string_view deny_external_ips_name = "DenyServiceExternalIPs";
 
-std::set<std::string_view> external_ips_of(const json::object* service) {
-  std::set<std::string_view> out;
-  if (auto* list = service ? api::array_at(*service, {"spec", "externalIPs"}) : nullptr)
-    for (auto& each : *list)
-      if (each.is_string()) out.emplace(each.get_string());
-  return out;
+std::set<std::string_view> external_ips_of(corev1::service service) {
+  const auto ips = service.spec().external_ips();
+  return {ips.begin(), ips.end()};
 }
 
 /// A Service may keep or drop the external IPs that it has, but it gets no new ones.

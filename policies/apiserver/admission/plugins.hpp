@@ -1,10 +1,12 @@
 #pragma once
 #include "policies/api/status.hpp"
+#include "policies/apiserver/defaulting/fill.hpp"
 #include "policies/apiserver/interface/admission_attributes.hpp"
 
 namespace troupe::policies::admission {
 
 namespace json = api::json;
+using defaulting::ensure_array, validation::object_or_empty, validation::objects_in, validation::same_at;
 using outcome = api::result<void>;
 using references = std::vector<reference>;
 
@@ -56,15 +58,8 @@ void protect_storage(request& req);
 
 /// 403 in the words of admission: the name is that of the URL, of the object, or its generateName.
 [[nodiscard]] api::failure refuse(const request& req, std::string_view why);
-/// True for a write of a Pod itself, not of a subresource.
-[[nodiscard]] bool about_pod(const request& req);
-/// Calls `act` with each container of the lists in a pod's spec.
-template <class Act>
-void for_each_container(const json::object& pod, std::initializer_list<std::string_view> lists, Act act) {
-  for (auto list : lists)
-    if (auto* containers = api::array_at(pod, {"spec", list}))
-      for (auto& container : *containers)
-        if (auto* object = container.if_object()) act(*object);
-}
+[[nodiscard]] bool is_about(const request& req, const api::group_resource& type, std::string_view subresource = {});
+/// Whether the request creates an object of this type.
+[[nodiscard]] bool creates(const request& req, const api::group_resource& type);
 
 } // namespace troupe::policies::admission

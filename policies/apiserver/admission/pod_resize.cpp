@@ -5,8 +5,7 @@
 namespace troupe::policies::admission {
 
 bool resizes_pod(const request& req) {
-  return req.resource.group.empty() && req.resource.resource == "pods" && req.subresource == "resize" &&
-         req.what == operation::update && req.old;
+  return is_about(req, types::pods, "resize") && req.what == operation::update && req.old;
 }
 
 void find_resized_node(const request& req, references& out) {

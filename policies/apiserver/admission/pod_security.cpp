@@ -78,9 +78,7 @@ outcome judge(const request& req, const api::object& space, const json::object& 
     if (enforced) annotate(req, "enforce-policy", security::text_of(asked.enforce));
     return {};
   }
-  const json::object none;
-  auto *metadata = api::object_at(pod, {"metadata"}), *spec = api::object_at(pod, {"spec"});
-  security::subject subject{metadata ? *metadata : none, spec ? *spec : none};
+  security::subject subject{object_or_empty(pod, {"metadata"}), validation::spec_of(pod)};
   std::vector<std::pair<security::standard, std::string>> judged; // most namespaces ask for one thing only
   auto violations = [&](std::string_view verb, const security::standard& by) {
     auto known = std::find_if(judged.begin(), judged.end(), [&](auto& j) { return j.first == by; });

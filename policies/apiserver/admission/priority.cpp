@@ -40,13 +40,13 @@ void keep_priority(request& req) {
 } // namespace
 
 void find_priority_class(const request& req, references& out) {
-  if (!about_pod(req) || req.what != operation::create) return;
+  if (!creates(req, types::pods)) return;
   if (auto name = api::string_at(*req.object, {"spec", "priorityClassName"}); !name.empty())
     out.push_back({types::priority_classes, {"", std::string(name)}});
 }
 
 outcome apply_priority(request& req, const lookup& view) {
-  if (!about_pod(req)) return {};
+  if (!is_about(req, types::pods)) return {};
   if (req.what == operation::update) return keep_priority(req), outcome{};
   if (req.what != operation::create) return {};
   auto& spec = api::ensure_object(*req.object, {"spec"});

@@ -33,13 +33,13 @@ outcome select_nodes(const request& req, json::object& spec, const json::object&
 } // namespace
 
 void find_runtime_class(const request& req, references& out) {
-  if (!about_pod(req) || req.what != operation::create) return;
+  if (!creates(req, types::pods)) return;
   if (auto name = api::string_at(*req.object, {"spec", "runtimeClassName"}); !name.empty())
     out.push_back({types::runtime_classes, {"", std::string(name)}});
 }
 
 outcome apply_runtime_class(request& req, const lookup& view) {
-  if (!about_pod(req) || req.what != operation::create) return {};
+  if (!creates(req, types::pods)) return {};
   auto& spec = api::ensure_object(*req.object, {"spec"});
   auto name = std::string(api::string_at(spec, {"runtimeClassName"}));
   auto* said = api::object_at(spec, {"overhead"});

@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::string_view mount_path = "/var/run/secrets/kubernetes.io/serviceaccount",
                            volume_prefix = "kube-api-access-";
-constexpr int token_seconds = 3607; ///< an hour and a bit, which tells it from tokens that pods ask for themselves
 
 bool mirror(corev1::pod pod) { return pod.annotations().contains("kubernetes.io/config.mirror"); }
 
@@ -22,29 +21,18 @@ std::string random_volume_name(const request& req) {
   return out;
 }
 
+/// The lifetime of 3,607 seconds distinguishes this token from those that pods request themselves.
 json::object token_volume(std::string_view name) {
-  json::array sources;
-  sources.push_back(
-      json::object{{"serviceAccountToken", json::object{{"expirationSeconds", token_seconds}, {"path", "token"}}}});
-  sources.push_back(json::object{
-      {"configMap", json::object{{"name", "kube-root-ca.crt"},
-                                 {"items", json::array{json::object{{"key", "ca.crt"}, {"path", "ca.crt"}}}}}}});
-  sources.push_back(json::object{
-      {"downwardAPI", json::object{{"items", json::array{json::object{
-                                                 {"path", "namespace"},
-                                                 {"fieldRef", json::object{{"apiVersion", "v1"},
-                                                                           {"fieldPath", "metadata.namespace"}}}}}}}}});
-  return {{"name", name}, {"projected", json::object{{"defaultMode", 0644}, {"sources", std::move(sources)}}}};
+  static const auto projected = json::parse(R"({"defaultMode": 420, "sources": [
+      {"serviceAccountToken": {"expirationSeconds": 3607, "path": "token"}},
+      {"configMap": {"name": "kube-root-ca.crt", "items": [{"key": "ca.crt", "path": "ca.crt"}]}},
+      {"downwardAPI": {"items": [
+        {"path": "namespace", "fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.namespace"}}]}}]})");
+  return {{"name", name}, {"projected", projected}};
 }
 
 bool mounted(corev1::container container) {
   return std::ranges::any_of(container.volume_mounts(), [](auto mount) { return mount.mount_path() == mount_path; });
-}
-
-json::array& list_in(json::object& parent, std::string_view name) {
-  auto& value = parent[name];
-  if (!value.is_array()) value.emplace_array();
-  return value.get_array();
 }
 
 void mount_token(request& req) {
@@ -56,18 +44,14 @@ void mount_token(request& req) {
   bool made = name.empty();
   if (made) name = random_volume_name(req);
   bool needed = false;
-  for (auto list : {"initContainers", "containers"}) {
-    auto* containers = spec.if_contains(list);
-    if (!containers || !containers->is_array()) continue;
-    for (auto& element : containers->get_array()) {
-      auto* container = element.if_object();
-      if (!container || mounted(*container)) continue;
-      list_in(*container, "volumeMounts")
+  for (auto list : {"initContainers", "containers"})
+    defaulting::each(spec, list, [&](json::object& container) {
+      if (mounted(container)) return;
+      ensure_array(container, "volumeMounts")
           .push_back(json::object{{"name", name}, {"readOnly", true}, {"mountPath", mount_path}});
       needed = true;
-    }
-  }
-  if (needed && made) list_in(spec, "volumes").push_back(token_volume(name));
+    });
+  if (needed && made) ensure_array(spec, "volumes").push_back(token_volume(name));
 }
 
 bool wants_token(corev1::pod pod, corev1::service_account account) {
@@ -133,8 +117,7 @@ outcome check_secrets(const request& req, corev1::pod_spec spec, const api::obje
 
 /// A request for ephemeral containers.
 bool debugs(const request& req) {
-  return req.resource.group.empty() && req.resource.resource == "pods" && req.subresource == "ephemeralcontainers" &&
-         req.what == operation::update;
+  return is_about(req, types::pods, "ephemeralcontainers") && req.what == operation::update;
 }
 
 outcome check_mirror(const request& req, corev1::pod_spec spec) {
@@ -151,13 +134,13 @@ outcome check_mirror(const request& req, corev1::pod_spec spec) {
 } // namespace
 
 void find_service_account(const request& req, references& out) {
-  if (!debugs(req) && (!about_pod(req) || req.what != operation::create || mirror(*req.object))) return;
+  if (!debugs(req) && (!creates(req, types::pods) || mirror(*req.object))) return;
   auto name = corev1::pod(req.object).spec().service_account_name();
   out.push_back({types::service_accounts, {req.ns, std::string(name.empty() ? "default" : name)}});
 }
 
 outcome apply_service_account(request& req, const lookup& view) {
-  if (!about_pod(req) || req.what != operation::create || mirror(*req.object)) return {};
+  if (!creates(req, types::pods) || mirror(*req.object)) return {};
   auto& spec = api::ensure_object(*req.object, {"spec"});
   if (api::string_at(spec, {"serviceAccountName"}).empty()) {
     spec["serviceAccountName"] = "default";
@@ -177,7 +160,7 @@ outcome apply_service_account(request& req, const lookup& view) {
 
 outcome check_service_account(const request& req, const lookup& view) {
   const bool debugging = debugs(req);
-  if (!debugging && (!about_pod(req) || req.what != operation::create)) return {};
+  if (!debugging && !creates(req, types::pods)) return {};
   const corev1::pod pod(req.object);
   if (!debugging && mirror(pod)) return check_mirror(req, pod.spec());
   const auto name = pod.spec().service_account_name();

@@ -52,9 +52,7 @@ bool driver_takes_token_for(const request& req, const lookup& view, corev1::pod 
 } // namespace
 
 void find_token_takers(const request& req, const lookup& view, references& out) {
-  if (!req.resource.group.empty() || req.resource.resource != "serviceaccounts" || req.subresource != "token" ||
-      !req.by.name.starts_with("system:node:"))
-    return;
+  if (!is_about(req, types::service_accounts, "token") || !req.by.name.starts_with("system:node:")) return;
   const auto pod = view.find(types::pods, {req.ns, std::string(token_spec(req).bound_object_ref().name())});
   if (!pod || takes_token_for(*pod, token_spec(req).audiences()[0])) return;
   for (const auto volume : corev1::pod(*pod).spec().volumes())

@@ -28,7 +28,8 @@ expressions::expressions(const json::object& spec, const cel::type_ptr& object, 
   auto known = of_conditions;
   known.push_back({"variables", cel::object_type("kubernetes.variables", {})});
   auto each_of = [&](std::string_view list, const std::function<void(const json::object&)>& act) {
-    validation::for_each(api::array_at(spec, {list}), [&](std::size_t, const json::object& entry) { act(entry); });
+    for (const auto& entry : validation::objects_in(api::array_at(spec, {list})))
+      act(entry);
   };
   each_of("variables", [&](const json::object& entry) {
     auto name = "variables." + std::string(api::string_at(entry, {"name"}));

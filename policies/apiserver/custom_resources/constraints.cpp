@@ -167,9 +167,8 @@ private:
     for (auto& member : members)
       if (auto* known = of_.member(member.key()))
         check_constraints(out_, at_ / member.key(), member.value(), former_member(before_, member.key()), *known);
-    validation::for_each_string(of_.required, [&](std::size_t, std::string_view name) {
+    for (const auto name : validation::strings_in(of_.required))
       if (!members.contains(name)) out_.push_back({field_error_type::required, (at_ / name).text(), {}, {}});
-    });
     if (of_.is_resource && api::bool_at(*of_.source, {"x-kubernetes-embedded-resource"})) check_embedded(members);
   }
 

@@ -25,8 +25,8 @@ std::string_view accepted_name(const api::object& definition, std::string_view w
 
 std::vector<std::string> accepted_names(const api::object& definition, std::string_view which) {
   std::vector<std::string> out;
-  validation::for_each_string(api::array_at(definition.status(), {"acceptedNames", which}),
-                              [&](std::size_t, std::string_view name) { out.emplace_back(name); });
+  for (const auto name : validation::strings_in(api::array_at(definition.status(), {"acceptedNames", which})))
+    out.emplace_back(name);
   return out;
 }
 
@@ -70,9 +70,8 @@ void add_selectable_fields(schema::descriptor& type, const json::object& declare
 /// Clients only compare it with the one that they saw before.
 std::string storage_hash(const api::object& definition) {
   auto hash = schema::fingerprint(definition.name());
-  validation::for_each(api::array_at(definition.spec(), {"versions"}), [&](std::size_t, const json::object& declared) {
+  for (const auto& declared : validation::objects_in(api::array_at(definition.spec(), {"versions"})))
     if (api::bool_at(declared, {"storage"})) hash = schema::fingerprint(api::string_at(declared, {"name"}), hash);
-  });
   return text::encode_base64(fmt::format("{:016x}", hash).substr(8));
 }
 
@@ -198,11 +197,11 @@ std::string custom_version::deprecation_warning() const {
   if (!api::bool_at(declared_, {"deprecated"})) return {};
   if (declared_.contains("deprecationWarning")) return std::string(api::string_at(declared_, {"deprecationWarning"}));
   std::string_view better = kind_.version;
-  validation::for_each(api::array_at(definition_->spec(), {"versions"}), [&](std::size_t, const json::object& other) {
+  for (const auto& other : validation::objects_in(api::array_at(definition_->spec(), {"versions"}))) {
     auto name = api::string_at(other, {"name"});
     if (api::bool_at(other, {"served"}) && !api::bool_at(other, {"deprecated"}) && schema::is_preferred(name, better))
       better = name;
-  });
+  }
   auto out = fmt::format("{} {} is deprecated", kind_.api_version(), kind_.kind);
   return better == kind_.version ? out : fmt::format("{}; use {}/{} {}", out, kind_.group, better, kind_.kind);
 }
@@ -210,12 +209,12 @@ std::string custom_version::deprecation_warning() const {
 std::vector<std::string> finalizer_warnings(const json::object& body, const json::object* old) {
   std::vector<std::string> out;
   const auto before = api::string_set(old ? api::array_at(*old, {"metadata", "finalizers"}) : nullptr);
-  validation::for_each_string(api::array_at(body, {"metadata", "finalizers"}), [&](std::size_t, std::string_view name) {
-    if (validation::is_standard_or_qualified_finalizer(name) || before.contains(name)) return;
+  for (const auto name : validation::strings_in(api::array_at(body, {"metadata", "finalizers"}))) {
+    if (validation::is_standard_or_qualified_finalizer(name) || before.contains(name)) continue;
     out.push_back(fmt::format(R"(metadata.finalizers: "{}": prefer a domain-qualified finalizer name {}to avoid )"
                               "accidental conflicts with other finalizer writers",
                               name, name.find('.') == name.npos ? "" : "including a path (/) "));
-  });
+  }
   return out;
 }
 
@@ -224,9 +223,8 @@ std::vector<schema::descriptor> descriptors_of(const api::object_ptr& definition
   // Objects of a built-in type of that name lie at the same keys of the store.
   if (schema::registry::builtin().find_stored(api::parse_group_resource(definition->name()))) return out;
   if (!holds(*definition, "NamesAccepted") && !holds(*definition, "Established")) return out;
-  validation::for_each(api::array_at(definition->spec(), {"versions"}), [&](std::size_t, const json::object& declared) {
+  for (const auto& declared : validation::objects_in(api::array_at(definition->spec(), {"versions"})))
     out.push_back(descriptor_of(definition, declared));
-  });
   return out;
 }
 

@@ -35,12 +35,9 @@ void check_names(report& out, const field_path& at, const json::object& names, b
   }
   if (auto kind = api::string_at(names, {"kind"}); !kind.empty() && kind == api::string_at(names, {"listKind"}))
     out.invalid(at / "listKind", kind, "kind and listKind may not be the same");
-  for (auto member : {"shortNames", "categories"}) {
-    const auto list_at = at / member;
-    validation::for_each_string(api::array_at(names, {member}), [&](std::size_t i, std::string_view name) {
-      invalid_joined(out, list_at[i], name, validation::is_dns_1035_label(name));
-    });
-  }
+  for (auto member : {"shortNames", "categories"})
+    for (const auto& [name_at, name] : validation::strings_in(at, names, member))
+      invalid_joined(out, name_at, name, validation::is_dns_1035_label(name));
 }
 
 void check_group(report& out, const json::object& body) {
@@ -66,8 +63,7 @@ void check_group(report& out, const json::object& body) {
 }
 
 void check_columns(report& out, const field_path& at, const json::array* columns) {
-  validation::for_each(columns, [&](std::size_t i, const json::object& column) {
-    const auto one_at = at[i];
+  for (const auto& [one_at, column] : validation::objects_in(at, columns)) {
     auto one_of = [&](std::string_view member, std::initializer_list<std::string_view> all, bool required) {
       const auto said = api::string_at(column, {member});
       const auto demand = fmt::format("must be one of {}", fmt::join(all, ","));
@@ -81,7 +77,7 @@ void check_columns(report& out, const field_path& at, const json::array* columns
       out.required(one_at / "JSONPath");
     else if (path[0] != '.')
       out.invalid(one_at / "JSONPath", path, "must be a simple json path starting with .");
-  });
+  }
 }
 
 void check_scale(report& out, const field_path& at, const json::object& scale) {
@@ -100,13 +96,19 @@ void check_scale(report& out, const field_path& at, const json::object& scale) {
 
 void check_selectable(report& out, const field_path& at, const json::array* fields, const structural& root) {
   std::set<std::string_view> seen;
-  validation::for_each(fields, [&](std::size_t i, const json::object& field) {
-    const auto one_at = at[i], path_at = one_at / "jsonPath";
+  for (const auto& [one_at, field] : validation::objects_in(at, fields)) {
+    const auto path_at = one_at / "jsonPath";
     const auto text = api::string_at(field, {"jsonPath"});
-    if (text.empty()) return out.required(path_at);
+    if (text.empty()) {
+      out.required(path_at);
+      continue;
+    }
     auto path = text.find('[') == text.npos ? parse_member_path(text, &root)
                                             : tl::unexpected<std::string>("array notation is not allowed");
-    if (!path) return out.invalid(path_at, text, "is an invalid path: " + path.error());
+    if (!path) {
+      out.invalid(path_at, text, "is an invalid path: " + path.error());
+      continue;
+    }
     if (path->names.front() == "metadata") out.invalid(path_at, text, "must not point to fields in metadata");
     if (auto type = path->found->type;
         type != json_type::string && type != json_type::boolean && type != json_type::integer)
@@ -114,7 +116,7 @@ void check_selectable(report& out, const field_path& at, const json::array* fiel
                   "must point to a field of type string, boolean or integer. Enum string fields and strings with "
                   "formats are allowed.");
     if (!seen.insert(text).second) out.duplicate(path_at, text);
-  });
+  }
   if (seen.size() > selectable_fields_max) out.too_many(at, seen.size(), selectable_fields_max);
 }
 
@@ -173,12 +175,12 @@ void check_versions(report& out, const json::array* versions) {
   std::set<std::string_view> names;
   std::size_t stored = 0;
   json::array shown;
-  validation::for_each(versions, [&](std::size_t i, const json::object& version) {
-    check_version(out, *versions, i);
+  for (const auto& [at, version] : validation::objects_in(spec_at / "versions", versions)) {
+    check_version(out, *versions, at.index());
     names.insert(api::string_at(version, {"name"}));
     stored += api::bool_at(version, {"storage"}) ? 1 : 0;
     shown.emplace_back(api::string_at(version, {"name"}));
-  });
+  }
   if (names.size() < shown.size())
     out.invalid_shown(spec_at / "versions", json::serialize(shown), "must contain unique version names");
   if (stored != 1)
@@ -210,19 +212,18 @@ void check_stored_versions(report& out, const json::object& body) {
   if (!stored || stored->empty()) return out.invalid(at, shown, "must have at least one stored version");
   const auto listed = api::string_set(stored);
   std::set<std::string_view> known;
-  validation::for_each(api::array_at(body, {"spec", "versions"}), [&](std::size_t, const json::object& version) {
+  for (const auto& version : validation::objects_in(api::array_at(body, {"spec", "versions"}))) {
     const auto name = *known.insert(api::string_at(version, {"name"})).first;
     if (api::bool_at(version, {"storage"}) && !listed.contains(name))
       out.invalid(at, shown, fmt::format("must have the storage version {}", name));
-  });
-  validation::for_each_string(stored, [&](std::size_t i, std::string_view name) {
+  }
+  for (const auto& [name_at, name] : validation::strings_in(at, stored))
     if (!known.contains(name))
-      out.invalid(at[i], name,
+      out.invalid(name_at, name,
                   fmt::format("missing from spec.versions; {0} was previously a storage version, and must remain in "
                               "spec.versions until a storage migration ensures no data remains persisted in {0} and "
                               "removes {0} from status.storedVersions",
                               name));
-  });
 }
 
 } // namespace

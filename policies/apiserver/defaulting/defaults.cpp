@@ -28,4 +28,10 @@ void normalize_quantities(json::object& in, std::string_view name) {
       normalize_quantity(member.value());
 }
 
+void each(json::object& in, std::string_view name, absl::FunctionRef<void(json::object&)> act) {
+  if (auto* list = array_in(in, name))
+    for (auto& element : *list)
+      if (auto* entry = element.if_object()) act(*entry);
+}
+
 } // namespace troupe::policies::defaulting

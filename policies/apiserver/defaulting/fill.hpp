@@ -1,7 +1,8 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/api/quantity.hpp"
-#include "policies/apiserver/validation/report.hpp"
+#include "policies/apiserver/validation/fields.hpp"
+#include <absl/functional/function_ref.h>
 #include <string_view>
 
 /// The few ways in which a default looks at a member before it sets one.
@@ -50,12 +51,14 @@ inline json::object* need_object(json::object& in, std::string_view name) {
   return object_in(in, name);
 }
 
-/// Calls `act` with each object in the array member `name`, if there is one.
-template <class Act> void each(json::object& in, std::string_view name, Act act) {
-  if (auto* list = array_in(in, name))
-    for (auto& element : *list)
-      if (auto* entry = element.if_object()) act(*entry);
+/// Creates the list if it is missing, and replaces a field of another type.
+inline json::array& ensure_array(json::object& in, std::string_view name) {
+  auto& value = in[name];
+  return value.is_array() ? value.get_array() : value.emplace_array();
 }
+
+/// Calls `act` with each object in the array member `name`, if there is one.
+void each(json::object& in, std::string_view name, absl::FunctionRef<void(json::object&)> act);
 
 /// Rounds a quantity up to thousandths and writes it in its canonical form; other values stay.
 void normalize_quantity(json::value& value);

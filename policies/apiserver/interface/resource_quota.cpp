@@ -120,9 +120,7 @@ bool claim_in_scope(std::string_view scope, scope_selector selector, const json:
 }
 
 bool pod_in_scope(std::string_view scope, scope_selector selector, const json::object& pod) {
-  static const json::object none;
-  auto* spec = api::object_at(pod, {"spec"});
-  auto best_effort = strategy::qos_class(spec ? *spec : none) == "BestEffort";
+  auto best_effort = strategy::qos_class(validation::spec_of(pod)) == "BestEffort";
   bool ends = api::find(pod, {"spec", "activeDeadlineSeconds"});
   if (scope == "BestEffort") return best_effort;
   if (scope == "NotBestEffort") return !best_effort;
@@ -146,15 +144,15 @@ bool pod_in_scope(std::string_view scope, scope_selector selector, const json::o
 /// What a quota limits and each container has to say. Empty, or the text of what is missing.
 std::string missing_amounts(const json::object& pod, const resource_amounts& hard) {
   std::map<std::string, std::set<std::string>> missing;
-  for_each_container(pod, {"containers", "initContainers"}, [&](const json::object& container) {
-    for (auto& [name, amount] : hard) {
-      if (std::find(container_amounts.begin(), container_amounts.end(), name) == container_amounts.end()) continue;
-      bool limit = name.starts_with("limits.");
-      auto plain = name.find('.') == std::string::npos ? name : name.substr(name.find('.') + 1);
-      if (!api::find(container, {"resources", limit ? "limits" : "requests", plain}))
-        missing[name].insert(std::string(api::string_at(container, {"name"})));
-    }
-  });
+  for (auto list : {"containers", "initContainers"})
+    for (auto& container : objects_in(api::array_at(pod, {"spec", list})))
+      for (auto& [name, amount] : hard) {
+        if (std::find(container_amounts.begin(), container_amounts.end(), name) == container_amounts.end()) continue;
+        bool limit = name.starts_with("limits.");
+        auto plain = name.find('.') == std::string::npos ? name : name.substr(name.find('.') + 1);
+        if (!api::find(container, {"resources", limit ? "limits" : "requests", plain}))
+          missing[name].insert(std::string(api::string_at(container, {"name"})));
+      }
   std::string out;
   for (auto& [name, containers] : missing)
     out += fmt::format("{}{} for: {}", out.empty() ? "" : "; ", name, fmt::join(containers, ","));

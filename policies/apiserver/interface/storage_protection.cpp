@@ -5,13 +5,10 @@
 namespace troupe::policies::admission {
 
 void protect_storage(request& req) {
-  if (req.what != operation::create || !req.resource.group.empty() || !req.subresource.empty()) return;
-  bool claim = req.resource.resource == "persistentvolumeclaims";
-  if (!claim && req.resource.resource != "persistentvolumes") return;
+  const bool claim = creates(req, types::claims);
+  if (!claim && !creates(req, types::volumes)) return;
   json::value name(claim ? claim_finalizer : volume_finalizer);
-  auto& finalizers = api::ensure_object(*req.object, {"metadata"})["finalizers"];
-  if (!finalizers.is_array()) finalizers = json::array();
-  auto& names = finalizers.get_array();
+  auto& names = ensure_array(api::ensure_object(*req.object, {"metadata"}), "finalizers");
   if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
 }
 

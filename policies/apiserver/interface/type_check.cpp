@@ -56,7 +56,7 @@ std::vector<const schema::descriptor*> named_types(const json::object& spec, con
   std::vector<const schema::descriptor*> out;
   auto* rules = api::array_at(spec, {"matchConstraints", "resourceRules"});
   for (auto& type : types.all())
-    validation::for_each(rules, [&](std::size_t, const json::object& rule) {
+    for (const auto& rule : validation::objects_in(rules)) {
       auto names = [&](std::string_view member, const std::string& name) {
         auto* all = api::array_at(rule, {member});
         return all && std::ranges::find(*all, json::value(name)) != all->end();
@@ -65,7 +65,7 @@ std::vector<const schema::descriptor*> named_types(const json::object& spec, con
           names("resources", type.resource.resource) && names("apiGroups", type.gvk.group) &&
           names("apiVersions", type.gvk.version))
         out.push_back(&type);
-    });
+    }
   return out;
 }
 

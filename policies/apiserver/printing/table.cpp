@@ -1,11 +1,20 @@
 #include "policies/apiserver/printing/table.hpp"
 #include "policies/api/label_syntax.hpp"
-#include "policies/apiserver/printing/printer.hpp"
+#include "policies/apiserver/printing/cells.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::printing {
 
 namespace {
+
+constexpr column name_and_creation[] = {
+    name_column,
+    {"Created At", "date", "", 0, "Time at which the object was created.",
+     [](const row& r) -> json::value {
+       auto created = api::parse_time(api::string_at(r.body, {"metadata", "creationTimestamp"}));
+       return json::value(created ? api::format_time(*created) : std::string());
+     }},
+};
 
 json::array column_definitions(columns shown) {
   json::array out;
@@ -68,6 +77,8 @@ json::object metadata_of(const json::object& body) {
 }
 
 } // namespace
+
+columns default_columns() noexcept { return name_and_creation; }
 
 api::result<include_object> parse_include_object(std::string_view query_value) {
   if (query_value.empty() || query_value == "Metadata") return include_object::metadata;

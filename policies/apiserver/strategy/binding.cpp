@@ -1,4 +1,5 @@
 #include "policies/apiserver/strategy/binding.hpp"
+#include "policies/apiserver/defaulting/fill.hpp"
 #include "policies/framework/mutations.hpp"
 #include <fmt/format.h>
 
@@ -19,9 +20,7 @@ void merge_map(json::object& metadata, const json::object& binding, std::string_
 }
 
 void set_scheduled(json::object& body, api::time_point now) {
-  auto& status = api::ensure_object(body, {"status"});
-  if (!status.contains("conditions") || !status["conditions"].is_array()) status["conditions"].emplace_array();
-  auto& conditions = status["conditions"].get_array();
+  auto& conditions = defaulting::ensure_array(api::ensure_object(body, {"status"}), "conditions");
   json::object scheduled{{"type", "PodScheduled"},
                          {"status", "True"},
                          {"lastProbeTime", nullptr},

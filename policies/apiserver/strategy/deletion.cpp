@@ -3,8 +3,6 @@
 #include "policies/framework/mutations.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <vector>
-#include <set>
 
 namespace troupe::policies::strategy {
 
@@ -196,11 +194,11 @@ api::result<deletion_plan> plan_delete(const api::group_version_kind& kind, cons
 }
 
 bool is_answered_with_itself(const api::group_resource& type) {
-  static const std::set<api::group_resource> all{
-    {"", "persistentvolumeclaims"}, {"", "persistentvolumes"}, {"", "pods"}, {"", "podtemplates"},
-    {"", "resourcequotas"}, {"", "serviceaccounts"}, {"", "services"}, {"storage.k8s.io", "csidrivers"},
-    {"storage.k8s.io", "csinodes"}, {"storage.k8s.io", "storageclasses"}, {"storage.k8s.io", "volumeattachments"}};
-  return all.contains(type);
+  constexpr std::string_view core[] = {"persistentvolumeclaims", "persistentvolumes", "pods",    "podtemplates",
+                                       "resourcequotas",         "serviceaccounts",   "services"};
+  constexpr std::string_view storage[] = {"csidrivers", "csinodes", "storageclasses", "volumeattachments"};
+  if (type.group.empty()) return std::ranges::count(core, type.resource) > 0;
+  return type.group == "storage.k8s.io" && std::ranges::count(storage, type.resource) > 0;
 }
 
 bool finished(const api::group_version_kind& kind, const json::object& body) {

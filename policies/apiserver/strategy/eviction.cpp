@@ -2,6 +2,7 @@
 #include "policies/api/pod.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/views/policy_v1.hpp"
+#include "policies/apiserver/defaulting/fill.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::strategy {
@@ -29,14 +30,13 @@ bool exempt(corev1::pod pod, policyv1::pod_disruption_budget budget) {
 }
 
 void set_condition(json::object& body, json::object condition) {
-  auto& status = api::ensure_object(body, {"status"});
-  if (!status.contains("conditions") || !status["conditions"].is_array()) status["conditions"].emplace_array();
-  for (auto& existing : status["conditions"].get_array())
+  auto& conditions = defaulting::ensure_array(api::ensure_object(body, {"status"}), "conditions");
+  for (auto& existing : conditions)
     if (api::string_at(existing, {"type"}) == api::string_at(condition, {"type"})) {
       existing = std::move(condition);
       return;
     }
-  status["conditions"].get_array().push_back(std::move(condition));
+  conditions.push_back(std::move(condition));
 }
 
 std::string why_none_is_allowed(policyv1::pod_disruption_budget budget) {

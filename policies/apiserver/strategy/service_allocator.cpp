@@ -1,4 +1,5 @@
 #include "policies/apiserver/strategy/service_allocator.hpp"
+#include "policies/apiserver/defaulting/fill.hpp"
 #include "policies/text/address.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -70,9 +71,7 @@ private:
   /// What the old version holds stays where the new one leaves it out and still needs it, and goes where it does not.
   void keep_held() {
     auto before = needs_of(*old_), now = needs_of(body_);
-    static const json::object none;
-    auto* found = api::object_at(*old_, {"spec"});
-    auto& was = found ? *found : none;
+    auto& was = validation::spec_of(*old_);
     auto same_type = api::string_at(was, {"type"}) == api::string_at(spec_, {"type"});
     if (before.address && now.address && blank("clusterIP")) copy(was, {"clusterIP", "clusterIPs"});
     if (!before.external_name && !now.external_name)
@@ -137,9 +136,7 @@ private:
 
   /// The single form and the list form of the address agree.
   void normalize_address() {
-    auto* list = api::array_at(spec_, {"clusterIPs"});
-    auto first =
-        list && !list->empty() && (*list)[0].is_string() ? std::string((*list)[0].get_string()) : std::string();
+    const std::string first(api::string_list(spec_.if_contains("clusterIPs"))[0]);
     auto single = std::string(api::string_at(spec_, {"clusterIP"}));
     auto before = old_ ? std::string(api::string_at(*old_, {"spec", "clusterIP"})) : std::string();
     if (!single.empty() && first.empty()) spec_["clusterIPs"] = json::array{json::value(single)};
@@ -168,8 +165,7 @@ private:
             fail(fmt::format("spec.ipFamilies[{}]", i), json::serialize((*families)[i]),
                  "not configured on this cluster");
     }
-    if (!spec_.contains("ipFamilies") || !spec_["ipFamilies"].is_array()) spec_["ipFamilies"].emplace_array();
-    auto& families = spec_["ipFamilies"].get_array();
+    auto& families = defaulting::ensure_array(spec_, "ipFamilies");
     if (families.empty()) {
       auto address = api::string_at(spec_, {"clusterIP"});
       families.emplace_back(address.find(':') == std::string_view::npos ? "IPv4" : "IPv6");

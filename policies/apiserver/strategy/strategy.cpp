@@ -1,5 +1,6 @@
 #include "policies/apiserver/strategy/strategy.hpp"
 #include "policies/api/schema/disabled.hpp"
+#include "policies/apiserver/validation/fields.hpp"
 #include <algorithm>
 #include <utility>
 
@@ -7,11 +8,7 @@ namespace troupe::policies::strategy {
 
 namespace {
 
-const json::object& metadata_of(const json::object& body) {
-  static const json::object none;
-  auto* found = api::object_at(body, {"metadata"});
-  return found ? *found : none;
-}
+const json::object& metadata_of(const json::object& body) { return validation::object_or_empty(body, {"metadata"}); }
 
 /// What no request may change, or what it may leave out.
 void keep_system_fields(json::object& metadata, const json::object& old) {
@@ -26,9 +23,7 @@ void keep_system_fields(json::object& metadata, const json::object& old) {
 } // namespace
 
 bool same(const json::object& a, const json::object& b, std::string_view name) {
-  static const json::value nothing;
-  auto *x = a.if_contains(name), *y = b.if_contains(name);
-  return api::semantically_equal(x ? *x : nothing, y ? *y : nothing);
+  return validation::same_value(a.if_contains(name), b.if_contains(name));
 }
 
 void take(json::object& body, const json::object& from, std::string_view name) {

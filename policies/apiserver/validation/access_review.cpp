@@ -9,8 +9,7 @@ void check_selector(report& out, const field_path& at, const json::object& attri
   auto* selector = api::object_at(attributes, {member});
   if (!selector) return;
   auto raw = api::string_at(*selector, {"rawSelector"});
-  auto* requirements = api::array_at(*selector, {"requirements"});
-  bool listed = requirements && !requirements->empty();
+  bool listed = has_items(*selector, {"requirements"});
   auto here = at / member;
   if (!raw.empty() && listed)
     out.invalid(here / "rawSelector", raw, "may not specified at the same time as requirements");
@@ -47,12 +46,12 @@ api::field_errors validate_access_review(std::string_view kind, const json::obje
   if (!resource && !other)
     out.invalid(resource_path, static_cast<const json::value*>(nullptr),
                 "exactly one of nonResourceAttributes or resourceAttributes must be specified");
-  auto* groups = api::array_at(review, {"spec", "groups"});
   if (kind != "SelfSubjectAccessReview" && api::string_at(review, {"spec", "user"}).empty() &&
-      (!groups || groups->empty()))
+      !has_items(review, {"spec", "groups"}))
     out.invalid(spec / "user", "", "at least one of user or group must be specified");
   if (resource)
-    for (auto* selector : {"fieldSelector", "labelSelector"}) check_selector(out, resource_path, *resource, selector);
+    for (auto* selector : {"fieldSelector", "labelSelector"})
+      check_selector(out, resource_path, *resource, selector);
   check_metadata(out, kind, review);
   if (kind != "LocalSubjectAccessReview") return errors;
   auto ns = resource ? api::string_at(*resource, {"namespace"}) : std::string_view();

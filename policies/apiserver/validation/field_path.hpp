@@ -23,6 +23,8 @@ public:
   field_path key(std::string_view) const&& = delete;
 
   [[nodiscard]] std::string text() const;
+  /// The position of a list item.
+  [[nodiscard]] constexpr std::size_t index() const noexcept { return index_; }
 
 private:
   static constexpr std::size_t none = static_cast<std::size_t>(-1), map_key = static_cast<std::size_t>(-2);

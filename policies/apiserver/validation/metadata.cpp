@@ -1,9 +1,8 @@
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/api/list_index.hpp"
 #include "policies/text/strings.hpp"
-#include <algorithm>
 #include <fmt/format.h>
-#include <vector>
+#include <set>
 
 namespace troupe::policies::validation {
 
@@ -27,9 +26,9 @@ void check_owner(report& out, const field_path& at, const json::object& owner) {
 void check_owners(report& out, const json::array* owners) {
   auto at = metadata_at / "ownerReferences";
   std::string controller;
-  for_each(owners, [&](std::size_t, const json::object& owner) {
+  for (const auto& owner : objects_in(owners)) {
     check_owner(out, at, owner);
-    if (!api::bool_at(owner, {"controller"})) return;
+    if (!api::bool_at(owner, {"controller"})) continue;
     auto name = fmt::format("{}/{}", api::string_at(owner, {"kind"}), api::string_at(owner, {"name"}));
     if (controller.empty())
       controller = name;
@@ -38,17 +37,17 @@ void check_owners(report& out, const json::array* owners) {
           at, json::serialize(*owners),
           fmt::format("Only one reference can have Controller set to true. Found \"true\" in references for {} and {}",
                       controller, name));
-  });
+  }
 }
 
 void check_finalizers(report& out, const json::array* finalizers) {
   auto at = metadata_at / "finalizers";
   bool orphan = false, foreground = false;
-  for_each_string(finalizers, [&](std::size_t, std::string_view name) {
+  for (const auto name : strings_in(finalizers)) {
     out.invalid(at, name, is_qualified_name(name));
     orphan |= name == "orphan";
     foreground |= name == "foregroundDeletion";
-  });
+  }
   if (orphan && foreground) {
     json::value list(*finalizers);
     out.invalid_shown(at, shown(&list), "finalizer orphan and foregroundDeletion cannot be both set");
@@ -57,24 +56,20 @@ void check_finalizers(report& out, const json::array* finalizers) {
 
 /// Standard names, or names with a domain.
 void check_finalizer_domains(report& out, const json::array* finalizers) {
-  auto at = metadata_at / "finalizers";
-  for_each_string(finalizers, [&](std::size_t i, std::string_view name) {
+  for (const auto& [name_at, name] : strings_in(metadata_at / "finalizers", finalizers))
     if (!is_standard_or_qualified_finalizer(name))
-      out.invalid(at[i], name, "name is neither a standard finalizer name nor is it fully qualified");
-  });
+      out.invalid(name_at, name, "name is neither a standard finalizer name nor is it fully qualified");
 }
 
 void check_managed_fields(report& out, const json::array* entries) {
-  auto list = metadata_at / "managedFields";
-  for_each(entries, [&](std::size_t i, const json::object& entry) {
-    auto at = list[i];
+  for (const auto& [at, entry] : objects_in(metadata_at / "managedFields", entries)) {
     auto operation = api::string_at(entry, {"operation"}), type = api::string_at(entry, {"fieldsType"});
     if (operation != "Apply" && operation != "Update")
       out.invalid(at / "operation", operation, "must be `Apply` or `Update`");
     if (!type.empty() && type != "FieldsV1") out.invalid(at / "fieldsType", type, "must be `FieldsV1`");
     if (api::string_at(entry, {"manager"}).size() > 128) out.too_long(at / "manager", 128);
     if (api::string_at(entry, {"subresource"}).size() > 256) out.too_long(at / "subresource", 256);
-  });
+  }
 }
 
 /// The rules that hold on create and on update alike.
@@ -86,13 +81,10 @@ void check_collections(report& out, const json::object& metadata) {
 
 void check_no_new_finalizers(report& out, const json::object& metadata, const json::object& old) {
   const auto before = api::string_set(api::array_at(old, {"finalizers"}));
-  std::vector<std::string_view> added;
-  for_each_string(api::array_at(metadata, {"finalizers"}), [&](std::size_t, std::string_view name) {
-    if (!before.contains(name)) added.push_back(name);
-  });
+  std::set<std::string_view> added;
+  for (const auto name : strings_in(api::array_at(metadata, {"finalizers"})))
+    if (!before.contains(name)) added.insert(name);
   if (added.empty()) return;
-  std::sort(added.begin(), added.end());
-  added.erase(std::unique(added.begin(), added.end()), added.end());
   std::string list;
   for (auto name : added)
     list += (list.empty() ? "" : ", ") + shown(name);
@@ -114,18 +106,18 @@ messages is_long_name(std::string_view text) {
 }
 
 void check_labels(report& out, const field_path& at, const json::object* labels) {
-  for_each_member(labels, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(labels)) {
     out.invalid(at, key, is_qualified_name(key));
     out.invalid(at, value, is_label_value(value));
-  });
+  }
 }
 
 void check_annotations(report& out, const field_path& at, const json::object* annotations) {
   std::size_t bytes = 0;
-  for_each_member(annotations, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(annotations)) {
     out.invalid(at, key, is_qualified_name(text::lower(key)));
     bytes += key.size() + value.size();
-  });
+  }
   if (bytes > annotations_bytes_max) out.too_long(at, annotations_bytes_max);
 }
 
@@ -141,18 +133,13 @@ void check_finalizer_name(report& out, const field_path& at, std::string_view na
 
 void check_metadata(report& out, const json::object& metadata, name_rule rule, scope where,
                     finalizer_rule finalizer_names) {
-  auto generate = api::string_at(metadata, {"generateName"}), name = api::string_at(metadata, {"name"});
+  auto generate = api::string_at(metadata, {"generateName"});
   if (!generate.empty()) out.invalid(metadata_at / "generateName", generate, rule(masked_trailing_dash(generate)));
-  if (name.empty())
-    out.required(metadata_at / "name", "name or generateName is required");
-  else
-    out.invalid(metadata_at / "name", name, rule(name));
+  check_required_name(out, metadata_at / "name", api::string_at(metadata, {"name"}), rule,
+                      "name or generateName is required");
   auto ns = api::string_at(metadata, {"namespace"});
   if (where == scope::namespaced) {
-    if (ns.empty())
-      out.required(metadata_at / "namespace");
-    else
-      out.invalid(metadata_at / "namespace", ns, is_dns_label(ns));
+    check_required_name(out, metadata_at / "namespace", ns, is_dns_label);
   } else if (!ns.empty()) {
     out.forbidden(metadata_at / "namespace", "not allowed on this type");
   }

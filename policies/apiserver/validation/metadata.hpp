@@ -3,7 +3,6 @@
 
 namespace troupe::policies::validation {
 
-using name_rule = messages (*)(std::string_view);
 enum class scope { cluster, namespaced };
 /// Most kinds want a domain in the names of finalizers, but for the standard ones.
 enum class finalizer_rule { with_domain, any_name };

@@ -17,10 +17,8 @@ void check_dry_run(report& out, const std::vector<std::string>& values) {
   bool known = std::all_of(values.begin(), values.end(), [](const std::string& v) { return v == "All"; });
   if (known) return;
   json::value list(json::array(values.begin(), values.end()));
-  api::field_errors shown_errors;
   // The whole list is shown, not one of its values.
-  report(shown_errors).not_supported(at, "", {"All"});
-  out.add_shown(api::field_error_type::not_supported, at, shown(&list), shown_errors.front().detail);
+  out.add_shown(api::field_error_type::not_supported, at, shown(&list), R"(supported values: "All")");
 }
 
 void check_manager(report& out, const std::string& manager) {
@@ -81,8 +79,8 @@ api::result<void> validate_delete_options(const json::object& document) {
   if (has_policy && policy != "Foreground" && policy != "Background" && policy != "Orphan")
     out.not_supported(at, policy, {"Foreground", "Background", "Orphan", "nil"});
   std::vector<std::string> dry_run;
-  for_each_string(api::array_at(document, {"dryRun"}),
-                  [&](std::size_t, std::string_view value) { dry_run.emplace_back(value); });
+  for (const auto value : strings_in(api::array_at(document, {"dryRun"})))
+    dry_run.emplace_back(value);
   check_dry_run(out, dry_run);
   return outcome("DeleteOptions", errors);
 }

@@ -123,6 +123,10 @@ void report::invalid(const field_path& at, std::string_view value, const message
   for (auto& detail : details)
     invalid(at, value, std::string_view(detail));
 }
+void report::invalid(const field_path& at, std::int64_t value, const messages& details) {
+  for (auto& detail : details)
+    invalid(at, value, std::string_view(detail));
+}
 void report::invalid_shown(const field_path& at, std::string value, std::string_view detail) {
   add_shown(field_error_type::invalid, at, std::move(value), detail);
 }
@@ -157,36 +161,82 @@ void report::too_many(const field_path& at, std::size_t actual, std::size_t coun
             fmt::format("must have at most {} items", count_max));
 }
 
+const json::object& object_or_empty(const json::object& in, api::path where) noexcept {
+  auto* found = api::object_at(in, where);
+  return found ? *found : no_object;
+}
+
+const json::object& spec_of(const json::object& body) noexcept { return object_or_empty(body, {"spec"}); }
+
+bool has_items(const json::object& in, api::path where) noexcept {
+  auto* list = api::array_at(in, where);
+  return list && !list->empty();
+}
+
+bool same_value(const json::value* a, const json::value* b) noexcept {
+  static const json::value null;
+  return api::semantically_equal(a ? *a : null, b ? *b : null);
+}
+
+bool same_at(const json::object& a, const json::object& b, api::path where) noexcept {
+  return same_value(api::find(a, where), api::find(b, where));
+}
+
 void check_not_negative(report& out, const field_path& at, const json::object& in, std::string_view name) {
   if (auto number = api::int_at(in, {name}); number < 0) out.invalid(at / name, number, not_negative);
 }
 
 void check_immutable(report& out, const field_path& at, const json::value* now, const json::value* before,
                      std::string_view type) {
-  static const json::value nothing;
-  if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing))
-    out.invalid_shown(at, type.empty() ? shown(now) : shown_as(type, now), immutable);
+  if (!same_value(now, before)) out.invalid_shown(at, type.empty() ? shown(now) : shown_as(type, now), immutable);
 }
 
 void check_one_of(report& out, const field_path& at, std::string_view value,
                   std::initializer_list<std::string_view> supported) {
-  if (value.empty())
-    out.required(at);
-  else if (std::find(supported.begin(), supported.end(), value) == supported.end())
-    out.not_supported(at, value, supported);
+  if (value.empty()) return out.required(at);
+  check_supported(out, at, value, supported);
 }
 
 void check_optional_one_of(report& out, const field_path& at, const json::object& in, std::string_view name,
                            std::initializer_list<std::string_view> supported) {
-  if (absent(in, name)) return;
-  auto value = api::string_at(in, {name});
-  if (std::find(supported.begin(), supported.end(), value) == supported.end())
-    out.not_supported(at / name, value, supported);
+  if (!absent(in, name)) check_supported(out, at / name, api::string_at(in, {name}), supported);
 }
 
 void check_required(report& out, const field_path& at, const json::object& in, std::string_view name,
                     std::string_view detail) {
   if (api::string_at(in, {name}).empty()) out.required(at / name, detail);
+}
+
+void check_supported(report& out, const field_path& at, std::string_view value,
+                     std::initializer_list<std::string_view> supported) {
+  if (std::find(supported.begin(), supported.end(), value) == supported.end()) out.not_supported(at, value, supported);
+}
+
+void check_required_name(report& out, const field_path& at, std::string_view name, name_rule rule,
+                         std::string_view detail) {
+  if (name.empty()) return out.required(at, detail);
+  out.invalid(at, name, rule(name));
+}
+
+void check_name_unless_empty(report& out, const field_path& at, const json::object& in, std::string_view name,
+                             name_rule rule) {
+  if (const auto value = api::string_at(in, {name}); !value.empty()) out.invalid(at / name, value, rule(value));
+}
+
+void check_name_if_present(report& out, const field_path& at, const json::object& in, std::string_view name,
+                           name_rule rule) {
+  if (const auto value = api::string_at(in, {name}); !absent(in, name)) out.invalid(at / name, value, rule(value));
+}
+
+bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max) {
+  if (!list || list->size() <= count_max) return true;
+  out.too_many(at, list->size(), count_max);
+  return false;
+}
+
+void check_token_lifetime(report& out, const field_path& at, std::int64_t seconds) {
+  if (seconds < 600) out.invalid(at, seconds, "may not specify a duration less than 10 minutes");
+  if (seconds > std::int64_t{1} << 32) out.invalid(at, seconds, "may not specify a duration larger than 2^32 seconds");
 }
 
 } // namespace troupe::policies::validation

@@ -1,7 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
 #include "policies/api/status.hpp"
-#include "policies/apiserver/validation/field_path.hpp"
+#include "policies/apiserver/validation/fields.hpp"
 #include "policies/text/formats.hpp"
 #include <cstdint>
 #include <span>
@@ -10,8 +9,6 @@
 #include <unordered_set>
 
 namespace troupe::policies::validation {
-
-namespace json = api::json;
 
 /// A value as Kubernetes' error texts show it: strings quoted as Go does, other documents as JSON, `null` for what is
 /// not there.
@@ -39,6 +36,7 @@ public:
   void invalid(const field_path& at, const json::value* value, std::string_view detail);
   /// One complaint for each message.
   void invalid(const field_path& at, std::string_view value, const messages& details);
+  void invalid(const field_path& at, std::int64_t value, const messages& details);
   /// For rules that are younger than objects in the store: a value that the object already had anywhere is fine.
   void invalid_if_new(const field_path& at, std::string_view value, const messages& details);
   /// Whether the object is in the store already.
@@ -91,31 +89,23 @@ void check_optional_one_of(report& out, const field_path& at, const json::object
 /// Required if empty.
 void check_required(report& out, const field_path& at, const json::object& in, std::string_view name,
                     std::string_view detail = {});
+/// Unlike `check_one_of`, this reports an empty value as unsupported.
+void check_supported(report& out, const field_path& at, std::string_view value,
+                     std::initializer_list<std::string_view> supported);
 
-/// Missing or null.
-[[nodiscard]] inline bool absent(const json::object& in, std::string_view name) noexcept {
-  auto* value = in.if_contains(name);
-  return !value || value->is_null();
-}
-/// The elements that are objects, with their index: `for_each(list, [&](std::size_t i, const json::object& element)
-/// {…})`.
-template <class Act> void for_each(const json::array* list, Act act) {
-  if (!list) return;
-  for (std::size_t i = 0; i < list->size(); ++i)
-    if (auto* element = (*list)[i].if_object()) act(i, *element);
-}
-/// The elements that are strings, with their index.
-template <class Act> void for_each_string(const json::array* list, Act act) {
-  if (!list) return;
-  for (std::size_t i = 0; i < list->size(); ++i)
-    if (auto* element = (*list)[i].if_string()) act(i, std::string_view(*element));
-}
-/// The members of a map of strings: `act(key, value)`.
-template <class Act> void for_each_member(const json::object* map, Act act) {
-  if (!map) return;
-  for (auto& member : *map)
-    act(std::string_view(member.key()),
-        member.value().is_string() ? std::string_view(member.value().get_string()) : std::string_view());
-}
+using name_rule = messages (*)(std::string_view);
+/// An empty name is a "required" error with `detail`.
+void check_required_name(report& out, const field_path& at, std::string_view name, name_rule rule,
+                         std::string_view detail = {});
+/// These two validate the field `name` of `in`, whose path is `at`.
+void check_name_unless_empty(report& out, const field_path& at, const json::object& in, std::string_view name,
+                             name_rule rule);
+void check_name_if_present(report& out, const field_path& at, const json::object& in, std::string_view name,
+                           name_rule rule);
+
+/// Returns false, and reports an error, if the list has too many items.
+bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max);
+/// `expirationSeconds` of a ServiceAccount token.
+void check_token_lifetime(report& out, const field_path& at, std::int64_t seconds);
 
 } // namespace troupe::policies::validation

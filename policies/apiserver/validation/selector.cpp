@@ -1,7 +1,7 @@
-#include "policies/api/time.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
 #include <unordered_set>
-#include <vector>
 
 namespace troupe::policies::validation {
 
@@ -20,18 +20,14 @@ void check_requirement(report& out, const field_path& at, const json::object& re
   }
   auto key = api::string_at(requirement, {"key"});
   out.invalid(at / "key", key, is_qualified_name(key));
-  auto list = at / "values";
-  for_each_string(values,
-                  [&](std::size_t i, std::string_view value) { out.invalid(list[i], value, is_label_value(value)); });
+  for (const auto& [value_at, value] : strings_in(at / "values", values))
+    out.invalid(value_at, value, is_label_value(value));
 }
 
-bool reason_shaped(std::string_view text) {
-  auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
-  auto digit = [](char c) { return c >= '0' && c <= '9'; };
-  if (text.empty() || !letter(text.front())) return false;
-  for (char c : text)
-    if (!letter(c) && !digit(c) && c != '_' && c != ',' && c != ':') return false;
-  return letter(text.back()) || digit(text.back()) || text.back() == '_';
+bool reason_shaped(std::string_view reason) {
+  const auto allowed = [](char c) { return text::is_alnum(c) || c == '_' || c == ',' || c == ':'; };
+  return !reason.empty() && text::is_letter(reason.front()) && std::ranges::all_of(reason, allowed) &&
+         reason.back() != ',' && reason.back() != ':';
 }
 
 constexpr std::size_t reason_bytes_max = 1024, message_bytes_max = 32 * 1024;
@@ -39,9 +35,7 @@ constexpr std::size_t reason_bytes_max = 1024, message_bytes_max = 32 * 1024;
 void check_condition(report& out, const field_path& at, const json::object& condition) {
   auto type = api::string_at(condition, {"type"});
   out.invalid(at / "type", type, is_qualified_name(type));
-  auto status = api::string_at(condition, {"status"});
-  if (status != "True" && status != "False" && status != "Unknown")
-    out.not_supported(at / "status", status, {"False", "True", "Unknown"});
+  check_supported(out, at / "status", api::string_at(condition, {"status"}), {"False", "True", "Unknown"});
   if (auto observed = api::int_at(condition, {"observedGeneration"}); observed < 0)
     out.invalid(at / "observedGeneration", observed, "must be greater than or equal to zero");
   if (api::string_at(condition, {"lastTransitionTime"}).empty()) out.required(at / "lastTransitionTime", "must be set");
@@ -65,19 +59,17 @@ void check_condition(report& out, const field_path& at, const json::object& cond
 void check_label_selector(report& out, const field_path& at, const json::object* selector) {
   if (!selector) return;
   check_labels(out, at / "matchLabels", api::object_at(*selector, {"matchLabels"}));
-  auto list = at / "matchExpressions";
-  for_each(api::array_at(*selector, {"matchExpressions"}),
-           [&](std::size_t i, const json::object& requirement) { check_requirement(out, list[i], requirement); });
+  for (const auto& [requirement_at, requirement] : objects_in(at, *selector, "matchExpressions"))
+    check_requirement(out, requirement_at, requirement);
 }
 
 void check_conditions(report& out, const field_path& at, const json::array* conditions) {
   std::unordered_set<std::string_view> seen;
-  for_each(conditions, [&](std::size_t i, const json::object& condition) {
-    auto entry = at[i];
+  for (const auto& [entry, condition] : objects_in(at, conditions)) {
     auto type = api::string_at(condition, {"type"});
     if (!seen.insert(type).second) out.duplicate(entry / "type", type);
     check_condition(out, entry, condition);
-  });
+  }
 }
 
 } // namespace troupe::policies::validation

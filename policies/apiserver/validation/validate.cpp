@@ -1,15 +1,10 @@
 #include "policies/apiserver/validation/validate.hpp"
-#include <fmt/format.h>
 
 namespace troupe::policies::validation {
 
 namespace {
 
-const json::object& metadata_of(const json::object& body) {
-  static const json::object none;
-  auto* found = api::object_at(body, {"metadata"});
-  return found ? *found : none;
-}
+const json::object& metadata_of(const json::object& body) { return object_or_empty(body, {"metadata"}); }
 
 } // namespace
 
@@ -45,8 +40,7 @@ api::field_errors validate_scale(const json::object& scale) {
   api::field_errors errors;
   report out(errors);
   check_metadata(out, metadata_of(scale), is_path_segment, scope::namespaced);
-  check_not_negative(out, field_path("spec"),
-                     api::object_at(scale, {"spec"}) ? *api::object_at(scale, {"spec"}) : json::object{}, "replicas");
+  check_not_negative(out, spec_at, spec_of(scale), "replicas");
   return errors;
 }
 
@@ -62,10 +56,7 @@ api::field_errors validate_binding(const json::object& binding) {
 api::field_errors validate_token_request(const json::object& request) {
   api::field_errors errors;
   report out(errors);
-  constexpr field_path at("spec.expirationSeconds");
-  auto seconds = api::int_at(request, {"spec", "expirationSeconds"});
-  if (seconds < 600) out.invalid(at, seconds, "may not specify a duration less than 10 minutes");
-  if (seconds > std::int64_t{1} << 32) out.invalid(at, seconds, "may not specify a duration larger than 2^32 seconds");
+  check_token_lifetime(out, spec_at / "expirationSeconds", api::int_at(request, {"spec", "expirationSeconds"}));
   return errors;
 }
 

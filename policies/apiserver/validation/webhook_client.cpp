@@ -69,10 +69,10 @@ std::string_view review_version(const json::array* versions) noexcept {
 void check_review_versions(report& out, const field_path& at, const json::array* versions) {
   if (!versions || versions->empty()) return out.required(at, "must specify one of v1, v1beta1");
   std::set<std::string_view> seen;
-  for_each_string(versions, [&](std::size_t i, std::string_view version) {
-    if (!seen.insert(version).second) out.invalid(at[i], version, "duplicate version");
-    out.invalid(at[i], version, is_dns_1035_label(version));
-  });
+  for (const auto& [version_at, version] : strings_in(at, versions)) {
+    if (!seen.insert(version).second) out.invalid(version_at, version, "duplicate version");
+    out.invalid(version_at, version, is_dns_1035_label(version));
+  }
   if (review_version(versions).empty())
     out.invalid_shown(at, json::serialize(*versions), "must include at least one of v1, v1beta1");
 }

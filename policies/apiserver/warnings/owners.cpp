@@ -1,4 +1,5 @@
 #include "policies/api/list_index.hpp"
+#include "policies/apiserver/defaulting/fill.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -8,9 +9,8 @@ namespace troupe::policies::warnings {
 namespace json = api::json;
 
 std::string drop_double_owners(json::object& body) {
-  auto* metadata = body.contains("metadata") ? body["metadata"].if_object() : nullptr;
-  auto* found = metadata ? metadata->if_contains("ownerReferences") : nullptr;
-  auto* owners = found ? found->if_array() : nullptr;
+  auto* metadata = defaulting::object_in(body, "metadata");
+  auto* owners = metadata ? defaulting::array_in(*metadata, "ownerReferences") : nullptr;
   if (!owners || owners->size() < 2) return {};
   json::array kept;
   std::unordered_set<std::string> seen;

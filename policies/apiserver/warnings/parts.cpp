@@ -43,7 +43,8 @@ std::string_view label_advice(std::string_view key) noexcept {
 }
 
 void about_ips(texts& out, const field_path& at, const json::array* ips) {
-  for_each_string(ips, [&](std::size_t i, std::string_view ip) { about_ip(out, at[i], ip); });
+  for (const auto& [ip_at, ip] : strings_in(at, ips))
+    about_ip(out, ip_at, ip);
 }
 
 void about_bytes(texts& out, const field_path& at, const json::object* amounts, std::string_view name) {
@@ -62,18 +63,14 @@ void about_claim(texts& out, const field_path& at, const json::object& spec) {
 }
 
 void about_node_term(texts& out, const field_path& at, const json::object& term, term_values values) {
-  auto all = at / "matchExpressions";
-  for_each(api::array_at(term, {"matchExpressions"}), [&](std::size_t i, const json::object& e) {
-    auto one = all[i];
+  for (const auto& [one, e] : objects_in(at, term, "matchExpressions")) {
     auto key = api::string_at(e, {"key"});
     if (auto advice = label_advice(key); !advice.empty()) say(out, one / "key", fmt::format("{} is {}", key, advice));
-    if (values == term_values::taken) return;
-    auto values_at = one / "values";
-    for_each_string(api::array_at(e, {"values"}), [&](std::size_t k, std::string_view value) {
+    if (values == term_values::taken) continue;
+    for (const auto& [value_at, value] : strings_in(one, e, "values"))
       for (auto& wrong : validation::is_label_value(value))
-        say(out, values_at[k], fmt::format("{} is invalid, {}", value, wrong));
-    });
-  });
+        say(out, value_at, fmt::format("{} is invalid, {}", value, wrong));
+  }
 }
 
 void about_name(texts& out, const json::object& body, std::string_view use) {

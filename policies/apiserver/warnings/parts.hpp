@@ -1,13 +1,14 @@
 #pragma once
 #include "policies/apiserver/validation/report.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
+#include <absl/functional/function_ref.h>
 #include <string>
 #include <string_view>
 
 /// Parts of objects that several kinds have.
 namespace troupe::policies::warnings {
 
-using validation::field_path, validation::for_each, validation::for_each_string;
+using validation::field_path, validation::objects_in, validation::strings_in;
 
 /// Where the members of an object begin.
 inline constexpr field_path top;
@@ -40,11 +41,11 @@ void about_bytes(texts& out, const field_path& at, const json::object* amounts, 
 void about_name(texts& out, const json::object& body, std::string_view use);
 
 /// Calls `act(path, container)` for all containers of a pod's spec.
-template <class Act> void for_each_container(const field_path& spec_at, const json::object& spec, Act act) {
-  for (std::string_view list : {"initContainers", "containers", "ephemeralContainers"}) {
-    auto at = spec_at / list;
-    for_each(api::array_at(spec, {list}), [&](std::size_t i, const json::object& c) { act(at[i], c); });
-  }
+inline void for_each_container(const field_path& spec_at, const json::object& spec,
+                               absl::FunctionRef<void(const field_path&, const json::object&)> act) {
+  for (std::string_view list : {"initContainers", "containers", "ephemeralContainers"})
+    for (const auto& [at, container] : objects_in(spec_at, spec, list))
+      act(at, container);
 }
 
 } // namespace troupe::policies::warnings

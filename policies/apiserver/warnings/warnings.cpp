@@ -2,29 +2,16 @@
 
 namespace troupe::policies::warnings {
 
-namespace {
-
-void about_balancer(texts& out, const json::object& body) {
-  constexpr field_path at("status.loadBalancer.ingress");
-  for_each(api::array_at(body, {"status", "loadBalancer", "ingress"}),
-           [&](std::size_t i, const json::object& entry) { about_ip(out, at[i], api::string_at(entry, {"ip"})); });
-}
-
-} // namespace
-
 texts about_status(const api::group_version_kind& kind, const json::object& body) {
   texts out;
-  if (kind.kind == "Service" || kind.kind == "Ingress") about_balancer(out, body);
+  constexpr field_path ingress_at("status.loadBalancer.ingress");
+  if (kind.kind == "Service" || kind.kind == "Ingress")
+    for (const auto& [at, entry] : objects_in(ingress_at, api::array_at(body, {"status", "loadBalancer", "ingress"})))
+      about_ip(out, at, api::string_at(entry, {"ip"}));
   if (kind.kind != "Pod") return out;
-  constexpr field_path pods("status.podIPs"), hosts("status.hostIPs");
-  auto all = [&](const field_path& at, std::string_view list) {
-    for_each(api::array_at(body, {"status", list}), [&](std::size_t i, const json::object& entry) {
-      auto one = at[i];
-      about_ip(out, one / "ip", api::string_at(entry, {"ip"}));
-    });
-  };
-  all(pods, "podIPs");
-  all(hosts, "hostIPs");
+  for (const auto* list : {"podIPs", "hostIPs"})
+    for (const auto& [at, entry] : objects_in(validation::status_at / list, api::array_at(body, {"status", list})))
+      about_ip(out, at / "ip", api::string_at(entry, {"ip"}));
   return out;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-#include "policies/api/json.hpp"
 #include "policies/api/resource.hpp"
+#include "policies/apiserver/validation/fields.hpp"
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,15 +23,8 @@ struct change {
   [[nodiscard]] bool respecified() const {
     return !old || api::int_at(body, {"metadata", "generation"}) != api::int_at(*old, {"metadata", "generation"});
   }
-  [[nodiscard]] const json::object& spec() const {
-    static const json::object empty;
-    auto* found = api::object_at(body, {"spec"});
-    return found ? *found : empty;
-  }
-  [[nodiscard]] bool annotated(std::string_view key) const {
-    auto* all = api::object_at(body, {"metadata", "annotations"});
-    return all && all->contains(key);
-  }
+  [[nodiscard]] const json::object& spec() const { return validation::spec_of(body); }
+  [[nodiscard]] bool annotated(std::string_view key) const { return api::find(body, {"metadata", "annotations", key}); }
 };
 
 /// What is said of the objects of one kind; null: nothing.

@@ -27,11 +27,10 @@ api::status denial(std::string_view webhook_name, const json::object& response) 
   out.details.name = api::string_at(response, {"status", "details", "name"});
   out.details.group = api::string_at(response, {"status", "details", "group"});
   out.details.kind = api::string_at(response, {"status", "details", "kind"});
-  validation::for_each(
-      api::array_at(response, {"status", "details", "causes"}), [&](std::size_t, const json::object& cause) {
-        auto said = [&](std::string_view member) { return std::string(api::string_at(cause, {member})); };
-        out.details.causes.push_back({said("reason"), said("message"), said("field")});
-      });
+  for (const auto& cause : validation::objects_in(api::array_at(response, {"status", "details", "causes"}))) {
+    auto said = [&](std::string_view member) { return std::string(api::string_at(cause, {member})); };
+    out.details.causes.push_back({said("reason"), said("message"), said("field")});
+  }
   return out;
 }
 
@@ -104,12 +103,10 @@ tl::expected<verdict, std::string> admission_review::read(std::string_view answe
   if (!encoded.empty() && !hook_->mutates())
     return tl::unexpected<std::string>("validating webhook may not return response.patch");
   verdict out;
-  validation::for_each_string(api::array_at(*response, {"warnings"}),
-                              [&](std::size_t, std::string_view warning) { out.notes.warnings.emplace_back(warning); });
-  validation::for_each_member(api::object_at(*response, {"auditAnnotations"}),
-                              [&](std::string_view key, std::string_view value) {
-                                out.notes.annotations.emplace(fmt::format("{}/{}", hook_->name(), key), value);
-                              });
+  for (const auto warning : validation::strings_in(api::array_at(*response, {"warnings"})))
+    out.notes.warnings.emplace_back(warning);
+  for (const auto [key, value] : api::string_map(api::object_at(*response, {"auditAnnotations"})))
+    out.notes.annotations.emplace(fmt::format("{}/{}", hook_->name(), key), value);
   if (!api::bool_at(*response, {"allowed"})) out.refusal = denial(hook_->name(), *response);
   if (out.refusal || encoded.empty()) return out;
   auto operations = schema::parse_document(schema::body_format::json, text::decode_base64(encoded).value_or(""));

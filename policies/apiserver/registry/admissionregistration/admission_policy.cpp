@@ -30,19 +30,17 @@ void check_resource_match(report& out, const field_path& at, const json::object&
   check_match(out, at, match);
   for (auto rules : rule_lists) {
     const auto list_at = at / rules;
-    for_each(array_at(match, {rules}), [&](std::size_t i, const json::object& rule) {
-      const auto rule_at = list_at[i], names_at = rule_at / "resourceNames";
+    for (const auto& [rule_at, rule] : objects_in(list_at, array_at(match, {rules}))) {
       std::set<std::string_view> names;
-      for_each_string(array_at(rule, {"resourceNames"}), [&](std::size_t n, std::string_view name) {
-        out.invalid(names_at[n], name, is_path_segment(name));
-        if (!names.insert(name).second) out.duplicate(names_at[n], name);
-      });
+      for (const auto& [name_at, name] : strings_in(rule_at, rule, "resourceNames")) {
+        out.invalid(name_at, name, is_path_segment(name));
+        if (!names.insert(name).second) out.duplicate(name_at, name);
+      }
       check_admission_rule(out, rule_at, rule);
-      for_each_string(array_at(rule, {"operations"}), [&](std::size_t, std::string_view operation) {
+      for (const auto operation : strings_in(array_at(rule, {"operations"})))
         if (mutating && rules == "resourceRules" && operation == "DELETE")
           out.not_supported(list_at / "operations", operation, {"*", "CONNECT", "CREATE", "UPDATE"});
-      });
-    });
+    }
   }
 }
 
@@ -55,8 +53,7 @@ bool is_cel_name(std::string_view name) {
 
 void check_common_spec(report& out, const json::object& spec, const expressions& compiled, bool mutating) {
   check_optional_one_of(out, spec_at, spec, "failurePolicy", {"Fail", "Ignore"});
-  const auto kind_at = spec_at / "paramKind", match_at = spec_at / "matchConstraints",
-             variables_at = spec_at / "variables";
+  const auto kind_at = spec_at / "paramKind", match_at = spec_at / "matchConstraints";
   if (auto* kind = object_at(spec, {"paramKind"}))
     for (auto* member : {"apiVersion", "kind"})
       check_required(out, kind_at, *kind, member);
@@ -68,16 +65,15 @@ void check_common_spec(report& out, const json::object& spec, const expressions&
   }
   check_match_conditions(out, spec_at / "matchConditions", array_at(spec, {"matchConditions"}), compiled.of_conditions);
   std::set<std::string_view> names;
-  for_each(array_at(spec, {"variables"}), [&](std::size_t i, const json::object& variable) {
-    const auto at = variables_at[i];
+  for (const auto& [at, variable] : objects_in(spec_at, spec, "variables")) {
     if (const auto name = string_at(variable, {"name"}); name.empty())
       out.required(at / "name", "name is not specified");
     else if (!is_cel_name(name))
       out.invalid(at / "name", name, "must be a valid CEL identifier");
     else if (!names.insert(name).second)
       out.duplicate(at / "name", name);
-    check_expression(out, at / "expression", compiled.variables[i].second, "expression is not specified");
-  });
+    check_expression(out, at / "expression", compiled.variables[at.index()].second, "expression is not specified");
+  }
 }
 
 void check_validating_policy(report& out, const json::object& body) {
@@ -88,10 +84,10 @@ void check_validating_policy(report& out, const json::object& body) {
   if (compiled.validations.empty() && compiled.annotations.empty())
     for (auto* at : {&validations_at, &annotations_at})
       out.required(*at, "validations or auditAnnotations must contain at least one item");
-  for_each(array_at(spec, {"validations"}), [&](std::size_t i, const json::object& entry) {
-    const auto at = validations_at[i];
-    check_expression(out, at / "expression", compiled.validations[i], "expression is not specified");
-    if (!compiled.messages[i].source.empty()) check_expression(out, at / "messageExpression", compiled.messages[i]);
+  for (const auto& [at, entry] : objects_in(validations_at, array_at(spec, {"validations"}))) {
+    check_expression(out, at / "expression", compiled.validations[at.index()], "expression is not specified");
+    if (!compiled.messages[at.index()].source.empty())
+      check_expression(out, at / "messageExpression", compiled.messages[at.index()]);
     const auto message = string_at(entry, {"message"});
     const auto last = message.find_last_not_of(" \t\r\n");
     if (!message.empty() && last == message.npos)
@@ -99,21 +95,20 @@ void check_validating_policy(report& out, const json::object& body) {
     else if (message.find('\n', message.find_first_not_of(" \t\r\n")) < last)
       out.invalid(at / "message", message, "must not contain line breaks");
     check_optional_one_of(out, at, entry, "reason", {"Forbidden", "Invalid", "RequestEntityTooLarge"});
-  });
+  }
   if (compiled.annotations.size() > audit_annotations_max)
     return out.too_many(annotations_at, compiled.annotations.size(), audit_annotations_max);
   std::set<std::string_view> keys;
-  for_each(array_at(spec, {"auditAnnotations"}), [&](std::size_t i, const json::object& entry) {
-    const auto at = annotations_at[i];
+  for (const auto& [at, entry] : objects_in(annotations_at, array_at(spec, {"auditAnnotations"}))) {
     const auto key = string_at(entry, {"key"});
     const auto whole = fmt::format("{}/{}", string_at(body, {"metadata", "name"}), key);
     out.invalid(at / "key", whole, is_qualified_name(whole));
     if (!keys.insert(key).second) out.duplicate(at / "key", key);
-    if (compiled.annotations[i].source.size() > audit_expression_bytes_max)
+    if (compiled.annotations[at.index()].source.size() > audit_expression_bytes_max)
       out.required(at / "valueExpression",
                    fmt::format("must not exceed {} bytes in length", audit_expression_bytes_max));
-    check_expression(out, at / "valueExpression", compiled.annotations[i], "valueExpression is not specified");
-  });
+    check_expression(out, at / "valueExpression", compiled.annotations[at.index()], "valueExpression is not specified");
+  }
 }
 
 void check_mutating_policy(report& out, const json::object& body) {
@@ -122,31 +117,31 @@ void check_mutating_policy(report& out, const json::object& body) {
   check_common_spec(out, spec, compiled, true);
   const auto mutations_at = spec_at / "mutations";
   if (compiled.mutations.empty()) out.required(mutations_at, "mutations must contain at least one item");
-  for_each(array_at(spec, {"mutations"}), [&](std::size_t i, const json::object& entry) {
-    const auto at = mutations_at[i];
+  for (const auto& [at, entry] : objects_in(mutations_at, array_at(spec, {"mutations"}))) {
     const auto type = string_at(entry, {"patchType"});
-    if (type != "JSONPatch" && type != "ApplyConfiguration")
-      return check_one_of(out, at / "patchType", type, {"ApplyConfiguration", "JSONPatch"});
+    if (type != "JSONPatch" && type != "ApplyConfiguration") {
+      check_one_of(out, at / "patchType", type, {"ApplyConfiguration", "JSONPatch"});
+      continue;
+    }
     const std::string_view own = type == "JSONPatch" ? "jsonPatch" : "applyConfiguration",
                            other = type == "JSONPatch" ? "applyConfiguration" : "jsonPatch";
     if (const auto own_at = at / own; entry.contains(own))
-      check_expression(out, own_at / "expression", compiled.mutations[i]);
+      check_expression(out, own_at / "expression", compiled.mutations[at.index()]);
     else
       out.required(own_at, fmt::format("must be specified when patchType is {}", type));
     if (entry.contains(other))
       out.invalid(at / other, fmt::format("{{{}}}", other),
                   fmt::format("must not be specified when patchType is {}", type));
-  });
+  }
   check_one_of(out, spec_at / "reinvocationPolicy", string_at(spec, {"reinvocationPolicy"}), {"IfNeeded", "Never"});
 }
 
 void check_policy_status(report& out, const json::object& body, const json::object&) {
   constexpr field_path at("status.typeChecking.expressionWarnings");
-  for_each(array_at(body, {"status", "typeChecking", "expressionWarnings"}),
-           [&](std::size_t i, const json::object& warning) {
-             for (auto* member : {"warning", "fieldRef"})
-               check_required(out, at[i], warning, member);
-           });
+  for (const auto& [warning_at, warning] :
+       objects_in(at, array_at(body, {"status", "typeChecking", "expressionWarnings"})))
+    for (auto* member : {"warning", "fieldRef"})
+      check_required(out, warning_at, warning, member);
   check_conditions(out, status_at / "conditions", array_at(body, {"status", "conditions"}));
 }
 
@@ -167,20 +162,17 @@ void check_parameter_reference(report& out, const json::object& reference) {
 void check_policy_binding(report& out, const json::object& body) {
   const bool mutating = string_at(body, {"kind"}).starts_with("Mutating");
   auto& spec = *object_at(body, {"spec"});
-  if (const auto name = string_at(spec, {"policyName"}); name.empty())
-    out.required(spec_at / "policyName");
-  else
-    out.invalid(spec_at / "policyName", name, is_dns_subdomain(name));
+  check_required_name(out, spec_at / "policyName", string_at(spec, {"policyName"}), is_dns_subdomain);
   if (auto* reference = object_at(spec, {"paramRef"})) check_parameter_reference(out, *reference);
   if (auto* match = object_at(spec, {"matchResources"}))
     check_resource_match(out, spec_at / "matchResources", *match, mutating);
   if (mutating) return;
   const auto at = spec_at / "validationActions";
   std::set<std::string_view> actions;
-  for_each_string(array_at(spec, {"validationActions"}), [&](std::size_t i, std::string_view action) {
-    check_one_of(out, at[i], action, {"Audit", "Deny", "Warn"});
-    if (!actions.insert(action).second) out.duplicate(at[i], action);
-  });
+  for (const auto& [action_at, action] : strings_in(at, array_at(spec, {"validationActions"}))) {
+    check_one_of(out, action_at, action, {"Audit", "Deny", "Warn"});
+    if (!actions.insert(action).second) out.duplicate(action_at, action);
+  }
   if (actions.contains("Deny") && actions.contains("Warn"))
     out.invalid(at, spec.if_contains("validationActions"),
                 "must not contain both Deny and Warn (repeating the same validation failure information in the API "

@@ -50,12 +50,12 @@ void check_admission_rule(report& out, const field_path& at, const json::object&
     else if (list->size() > 1 && std::ranges::find(*list, json::value(all)) != list->end())
       out.invalid(list_at, rule.if_contains(member),
                   fmt::format("if '{}' is present, must not specify other {}", all, words));
-    validation::for_each_string(list, [&, of = member](std::size_t i, std::string_view entry) {
-      if (of == "operations")
-        validation::check_one_of(out, list_at[i], entry, {"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
-      else if (entry.empty() && of != "apiGroups")
-        out.required(list_at[i]);
-    });
+    for (const auto& [entry_at, entry] : validation::strings_in(list_at, list)) {
+      if (member == "operations")
+        validation::check_one_of(out, entry_at, entry, {"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
+      else if (entry.empty() && member != "apiGroups")
+        out.required(entry_at);
+    }
   }
   validation::check_optional_one_of(out, at, rule, "scope", {"*", "Cluster", "Namespaced"});
 }
@@ -65,8 +65,7 @@ void check_match_conditions(report& out, const field_path& at, const json::array
   if (conditions && conditions->size() > match_conditions_max)
     return out.too_many(at, conditions->size(), match_conditions_max);
   std::set<std::string_view> names;
-  validation::for_each(conditions, [&](std::size_t i, const json::object& condition) {
-    const auto one_at = at[i];
+  for (const auto& [one_at, condition] : validation::objects_in(at, conditions)) {
     const auto name = api::string_at(condition, {"name"}), expression = api::string_at(condition, {"expression"});
     if (name.empty())
       out.required(one_at / "name");
@@ -76,7 +75,7 @@ void check_match_conditions(report& out, const field_path& at, const json::array
       out.invalid(one_at / "name", name, validation::is_qualified_name(name));
     check_expression(out, one_at / "expression",
                      webhooks::compile_expression(expression, variables, webhooks::outcome::truth));
-  });
+  }
 }
 
 } // namespace troupe::policies::kinds

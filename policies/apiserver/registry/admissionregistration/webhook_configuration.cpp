@@ -19,9 +19,7 @@ constexpr std::int64_t webhook_seconds = 10, webhook_seconds_max = 30;
 
 void set_webhook_defaults(json::object& body) {
   const bool mutating = api::string_at(body, {"kind"}) == "MutatingWebhookConfiguration";
-  if (!api::array_at(body, {"webhooks"})) return;
-  for (auto& each : body["webhooks"].get_array()) {
-    auto& hook = each.as_object();
+  each(body, "webhooks", [mutating](json::object& hook) {
     hook.emplace("failurePolicy", "Fail");
     set_match_defaults(hook);
     hook.emplace("timeoutSeconds", webhook_seconds);
@@ -29,7 +27,7 @@ void set_webhook_defaults(json::object& body) {
     if (api::object_at(hook, {"clientConfig", "service"}))
       api::ensure_object(hook, {"clientConfig", "service"}).emplace("port", 443);
     set_rule_defaults(hook, "rules");
-  }
+  });
 }
 
 void check_webhook(report& out, const field_path& at, const json::object& hook) {
@@ -39,9 +37,8 @@ void check_webhook(report& out, const field_path& at, const json::object& hook) 
     out.invalid(at / "name", name, wrong);
   else if (std::ranges::count(name, '.') < 2)
     out.invalid(at / "name", name, "should be a domain with at least three segments separated by dots");
-  const auto rules_at = at / "rules";
-  for_each(api::array_at(hook, {"rules"}),
-           [&](std::size_t i, const json::object& rule) { check_admission_rule(out, rules_at[i], rule); });
+  for (const auto& [rule_at, rule] : objects_in(at, hook, "rules"))
+    check_admission_rule(out, rule_at, rule);
   check_optional_one_of(out, at, hook, "failurePolicy", {"Fail", "Ignore"});
   check_optional_one_of(out, at, hook, "reinvocationPolicy", {"IfNeeded", "Never"});
   if (absent(hook, "sideEffects")) out.required(at / "sideEffects", "must specify one of None, NoneOnDryRun");
@@ -58,11 +55,10 @@ void check_webhook(report& out, const field_path& at, const json::object& hook) 
 void check_webhooks(report& out, const json::object& body) {
   constexpr field_path at("webhooks");
   std::set<std::string_view> names;
-  for_each(api::array_at(body, {"webhooks"}), [&](std::size_t i, const json::object& hook) {
-    const auto one_at = at[i];
+  for (const auto& [one_at, hook] : objects_in(at, api::array_at(body, {"webhooks"}))) {
     check_webhook(out, one_at, hook);
     if (auto name = api::string_at(hook, {"name"}); !names.insert(name).second) out.duplicate(one_at / "name", name);
-  });
+  }
 }
 
 } // namespace

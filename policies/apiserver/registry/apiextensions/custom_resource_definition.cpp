@@ -21,13 +21,12 @@ void set_definition_defaults(json::object& body) {
 }
 
 void note_storage_version(json::object& body) {
-  auto& listed = api::ensure_object(body, {"status"})["storedVersions"];
-  auto& stored = listed.is_array() ? listed.get_array() : listed.emplace_array();
+  auto& stored = ensure_array(api::ensure_object(body, {"status"}), "storedVersions");
   auto known = api::semantic_set(&stored);
-  for_each(api::array_at(body, {"spec", "versions"}), [&](std::size_t, const json::object& version) {
+  for (const auto& version : objects_in(api::array_at(body, {"spec", "versions"}))) {
     const json::value name(api::string_at(version, {"name"}));
     if (api::bool_at(version, {"storage"}) && known.insert(api::semantic_key(name)).second) stored.push_back(name);
-  });
+  }
 }
 
 void create_definition(json::object& body, const context&) {

@@ -9,6 +9,8 @@ namespace troupe::policies::kinds {
 
 namespace {
 
+constexpr std::string_view template_generation = "deprecated.daemonset.template.generation";
+
 void set_daemon_set(json::object& body) {
   auto* spec = object_in(body, "spec");
   if (!spec) return;
@@ -23,12 +25,9 @@ void set_daemon_set(json::object& body) {
   fill_absent(*spec, "revisionHistoryLimit", revision_history);
   set_template(*spec);
   // The annotation is a field inside of Kubernetes, which every write brings along.
-  constexpr std::string_view generation = "deprecated.daemonset.template.generation";
-  if (!api::find(body, {"metadata", "annotations", generation}))
-    api::set_at(body, {"metadata", "annotations", generation}, "0");
+  if (!api::find(body, {"metadata", "annotations", template_generation}))
+    api::set_at(body, {"metadata", "annotations", template_generation}, "0");
 }
-
-constexpr std::string_view template_generation = "deprecated.daemonset.template.generation";
 
 void set_template_generation(json::object& body, std::int64_t generation) {
   api::set_at(body, {"metadata", "annotations", template_generation}, json::value(std::to_string(generation)));
@@ -49,9 +48,7 @@ void create_daemon_set(json::object& body, const context&) {
 }
 
 void update_daemon_set(std::string_view, json::object& body, const json::object& old, const context&) {
-  static const json::value nothing;
-  auto *now = api::find(body, {"spec", "template"}), *before = api::find(old, {"spec", "template"});
-  bool changed = !api::semantically_equal(now ? *now : nothing, before ? *before : nothing);
+  const bool changed = !same_at(body, old, {"spec", "template"});
   set_template_generation(body, std::max<std::int64_t>(1, read_template_generation(old)) + (changed ? 1 : 0));
 }
 
@@ -81,9 +78,8 @@ void check_daemon_set(report& out, const json::object& body) {
   auto& spec = spec_of(body);
   auto* selector = api::object_at(spec, {"selector"});
   check_label_selector(out, spec_at / "selector", selector);
-  auto* pod = api::object_at(spec, {"template"});
   auto at = spec_at / "template";
-  auto& shape = pod ? *pod : no_object;
+  auto& shape = object_or_empty(spec, {"template"});
   auto* labels = api::object_at(shape, {"metadata", "labels"});
   auto parsed = api::label_selector::from_document(selector);
   if (parsed && !parsed->matches(labels ? *labels : no_object))
@@ -96,10 +92,6 @@ void check_daemon_set(report& out, const json::object& body) {
   check_not_negative(out, spec_at, spec, "minReadySeconds");
   check_daemon_update(out, spec);
   check_not_negative(out, spec_at, spec, "revisionHistoryLimit");
-}
-
-void check_daemon_set_update(report& out, const json::object& body, const json::object& old) {
-  check_selector_update(out, body, old);
 }
 
 void check_daemon_set_status(report& out, const json::object& body, const json::object& old) {
@@ -138,7 +130,7 @@ constexpr column daemon_set_columns[] = {
 
 kind daemon_set_kind() {
   return {.defaults = set_daemon_set,
-          .valid = {.always = check_daemon_set, .update = check_daemon_set_update, .status = check_daemon_set_status},
+          .valid = {.always = check_daemon_set, .update = check_selector_update, .status = check_daemon_set_status},
           .prepare = {.create = create_daemon_set, .update = update_daemon_set},
           .warn = warn_template,
           .columns = table_columns<daemon_set_columns>};

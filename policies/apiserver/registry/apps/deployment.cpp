@@ -67,10 +67,6 @@ void check_deployment(report& out, const json::object& body) {
     out.invalid(spec_at / "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds");
 }
 
-void check_deployment_update(report& out, const json::object& body, const json::object& old) {
-  check_selector_update(out, body, old);
-}
-
 void check_deployment_status(report& out, const json::object& body, const json::object& old) {
   check_replica_counts(out, body,
                        {"observedGeneration", "replicas", "updatedReplicas", "readyReplicas", "availableReplicas",
@@ -101,7 +97,7 @@ constexpr column deployment_columns[] = {
 
 kind deployment_kind() {
   return {.defaults = set_deployment,
-          .valid = {.always = check_deployment, .update = check_deployment_update, .status = check_deployment_status},
+          .valid = {.always = check_deployment, .update = check_selector_update, .status = check_deployment_status},
           .prepare = {.update = update_deployment},
           .warn = warn_replicated,
           .columns = table_columns<deployment_columns>};

@@ -1,4 +1,3 @@
-#include "policies/apiserver/registry/apps/replica_set.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
@@ -24,10 +23,6 @@ void check_replica_set(report& out, const json::object& body) {
   check_controlled_template(out, spec_at, spec);
 }
 
-void check_replica_set_update(report& out, const json::object& body, const json::object& old) {
-  check_selector_update(out, body, old);
-}
-
 constexpr column replica_set_columns[] = {
     name_column, desired_column,    current_column, ready_column,
     age_column,  containers_column, images_column,  selector_column,
@@ -35,19 +30,11 @@ constexpr column replica_set_columns[] = {
 
 } // namespace
 
-void check_replica_set_status(report& out, const json::object& body, const json::object&) {
-  check_replica_counts(out, body,
-                       {"replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas", "terminatingReplicas",
-                        "observedGeneration"},
-                       {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}, "readyReplicas");
-}
-
 kind replica_set_kind() {
-  return {
-      .defaults = set_replica_set,
-      .valid = {.always = check_replica_set, .update = check_replica_set_update, .status = check_replica_set_status},
-      .warn = warn_replicated,
-      .columns = table_columns<replica_set_columns>};
+  return {.defaults = set_replica_set,
+          .valid = {.always = check_replica_set, .update = check_selector_update, .status = check_replica_set_status},
+          .warn = warn_replicated,
+          .columns = table_columns<replica_set_columns>};
 }
 
 } // namespace troupe::policies::kinds

@@ -1,7 +1,7 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
-#include "policies/apiserver/registry/core/persistent_volume_claim.hpp"
+#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include <set>
@@ -64,31 +64,27 @@ void check_stateful_update(report& out, const json::object& spec) {
 
 /// The template with the volumes that the claims will be, and without names that the controller sets.
 json::object complete_template(const json::object& spec) {
-  json::object pod = api::object_at(spec, {"template"}) ? *api::object_at(spec, {"template"}) : json::object{};
+  json::object pod = object_or_empty(spec, {"template"});
   for (auto name : {"subdomain", "hostname"})
     api::erase_at(pod, {"spec", name});
   json::array volumes;
   std::set<std::string_view> claimed;
-  for_each(api::array_at(spec, {"volumeClaimTemplates"}), [&](std::size_t, const json::object& claim) {
+  for (const auto& claim : objects_in(api::array_at(spec, {"volumeClaimTemplates"}))) {
     auto name = api::string_at(claim, {"metadata", "name"});
-    if (!claimed.insert(name).second) return;
+    if (!claimed.insert(name).second) continue;
     volumes.push_back(json::object{{"name", name}, {"persistentVolumeClaim", json::object{{"claimName", name}}}});
-  });
+  }
   if (volumes.empty()) return pod;
-  for_each(api::array_at(pod, {"spec", "volumes"}), [&](std::size_t, const json::object& volume) {
+  for (const auto& volume : objects_in(api::array_at(pod, {"spec", "volumes"})))
     if (!claimed.contains(api::string_at(volume, {"name"}))) volumes.push_back(volume);
-  });
   api::set_at(pod, {"spec", "volumes"}, std::move(volumes));
   return pod;
 }
 
 /// What may stay as it is once the object is there.
 void check_new_claims(report& out, const json::object& spec) {
-  auto claims = spec_at / "volumeClaimTemplates";
-  for_each(api::array_at(spec, {"volumeClaimTemplates"}), [&](std::size_t i, const json::object& claim) {
-    auto at = claims[i];
+  for (const auto& [at, claim] : objects_in(spec_at, spec, "volumeClaimTemplates"))
     check_claim_spec(out, at / "spec", spec_of(claim));
-  });
 }
 
 void check_stateful_set(report& out, const json::object& body) {
@@ -101,10 +97,8 @@ void check_stateful_set(report& out, const json::object& body) {
   check_stateful_update(out, spec);
   if (auto* retention = api::object_at(spec, {"persistentVolumeClaimRetentionPolicy"})) {
     auto at = spec_at / "persistentVolumeClaimRetentionPolicy";
-    for (auto name : {"whenDeleted", "whenScaled"}) {
-      auto value = api::string_at(*retention, {name});
-      if (value != "Retain" && value != "Delete") out.not_supported(at / name, value, {"Retain", "Delete"});
-    }
+    for (auto name : {"whenDeleted", "whenScaled"})
+      check_supported(out, at / name, api::string_at(*retention, {name}), {"Retain", "Delete"});
   }
   if (!out.updates()) check_new_claims(out, spec);
   for (auto name : {"replicas", "minReadySeconds"})
@@ -114,10 +108,9 @@ void check_stateful_set(report& out, const json::object& body) {
   if (auto name = api::string_at(spec, {"serviceName"}); !out.updates() && !name.empty())
     out.invalid(spec_at / "serviceName", name, is_dns_label(name));
   check_controller_selector(out, spec, "statefulset");
-  auto* pod = api::object_at(spec, {"template"});
   if (check_selected(out, spec_at, spec, {}) && !out.updates())
     check_template(out, spec_at / "template", complete_template(spec));
-  check_kept_running(out, spec_at / "template", pod ? *pod : no_object, "StatefulSet");
+  check_kept_running(out, spec_at / "template", object_or_empty(spec, {"template"}), "StatefulSet");
 }
 
 void check_stateful_set_update(report& out, const json::object& body, const json::object& old) {
@@ -129,12 +122,8 @@ void check_stateful_set_update(report& out, const json::object& body, const json
   auto rest = spec_of(body);
   auto& before = spec_of(old);
   for (auto name : {"replicas", "template", "updateStrategy", "minReadySeconds", "ordinals", "revisionHistoryLimit",
-                    "persistentVolumeClaimRetentionPolicy"}) {
-    if (auto* value = before.if_contains(name))
-      rest[name] = *value;
-    else
-      rest.erase(name);
-  }
+                    "persistentVolumeClaimRetentionPolicy"})
+    take(rest, before, name);
   if (!api::semantically_equal(rest, before))
     out.forbidden(spec_at, "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
                            "'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and "
@@ -153,10 +142,8 @@ void check_stateful_set_status(report& out, const json::object& body, const json
 void warn_stateful_set(texts& out, const change& c) {
   warn_template(out, c);
   constexpr field_path claims("spec.volumeClaimTemplates");
-  for_each(api::array_at(c.spec(), {"volumeClaimTemplates"}), [&](std::size_t i, const json::object& claim) {
-    auto at = claims[i];
+  for (const auto& [at, claim] : objects_in(claims, api::array_at(c.spec(), {"volumeClaimTemplates"})))
     if (auto* spec = api::object_at(claim, {"spec"})) about_claim(out, c.creates() ? at : at / "Spec", *spec);
-  });
   if (api::int_at(c.spec(), {"revisionHistoryLimit"}) < 0)
     say(out, spec_at / "revisionHistoryLimit",
         "a negative value retains all historical revisions; a value >= 0 is recommended");

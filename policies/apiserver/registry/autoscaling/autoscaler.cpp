@@ -31,8 +31,7 @@ void set_autoscaler(json::object& body) {
   auto* spec = object_in(body, "spec");
   if (!spec) return;
   fill_absent(*spec, "minReplicas", 1);
-  auto* metrics = api::array_at(*spec, {"metrics"});
-  if (!metrics || metrics->empty())
+  if (!has_items(*spec, {"metrics"}))
     (*spec)["metrics"] = json::array{json::object{
         {"type", "Resource"},
         {"resource", json::object{{"name", "cpu"},
@@ -65,11 +64,7 @@ void check_target(report& out, const field_path& at, const json::object& target)
 
 void check_named(report& out, const field_path& at, const json::object& in, std::string_view name,
                  std::string_view why) {
-  auto value = api::string_at(in, {name});
-  if (value.empty())
-    out.required(at / name, why);
-  else
-    out.invalid(at / name, value, is_path_segment(value));
+  check_required_name(out, at / name, api::string_at(in, {name}), is_path_segment, why);
 }
 
 /// Only ReplicationControllers can be scaled in the core group. Older objects may name it all the same.
@@ -96,9 +91,7 @@ void check_resource_target(report& out, const field_path& at, const json::object
 }
 
 void check_source(report& out, const field_path& at, std::string_view type, const json::object& source) {
-  static const json::object empty;
-  auto* found = api::object_at(source, {"target"});
-  auto& target = found ? *found : empty;
+  auto& target = object_or_empty(source, {"target"});
   auto target_at = at / "target";
   bool value = !absent(target, "value"), average = !absent(target, "averageValue");
   if (type == "resource" || type == "containerResource") {
@@ -107,14 +100,13 @@ void check_source(report& out, const field_path& at, std::string_view type, cons
     check_target(out, target_at, target);
     return check_resource_target(out, target_at, target);
   }
-  auto* metric = api::object_at(source, {"metric"});
   if (type == "object") {
-    auto* object = api::object_at(source, {"describedObject"});
+    auto& object = object_or_empty(source, {"describedObject"});
     auto object_at = at / "describedObject";
-    check_named(out, object_at, object ? *object : empty, "kind", "");
-    check_named(out, object_at, object ? *object : empty, "name", "");
+    check_named(out, object_at, object, "kind", "");
+    check_named(out, object_at, object, "name", "");
   }
-  check_named(out, at / "metric", metric ? *metric : empty, "name", "must specify a metric name");
+  check_named(out, at / "metric", object_or_empty(source, {"metric"}), "name", "must specify a metric name");
   check_target(out, target_at, target);
   if (type == "object" && !value && !average)
     out.required(target_at / "averageValue", "must set either a target value or averageValue");
@@ -127,22 +119,28 @@ void check_source(report& out, const field_path& at, std::string_view type, cons
     out.forbidden(target_at / "value", "may not set both a target value for metric and a per-pod target");
 }
 
+/// The type of each metric source, and its field.
+constexpr std::pair<std::string_view, std::string_view> metric_sources[]{{"Object", "object"},
+                                                                         {"External", "external"},
+                                                                         {"Pods", "pods"},
+                                                                         {"Resource", "resource"},
+                                                                         {"ContainerResource", "containerResource"}};
+
+std::string_view source_field(std::string_view type) {
+  for (auto& [name, member] : metric_sources)
+    if (name == type) return member;
+  return {};
+}
+
 void check_metric(report& out, const field_path& at, const json::object& metric) {
   auto type = api::string_at(metric, {"type"});
   if (type.empty()) out.required(at / "type", "must specify a metric source type");
-  std::string_view wanted;
-  constexpr std::pair<std::string_view, std::string_view> sources[]{{"Object", "object"},
-                                                                    {"External", "external"},
-                                                                    {"Pods", "pods"},
-                                                                    {"Resource", "resource"},
-                                                                    {"ContainerResource", "containerResource"}};
-  for (auto& [name, member] : sources)
-    if (name == type) wanted = member;
+  const auto wanted = source_field(type);
   if (wanted.empty())
     out.not_supported(at / "type", type, {"ContainerResource", "External", "Object", "Pods", "Resource"});
   // Only the first source is looked at; that there are more is told below.
   std::vector<std::string_view> present;
-  for (auto& [name, member] : sources)
+  for (auto& [name, member] : metric_sources)
     if (auto* source = api::object_at(metric, {member})) {
       if (present.empty()) check_source(out, at / member, member, *source);
       present.push_back(member);
@@ -166,35 +164,31 @@ void check_rules(report& out, const field_path& at, const json::object& rules) {
   auto list = at / "policies";
   auto* policies = api::array_at(rules, {"policies"});
   if (!policies || policies->empty()) return out.required(list, "must specify at least one Policy");
-  for_each(policies, [&](std::size_t i, const json::object& policy) {
-    auto entry = list[i];
-    auto type = api::string_at(policy, {"type"});
-    if (type != "Pods" && type != "Percent") out.not_supported(entry / "type", type, {"Percent", "Pods"});
+  for (const auto& [entry, policy] : objects_in(list, policies)) {
+    check_supported(out, entry / "type", api::string_at(policy, {"type"}), {"Percent", "Pods"});
     auto value = api::int_at(policy, {"value"}), period = api::int_at(policy, {"periodSeconds"});
     if (value <= 0) out.invalid(entry / "value", value, "must be greater than zero");
     if (period <= 0) out.invalid(entry / "periodSeconds", period, "must be greater than zero");
     if (period > period_max)
       out.invalid(entry / "periodSeconds", period, fmt::format("must be less than or equal to {}", period_max));
-  });
+  }
 }
 
 void check_autoscaler(report& out, const json::object& body) {
-  static const json::object empty;
-  auto* found = api::object_at(body, {"spec"});
-  auto& spec = found ? *found : empty;
+  auto& spec = spec_of(body);
   auto least = api::int_at(spec, {"minReplicas"}, 1), most = api::int_at(spec, {"maxReplicas"});
   if (least < 1) out.invalid(spec_at / "minReplicas", least, "must be greater than or equal to 1");
   if (most == 0) out.required(spec_at / "maxReplicas", "must be set and greater than 0");
   if (most < 0) out.invalid(spec_at / "maxReplicas", most, "must be greater than or equal to 1");
   if (most < least) out.invalid(spec_at / "maxReplicas", most, "must be greater than or equal to `minReplicas`");
-  auto* target = api::object_at(spec, {"scaleTargetRef"});
+  auto& target = object_or_empty(spec, {"scaleTargetRef"});
   auto target_at = spec_at / "scaleTargetRef";
-  check_named(out, target_at, target ? *target : empty, "kind", "");
-  check_named(out, target_at, target ? *target : empty, "name", "");
-  check_version(out, target_at, target ? *target : empty);
-  auto metrics = spec_at / "metrics", behavior = spec_at / "behavior";
-  for_each(api::array_at(spec, {"metrics"}),
-           [&](std::size_t i, const json::object& metric) { check_metric(out, metrics[i], metric); });
+  check_named(out, target_at, target, "kind", "");
+  check_named(out, target_at, target, "name", "");
+  check_version(out, target_at, target);
+  auto behavior = spec_at / "behavior";
+  for (const auto& [at, metric] : objects_in(spec_at, spec, "metrics"))
+    check_metric(out, at, metric);
   for (auto direction : {"scaleUp", "scaleDown"})
     if (auto* rules = api::object_at(spec, {"behavior", direction})) check_rules(out, behavior / direction, *rules);
 }
@@ -210,12 +204,7 @@ void check_autoscaler_status(report& out, const json::object& body, const json::
 std::string target(const json::value& metric, const json::value* current) {
   auto type = string_at(metric, {"type"});
   bool resource = type == "Resource" || type == "ContainerResource";
-  std::string_view member = type == "Resource"            ? "resource"
-                            : type == "ContainerResource" ? "containerResource"
-                            : type == "Pods"              ? "pods"
-                            : type == "Object"            ? "object"
-                            : type == "External"          ? "external"
-                                                          : "";
+  const auto member = source_field(type);
   if (member.empty()) return "<unknown type>";
   auto now = [&](std::string_view what) {
     return scalar_text(current ? find(*current, {member, "current", what}) : nullptr, "<unknown>");
@@ -252,9 +241,7 @@ constexpr column autoscaler_columns[] = {
      }},
     {"Targets", "string", "", 0, "Current and target metric values.", targets},
     {"MinPods", "string", "", 0, "Minimum number of replicas.",
-     [](const row& r) {
-       return json::value(scalar_text(find(r.body, {"spec", "minReplicas"}), "<unset>"));
-     }},
+     [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "minReplicas"}), "<unset>")); }},
     {"MaxPods", "string", "", 0, "Maximum number of replicas.",
      cell([](autoscalingv2::horizontal_pod_autoscaler hpa) { return hpa.spec().max_replicas(); })},
     {"Replicas", "string", "", 0, "Current number of replicas.",

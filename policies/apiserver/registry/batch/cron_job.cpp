@@ -4,6 +4,7 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
 #include "policies/text/strings.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::kinds {
@@ -26,10 +27,8 @@ void set_cron_job(json::object& body) {
 }
 
 bool zone_shaped(std::string_view zone) {
-  for (char c : zone) {
-    if (!text::is_alnum(c) && c != '/' && c != '_' && c != '-' && c != '+') return false;
-  }
-  return true;
+  return std::ranges::all_of(zone,
+                             [](char c) { return text::is_alnum(c) || c == '/' || c == '_' || c == '-' || c == '+'; });
 }
 
 void check_zone(report& out, const json::object& spec) {
@@ -41,13 +40,11 @@ void check_zone(report& out, const json::object& spec) {
   else if (zone == "Local" || zone == "local")
     out.invalid(at, zone, "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones");
   else if (!zone_shaped(zone))
-    out.invalid(at, zone, std::string_view(fmt::format("unknown time zone {}", zone)));
+    out.invalid(at, zone, fmt::format("unknown time zone {}", zone));
 }
 
 void check_cron_job(report& out, const json::object& body) {
-  static const json::object empty;
-  auto* found = api::object_at(body, {"spec"});
-  auto& spec = found ? *found : empty;
+  auto& spec = spec_of(body);
   auto schedule = api::string_at(spec, {"schedule"});
   if (schedule.empty())
     out.required(spec_at / "schedule");
@@ -62,11 +59,9 @@ void check_cron_job(report& out, const json::object& body) {
   check_zone(out, spec);
   check_one_of(out, spec_at / "concurrencyPolicy", api::string_at(spec, {"concurrencyPolicy"}),
                {"Allow", "Forbid", "Replace"});
-  auto* job = api::object_at(spec, {"jobTemplate"});
   auto at = spec_at / "jobTemplate.spec";
-  auto* job_spec = job ? api::object_at(*job, {"spec"}) : nullptr;
-  auto& shape = job_spec ? *job_spec : empty;
-  check_job_spec(out, at, shape, true);
+  auto& shape = object_or_empty(spec, {"jobTemplate", "spec"});
+  check_job_spec(out, at, shape);
   if (!absent(shape, "selector"))
     out.invalid_shown(at / "selector", shown_selector(shape.if_contains("selector")),
                       "`selector` will be auto-generated");

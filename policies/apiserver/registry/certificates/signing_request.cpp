@@ -1,9 +1,7 @@
-#include "policies/api/conditions.hpp"
 #include "policies/api/views/certificates_v1.hpp"
-#include "policies/apiserver/admission/requester.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/text/base64.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -11,6 +9,20 @@
 namespace troupe::policies::kinds {
 
 namespace {
+
+/// The server records the user who created the request, so that a client cannot claim to be another one.
+void note_requester(const admission::user& by, json::object& body) {
+  auto& spec = api::ensure_object(body, {"spec"});
+  spec["username"] = by.name;
+  spec["groups"] = json::array(by.groups.begin(), by.groups.end());
+  spec.erase("uid");
+  spec.erase("extra");
+  if (!by.uid.empty()) spec["uid"] = by.uid;
+  if (by.extra.empty()) return;
+  auto& extra = spec["extra"].emplace_object();
+  for (auto& [key, values] : by.extra)
+    extra[key] = json::array(values.begin(), values.end());
+}
 
 void update_signing_request(std::string_view, json::object& body, const json::object& old, const context&) {
   take(body, old, "spec");
@@ -48,13 +60,11 @@ bool holds_request(std::string_view pem) {
 }
 
 /// The labels between dots; the first wrong one counts.
-void check_labels_of(report& out, const field_path& at, std::string_view part, messages (*rule)(std::string_view)) {
-  for (std::size_t from = 0, to = 0; to != part.npos; from = to + 1) {
-    to = part.find('.', from);
-    auto label = part.substr(from, to - from);
+void check_labels_of(report& out, const field_path& at, std::string_view part, name_rule rule) {
+  for (const auto label : text::split(part, '.')) {
     auto wrong = rule(label);
     for (auto& why : wrong)
-      out.invalid(at, part, std::string_view(fmt::format("validating label {}: {}", shown(label), why)));
+      out.invalid(at, part, fmt::format("validating label {}: {}", shown(label), why));
     if (!wrong.empty()) return;
   }
 }
@@ -75,12 +85,6 @@ void check_signer(report& out, const field_path& at, std::string_view name) {
   if (name.size() > bytes_max) out.too_long(at, bytes_max);
 }
 
-bool has_condition(const json::object& body, std::string_view type) {
-  auto* list = api::array_at(body, {"status", "conditions"});
-  return list && std::any_of(list->begin(), list->end(),
-                             [&](auto& condition) { return api::string_at(condition, {"type"}) == type; });
-}
-
 void check_signing_request(report& out, const json::object& body) {
   // What a request asks for never changes; one that is there already stays.
   if (out.updates()) return;
@@ -92,13 +96,11 @@ void check_signing_request(report& out, const json::object& body) {
   auto list = spec_at / "usages";
   auto* wanted = api::array_at(spec, {"usages"});
   if (!wanted || wanted->empty()) out.required(list);
-  for_each_string(wanted, [&](std::size_t i, std::string_view usage) {
-    if (!contains(usages, usage)) out.not_supported(list[i], usage, usages);
-  });
+  for (const auto& [at, usage] : strings_in(list, wanted))
+    if (!contains(usages, usage)) out.not_supported(at, usage, usages);
   std::set<std::string_view> seen;
-  for_each_string(wanted, [&](std::size_t i, std::string_view usage) {
-    if (!seen.insert(usage).second) out.duplicate(list[i], usage);
-  });
+  for (const auto& [usage_at, usage] : strings_in(list, wanted))
+    if (!seen.insert(usage).second) out.duplicate(usage_at, usage);
   auto signer = api::string_at(spec, {"signerName"});
   if (signer == "kubernetes.io/legacy-unknown")
     out.invalid(spec_at / "signerName", signer, "the legacy signerName is not allowed via this API version");
@@ -112,9 +114,8 @@ void check_signing_request(report& out, const json::object& body) {
 void check_signing_conditions(report& out, const json::object& body, const json::object& old) {
   auto list = status_at / "conditions";
   std::set<std::string_view> seen;
-  const bool was_both = has_condition(old, "Approved") && has_condition(old, "Denied");
-  for_each(api::array_at(body, {"status", "conditions"}), [&](std::size_t i, const json::object& condition) {
-    auto at = list[i];
+  const bool was_both = condition(old, "Approved") && condition(old, "Denied");
+  for (const auto& [at, condition] : objects_in(list, api::array_at(body, {"status", "conditions"}))) {
     auto type = api::string_at(condition, {"type"}), status = api::string_at(condition, {"status"});
     check_required(out, at, condition, "type");
     if (type == "Approved" || type == "Denied" || type == "Failed")
@@ -125,7 +126,7 @@ void check_signing_conditions(report& out, const json::object& body, const json:
     if (!was_both && *other != '\0' && seen.contains(other))
       out.invalid(list, type, "Approved and Denied conditions are mutually exclusive");
     if (!seen.insert(type).second) out.duplicate(at / "type", type);
-  });
+  }
   auto issued = api::string_at(body, {"status", "certificate"});
   if (issued.empty() || issued == api::string_at(old, {"status", "certificate"})) return;
   auto pem = troupe::text::decode_base64(issued);
@@ -134,10 +135,8 @@ void check_signing_conditions(report& out, const json::object& body, const json:
 }
 
 json::value request_condition(const row& r) {
-  const auto conditions = certificatesv1::certificate_signing_request(r.body).status().conditions();
-  const auto has_type = [&](std::string_view type) { return static_cast<bool>(api::find_condition(conditions, type)); };
-  std::string out = has_type("Denied") ? "Denied" : has_type("Approved") ? "Approved" : "Pending";
-  if (has_type("Failed")) out += ",Failed";
+  std::string out = condition(r.body, "Denied") ? "Denied" : condition(r.body, "Approved") ? "Approved" : "Pending";
+  if (condition(r.body, "Failed")) out += ",Failed";
   if (!string_at(r.body, {"status", "certificate"}).empty()) out += ",Issued";
   return json::value(out);
 }
@@ -169,7 +168,7 @@ kind certificate_signing_request_kind() {
                     .status = check_signing_conditions,
                     .name = is_path_segment},
           .prepare = {.update = update_signing_request},
-          .sent_by = admission::note_requester,
+          .sent_by = note_requester,
           .columns = table_columns<request_columns>};
 }
 

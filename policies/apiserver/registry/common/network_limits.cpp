@@ -21,9 +21,8 @@ std::size_t source_range_count(const json::object& service) {
   return text.empty() ? 0 : static_cast<std::size_t>(std::ranges::count(text, ',')) + 1;
 }
 
-template <class Measure>
 void check_product(report& out, const json::object& body, std::string_view field, std::string_view factors,
-                   Measure measure) {
+                   std::size_t (*measure)(const json::object&)) {
   const std::size_t product = measure(body);
   if (product <= network_product_max || (out.before() && product <= measure(*out.before()))) return;
   out.forbidden(field_path(field), fmt::format("{} is {}, and the limit is {}; split the object into smaller ones",

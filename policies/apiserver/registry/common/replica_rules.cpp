@@ -4,16 +4,9 @@
 
 namespace troupe::policies::validation {
 
-const json::object& spec_of(const json::object& body) {
-  auto* spec = api::object_at(body, {"spec"});
-  return spec ? *spec : no_object;
-}
-
 void check_selector_update(report& out, const json::object& body, const json::object& old) {
-  static const json::value nothing;
   auto *now = api::find(body, {"spec", "selector"}), *before = api::find(old, {"spec", "selector"});
-  if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing))
-    out.invalid_shown(field_path("spec.selector"), shown_selector(now), immutable);
+  if (!same_value(now, before)) out.invalid_shown(field_path("spec.selector"), shown_selector(now), immutable);
 }
 
 void check_controller_selector(report& out, const json::object& spec, std::string_view kind) {
@@ -22,8 +15,7 @@ void check_controller_selector(report& out, const json::object& spec, std::strin
   if (!selector) return out.required(at);
   check_label_selector(out, at, selector);
   auto* labels = api::object_at(*selector, {"matchLabels"});
-  auto* expressions = api::array_at(*selector, {"matchExpressions"});
-  if ((!labels || labels->empty()) && (!expressions || expressions->empty()))
+  if ((!labels || labels->empty()) && !has_items(*selector, {"matchExpressions"}))
     out.invalid_shown(at, shown_selector(spec.if_contains("selector")),
                       fmt::format("empty selector is invalid for {}", kind));
 }
@@ -47,6 +39,13 @@ void check_collisions(report& out, const json::object& body, const json::object&
   auto now = api::int_at(body, {"status", "collisionCount"});
   if (now < api::int_at(old, {"status", "collisionCount"}))
     out.invalid(status_at / "collisionCount", now, "cannot be decremented");
+}
+
+void check_replica_set_status(report& out, const json::object& body, const json::object&) {
+  check_replica_counts(out, body,
+                       {"replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas", "terminatingReplicas",
+                        "observedGeneration"},
+                       {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}, "readyReplicas");
 }
 
 } // namespace troupe::policies::validation

@@ -3,12 +3,6 @@
 
 namespace troupe::policies::validation {
 
-/// Stands for an object that is not there.
-inline const json::object no_object;
-
-/// `spec`; empty where there is none.
-[[nodiscard]] const json::object& spec_of(const json::object& body);
-
 /// `spec.selector` of a controller: there, well-formed and not empty. `kind` is the word of the text for an empty one.
 void check_controller_selector(report& out, const json::object& spec, std::string_view kind);
 
@@ -19,6 +13,9 @@ void check_selector_update(report& out, const json::object& body, const json::ob
 /// `ready_name` is how the text calls the ready counter.
 void check_replica_counts(report& out, const json::object& body, std::initializer_list<std::string_view> counters,
                           std::initializer_list<std::string_view> bounded, std::string_view ready_name);
+
+/// The status of a ReplicaSet or ReplicationController.
+void check_replica_set_status(report& out, const json::object& body, const json::object& old);
 
 /// `status.collisionCount` only grows.
 void check_collisions(report& out, const json::object& body, const json::object& old);

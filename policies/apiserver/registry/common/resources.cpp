@@ -43,11 +43,10 @@ void check_request(report& out, const field_path& at, std::string_view name, con
                    : std::nullopt;
   if (limit) {
     if (request != *limit && !allows_overcommit(name))
-      out.invalid(requests_at, request.text(),
-                  std::string_view(fmt::format("must be equal to {} limit of {}", name, limit->text())));
+      out.invalid(requests_at, request.text(), fmt::format("must be equal to {} limit of {}", name, limit->text()));
     else if (request > *limit)
       out.invalid(requests_at, request.text(),
-                  std::string_view(fmt::format("must be less than or equal to {} limit of {}", name, limit->text())));
+                  fmt::format("must be less than or equal to {} limit of {}", name, limit->text()));
   } else if (!limit_value && !allows_overcommit(name)) {
     out.required(at / "limits", "Limit must be set for non overcommitable resources");
   }

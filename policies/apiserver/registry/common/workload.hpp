@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/core/pod/defaults.hpp"
+#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include <fmt/format.h>
 
 // Shared by the kinds that have a pod template.

@@ -14,12 +14,8 @@ inline void check_frozen(report& out, const json::object& body, const json::obje
                          std::initializer_list<std::string_view> members) {
   if (!api::bool_at(old, {"immutable"})) return;
   if (!api::bool_at(body, {"immutable"})) out.forbidden(field_path("immutable"), frozen);
-  static const json::value nothing;
-  for (auto name : members) {
-    auto *now = body.if_contains(name), *before = old.if_contains(name);
-    if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing))
-      out.forbidden(field_path(name), frozen);
-  }
+  for (auto name : members)
+    if (!same(body, old, name)) out.forbidden(field_path(name), frozen);
 }
 
 inline bool has(const json::object* data, std::string_view key) { return data && data->contains(key); }

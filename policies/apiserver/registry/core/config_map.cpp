@@ -9,15 +9,15 @@ namespace {
 void check_config_map(report& out, const json::object& body) {
   auto *data = api::object_at(body, {"data"}), *binary = api::object_at(body, {"binaryData"});
   std::size_t bytes = 0;
-  for_each_member(data, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(data)) {
     out.invalid(data_at.key(key), key, is_config_key(key));
     if (has(binary, key)) out.invalid(data_at.key(key), key, "duplicate of key present in binaryData");
     bytes += value.size();
-  });
-  for_each_member(binary, [&](std::string_view key, std::string_view value) {
+  }
+  for (const auto [key, value] : api::string_map(binary)) {
     out.invalid(binary_at.key(key), key, is_config_key(key));
     bytes += text::decoded_size(value);
-  });
+  }
   // The whole object is meant, so the path is empty.
   if (bytes > bytes_max) out.too_long(field_path(), bytes_max);
 }

@@ -14,11 +14,10 @@ void set_endpoints(json::object& body) {
 }
 
 void check_address(report& out, const field_path& at, const json::object& address) {
-  auto ip = api::string_at(address, {"ip"}), host = api::string_at(address, {"hostname"}),
-       node = api::string_at(address, {"nodeName"});
+  auto ip = api::string_at(address, {"ip"});
   out.invalid_if_new(at / "ip", ip, is_ip(ip));
-  if (!host.empty()) out.invalid(at / "hostname", host, is_dns_label(host));
-  if (!absent(address, "nodeName")) out.invalid(at / "nodeName", node, is_dns_subdomain(node));
+  check_name_unless_empty(out, at, address, "hostname", is_dns_label);
+  check_name_if_present(out, at, address, "nodeName", is_dns_subdomain);
   check_ordinary_ip(out, at / "ip", ip);
 }
 
@@ -29,46 +28,31 @@ void check_endpoint_port(report& out, const field_path& at, const json::object& 
   else if (!name.empty())
     out.invalid(at / "name", name, is_dns_label(name));
   auto number = api::int_at(port, {"port"});
-  for (auto& message : is_port_number(number))
-    out.invalid(at / "port", number, message);
+  out.invalid(at / "port", number, is_port_number(number));
   check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
-  if (auto protocol = api::string_at(port, {"appProtocol"}); !absent(port, "appProtocol"))
-    out.invalid(at / "appProtocol", protocol, is_qualified_name(protocol));
+  check_name_if_present(out, at, port, "appProtocol", is_qualified_name);
 }
 
 void check_endpoints(report& out, const json::object& body) {
   constexpr field_path root("subsets");
-  for_each(api::array_at(body, {"subsets"}), [&](std::size_t i, const json::object& subset) {
-    auto at = root[i];
-    bool any = false;
+  for (const auto& [at, subset] : objects_in(root, api::array_at(body, {"subsets"}))) {
+    if (!has_items(subset, {"addresses"}) && !has_items(subset, {"notReadyAddresses"}))
+      out.required(at, "must specify `addresses` or `notReadyAddresses`");
     for (auto name : {"addresses", "notReadyAddresses"})
-      if (auto* list = api::array_at(subset, {name})) any |= !list->empty();
-    if (!any) out.required(at, "must specify `addresses` or `notReadyAddresses`");
-    for (auto name : {"addresses", "notReadyAddresses"}) {
-      auto list = at / name;
-      for_each(api::array_at(subset, {name}),
-               [&](std::size_t k, const json::object& address) { check_address(out, list[k], address); });
-    }
-    auto ports_at = at / "ports";
+      for (const auto& [address_at, address] : objects_in(at, subset, name))
+        check_address(out, address_at, address);
     auto* ports = api::array_at(subset, {"ports"});
-    for_each(ports, [&](std::size_t k, const json::object& port) {
-      check_endpoint_port(out, ports_at[k], port, ports->size() > 1);
-    });
-  });
+    for (const auto& [port_at, port] : objects_in(at / "ports", ports))
+      check_endpoint_port(out, port_at, port, ports->size() > 1);
+  }
 }
 
 void warn_endpoints(texts& out, const change& c) {
   constexpr field_path subsets("subsets");
-  for_each(api::array_at(c.body, {"subsets"}), [&](std::size_t i, const json::object& subset) {
-    auto one = subsets[i];
-    for (std::string_view list : {"addresses", "notReadyAddresses"}) {
-      auto all = one / list;
-      for_each(api::array_at(subset, {list}), [&](std::size_t k, const json::object& address) {
-        auto at = all[k];
+  for (const auto& [one, subset] : objects_in(subsets, api::array_at(c.body, {"subsets"})))
+    for (std::string_view list : {"addresses", "notReadyAddresses"})
+      for (const auto& [at, address] : objects_in(one, subset, list))
         about_ip(out, at / "ip", api::string_at(address, {"ip"}));
-      });
-    }
-  });
 }
 
 json::value endpoint_addresses(const row& r) {

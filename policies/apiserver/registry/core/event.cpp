@@ -20,8 +20,7 @@ void check_bounded(report& out, const json::object& body, std::string_view name,
   auto value = api::string_at(body, {name});
   if (required && value.empty()) out.required(field_path(field));
   if (value.size() > characters_max)
-    out.invalid(field_path(field), std::string_view(),
-                std::string_view(fmt::format("can have at most {} characters", characters_max)));
+    out.invalid(field_path(field), std::string_view(), fmt::format("can have at most {} characters", characters_max));
 }
 
 void check_common(report& out, const json::object& body, const spelling& names) {
@@ -62,7 +61,7 @@ void check_new_event_create(report& out, const json::object& body) {
   if (absent(body, "eventTime")) out.required(field_path("eventTime"));
   auto type = api::string_at(body, {"type"});
   if (type != "Normal" && type != "Warning")
-    out.invalid(field_path("type"), nothing, std::string_view(fmt::format("has invalid value: {}", type)));
+    out.invalid(field_path("type"), nothing, fmt::format("has invalid value: {}", type));
   for (auto [name, field] :
        {std::pair{"deprecatedFirstTimestamp", "firstTimestamp"}, {"deprecatedLastTimestamp", "lastTimestamp"}})
     if (!absent(body, name)) out.invalid(field_path(field), nothing, "needs to be unset");
@@ -73,9 +72,7 @@ void check_new_event_create(report& out, const json::object& body) {
 }
 
 void check_new_event_update(report& out, const json::object& body, const json::object& old) {
-  static const json::value nothing;
-  auto *now = body.if_contains("series"), *before = old.if_contains("series");
-  if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing)) check_series(out, body);
+  if (!same(body, old, "series")) check_series(out, body);
   for (auto [name, field] : {std::pair{"regarding", "involvedObject"},
                              {"reason", "reason"},
                              {"note", "message"},

@@ -57,7 +57,7 @@ void check_name(report& out, const field_path& at, std::string_view type, std::s
 }
 
 limit_amounts read(report& out, const field_path& limit_at, const json::object& limit, std::string_view list,
-             std::string_view type, std::set<std::string_view>& names) {
+                   std::string_view type, std::set<std::string_view>& names) {
   limit_amounts result;
   auto at = limit_at / list;
   if (auto* members = api::object_at(limit, {list}))
@@ -81,8 +81,7 @@ void check_order(report& out, const field_path& at, std::string_view name, const
                  const api::quantity* shown_value) {
   if (small && large && *small > *large)
     out.invalid(at.key(name), shown_value->text(),
-                std::string_view(
-                    fmt::format("{} value {} is greater than {} value {}", what, small->text(), other, large->text())));
+                fmt::format("{} value {} is greater than {} value {}", what, small->text(), other, large->text()));
 }
 
 void check_limit(report& out, const field_path& at, const json::object& limit, std::string_view type) {
@@ -112,31 +111,29 @@ void check_limit(report& out, const field_path& at, const json::object& limit, s
     check_order(out, default_at, name, low, "min", standard, "default", low);
     check_order(out, default_at, name, standard, "default", high, "max", high);
     if (ratio && *ratio < api::quantity::from_units(1))
-      out.invalid(ratio_at.key(name), ratio->text(),
-                  std::string_view(fmt::format("ratio {} is less than 1", ratio->text())));
+      out.invalid(ratio_at.key(name), ratio->text(), fmt::format("ratio {} is less than 1", ratio->text()));
     if (ratio && low && high && !low->zero()) {
       double bound = static_cast<double>(high->milli()) / static_cast<double>(low->milli());
       if (static_cast<double>(ratio->milli()) / 1000 > bound)
         out.invalid(ratio_at.key(name), ratio->text(),
-                    std::string_view(fmt::format("ratio {} is greater than max/min = {:f}", ratio->text(), bound)));
+                    fmt::format("ratio {} is greater than max/min = {:f}", ratio->text(), bound));
     }
     if (!allows_overcommit(name) && standard && request && *standard != *request)
       out.invalid(request_at.key(name), request->text(),
-                  std::string_view(fmt::format("default value {} must equal to defaultRequest value {} in {}",
-                                               standard->text(), request->text(), name)));
+                  fmt::format("default value {} must equal to defaultRequest value {} in {}", standard->text(),
+                              request->text(), name));
   }
 }
 
 void check_limit_range(report& out, const json::object& body) {
   constexpr field_path root("spec.limits");
   std::set<std::string_view> types;
-  for_each(api::array_at(body, {"spec", "limits"}), [&](std::size_t i, const json::object& limit) {
-    auto at = root[i];
+  for (const auto& [at, limit] : objects_in(root, api::array_at(body, {"spec", "limits"}))) {
     auto type = api::string_at(limit, {"type"});
     check_type(out, at / "type", type);
     if (!types.insert(type).second) out.duplicate(at / "type", type);
     check_limit(out, at, limit, type);
-  });
+  }
 }
 
 } // namespace

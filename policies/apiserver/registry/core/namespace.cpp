@@ -1,6 +1,5 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include <algorithm>
 
 namespace troupe::policies::kinds {
 
@@ -19,12 +18,8 @@ void label_with_name(json::object& body) {
 
 void create_namespace(json::object& body, const context&) {
   body["status"] = json::object{{"phase", "Active"}};
-  auto& spec = api::ensure_object(body, {"spec"});
-  if (!spec.contains("finalizers") || !spec["finalizers"].is_array()) spec["finalizers"].emplace_array();
-  auto& finalizers = spec["finalizers"].get_array();
-  bool there = std::any_of(finalizers.begin(), finalizers.end(),
-                           [](const json::value& v) { return v.is_string() && v.get_string() == "kubernetes"; });
-  if (!there) finalizers.emplace_back("kubernetes");
+  auto& finalizers = ensure_array(api::ensure_object(body, {"spec"}), "finalizers");
+  if (!api::string_list(finalizers).contains("kubernetes")) finalizers.emplace_back("kubernetes");
   label_with_name(body);
 }
 
@@ -36,8 +31,8 @@ void update_namespace(std::string_view subresource, json::object& body, const js
 
 void check_namespace(report& out, const json::object& body) {
   constexpr field_path at("spec.finalizers");
-  for_each_string(api::array_at(body, {"spec", "finalizers"}),
-                  [&](std::size_t, std::string_view name) { check_finalizer_name(out, at, name); });
+  for (const auto name : strings_in(api::array_at(body, {"spec", "finalizers"})))
+    check_finalizer_name(out, at, name);
 }
 
 void check_namespace_status(report& out, const json::object& body, const json::object&) {

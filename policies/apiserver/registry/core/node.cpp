@@ -2,6 +2,7 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -12,8 +13,7 @@ namespace {
 void set_node(json::object& body) {
   if (auto* spec = object_in(body, "spec")) {
     auto single = std::string(api::string_at(*spec, {"podCIDR"}));
-    auto* list = array_in(*spec, "podCIDRs");
-    auto first = list && !list->empty() && (*list)[0].is_string() ? std::string((*list)[0].get_string()) : "";
+    const std::string first(corev1::node_spec(*spec).pod_cidrs()[0]);
     if (single.empty() && !first.empty())
       (*spec)["podCIDR"] = first;
     else if (!single.empty() && single != first)
@@ -32,26 +32,22 @@ constexpr field_path taints_at("metadata.taints");
 
 void check_taints(report& out, const json::array* taints) {
   std::set<std::pair<std::string_view, std::string_view>> seen;
-  for_each(taints, [&](std::size_t i, const json::object& taint) {
-    auto at = taints_at[i];
+  for (const auto& [at, taint] : objects_in(taints_at, taints)) {
     auto key = api::string_at(taint, {"key"}), value = api::string_at(taint, {"value"}),
          effect = api::string_at(taint, {"effect"});
     out.invalid(at / "key", key, is_qualified_name(key));
-    if (auto wrong = is_label_value(value); !wrong.empty())
-      out.invalid(at / "value", value, std::string_view(fmt::format("{}", fmt::join(wrong, ";"))));
+    if (auto wrong = is_label_value(value); !wrong.empty()) out.invalid(at / "value", value, text::join(wrong, ";"));
     check_taint_effect(out, at / "effect", effect);
     if (!seen.emplace(key, effect).second)
       out.duplicate_shown(at, json::serialize(taint) + ": taints must be unique by key and effect pair");
-  });
+  }
 }
 
 void check_amounts(report& out, const json::object& body) {
   for (auto list : {"capacity", "allocatable"}) {
     auto at = status_at / list;
-    if (auto* given = api::object_at(body, {"status", list}))
-      for (auto& amount : *given) {
-        check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
-      }
+    for (auto& amount : object_or_empty(body, {"status", list}))
+      check_resource_amount(out, at.key(amount.key()), amount.key(), amount.value());
   }
 }
 
@@ -59,10 +55,10 @@ void check_ranges(report& out, const json::object& body) {
   auto at = spec_at / "podCIDRs";
   auto* ranges = api::array_at(body, {"spec", "podCIDRs"});
   std::size_t v4 = 0, v6 = 0;
-  for_each_string(ranges, [&](std::size_t i, std::string_view text) {
-    out.invalid_if_new(at[i], text, is_cidr(text));
+  for (const auto& [text_at, text] : strings_in(at, ranges)) {
+    out.invalid_if_new(text_at, text, is_cidr(text));
     if (auto range = parse_cidr(text)) ++(range->base.v6 ? v6 : v4);
-  });
+  }
   if (v4 > 1 || v6 > 1)
     out.invalid_shown(at, shown(api::find(body, {"spec", "podCIDRs"})),
                       "may specify no more than one CIDR for each IP family");
@@ -70,11 +66,9 @@ void check_ranges(report& out, const json::object& body) {
 
 /// Words in upper camel case, then any, parted by slashes.
 bool is_feature_name(std::string_view name) {
-  auto upper = [](char c) { return c >= 'A' && c <= 'Z'; };
-  auto letter = [&](char c) { return upper(c) || (c >= 'a' && c <= 'z'); };
-  if (name.empty() || !upper(name.front())) return false;
+  if (name.empty() || !text::is_upper(name.front())) return false;
   for (std::size_t i = 1; i < name.size(); ++i) {
-    bool good = letter(name[i]) || (name[i - 1] != '/' && ((name[i] >= '0' && name[i] <= '9') || name[i] == '/'));
+    bool good = text::is_letter(name[i]) || (name[i - 1] != '/' && (text::is_digit(name[i]) || name[i] == '/'));
     if (!good) return false;
   }
   return name.back() != '/';
@@ -82,24 +76,23 @@ bool is_feature_name(std::string_view name) {
 
 void check_features(report& out, const json::object& body) {
   constexpr std::size_t bytes_max = 253;
-  auto at = status_at / "declaredFeatures";
   std::string_view last;
-  for_each_string(api::array_at(body, {"status", "declaredFeatures"}), [&](std::size_t i, std::string_view name) {
+  for (const auto& [name_at, name] :
+       strings_in(status_at / "declaredFeatures", api::array_at(body, {"status", "declaredFeatures"}))) {
     if (name.size() > bytes_max)
-      out.invalid(at[i], name,
-                  std::string_view(fmt::format("invalid feature name {}: must be no more than {} characters",
-                                               shown(name), bytes_max)));
+      out.invalid(name_at, name,
+                  fmt::format("invalid feature name {}: must be no more than {} characters", shown(name), bytes_max));
     else if (!is_feature_name(name))
-      out.invalid(at[i], name,
-                  std::string_view(fmt::format(
-                      "invalid feature name {}: must start with an UpperCamelCase segment, with subsequent segments "
+      out.invalid(
+          name_at, name,
+          fmt::format("invalid feature name {}: must start with an UpperCamelCase segment, with subsequent segments "
                       "separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and contain only alphanumeric "
                       "characters and slashes",
-                      shown(name))));
-    if (i > 0 && name == last) out.duplicate(at[i], name);
-    if (i > 0 && name < last) out.invalid(at[i], name, "list must be sorted alphabetically");
+                      shown(name)));
+    if (name_at.index() > 0 && name == last) out.duplicate(name_at, name);
+    if (name_at.index() > 0 && name < last) out.invalid(name_at, name, "list must be sorted alphabetically");
     last = name;
-  });
+  }
 }
 
 void check_node(report& out, const json::object& body) {
@@ -110,16 +103,11 @@ void check_node(report& out, const json::object& body) {
 }
 
 void check_node_update(report& out, const json::object& body, const json::object& old) {
-  auto addresses = status_at / "addresses";
   std::set<std::pair<std::string_view, std::string_view>> seen;
-  for_each(api::array_at(body, {"status", "addresses"}), [&](std::size_t i, const json::object& address) {
+  for (const auto& [at, address] : objects_in(status_at / "addresses", api::array_at(body, {"status", "addresses"})))
     if (!seen.emplace(api::string_at(address, {"type"}), api::string_at(address, {"address"})).second)
-      out.duplicate_shown(addresses[i], json::serialize(address));
-  });
-  static const json::value nothing;
-  auto *now = api::find(body, {"spec", "podCIDRs"}), *before = api::find(old, {"spec", "podCIDRs"});
-  if (before && before->is_array() && !before->get_array().empty() &&
-      !api::semantically_equal(now ? *now : nothing, *before))
+      out.duplicate_shown(at, json::serialize(address));
+  if (has_items(old, {"spec", "podCIDRs"}) && !same_at(body, old, {"spec", "podCIDRs"}))
     out.forbidden(spec_at / "podCIDRs", "node updates may not change podCIDR except from \"\" to valid");
   auto provider = api::string_at(old, {"spec", "providerID"});
   if (!provider.empty() && provider != api::string_at(body, {"spec", "providerID"}))
@@ -133,8 +121,8 @@ void warn_node(texts& out, const change& c) {
   if (!api::string_at(c.spec(), {"externalID"}).empty())
     out.emplace_back("spec.externalID: this field is deprecated, and is unused by Kubernetes");
   constexpr field_path ranges("spec.podCIDRs");
-  for_each_string(api::array_at(c.spec(), {"podCIDRs"}),
-                  [&](std::size_t i, std::string_view cidr) { about_cidr(out, ranges[i], cidr); });
+  for (const auto& [at, cidr] : strings_in(ranges, api::array_at(c.spec(), {"podCIDRs"})))
+    about_cidr(out, at, cidr);
 }
 
 json::value node_status(const row& r) {
@@ -146,17 +134,14 @@ json::value node_status(const row& r) {
 
 json::value node_roles(const row& r) {
   constexpr std::string_view prefix = "node-role.kubernetes.io/";
-  std::set<std::string> roles;
-  if (auto* labels = object_at(r.body, {"metadata", "labels"}))
-    for (auto& member : *labels) {
-      std::string_view key = member.key();
-      if (key.starts_with(prefix) && key.size() > prefix.size())
-        roles.emplace(key.substr(prefix.size()));
-      else if (key == "kubernetes.io/role")
-        roles.insert(scalar_text(&member.value(), ""));
-    }
+  std::set<std::string_view> roles;
+  for (const auto [key, value] : corev1::node(r.body).labels())
+    if (key.starts_with(prefix))
+      roles.insert(key.substr(prefix.size()));
+    else if (key == "kubernetes.io/role")
+      roles.insert(value);
   roles.erase("");
-  return json::value(roles.empty() ? "<none>" : fmt::format("{}", fmt::join(roles, ",")));
+  return json::value(roles.empty() ? "<none>" : text::join(roles, ","));
 }
 
 json::value node_address(const row& r, std::string_view type) {

@@ -1,6 +1,5 @@
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
@@ -70,19 +69,6 @@ json::object source_of(const json::object& spec) {
   return out;
 }
 
-void check_modes(report& out, const json::object& spec) {
-  auto at = spec_at / "accessModes";
-  auto* modes = api::array_at(spec, {"accessModes"});
-  if (!modes || modes->empty()) return out.required(at);
-  bool exclusive = false, others = false;
-  for_each_string(modes, [&](std::size_t, std::string_view mode) {
-    if (mode != "ReadOnlyMany" && mode != "ReadWriteMany" && mode != "ReadWriteOnce" && mode != "ReadWriteOncePod")
-      out.not_supported(at, mode, {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"});
-    (mode == "ReadWriteOncePod" ? exclusive : others) = true;
-  });
-  if (exclusive && others) out.forbidden(at, "may not use ReadWriteOncePod with other access modes");
-}
-
 void check_capacity(report& out, const json::object& spec) {
   auto at = spec_at / "capacity";
   auto* capacity = api::object_at(spec, {"capacity"});
@@ -146,7 +132,8 @@ void check_attributes_class(report& out, const json::object& spec) {
 
 void check_persistent_volume(report& out, const json::object& body) {
   auto& spec = spec_of(body);
-  check_modes(out, spec);
+  if (!has_items(spec, {"accessModes"})) out.required(spec_at / "accessModes");
+  check_access_modes(out, spec_at / "accessModes", spec);
   check_capacity(out, spec);
   check_optional_one_of(out, spec_at, spec, "persistentVolumeReclaimPolicy", {"Delete", "Recycle", "Retain"});
   if (auto* affinity = api::object_at(spec, {"nodeAffinity"})) {
@@ -160,8 +147,7 @@ void check_persistent_volume(report& out, const json::object& body) {
   if (api::string_at(spec, {"hostPath", "path"}) == "/" &&
       api::string_at(spec, {"persistentVolumeReclaimPolicy"}) == "Recycle")
     out.forbidden(spec_at / "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'");
-  if (auto name = api::string_at(spec, {"storageClassName"}); !name.empty())
-    out.invalid(spec_at / "storageClassName", name, is_dns_subdomain(name));
+  check_name_unless_empty(out, spec_at, spec, "storageClassName", is_dns_subdomain);
   check_optional_one_of(out, spec_at, spec, "volumeMode", {"Block", "Filesystem"});
   check_attributes_class(out, spec);
 }
@@ -192,8 +178,9 @@ void warn_persistent_volume(texts& out, const change& c) {
     say(out, spec_at / "persistentVolumeReclaimPolicy",
         "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.");
   constexpr field_path terms("spec.nodeAffinity.required.nodeSelectorTerms");
-  for_each(api::array_at(c.spec(), {"nodeAffinity", "required", "nodeSelectorTerms"}),
-           [&](std::size_t i, const json::object& term) { about_node_term(out, terms[i], term, term_values::taken); });
+  for (const auto& [at, term] :
+       objects_in(terms, api::array_at(c.spec(), {"nodeAffinity", "required", "nodeSelectorTerms"})))
+    about_node_term(out, at, term, term_values::taken);
   for (auto [name, text] : {std::pair{"cephfs", "deprecated in v1.28, non-functional in v1.31+"},
                             {"photonPersistentDisk", "deprecated in v1.11, non-functional in v1.16+"},
                             {"scaleIO", "deprecated in v1.16, non-functional in v1.22+"},
@@ -212,13 +199,9 @@ json::value volume_claim(const row& r) {
 constexpr column volume_columns[] = {
     name_column,
     {"Capacity", "string", "", 0, "Size of the volume.",
-     [](const row& r) {
-       return json::value(scalar_text(find(r.body, {"spec", "capacity", "storage"}), "0"));
-     }},
+     [](const row& r) { return json::value(scalar_text(find(r.body, {"spec", "capacity", "storage"}), "0")); }},
     {"Access Modes", "string", "", 0, "Access modes of the volume.",
-     [](const row& r) {
-       return json::value(access_modes(array_at(r.body, {"spec", "accessModes"})));
-     }},
+     [](const row& r) { return json::value(access_modes(array_at(r.body, {"spec", "accessModes"}))); }},
     {"Reclaim Policy", "string", "", 0, "Reclaim policy of the volume.",
      cell([](corev1::persistent_volume volume) { return volume.spec().persistent_volume_reclaim_policy(); })},
     {"Status", "string", "", 0, "Phase of the volume.", volume_phase},

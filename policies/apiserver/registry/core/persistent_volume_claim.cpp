@@ -1,4 +1,3 @@
-#include "policies/apiserver/registry/core/persistent_volume_claim.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
@@ -13,9 +12,9 @@ namespace {
 
 /// dataSource and dataSourceRef say the same, and only known kinds may be in the older one.
 void align_data_sources(json::object& body) {
-  auto* spec = body.if_contains("spec");
-  if (!spec || !spec->is_object()) return;
-  auto& members = spec->get_object();
+  auto* spec = object_in(body, "spec");
+  if (!spec) return;
+  auto& members = *spec;
   auto *source = members.if_contains("dataSource"), *reference = members.if_contains("dataSourceRef");
   bool has_source = source && source->is_object(), has_reference = reference && reference->is_object();
   if (has_source && !has_reference) {
@@ -38,21 +37,13 @@ void update_claim(std::string_view subresource, json::object& body, const json::
 }
 
 void check_persistent_volume_claim(report& out, const json::object& body) {
-  static const json::object empty;
-  auto* spec = api::object_at(body, {"spec"});
-  check_claim_spec(out, spec_at, spec ? *spec : empty);
+  check_claim_spec(out, spec_at, spec_of(body));
 }
 
 void check_persistent_volume_claim_update(report& out, const json::object& body, const json::object& previous) {
   auto *spec = api::object_at(body, {"spec"}), *old = api::object_at(previous, {"spec"});
   if (!spec || !old) return;
   auto rest = *spec, was = *old;
-  auto take = [](json::object& to, const json::object& from, std::string_view name) {
-    if (auto* value = from.if_contains(name))
-      to[name] = *value;
-    else
-      to.erase(name);
-  };
   // A volume and, where it was not said, a class may be given once.
   if (api::string_at(*old, {"volumeName"}).empty()) take(was, *spec, "volumeName");
   if (absent(*old, "storageClassName") && !absent(*spec, "storageClassName")) take(rest, *old, "storageClassName");
@@ -141,11 +132,6 @@ constexpr column claim_columns[] = {
 };
 
 } // namespace
-
-void set_persistent_volume_claim(json::object& body) {
-  fill_blank(api::ensure_object(body, {"status"}), "phase", "Pending");
-  if (auto* spec = object_in(body, "spec")) set_claim_spec(*spec);
-}
 
 kind persistent_volume_claim_kind() {
   return {.defaults = set_persistent_volume_claim,

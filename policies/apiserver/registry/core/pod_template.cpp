@@ -1,9 +1,14 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/core/pod/pod.hpp"
+#include "policies/apiserver/registry/common/workload.hpp"
+#include "policies/apiserver/registry/core/pod/template.hpp"
 
 namespace troupe::policies::kinds {
 
 namespace {
+
+void check_pod_template_object(report& out, const json::object& body) {
+  check_template(out, field_path("template"), object_or_empty(body, {"template"}));
+}
 
 void warn_pod_template(texts& out, const change& c) {
   constexpr field_path at("template");
@@ -24,7 +29,7 @@ constexpr column pod_template_columns[] = {
 } // namespace
 
 kind pod_template_kind() {
-  return {.defaults = set_pod_template,
+  return {.defaults = set_template,
           .valid = {.always = check_pod_template_object},
           .warn = warn_pod_template,
           .columns = table_columns<pod_template_columns>};

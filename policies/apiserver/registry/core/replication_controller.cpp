@@ -1,8 +1,6 @@
-#include "policies/apiserver/registry/apps/replica_set.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/common/workload.hpp"
-#include "policies/apiserver/registry/core/pod/defaults.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 
 namespace troupe::policies::kinds {
@@ -22,8 +20,7 @@ void set_replication_controller(json::object& body) {
     auto* own = api::object_at(body, {"metadata", "labels"});
     if (!own || own->empty()) api::set_at(body, {"metadata", "labels"}, std::move(copy));
   }
-  if (auto* pod_spec = api::find(body, {"spec", "template", "spec"}); pod_spec && pod_spec->is_object())
-    set_pod_spec_defaults(const_cast<json::value*>(pod_spec)->get_object());
+  set_template(body["spec"].get_object());
 }
 
 void check_replication_controller(report& out, const json::object& body) {
@@ -37,9 +34,8 @@ void check_replication_controller(report& out, const json::object& body) {
   if (!pod) return out.required(at);
   auto* labels = api::object_at(*pod, {"metadata", "labels"});
   bool matches = true;
-  for_each_member(selector, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(selector))
     matches &= labels && api::string_at(*labels, {key}) == value && labels->contains(key);
-  });
   if (!matches)
     out.invalid_shown(at / "metadata.labels", shown_map(labels), "`selector` does not match template `labels`");
   check_template(out, at, *pod);

@@ -21,12 +21,6 @@ constexpr std::array<std::string_view, 7> scopes{"Terminating",          "NotTer
                                                  "NotBestEffort",        "PriorityClass",  "CrossNamespacePodAffinity",
                                                  "VolumeAttributesClass"};
 
-bool known(std::string_view scope) {
-  for (auto one : scopes)
-    if (one == scope) return true;
-  return false;
-}
-
 /// Whether a quota with this scope may limit the resource.
 bool scope_applies(std::string_view scope, std::string_view resource) {
   if (scope == "VolumeAttributesClass") return resource == "persistentvolumeclaims" || resource == "requests.storage";
@@ -48,27 +42,26 @@ void check_scopes(report& out, const json::object& spec) {
   auto at = spec_at / "scopes";
   auto text = shown(spec.if_contains("scopes"));
   std::set<std::string_view> chosen;
-  for_each_string(list, [&](std::size_t, std::string_view scope) {
-    if (!known(scope)) out.invalid_shown(at, text, "unsupported scope");
+  for (const auto scope : strings_in(list)) {
+    if (!contains(scopes, scope)) out.invalid_shown(at, text, "unsupported scope");
     if (auto* hard = api::object_at(spec, {"hard"}))
       for (auto& amount : *hard)
         if (is_standard_quota_resource(amount.key()) && !scope_applies(scope, amount.key()))
           out.invalid_shown(at, text, "unsupported scope applied to resource");
     chosen.insert(scope);
-  });
+  }
   if (conflicting(chosen)) out.invalid_shown(at, text, "conflicting scopes");
 }
 
 void check_selector(report& out, const json::object& spec) {
   constexpr field_path at("spec.scopeSelector.matchExpressions");
   std::set<std::string_view> chosen;
-  for_each(api::array_at(spec, {"scopeSelector", "matchExpressions"}), [&](std::size_t,
-                                                                           const json::object& requirement) {
+  for (const auto& requirement : objects_in(api::array_at(spec, {"scopeSelector", "matchExpressions"}))) {
     auto scope = api::string_at(requirement, {"scopeName"}), operation = api::string_at(requirement, {"operator"});
-    auto* values = api::array_at(requirement, {"values"});
-    bool has_values = values && !values->empty();
-    if (!known(scope)) out.invalid(at / "scopeName", scope, "unsupported scope");
-    if (scope != "PriorityClass" && scope != "VolumeAttributesClass" && known(scope) && operation != "Exists")
+    bool has_values = has_items(requirement, {"values"});
+    if (!contains(scopes, scope)) out.invalid(at / "scopeName", scope, "unsupported scope");
+    if (scope != "PriorityClass" && scope != "VolumeAttributesClass" && contains(scopes, scope) &&
+        operation != "Exists")
       out.invalid(at / "operator", operation,
                   "must be 'Exist' when scope is any of ResourceQuotaScopeTerminating, "
                   "ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or "
@@ -84,7 +77,7 @@ void check_selector(report& out, const json::object& spec) {
       out.invalid(at / "operator", operation, "not a valid selector operator");
     }
     chosen.insert(scope);
-  });
+  }
   if (conflicting(chosen)) out.invalid_shown(at, shown(spec.if_contains("scopes")), "conflicting scopes");
 }
 
@@ -92,13 +85,9 @@ void check_amounts(report& out, const field_path& at, const json::object* amount
   if (!amounts) return;
   for (auto& amount : *amounts) {
     auto name = std::string_view(amount.key());
-    auto before = out.size();
-    out.invalid(at.key(name), name, is_qualified_name(name));
-    if (name.find('/') == std::string_view::npos) {
-      if (before == out.size() && !is_standard_resource(name))
-        out.invalid(at.key(name), name, "must be a standard resource type or fully qualified");
-      if (!is_standard_quota_resource(name)) out.invalid(at.key(name), name, "must be a standard resource for quota");
-    }
+    check_resource_name(out, at.key(name), name);
+    if (name.find('/') == std::string_view::npos && !is_standard_quota_resource(name))
+      out.invalid(at.key(name), name, "must be a standard resource for quota");
     check_resource_amount(out, at.key(name), name, amount.value());
   }
 }
@@ -114,8 +103,8 @@ void check_resource_quota(report& out, const json::object& body) {
 void check_resource_quota_update(report& out, const json::object& body, const json::object& old) {
   auto set_of = [](const json::object& quota) {
     std::set<std::string_view> names;
-    for_each_string(api::array_at(quota, {"spec", "scopes"}),
-                    [&](std::size_t, std::string_view scope) { names.insert(scope); });
+    for (const auto scope : strings_in(api::array_at(quota, {"spec", "scopes"})))
+      names.insert(scope);
     return names;
   };
   if (set_of(body) != set_of(old))

@@ -41,10 +41,10 @@ void check_json_member(report& out, const json::object* data, std::string_view k
 void check_secret(report& out, const json::object& body) {
   auto* data = api::object_at(body, {"data"});
   std::size_t bytes = 0;
-  for_each_member(data, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(data)) {
     out.invalid(data_at.key(key), key, is_config_key(key));
     bytes += troupe::text::decoded_size(value);
-  });
+  }
   if (bytes > bytes_max) out.too_long(data_at, bytes_max);
   auto type = api::string_at(body, {"type"});
   if (type == "kubernetes.io/service-account-token") {

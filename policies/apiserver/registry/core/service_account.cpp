@@ -6,10 +6,9 @@ namespace {
 
 /// Secrets are referred to by name only.
 void strip_references(json::object& body) {
-  auto* secrets = body.if_contains("secrets");
-  if (!secrets || !secrets->is_array()) return;
-  for (auto& secret : secrets->get_array())
-    secret = json::object{{"name", api::string_at(secret, {"name"})}};
+  if (auto* secrets = array_in(body, "secrets"))
+    for (auto& secret : *secrets)
+      secret = json::object{{"name", api::string_at(secret, {"name"})}};
 }
 
 void create_service_account(json::object& body, const context&) { strip_references(body); }

@@ -17,28 +17,25 @@ void check_data_source(report& out, const field_path& at, const json::object& sp
     out.invalid(entry, api::string_at(*source, {"kind"}),
                 "must be 'PersistentVolumeClaim' when referencing the default apiGroup");
   if (!group.empty()) out.invalid(entry / "apiGroup", group, is_dns_subdomain(group));
-  if (auto ns = api::string_at(*source, {"namespace"}); !ns.empty())
-    out.invalid(entry / "namespace", ns, is_dns_label(ns));
-}
-
-void check_modes(report& out, const field_path& at, const json::object& spec) {
-  auto* modes = api::array_at(spec, {"accessModes"});
-  bool exclusive = false, others = false;
-  for_each_string(modes, [&](std::size_t, std::string_view mode) {
-    if (mode != "ReadOnlyMany" && mode != "ReadWriteMany" && mode != "ReadWriteOnce" && mode != "ReadWriteOncePod")
-      out.not_supported(at, mode, {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"});
-    (mode == "ReadWriteOncePod" ? exclusive : others) = true;
-  });
-  if (exclusive && others) out.forbidden(at, "may not use ReadWriteOncePod with other access modes");
+  check_name_unless_empty(out, entry, *source, "namespace", is_dns_label);
 }
 
 } // namespace
 
+void check_access_modes(report& out, const field_path& at, const json::object& spec) {
+  auto* modes = api::array_at(spec, {"accessModes"});
+  bool exclusive = false, others = false;
+  for (const auto mode : strings_in(modes)) {
+    check_supported(out, at, mode, {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"});
+    (mode == "ReadWriteOncePod" ? exclusive : others) = true;
+  }
+  if (exclusive && others) out.forbidden(at, "may not use ReadWriteOncePod with other access modes");
+}
+
 void check_claim_spec(report& out, const field_path& at, const json::object& spec) {
-  if (auto* modes = api::array_at(spec, {"accessModes"}); !modes || modes->empty())
-    out.required(at / "accessModes", "at least 1 access mode is required");
+  if (!has_items(spec, {"accessModes"})) out.required(at / "accessModes", "at least 1 access mode is required");
   check_label_selector(out, at / "selector", api::object_at(spec, {"selector"}));
-  check_modes(out, at / "accessModes", spec);
+  check_access_modes(out, at / "accessModes", spec);
   auto resources = at / "resources";
   auto* storage = api::find(spec, {"resources", "requests", "storage"});
   if (!storage)
@@ -50,8 +47,7 @@ void check_claim_spec(report& out, const field_path& at, const json::object& spe
     if (amount && (amount->negative() || amount->zero()))
       out.invalid(resources.key("storage"), amount->text(), "must be greater than zero");
   }
-  if (auto name = api::string_at(spec, {"storageClassName"}); !name.empty())
-    out.invalid(at / "storageClassName", name, is_dns_subdomain(name));
+  check_name_unless_empty(out, at, spec, "storageClassName", is_dns_subdomain);
   check_optional_one_of(out, at, spec, "volumeMode", {"Block", "Filesystem"});
   check_data_source(out, at, spec, "dataSource");
   check_data_source(out, at, spec, "dataSourceRef");
@@ -65,8 +61,7 @@ void check_claim_spec(report& out, const field_path& at, const json::object& spe
     else if (!same("name") || !same("kind") || !same("apiGroup"))
       out.invalid_shown(at, "{}", "must match dataSourceRef");
   }
-  if (auto name = api::string_at(spec, {"volumeAttributesClassName"}); !name.empty())
-    out.invalid(at / "volumeAttributesClassName", name, is_dns_subdomain(name));
+  check_name_unless_empty(out, at, spec, "volumeAttributesClassName", is_dns_subdomain);
 }
 
 } // namespace troupe::policies::validation

@@ -15,8 +15,7 @@ void set_endpoint_slice(json::object& body) {
   });
 }
 
-constexpr std::size_t endpoints_max = 1000, addresses_max = 100, ports_max = 20000, topology_max = 16, zones_max = 8,
-                      nodes_max = 8;
+constexpr std::size_t endpoints_max = 1000, addresses_max = 100, ports_max = 20000, topology_max = 16, hints_max = 8;
 
 void check_slice_address(report& out, const field_path& at, std::string_view type, std::string_view address) {
   if (type == "IPv4" || type == "IPv6") {
@@ -41,28 +40,14 @@ void check_slice_address(report& out, const field_path& at, std::string_view typ
   }
 }
 
-void check_node_hints(report& out, const field_path& at, const json::object& endpoint) {
-  auto* nodes = api::array_at(endpoint, {"hints", "forNodes"});
-  if (nodes && nodes->size() > nodes_max) return out.too_many(at, nodes->size(), nodes_max);
+void check_hints(report& out, const field_path& list, const json::array* hints, name_rule rule) {
+  if (!fits(out, list, hints, hints_max)) return;
   std::set<std::string_view> seen;
-  for_each(nodes, [&](std::size_t i, const json::object& node) {
-    auto entry = at[i];
-    auto name = api::string_at(node, {"name"});
-    if (!seen.insert(name).second) out.duplicate(entry / "name", name);
-    out.invalid(entry / "name", name, is_dns_subdomain(name));
-  });
-}
-
-void check_hints(report& out, const field_path& at, const json::object& endpoint) {
-  auto* zones = api::array_at(endpoint, {"hints", "forZones"});
-  if (zones && zones->size() > zones_max) return out.too_many(at, zones->size(), zones_max);
-  std::set<std::string_view> seen;
-  for_each(zones, [&](std::size_t i, const json::object& zone) {
-    auto entry = at[i];
-    auto name = api::string_at(zone, {"name"});
-    if (!seen.insert(name).second) out.duplicate(entry / "name", name);
-    out.invalid(entry / "name", name, is_label_value(name));
-  });
+  for (const auto& [at, hint] : objects_in(list, hints)) {
+    auto name = api::string_at(hint, {"name"});
+    if (!seen.insert(name).second) out.duplicate(at / "name", name);
+    out.invalid(at / "name", name, rule(name));
+  }
 }
 
 void check_slice_endpoint(report& out, const field_path& at, const json::object& endpoint, std::string_view type) {
@@ -72,17 +57,16 @@ void check_slice_endpoint(report& out, const field_path& at, const json::object&
     out.required(addresses, "must contain at least 1 address");
   else if (list->size() > addresses_max)
     out.too_many(addresses, list->size(), addresses_max);
-  for_each_string(
-      list, [&](std::size_t i, std::string_view address) { check_slice_address(out, addresses[i], type, address); });
-  auto node = api::string_at(endpoint, {"nodeName"}), host = api::string_at(endpoint, {"hostname"});
-  if (!absent(endpoint, "nodeName")) out.invalid(at / "nodeName", node, is_dns_subdomain(node));
+  for (const auto& [address_at, address] : strings_in(addresses, list))
+    check_slice_address(out, address_at, type, address);
+  check_name_if_present(out, at, endpoint, "nodeName", is_dns_subdomain);
   auto* topology = api::object_at(endpoint, {"deprecatedTopology"});
   if (topology && topology->size() > topology_max)
     out.too_many(at / "deprecatedTopology", topology->size(), topology_max);
   check_labels(out, at / "deprecatedTopology", topology);
-  if (!absent(endpoint, "hostname")) out.invalid(at / "hostname", host, is_dns_label(host));
-  check_hints(out, at / "hints.forZones", endpoint);
-  check_node_hints(out, at / "hints.forNodes", endpoint);
+  check_name_if_present(out, at, endpoint, "hostname", is_dns_label);
+  check_hints(out, at / "hints.forZones", api::array_at(endpoint, {"hints", "forZones"}), is_label_value);
+  check_hints(out, at / "hints.forNodes", api::array_at(endpoint, {"hints", "forNodes"}), is_dns_subdomain);
 }
 
 void check_endpoint_slice(report& out, const json::object& body) {
@@ -90,22 +74,18 @@ void check_endpoint_slice(report& out, const json::object& body) {
   auto type = api::string_at(body, {"addressType"});
   check_one_of(out, field_path("addressType"), type, {"FQDN", "IPv4", "IPv6"});
   auto *endpoints = api::array_at(body, {"endpoints"}), *ports = api::array_at(body, {"ports"});
-  if (endpoints && endpoints->size() > endpoints_max)
-    out.too_many(endpoints_at, endpoints->size(), endpoints_max);
-  else
-    for_each(endpoints, [&](std::size_t i, const json::object& endpoint) {
-      check_slice_endpoint(out, endpoints_at[i], endpoint, type);
-    });
-  if (ports && ports->size() > ports_max) return out.too_many(ports_at, ports->size(), ports_max);
+  if (fits(out, endpoints_at, endpoints, endpoints_max))
+    for (const auto& [endpoint_at, endpoint] : objects_in(endpoints_at, endpoints))
+      check_slice_endpoint(out, endpoint_at, endpoint, type);
+  if (!fits(out, ports_at, ports, ports_max)) return;
   std::set<std::string_view> names;
-  for_each(ports, [&](std::size_t i, const json::object& port) {
-    auto at = ports_at[i];
-    auto name = api::string_at(port, {"name"}), protocol = api::string_at(port, {"appProtocol"});
+  for (const auto& [at, port] : objects_in(ports_at, ports)) {
+    auto name = api::string_at(port, {"name"});
     if (!name.empty()) out.invalid(at / "name", name, is_dns_label(name));
     if (!names.insert(name).second) out.duplicate(at / "name", name);
     check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
-    if (!absent(port, "appProtocol")) out.invalid(at / "appProtocol", protocol, is_qualified_name(protocol));
-  });
+    check_name_if_present(out, at, port, "appProtocol", is_qualified_name);
+  }
 }
 
 void check_endpoint_slice_update(report& out, const json::object& body, const json::object& old) {
@@ -116,10 +96,8 @@ void warn_endpoint_slice(texts& out, const change& c) {
   constexpr field_path endpoints("endpoints");
   if (c.creates() && api::string_at(c.body, {"addressType"}) == "FQDN")
     out.emplace_back("spec.addressType: FQDN endpoints are deprecated");
-  for_each(api::array_at(c.body, {"endpoints"}), [&](std::size_t i, const json::object& endpoint) {
-    auto at = endpoints[i];
+  for (const auto& [at, endpoint] : objects_in(endpoints, api::array_at(c.body, {"endpoints"})))
     about_ips(out, at / "addresses", api::array_at(endpoint, {"addresses"}));
-  });
 }
 
 json::value slice_ports(const row& r) {

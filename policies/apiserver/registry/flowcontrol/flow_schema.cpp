@@ -2,7 +2,6 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/flowcontrol/conditions.hpp"
 #include <algorithm>
-#include <cmath>
 #include <fmt/format.h>
 
 namespace troupe::policies::kinds {
@@ -26,10 +25,7 @@ bool check_wildcard(report& out, const field_path& at, const json::object& rule,
     out.required(at / name, required);
     return false;
   }
-  bool wild = std::any_of(list->begin(), list->end(), [](const json::value& entry) {
-    auto* text = entry.if_string();
-    return text && *text == everything;
-  });
+  const bool wild = api::string_list(*list).contains(everything);
   if (wild && list->size() > 1)
     out.invalid(at / name, rule.if_contains(name), fmt::format("if '*' is present, must not specify other {}", others));
   return !wild;
@@ -39,8 +35,8 @@ void check_verbs(report& out, const field_path& at, const json::object& rule) {
   if (!check_wildcard(out, at, rule, "verbs", "verbs must contain at least one value", "verbs")) return;
   auto* verbs = rule.if_contains("verbs");
   bool known = true;
-  for_each_string(verbs->if_array(),
-                  [&](std::size_t, std::string_view verb) { known &= contains(request_verbs, verb); });
+  for (const auto verb : strings_in(verbs->if_array()))
+    known &= contains(request_verbs, verb);
   if (known) return;
   std::string supported;
   for (auto verb : request_verbs)
@@ -70,30 +66,24 @@ void check_resource_rule(report& out, const field_path& at, const json::object& 
   if (api::bool_at(rule, {"clusterScope"}) && (!namespaces || namespaces->empty())) return;
   constexpr std::string_view needed = "resource rules that are not cluster scoped must supply at least one namespace";
   if (!check_wildcard(out, at, rule, "namespaces", needed, "namespaces")) return;
-  auto list = at / "namespaces";
-  for_each_string(namespaces, [&](std::size_t i, std::string_view name) {
+  for (const auto& [name_at, name] : strings_in(at / "namespaces", namespaces))
     for (auto& message : is_dns_label(name))
-      out.invalid(list[i], name, "each member of this list must be '*' or a DNS-1123 label; " + message);
-  });
+      out.invalid(name_at, name, "each member of this list must be '*' or a DNS-1123 label; " + message);
 }
 
 void check_path_rule(report& out, const field_path& at, const json::object& rule) {
   check_verbs(out, at, rule);
   constexpr std::string_view needed = "nonResourceURLs must contain at least one value";
   if (!check_wildcard(out, at, rule, "nonResourceURLs", needed, "non-resource URLs")) return;
-  auto list = at / "nonResourceURLs";
-  for_each_string(api::array_at(rule, {"nonResourceURLs"}),
-                  [&](std::size_t i, std::string_view path) { check_path(out, list[i], path); });
+  for (const auto& [path_at, path] : strings_in(at, rule, "nonResourceURLs"))
+    check_path(out, path_at, path);
 }
 
 void check_account(report& out, const field_path& at, const json::object& account) {
   if (auto name = api::string_at(account, {"name"}); !name.empty() && name != everything)
     out.invalid(at / "name", name, is_dns_subdomain(name));
-  auto space = api::string_at(account, {"namespace"});
-  if (space.empty())
-    out.required(at / "namespace", "must specify namespace for service account");
-  else
-    out.invalid(at / "namespace", space, is_dns_label(space));
+  check_required_name(out, at / "namespace", api::string_at(account, {"namespace"}), is_dns_label,
+                      "must specify namespace for service account");
 }
 
 /// The member that goes with the kind must be there, and no other.
@@ -122,15 +112,15 @@ void check_subject(report& out, const field_path& at, const json::object& subjec
 }
 
 void check_flow_rule(report& out, const field_path& at, const json::object& rule) {
-  auto subjects_at = at / "subjects", resources_at = at / "resourceRules", paths_at = at / "nonResourceRules";
-  auto *subjects = api::array_at(rule, {"subjects"}), *resources = api::array_at(rule, {"resourceRules"}),
-       *paths = api::array_at(rule, {"nonResourceRules"});
-  if (!subjects || subjects->empty()) out.required(subjects_at, "subjects must contain at least one value");
-  if ((!resources || resources->empty()) && (!paths || paths->empty()))
+  if (!has_items(rule, {"subjects"})) out.required(at / "subjects", "subjects must contain at least one value");
+  if (!has_items(rule, {"resourceRules"}) && !has_items(rule, {"nonResourceRules"}))
     out.required(at, "at least one of resourceRules and nonResourceRules has to be non-empty");
-  for_each(subjects, [&](std::size_t i, auto& one) { check_subject(out, subjects_at[i], one); });
-  for_each(resources, [&](std::size_t i, auto& one) { check_resource_rule(out, resources_at[i], one); });
-  for_each(paths, [&](std::size_t i, auto& one) { check_path_rule(out, paths_at[i], one); });
+  for (const auto& [subject_at, subject] : objects_in(at, rule, "subjects"))
+    check_subject(out, subject_at, subject);
+  for (const auto& [item_at, item] : objects_in(at, rule, "resourceRules"))
+    check_resource_rule(out, item_at, item);
+  for (const auto& [item_at, item] : objects_in(at, rule, "nonResourceRules"))
+    check_path_rule(out, item_at, item);
 }
 
 void check_flow_schema(report& out, const json::object& body) {
@@ -146,13 +136,10 @@ void check_flow_schema(report& out, const json::object& body) {
   if (auto* method = api::object_at(body, {"spec", "distinguisherMethod"}))
     check_one_of(out, field_path("spec.distinguisherMethod.type"), api::string_at(*method, {"type"}),
                  {"ByNamespace", "ByUser"});
-  auto level = api::string_at(body, {"spec", "priorityLevelConfiguration", "name"});
-  if (level.empty())
-    out.required(level_at, "must reference a priority level");
-  else
-    out.invalid(level_at, level, is_dns_subdomain(level));
-  for_each(api::array_at(body, {"spec", "rules"}),
-           [&](std::size_t i, const json::object& rule) { check_flow_rule(out, rules_at[i], rule); });
+  check_required_name(out, level_at, api::string_at(body, {"spec", "priorityLevelConfiguration", "name"}),
+                      is_dns_subdomain, "must reference a priority level");
+  for (const auto& [at, rule] : objects_in(rules_at, api::array_at(body, {"spec", "rules"})))
+    check_flow_rule(out, at, rule);
 }
 
 json::value dangles(const row& r) {

@@ -14,22 +14,17 @@ constexpr std::string_view nothing;
 void check_service_backend(report& out, const field_path& at, const json::object& service) {
   auto service_at = at / "service";
   auto port_at = service_at / "port";
-  auto name = api::string_at(service, {"name"}), port = api::string_at(service, {"port", "name"});
+  auto port = api::string_at(service, {"port", "name"});
   auto number = api::int_at(service, {"port", "number"});
-  if (name.empty())
-    out.required(service_at / "name");
-  else
-    out.invalid(service_at / "name", name, is_dns_label(name));
+  check_required_name(out, service_at / "name", api::string_at(service, {"name"}), is_dns_label);
   if (!port.empty() && number != 0)
     out.invalid(at, nothing, "cannot set both port name & port number");
   else if (!port.empty())
     out.invalid(port_at / "name", port, is_port_name(port));
-  else if (number != 0) {
-    for (auto& message : is_port_number(number))
-      out.invalid(port_at / "number", number, message);
-  } else {
+  else if (number != 0)
+    out.invalid(port_at / "number", number, is_port_number(number));
+  else
     out.required(at, "port name or number is required");
-  }
 }
 
 void check_backend(report& out, const field_path& at, const json::object& backend) {
@@ -52,19 +47,16 @@ void check_path(report& out, const field_path& at, const json::object& path) {
     if (!text.empty()) {
       for (std::string_view part : {"//", "/./", "/../", "%2f", "%2F"})
         if (text.find(part) != std::string_view::npos)
-          out.invalid(at / "path", text, std::string_view(fmt::format("must not contain '{}'", part)));
+          out.invalid(at / "path", text, fmt::format("must not contain '{}'", part));
       for (std::string_view end : {"/..", "/."})
-        if (text.ends_with(end))
-          out.invalid(at / "path", text, std::string_view(fmt::format("cannot end with '{}'", end)));
+        if (text.ends_with(end)) out.invalid(at / "path", text, fmt::format("cannot end with '{}'", end));
     }
   } else if (type == "ImplementationSpecific") {
     if (!text.empty() && !text.starts_with('/')) out.invalid(at / "path", text, "must be an absolute path");
   } else {
     out.not_supported(at / "pathType", type, {"Exact", "ImplementationSpecific", "Prefix"});
   }
-  static const json::object empty;
-  auto* backend = api::object_at(path, {"backend"});
-  check_backend(out, at / "backend", backend ? *backend : empty);
+  check_backend(out, at / "backend", object_or_empty(path, {"backend"}));
 }
 
 messages host_messages(std::string_view host) {
@@ -72,44 +64,35 @@ messages host_messages(std::string_view host) {
 }
 
 void check_rules(report& out, const json::object& spec) {
-  auto list = spec_at / "rules";
-  for_each(api::array_at(spec, {"rules"}), [&](std::size_t i, const json::object& rule) {
-    auto at = list[i];
+  for (const auto& [at, rule] : objects_in(spec_at, spec, "rules")) {
     auto host = api::string_at(rule, {"host"});
     if (!host.empty()) {
       if (parse_ip(host)) out.invalid(at / "host", host, "must be a DNS name, not an IP address");
       out.invalid(at / "host", host, host_messages(host));
     }
     auto* http = api::object_at(rule, {"http"});
-    if (!http) return;
+    if (!http) continue;
     auto paths_at = at / "http.paths";
     auto* paths = api::array_at(*http, {"paths"});
-    if (!paths || paths->empty()) return out.required(paths_at);
-    for_each(paths, [&](std::size_t k, const json::object& path) { check_path(out, paths_at[k], path); });
-  });
+    if (!paths || paths->empty()) out.required(paths_at);
+    for (const auto& [path_at, path] : objects_in(paths_at, paths))
+      check_path(out, path_at, path);
+  }
 }
 
 void check_ingress(report& out, const json::object& body) {
-  static const json::object empty;
-  auto* found = api::object_at(body, {"spec"});
-  auto& spec = found ? *found : empty;
-  auto* rules = api::array_at(spec, {"rules"});
+  auto& spec = spec_of(body);
   auto* backend = api::object_at(spec, {"defaultBackend"});
-  if ((!rules || rules->empty()) && !backend)
+  if (!has_items(spec, {"rules"}) && !backend)
     out.invalid(spec_at, spec.if_contains("rules"), "either `defaultBackend` or `rules` must be specified");
   if (backend) check_backend(out, spec_at / "defaultBackend", *backend);
   check_rules(out, spec);
-  auto list = spec_at / "tls";
-  for_each(api::array_at(spec, {"tls"}), [&](std::size_t i, const json::object& entry) {
-    auto at = list[i];
-    auto hosts = at / "hosts";
-    for_each_string(api::array_at(entry, {"hosts"}),
-                    [&](std::size_t k, std::string_view host) { out.invalid(hosts[k], host, host_messages(host)); });
-    if (auto secret = api::string_at(entry, {"secretName"}); !secret.empty())
-      out.invalid(at / "secretName", secret, is_dns_subdomain(secret));
-  });
-  if (auto name = api::string_at(spec, {"ingressClassName"}); !absent(spec, "ingressClassName"))
-    out.invalid(spec_at / "ingressClassName", name, is_dns_subdomain(name));
+  for (const auto& [at, entry] : objects_in(spec_at, spec, "tls")) {
+    for (const auto& [host_at, host] : strings_in(at, entry, "hosts"))
+      out.invalid(host_at, host, host_messages(host));
+    check_name_unless_empty(out, at, entry, "secretName", is_dns_subdomain);
+  }
+  check_name_if_present(out, spec_at, spec, "ingressClassName", is_dns_subdomain);
 }
 
 void check_ingress_create(report& out, const json::object& body) {
@@ -123,14 +106,13 @@ void check_ingress_create(report& out, const json::object& body) {
 
 void check_ingress_status(report& out, const json::object& body, const json::object&) {
   constexpr field_path list("status.loadBalancer.ingress");
-  for_each(api::array_at(body, {"status", "loadBalancer", "ingress"}), [&](std::size_t i, const json::object& entry) {
-    auto at = list[i];
+  for (const auto& [at, entry] : objects_in(list, api::array_at(body, {"status", "loadBalancer", "ingress"}))) {
     auto ip = api::string_at(entry, {"ip"}), host = api::string_at(entry, {"hostname"});
     if (!ip.empty()) out.invalid_if_new(at / "ip", ip, is_ip(ip));
-    if (host.empty()) return;
+    if (host.empty()) continue;
     out.invalid(at / "hostname", host, is_dns_subdomain(host));
     if (parse_ip(host)) out.invalid(at / "hostname", host, "must be a DNS name, not an IP address");
-  });
+  }
 }
 
 void warn_ingress(texts& out, const change& c) {
@@ -161,9 +143,7 @@ constexpr column ingress_columns[] = {
     {"Hosts", "string", "", 0, "Hostnames that the rules match.", ingress_hosts},
     {"Address", "string", "", 0, "Addresses for clients.", ingress_addresses},
     {"Ports", "string", "", 0, "Ports for clients.",
-     [](const row& r) -> json::value {
-       return count_at(r.body, {"spec", "tls"}) > 0 ? "80, 443" : "80";
-     }},
+     [](const row& r) -> json::value { return count_at(r.body, {"spec", "tls"}) > 0 ? "80, 443" : "80"; }},
     age_column,
 };
 

@@ -17,21 +17,16 @@ void check_ingress_class(report& out, const json::object& body) {
   auto controller = api::string_at(body, {"spec", "controller"});
   auto at = spec_at / "controller";
   if (controller.size() > controller_max) out.too_long(at, controller_max);
-  if (controller.empty())
-    out.required(at);
-  else
-    out.invalid(at, controller, is_domain_prefixed_path(controller));
+  check_required_name(out, at, controller, is_domain_prefixed_path);
   auto* parameters = api::object_at(body, {"spec", "parameters"});
   if (!parameters) return;
   auto parameters_at = spec_at / "parameters";
   check_reference(out, parameters_at, *parameters);
-  auto where = api::string_at(*parameters, {"scope"}), ns = api::string_at(*parameters, {"namespace"});
+  auto where = api::string_at(*parameters, {"scope"});
   check_one_of(out, parameters_at / "scope", where, {"Cluster", "Namespace"});
   if (where == "Namespace") {
-    if (ns.empty())
-      out.required(parameters_at / "namespace", "`parameters.scope` is set to 'Namespace'");
-    else
-      out.invalid(parameters_at / "namespace", ns, is_dns_label(ns));
+    check_required_name(out, parameters_at / "namespace", api::string_at(*parameters, {"namespace"}), is_dns_label,
+                        "`parameters.scope` is set to 'Namespace'");
   } else if (where == "Cluster" && !absent(*parameters, "namespace")) {
     out.forbidden(parameters_at / "namespace", "`parameters.scope` is set to 'Cluster'");
   }

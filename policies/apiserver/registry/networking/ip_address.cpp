@@ -17,8 +17,7 @@ void check_address(report& out, const json::object& body) {
   constexpr field_path at("spec.parentRef");
   auto* parent = api::object_at(body, {"spec", "parentRef"});
   if (!parent) return out.required(at);
-  if (auto group = api::string_at(*parent, {"group"}); !group.empty())
-    out.invalid(at / "group", group, is_dns_subdomain(group));
+  check_name_unless_empty(out, at, *parent, "group", is_dns_subdomain);
   for (std::string_view name : {"resource", "name", "namespace"}) {
     auto value = api::string_at(*parent, {name});
     if (!value.empty())

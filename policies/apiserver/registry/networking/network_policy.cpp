@@ -13,13 +13,8 @@ void set_network_policy(json::object& body) {
     each(*spec, direction, [](json::object& rule) {
       each(rule, "ports", [](json::object& port) { fill_absent(port, "protocol", "TCP"); });
     });
-  auto* types = api::array_at(*spec, {"policyTypes"});
-  if (types && !types->empty()) return;
-  auto* egress = api::array_at(*spec, {"egress"});
-  if (egress && !egress->empty())
-    (*spec)["policyTypes"] = json::array{"Ingress", "Egress"};
-  else
-    (*spec)["policyTypes"] = json::array{"Ingress"};
+  if (has_items(*spec, {"policyTypes"})) return;
+  (*spec)["policyTypes"] = has_items(*spec, {"egress"}) ? json::array{"Ingress", "Egress"} : json::array{"Ingress"};
 }
 
 void check_port(report& out, const field_path& at, const json::object& port) {
@@ -34,12 +29,10 @@ void check_port(report& out, const field_path& at, const json::object& port) {
     out.invalid(at / "port", std::string_view(number->get_string()), is_port_name(number->get_string()));
   } else {
     auto first = number_of(number);
-    for (auto& message : is_port_number(first))
-      out.invalid(at / "port", first, message);
+    out.invalid(at / "port", first, is_port_number(first));
     if (!ranged) return;
     if (last < first) out.invalid(at / "endPort", first, "must be greater than or equal to `port`");
-    for (auto& message : is_port_number(last))
-      out.invalid(at / "endPort", last, message);
+    out.invalid(at / "endPort", last, is_port_number(last));
   }
 }
 
@@ -49,13 +42,12 @@ void check_block(report& out, const field_path& at, const json::object& block) {
   out.invalid_if_new(at / "cidr", cidr, is_cidr(cidr));
   auto range = parse_cidr(cidr);
   if (!range) return;
-  auto list = at / "except";
-  for_each_string(api::array_at(block, {"except"}), [&](std::size_t i, std::string_view text) {
-    out.invalid_if_new(list[i], text, is_cidr(text));
+  for (const auto& [text_at, text] : strings_in(at, block, "except")) {
+    out.invalid_if_new(text_at, text, is_cidr(text));
     auto hole = parse_cidr(text);
     if (hole && (!range->contains(hole->base) || range->prefix >= hole->prefix))
-      out.invalid(list[i], text, "must be a strict subset of `cidr`");
-  });
+      out.invalid(text_at, text, "must be a strict subset of `cidr`");
+  }
 }
 
 void check_peer(report& out, const field_path& at, const json::object& peer) {
@@ -77,15 +69,12 @@ void check_peer(report& out, const field_path& at, const json::object& peer) {
 }
 
 void check_rules(report& out, const json::object& spec, std::string_view direction, std::string_view peers) {
-  auto list = spec_at / direction;
-  for_each(api::array_at(spec, {direction}), [&](std::size_t i, const json::object& rule) {
-    auto at = list[i];
-    auto ports_at = at / "ports", peers_at = at / peers;
-    for_each(api::array_at(rule, {"ports"}),
-             [&](std::size_t k, const json::object& port) { check_port(out, ports_at[k], port); });
-    for_each(api::array_at(rule, {peers}),
-             [&](std::size_t k, const json::object& peer) { check_peer(out, peers_at[k], peer); });
-  });
+  for (const auto& [at, rule] : objects_in(spec_at, spec, direction)) {
+    for (const auto& [port_at, port] : objects_in(at, rule, "ports"))
+      check_port(out, port_at, port);
+    for (const auto& [peer_at, peer] : objects_in(at, rule, peers))
+      check_peer(out, peer_at, peer);
+  }
 }
 
 void check_network_policy(report& out, const json::object& body) {
@@ -99,37 +88,27 @@ void check_network_policy(report& out, const json::object& body) {
   auto* types = api::array_at(*spec, {"policyTypes"});
   if (types && types->size() > 2)
     return out.invalid_shown(at, json::serialize(*types), "may not specify more than two policyTypes");
-  for_each_string(types, [&](std::size_t i, std::string_view type) {
-    if (type != "Ingress" && type != "Egress") out.not_supported(at[i], type, {"Ingress", "Egress"});
-  });
+  for (const auto& [type_at, type] : strings_in(at, types))
+    check_supported(out, type_at, type, {"Ingress", "Egress"});
 }
 
 void warn_network_policy(texts& out, const change& c) {
-  for (auto [direction, peers] : {std::pair<std::string_view, std::string_view>{"ingress", "from"}, {"egress", "to"}}) {
-    auto rules = spec_at / direction;
-    for_each(api::array_at(c.body, {"spec", direction}), [&, peers = peers](std::size_t i, const json::object& rule) {
-      auto one = rules[i];
-      auto all = one / peers;
-      for_each(api::array_at(rule, {peers}), [&](std::size_t k, const json::object& peer) {
+  for (auto [direction, peers] : {std::pair<std::string_view, std::string_view>{"ingress", "from"}, {"egress", "to"}})
+    for (const auto& [one, rule] : objects_in(spec_at / direction, api::array_at(c.body, {"spec", direction})))
+      for (const auto& [peer_at, peer] : objects_in(one, rule, peers)) {
         auto* block = api::object_at(peer, {"ipBlock"});
-        if (!block) return;
-        auto peer_at = all[k];
+        if (!block) continue;
         auto at = peer_at / "ipBlock";
-        auto except = at / "except";
         about_cidr(out, at / "cidr", api::string_at(*block, {"cidr"}));
-        for_each_string(api::array_at(*block, {"except"}),
-                        [&](std::size_t n, std::string_view cidr) { about_cidr(out, except[n], cidr); });
-      });
-    });
-  }
+        for (const auto& [cidr_at, cidr] : strings_in(at, *block, "except"))
+          about_cidr(out, cidr_at, cidr);
+      }
 }
 
 constexpr column network_policy_columns[] = {
     name_column,
     {"Pod-Selector", "string", "", 0, "Label selector for the pods that the policy applies to.",
-     [](const row& r) {
-       return json::value(selector_text(object_at(r.body, {"spec", "podSelector"})));
-     }},
+     [](const row& r) { return json::value(selector_text(object_at(r.body, {"spec", "podSelector"}))); }},
     age_column,
 };
 

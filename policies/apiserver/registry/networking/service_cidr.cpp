@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 
 namespace troupe::policies::kinds {
@@ -10,14 +11,14 @@ void check_ranges(report& out, const json::object& body) {
   auto* ranges = api::array_at(body, {"spec", "cidrs"});
   if (!ranges || ranges->empty()) return out.required(at, "at least one CIDR required");
   if (ranges->size() > 2) return out.invalid(at, api::find(body, {"spec"}), "may only hold up to 2 values");
-  for_each_string(ranges, [&](std::size_t i, std::string_view range) {
+  for (const auto& [range_at, range] : strings_in(at, ranges)) {
     auto wrong = is_cidr(range);
     if (auto parsed = parse_cidr(range); wrong.empty() && parsed) {
       auto right = fmt::format("{}/{}", canonical_ip(range.substr(0, range.find('/'))), parsed->prefix);
       if (right != range) wrong.push_back(fmt::format("must be in canonical form ({})", shown(right)));
     }
-    out.invalid(at[i], range, wrong);
-  });
+    out.invalid(range_at, range, wrong);
+  }
   auto family = [&](std::size_t i) {
     auto* text = (*ranges)[i].if_string();
     return text ? parse_cidr(*text) : std::nullopt;
@@ -40,11 +41,7 @@ void check_ranges_update(report& out, const json::object& body, const json::obje
 }
 
 json::value range_list(const row& r) {
-  std::string out;
-  if (auto* list = array_at(r.body, {"spec", "cidrs"}))
-    for (auto& range : *list)
-      out.append(out.empty() ? "" : ",").append(scalar_text(&range, ""));
-  return json::value(out);
+  return json::value(text::join(api::string_list(find(r.body, {"spec", "cidrs"})), ","));
 }
 
 constexpr column range_columns[] = {

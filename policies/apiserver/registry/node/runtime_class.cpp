@@ -14,11 +14,7 @@ void set_runtime_class(json::object& body) {
 }
 
 void check_runtime_class(report& out, const json::object& body) {
-  auto handler = api::string_at(body, {"handler"});
-  if (handler.empty())
-    out.required(field_path("handler"));
-  else
-    out.invalid(field_path("handler"), handler, is_dns_label(handler));
+  check_required_name(out, field_path("handler"), api::string_at(body, {"handler"}), is_dns_label);
   if (auto* overhead = api::object_at(body, {"overhead", "podFixed"}))
     check_resource_list(out, field_path("overhead.limits"), *overhead);
   constexpr field_path at("scheduling");
@@ -27,10 +23,10 @@ void check_runtime_class(report& out, const json::object& body) {
   auto* tolerations = api::array_at(body, {"scheduling", "tolerations"});
   check_tolerations(out, list, tolerations);
   std::set<std::string> seen;
-  for_each(tolerations, [&](std::size_t i, const json::object& toleration) {
+  for (const auto& [toleration_at, toleration] : objects_in(list, tolerations)) {
     auto text = json::serialize(toleration);
-    if (!seen.insert(text).second) out.duplicate_shown(list[i], text);
-  });
+    if (!seen.insert(text).second) out.duplicate_shown(toleration_at, text);
+  }
 }
 
 void check_runtime_class_update(report& out, const json::object& body, const json::object& old) {

@@ -13,8 +13,7 @@ void set_disruption_budget(json::object& body) {
   auto* selector = spec ? object_in(*spec, "selector") : nullptr;
   auto* labels = selector ? object_in(*selector, "matchLabels") : nullptr;
   if (!labels || !labels->contains(marker)) return;
-  auto* expressions = api::array_at(*selector, {"matchExpressions"});
-  if (labels->size() > 1 || (expressions && !expressions->empty())) labels->erase(marker);
+  if (labels->size() > 1 || has_items(*selector, {"matchExpressions"})) labels->erase(marker);
 }
 
 void check_disruption_budget(report& out, const json::object& body) {

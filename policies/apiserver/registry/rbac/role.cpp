@@ -4,30 +4,24 @@ namespace troupe::policies::kinds {
 
 namespace {
 
-bool empty_list(const json::object& in, std::string_view name) {
-  auto* list = api::array_at(in, {name});
-  return !list || list->empty();
-}
-
 void check_rules(report& out, const json::object& body, scope where) {
   constexpr field_path root("rules");
-  for_each(api::array_at(body, {"rules"}), [&](std::size_t i, const json::object& rule) {
-    auto at = root[i];
-    if (empty_list(rule, "verbs")) out.required(at / "verbs", "verbs must contain at least one value");
-    if (!empty_list(rule, "nonResourceURLs")) {
+  for (const auto& [at, rule] : objects_in(root, api::array_at(body, {"rules"}))) {
+    if (!has_items(rule, {"verbs"})) out.required(at / "verbs", "verbs must contain at least one value");
+    if (has_items(rule, {"nonResourceURLs"})) {
       auto text = shown(rule.if_contains("nonResourceURLs"));
       if (where == scope::namespaced)
         out.invalid_shown(at / "nonResourceURLs", text, "namespaced rules cannot apply to non-resource URLs");
-      if (!empty_list(rule, "apiGroups") || !empty_list(rule, "resources") || !empty_list(rule, "resourceNames"))
+      if (has_items(rule, {"apiGroups"}) || has_items(rule, {"resources"}) || has_items(rule, {"resourceNames"}))
         out.invalid_shown(at / "nonResourceURLs", text,
                           "rules cannot apply to both regular resources and non-resource URLs");
-      return;
+      continue;
     }
-    if (empty_list(rule, "apiGroups"))
+    if (!has_items(rule, {"apiGroups"}))
       out.required(at / "apiGroups", "resource rules must supply at least one api group");
-    if (empty_list(rule, "resources"))
+    if (!has_items(rule, {"resources"}))
       out.required(at / "resources", "resource rules must supply at least one resource");
-  });
+  }
 }
 
 void check_role(report& out, const json::object& body) { check_rules(out, body, scope::namespaced); }
@@ -37,12 +31,13 @@ void check_cluster_role(report& out, const json::object& body) {
   auto* aggregation = api::object_at(body, {"aggregationRule"});
   if (!aggregation) return;
   constexpr field_path at("aggregationRule.clusterRoleSelectors");
-  if (empty_list(*aggregation, "clusterRoleSelectors"))
+  if (!has_items(*aggregation, {"clusterRoleSelectors"}))
     return out.required(at, "at least one clusterRoleSelector required if aggregationRule is non-nil");
-  for_each(api::array_at(*aggregation, {"clusterRoleSelectors"}), [&](std::size_t i, const json::object& selector) {
-    check_label_selector(out, at[i], &selector);
-    if (!api::label_selector::from_document(&selector)) out.invalid_shown(at[i], "null", "invalid label selector.");
-  });
+  for (const auto& [selector_at, selector] : objects_in(at, api::array_at(*aggregation, {"clusterRoleSelectors"}))) {
+    check_label_selector(out, selector_at, &selector);
+    if (!api::label_selector::from_document(&selector))
+      out.invalid_shown(selector_at, "null", "invalid label selector.");
+  }
 }
 
 } // namespace

@@ -15,8 +15,6 @@ void set_role_binding(json::object& body) {
   });
 }
 
-constexpr std::string_view group = "rbac.authorization.k8s.io";
-
 void check_subject(report& out, const field_path& at, const json::object& subject, scope where) {
   auto name = api::string_at(subject, {"name"}), kind = api::string_at(subject, {"kind"}),
        subject_group = api::string_at(subject, {"apiGroup"});
@@ -26,7 +24,7 @@ void check_subject(report& out, const field_path& at, const json::object& subjec
     if (!subject_group.empty()) out.not_supported(at / "apiGroup", subject_group, {""});
     if (where == scope::cluster && api::string_at(subject, {"namespace"}).empty()) out.required(at / "namespace");
   } else if (kind == "User" || kind == "Group") {
-    if (subject_group != group) out.not_supported(at / "apiGroup", subject_group, {group});
+    check_supported(out, at / "apiGroup", subject_group, {rbac_group});
   } else {
     out.not_supported(at / "kind", kind, {"ServiceAccount", "User", "Group"});
   }
@@ -34,20 +32,15 @@ void check_subject(report& out, const field_path& at, const json::object& subjec
 
 void check_binding(report& out, const json::object& body, scope where) {
   constexpr field_path role("roleRef"), subjects("subjects");
-  auto role_group = api::string_at(body, {"roleRef", "apiGroup"}), kind = api::string_at(body, {"roleRef", "kind"}),
-       name = api::string_at(body, {"roleRef", "name"});
-  if (role_group != group) out.not_supported(role / "apiGroup", role_group, {group});
-  if (where == scope::cluster) {
-    if (kind != "ClusterRole") out.not_supported(role / "kind", kind, {"ClusterRole"});
-  } else if (kind != "Role" && kind != "ClusterRole") {
-    out.not_supported(role / "kind", kind, {"Role", "ClusterRole"});
-  }
-  if (name.empty())
-    out.required(role / "name");
+  auto kind = api::string_at(body, {"roleRef", "kind"});
+  check_supported(out, role / "apiGroup", api::string_at(body, {"roleRef", "apiGroup"}), {rbac_group});
+  if (where == scope::cluster)
+    check_supported(out, role / "kind", kind, {"ClusterRole"});
   else
-    out.invalid(role / "name", name, is_path_segment(name));
-  for_each(api::array_at(body, {"subjects"}),
-           [&](std::size_t i, const json::object& subject) { check_subject(out, subjects[i], subject, where); });
+    check_supported(out, role / "kind", kind, {"Role", "ClusterRole"});
+  check_required_name(out, role / "name", api::string_at(body, {"roleRef", "name"}), is_path_segment);
+  for (const auto& [at, subject] : objects_in(subjects, api::array_at(body, {"subjects"})))
+    check_subject(out, at, subject, where);
 }
 
 void check_role_binding(report& out, const json::object& body) { check_binding(out, body, scope::namespaced); }
@@ -55,21 +48,19 @@ void check_role_binding(report& out, const json::object& body) { check_binding(o
 void check_cluster_role_binding(report& out, const json::object& body) { check_binding(out, body, scope::cluster); }
 
 void check_role_binding_update(report& out, const json::object& body, const json::object& old) {
-  static const json::value nothing;
   auto *now = body.if_contains("roleRef"), *before = old.if_contains("roleRef");
-  if (!api::semantically_equal(now ? *now : nothing, before ? *before : nothing))
+  if (!same_value(now, before))
     out.invalid_shown(field_path("roleRef"), now ? json::serialize(*now) : "null", "cannot change roleRef");
 }
 
 std::string subjects(const json::object& body, std::string_view kind) {
   std::vector<std::string> out;
-  if (auto* list = array_at(body, {"subjects"}))
-    for (auto& s : *list) {
-      if (string_at(s, {"kind"}) != kind) continue;
-      auto name = string_at(s, {"name"});
-      out.push_back(kind == "ServiceAccount" ? fmt::format("{}/{}", string_at(s, {"namespace"}), name)
-                                             : std::string(name));
-    }
+  for (auto& s : objects_in(array_at(body, {"subjects"}))) {
+    if (string_at(s, {"kind"}) != kind) continue;
+    auto name = string_at(s, {"name"});
+    out.push_back(kind == "ServiceAccount" ? fmt::format("{}/{}", string_at(s, {"namespace"}), name)
+                                           : std::string(name));
+  }
   return fmt::format("{}", fmt::join(out, ", "));
 }
 

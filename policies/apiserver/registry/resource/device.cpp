@@ -12,9 +12,8 @@ constexpr std::size_t driver_characters_max = 63, pool_characters_max = 253, ide
 
 void check_identifier(report& out, const field_path& at, std::string_view name) {
   if (name.size() > identifier_characters_max) out.too_long(at, identifier_characters_max);
-  auto letter = [](char c) { return c == '_' || text::is_letter(c); };
-  bool good = !name.empty() && letter(name.front()) &&
-              std::all_of(name.begin(), name.end(), [&](char c) { return letter(c) || (c >= '0' && c <= '9'); });
+  const bool good = !name.empty() && !text::is_digit(name.front()) &&
+                    std::ranges::all_of(name, [](char c) { return c == '_' || text::is_alnum(c); });
   if (!good)
     out.invalid(at, name,
                 "a valid C identifier must start with alphabetic character or '_', followed by a string of "
@@ -25,10 +24,7 @@ void check_identifier(report& out, const field_path& at, std::string_view name) 
 } // namespace
 
 void check_device_label(report& out, const field_path& at, std::string_view name) {
-  if (name.empty())
-    out.required(at);
-  else
-    out.invalid(at, name, is_dns_label(name));
+  check_required_name(out, at, name, is_dns_label);
 }
 
 void check_driver_name(report& out, const field_path& at, std::string_view name) {
@@ -40,12 +36,8 @@ void check_driver_name(report& out, const field_path& at, std::string_view name)
 void check_pool_name(report& out, const field_path& at, std::string_view name) {
   if (name.empty()) return out.required(at);
   if (name.size() > pool_characters_max) out.too_long(at, pool_characters_max);
-  for (std::size_t begin = 0; begin <= name.size();) {
-    auto end = std::min(name.find('/', begin), name.size());
-    auto part = name.substr(begin, end - begin);
+  for (const auto part : text::split(name, '/'))
     out.invalid(at, part, is_dns_subdomain(part));
-    begin = end + 1;
-  }
 }
 
 void check_attribute_name(report& out, const field_path& at, std::string_view name) {
@@ -68,12 +60,12 @@ void check_binding_conditions(report& out, const field_path& at, const json::obj
     auto* list = api::array_at(device, {names[which]});
     auto where = at / names[which];
     if (!fits(out, where, list, binding_conditions_max)) continue;
-    for_each_string(list, [&](std::size_t i, std::string_view condition) {
-      out.invalid(where[i], condition, is_qualified_name(condition));
-      if (!seen[which].insert(condition).second) out.duplicate(where[i], condition);
+    for (const auto& [condition_at, condition] : strings_in(where, list)) {
+      out.invalid(condition_at, condition, is_qualified_name(condition));
+      if (!seen[which].insert(condition).second) out.duplicate(condition_at, condition);
       if (which == 1 && seen[0].contains(condition))
-        out.invalid(where[i], condition, "bindingFailureConditions must not overlap with bindingConditions");
-    });
+        out.invalid(condition_at, condition, "bindingFailureConditions must not overlap with bindingConditions");
+    }
   }
   for (std::size_t which = 0; which < 2; ++which)
     if (seen[which].empty() && !seen[1 - which].empty())
@@ -90,18 +82,12 @@ void check_driver_data(report& out, const field_path& at, const json::value* dat
     out.too_long(at, data_bytes_max);
 }
 
-bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max) {
-  if (!list || list->size() <= count_max) return true;
-  out.too_many(at, list->size(), count_max);
-  return false;
-}
-
 void check_distinct(report& out, const field_path& at, const json::array* list, std::string_view name) {
   std::set<std::string_view> seen;
-  for_each(list, [&](std::size_t i, const json::object& entry) {
+  for (const auto& [entry_at, entry] : objects_in(at, list)) {
     auto own = api::string_at(entry, {name});
-    if (!seen.insert(own).second) out.duplicate(at[i], own);
-  });
+    if (!seen.insert(own).second) out.duplicate(entry_at, own);
+  }
 }
 
 } // namespace troupe::policies::validation

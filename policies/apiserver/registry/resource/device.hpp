@@ -17,11 +17,11 @@ void check_pool_name(report& out, const field_path& at, std::string_view name);
 void check_attribute_name(report& out, const field_path& at, std::string_view name);
 /// `bindingConditions` and `bindingFailureConditions` of a device.
 void check_binding_conditions(report& out, const field_path& at, const json::object& device);
+/// `capacity` of a device. Only a device that claims can share may have a request policy.
+void check_device_capacity(report& out, const field_path& at, const json::object& capacity, bool shared);
 /// A document that a driver understands: a JSON object.
 void check_driver_data(report& out, const field_path& at, const json::value* data);
 
-/// Whether the list has no more entries than it may; else complains.
-[[nodiscard]] bool fits(report& out, const field_path& at, const json::array* list, std::size_t count_max);
 /// Complains about entries that have the same name as one before.
 void check_distinct(report& out, const field_path& at, const json::array* list, std::string_view name);
 

@@ -1,4 +1,3 @@
-#include "policies/apiserver/registry/resource/device_capacity.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 #include <fmt/format.h>

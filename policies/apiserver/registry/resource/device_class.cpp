@@ -1,5 +1,5 @@
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/resource/resource_claim/resource_claim.hpp"
+#include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 
 namespace troupe::policies::kinds {
 

@@ -1,9 +1,9 @@
+#include "policies/api/list_at.hpp"
 #include "policies/api/views/resource_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
-#include "policies/apiserver/registry/resource/device_capacity.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -24,17 +24,10 @@ void set_resource_slice(json::object& body) {
 }
 
 void create_resource_slice(json::object& body, const context& ctx) {
-  auto* spec = body.contains("spec") ? body["spec"].if_object() : nullptr;
-  auto* devices = spec && spec->contains("devices") ? (*spec)["devices"].if_array() : nullptr;
-  if (!devices) return;
-  for (auto& device : *devices) {
-    auto* own = device.if_object();
-    auto* taints = own && own->contains("taints") ? (*own)["taints"].if_array() : nullptr;
-    if (!taints) continue;
-    for (auto& taint : *taints)
-      if (auto* one = taint.if_object(); one && api::string_at(*one, {"timeAdded"}).empty())
-        (*one)["timeAdded"] = api::format_time(ctx.now);
-  }
+  if (auto* spec = object_in(body, "spec"))
+    each(*spec, "devices", [&](json::object& device) {
+      each(device, "taints", [&](json::object& taint) { fill_blank(taint, "timeAdded", api::format_time(ctx.now)); });
+    });
 }
 
 void update_resource_slice(std::string_view, json::object& body, const json::object&, const context& ctx) {
@@ -58,14 +51,9 @@ bool is_build_part(std::string_view text) {
 bool is_release_part(std::string_view text) { return is_build_part(text) && (!all_digits(text) || is_number(text)); }
 
 /// The number of parts between dots, or 0 if one of them is not good.
-std::size_t parts(std::string_view text, bool (*good)(std::string_view)) {
-  std::size_t count = 0;
-  for (std::size_t begin = 0; begin <= text.size(); ++count) {
-    auto end = std::min(text.find('.', begin), text.size());
-    if (!good(text.substr(begin, end - begin))) return 0;
-    begin = end + 1;
-  }
-  return count;
+std::size_t parts(std::string_view version, bool (*good)(std::string_view)) {
+  const auto all = text::split(version, '.');
+  return std::ranges::all_of(all, good) ? all.size() : 0;
 }
 
 /// 1.2.3-rc.1+build.5
@@ -97,9 +85,8 @@ void check_attribute(report& out, const field_path& at, const json::object& attr
     ++values;
     auto where = at / name;
     if (list->empty()) out.invalid(where, attribute.if_contains(name), "must not be empty if specified");
-    for_each_string(list, [&](std::size_t i, std::string_view value) {
-      check_attribute_text(out, where[i], value, name == "versions");
-    });
+    for (const auto& [value_at, value] : strings_in(where, list))
+      check_attribute_text(out, value_at, value, name == "versions");
   }
   if (!values) out.invalid(at, "", "exactly one value must be specified");
   if (values > 1) out.invalid_shown(at, json::serialize(attribute), "exactly one value must be specified");
@@ -118,9 +105,9 @@ std::size_t count_values(const json::object* attributes) {
 }
 
 void check_taint(report& out, const field_path& at, const json::object& taint) {
-  auto key = api::string_at(taint, {"key"}), value = api::string_at(taint, {"value"});
+  auto key = api::string_at(taint, {"key"});
   out.invalid(at / "key", key, is_qualified_name(key));
-  if (!value.empty()) out.invalid(at / "value", value, is_label_value(value));
+  check_name_unless_empty(out, at, taint, "value", is_label_value);
   check_one_of(out, at / "effect", api::string_at(taint, {"effect"}), {"NoExecute", "NoSchedule", "None"});
 }
 
@@ -214,14 +201,14 @@ void check_device(report& out, const field_path& at, const json::object& device,
         check_device_capacity(out, capacity_at.key(member.key()), *own, shared);
     }
   if (auto* taints = api::array_at(device, {"taints"}); fits(out, taints_at, taints, taints_max))
-    for_each(taints, [&](std::size_t i, const json::object& taint) { check_taint(out, taints_at[i], taint); });
+    for (const auto& [taint_at, taint] : objects_in(taints_at, taints))
+      check_taint(out, taint_at, taint);
   auto* consumes = api::array_at(device, {"consumesCounters"});
   if (fits(out, consumes_at, consumes, consumptions_max)) {
-    for_each(consumes, [&](std::size_t i, const json::object& one) {
-      auto where = consumes_at[i];
+    for (const auto& [where, one] : objects_in(consumes_at, consumes)) {
       check_device_label(out, where / "counterSet", api::string_at(one, {"counterSet"}));
       check_counters(out, where / "counters", one);
-    });
+    }
     check_distinct(out, consumes_at, consumes, "counterSet");
   }
   if (has_place)
@@ -240,11 +227,7 @@ void check_device(report& out, const field_path& at, const json::object& device,
 
 /// Devices that take more work to allocate: a slice holds fewer of them.
 bool is_demanding(const json::value& device) {
-  auto filled = [&](std::string_view name) {
-    auto* list = api::array_at(device, {name});
-    return list && !list->empty();
-  };
-  if (filled("taints") || filled("consumesCounters")) return true;
+  if (!api::list_at(device, {"taints"}).empty() || !api::list_at(device, {"consumesCounters"}).empty()) return true;
   auto* attributes = api::object_at(device, {"attributes"});
   return attributes && std::any_of(attributes->begin(), attributes->end(), [](auto& member) {
            return std::any_of(std::begin(lists), std::end(lists),
@@ -253,9 +236,7 @@ bool is_demanding(const json::value& device) {
 }
 
 void check_resource_slice(report& out, const json::object& body) {
-  static const json::object nothing;
-  auto* found = api::object_at(body, {"spec"});
-  auto& spec = found ? *found : nothing;
+  auto& spec = spec_of(body);
   constexpr field_path pool_at("spec.pool"), devices_at("spec.devices"), shared_at("spec.sharedCounters");
   check_driver_name(out, spec_at / "driver", api::string_at(spec, {"driver"}));
   check_pool_name(out, pool_at / "name", api::string_at(spec, {"pool", "name"}));
@@ -272,16 +253,15 @@ void check_resource_slice(report& out, const json::object& body) {
   bool demanding = devices && std::any_of(devices->begin(), devices->end(), is_demanding);
   if (fits(out, devices_at, devices, demanding ? demanding_devices_max : devices_max)) {
     bool by_device = api::bool_at(spec, {"perDeviceNodeSelection"});
-    for_each(devices,
-             [&](std::size_t i, const json::object& one) { check_device(out, devices_at[i], one, by_device); });
+    for (const auto& [at, one] : objects_in(devices_at, devices))
+      check_device(out, at, one, by_device);
     check_distinct(out, devices_at, devices, "name");
   }
   if (!fits(out, shared_at, shared, counter_sets_max)) return;
-  for_each(shared, [&](std::size_t i, const json::object& set) {
-    auto where = shared_at[i];
+  for (const auto& [where, set] : objects_in(shared_at, shared)) {
     check_device_label(out, where / "name", api::string_at(set, {"name"}));
     check_counters(out, where / "counters", set);
-  });
+  }
   check_distinct(out, shared_at, shared, "name");
 }
 

@@ -18,10 +18,10 @@ inline void check_parameters(report& out, const json::object* parameters) {
   if (!parameters) return;
   if (parameters->size() > count_max) out.too_long(at, count_max);
   std::size_t bytes = 0;
-  for_each_member(parameters, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(parameters)) {
     if (key.empty()) out.invalid(at, key, "field can not be empty.");
     bytes += key.size() + value.size();
-  });
+  }
   if (bytes > bytes_max) out.too_long(at, bytes_max);
 }
 

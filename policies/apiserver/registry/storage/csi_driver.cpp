@@ -1,6 +1,5 @@
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
@@ -16,24 +15,18 @@ void set_csi_driver(json::object& body) {
   for (auto name : {"podInfoOnMount", "storageCapacity", "requiresRepublish", "seLinuxMount"})
     fill_absent(*spec, name, false);
   fill_absent(*spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
-  auto* modes = api::array_at(*spec, {"volumeLifecycleModes"});
-  if (!modes || modes->empty()) (*spec)["volumeLifecycleModes"] = json::array{"Persistent"};
+  if (!has_items(*spec, {"volumeLifecycleModes"})) (*spec)["volumeLifecycleModes"] = json::array{"Persistent"};
 }
 
 void check_token_requests(report& out, const json::object& spec) {
-  auto list = spec_at / "tokenRequests";
   std::set<std::string_view> audiences;
-  for_each(api::array_at(spec, {"tokenRequests"}), [&](std::size_t i, const json::object& request) {
-    auto at = list[i];
+  for (const auto& [at, request] : objects_in(spec_at, spec, "tokenRequests")) {
     auto audience = api::string_at(request, {"audience"});
-    if (!audiences.insert(audience).second) return out.duplicate(at / "audience", audience);
-    if (absent(request, "expirationSeconds")) return;
-    auto seconds = api::int_at(request, {"expirationSeconds"});
-    if (seconds < 600)
-      out.invalid(at / "expirationSeconds", seconds, "may not specify a duration less than 10 minutes");
-    if (seconds > std::int64_t{1} << 32)
-      out.invalid(at / "expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
-  });
+    if (!audiences.insert(audience).second)
+      out.duplicate(at / "audience", audience);
+    else if (!absent(request, "expirationSeconds"))
+      check_token_lifetime(out, at / "expirationSeconds", api::int_at(request, {"expirationSeconds"}));
+  }
 }
 
 void check_csi_driver(report& out, const json::object& body) {
@@ -43,15 +36,12 @@ void check_csi_driver(report& out, const json::object& body) {
     if (absent(spec, name)) out.required(spec_at / name);
   check_optional_one_of(out, spec_at, spec, "fsGroupPolicy", {"File", "None", "ReadWriteOnceWithFSType"});
   check_token_requests(out, spec);
-  for_each_string(api::array_at(spec, {"volumeLifecycleModes"}), [&](std::size_t, std::string_view mode) {
-    if (mode != "Persistent" && mode != "Ephemeral")
-      out.not_supported(spec_at / "volumeLifecycleModes", mode, {"Persistent", "Ephemeral"});
-  });
+  for (const auto mode : strings_in(api::array_at(spec, {"volumeLifecycleModes"})))
+    check_supported(out, spec_at / "volumeLifecycleModes", mode, {"Persistent", "Ephemeral"});
   if (absent(spec, "seLinuxMount")) out.required(spec_at / "seLinuxMount");
   if (auto period = api::int_at(spec, {"nodeAllocatableUpdatePeriodSeconds"}, 10); period < 10)
     out.invalid(spec_at / "nodeAllocatableUpdatePeriodSeconds", period, "must be greater than or equal to 10 seconds");
-  auto* requests = api::array_at(spec, {"tokenRequests"});
-  if (!absent(spec, "serviceAccountTokenInSecrets") && (!requests || requests->empty()))
+  if (!absent(spec, "serviceAccountTokenInSecrets") && !has_items(spec, {"tokenRequests"}))
     out.invalid(spec_at / "serviceAccountTokenInSecrets", spec.if_contains("serviceAccountTokenInSecrets"),
                 "serviceAccountTokenInSecrets is set but no tokenRequests are specified");
 }

@@ -1,6 +1,5 @@
 #include "policies/api/list_index.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 #include <set>
 
@@ -19,18 +18,17 @@ void check_node_driver(report& out, const field_path& at, const json::object& dr
     check_not_negative(out, at / "allocatable", *limits, "count");
   if (!names.insert(name).second) out.duplicate(at / "name", name);
   std::set<std::string_view> keys;
-  for_each_string(api::array_at(driver, {"topologyKeys"}), [&](std::size_t, std::string_view key) {
+  for (const auto key : strings_in(api::array_at(driver, {"topologyKeys"}))) {
     if (key.empty()) out.required(at);
     if (!keys.insert(key).second) out.duplicate(at, key);
     out.invalid(at, key, is_qualified_name(key));
-  });
+  }
 }
 
 void check_csi_node(report& out, const json::object& body) {
-  auto list = spec_at / "drivers";
   std::set<std::string_view> names;
-  for_each(api::array_at(spec_of(body), {"drivers"}),
-           [&](std::size_t i, const json::object& driver) { check_node_driver(out, list[i], driver, names); });
+  for (const auto& [at, driver] : objects_in(spec_at / "drivers", api::array_at(spec_of(body), {"drivers"})))
+    check_node_driver(out, at, driver, names);
 }
 
 void check_csi_node_update(report& out, const json::object& body, const json::object& old) {
@@ -41,12 +39,12 @@ void check_csi_node_update(report& out, const json::object& body, const json::ob
     return json::value(std::move(rest));
   };
   const api::list_index drivers(api::array_at(spec_of(body), {"drivers"}), {"name"});
-  for_each(api::array_at(spec_of(old), {"drivers"}), [&](std::size_t, const json::object& before) {
+  for (const auto& before : objects_in(api::array_at(spec_of(old), {"drivers"}))) {
     auto* driver = drivers.find(api::string_at(before, {"name"}));
-    if (!driver || out.full()) return;
+    if (!driver || out.full()) continue;
     auto now = lasting(*driver), was = lasting(before);
     check_immutable(out, spec_at / "drivers", &now, &was);
-  });
+  }
 }
 
 constexpr column csi_node_columns[] = {

@@ -20,22 +20,17 @@ void check_storage_class(report& out, const json::object& body) {
   check_one_of(out, field_path("volumeBindingMode"), api::string_at(body, {"volumeBindingMode"}),
                {"Immediate", "WaitForFirstConsumer"});
   constexpr field_path list("allowedTopologies");
-  for_each(api::array_at(body, {"allowedTopologies"}), [&](std::size_t i, const json::object& term) {
-    auto at = list[i];
-    auto expressions = at / "matchLabelExpressions";
-    for_each(api::array_at(term, {"matchLabelExpressions"}), [&](std::size_t k, const json::object& expression) {
-      auto entry = expressions[k];
+  for (const auto& [at, term] : objects_in(list, api::array_at(body, {"allowedTopologies"})))
+    for (const auto& [entry, expression] : objects_in(at, term, "matchLabelExpressions")) {
       auto values_at = entry / "values";
       auto key = api::string_at(expression, {"key"});
       auto* values = api::array_at(expression, {"values"});
       if (!values || values->empty()) out.required(values_at);
       std::set<std::string_view> seen;
-      for_each_string(values, [&](std::size_t v, std::string_view value) {
-        if (!seen.insert(value).second) out.duplicate(values_at[v], value);
-      });
+      for (const auto& [value_at, value] : strings_in(values_at, values))
+        if (!seen.insert(value).second) out.duplicate(value_at, value);
       out.invalid(entry / "key", key, is_qualified_name(key));
-    });
-  });
+    }
 }
 
 void check_storage_class_update(report& out, const json::object& body, const json::object& old) {
@@ -45,14 +40,9 @@ void check_storage_class_update(report& out, const json::object& body, const jso
 
 void warn_storage_class(texts& out, const change& c) {
   constexpr field_path all("allowedTopologies");
-  for_each(api::array_at(c.body, {"allowedTopologies"}), [&](std::size_t i, const json::object& term) {
-    auto one = all[i];
-    auto expressions = one / "matchLabelExpressions";
-    for_each(api::array_at(term, {"matchLabelExpressions"}), [&](std::size_t k, const json::object& e) {
-      auto at = expressions[k];
+  for (const auto& [one, term] : objects_in(all, api::array_at(c.body, {"allowedTopologies"})))
+    for (const auto& [at, e] : objects_in(one, term, "matchLabelExpressions"))
       if (auto advice = label_advice(api::string_at(e, {"key"})); !advice.empty()) say(out, at / "key", advice);
-    });
-  });
 }
 
 json::value class_name(const row& r) {

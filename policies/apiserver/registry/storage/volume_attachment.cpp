@@ -1,6 +1,5 @@
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 
 namespace troupe::policies::kinds {
@@ -43,8 +42,8 @@ void check_volume_attachment_status(report& out, const json::object& body, const
   auto* status = api::object_at(body, {"status"});
   if (!status) return;
   std::size_t bytes = 0;
-  for_each_member(api::object_at(*status, {"attachmentMetadata"}),
-                  [&](std::string_view key, std::string_view value) { bytes += key.size() + value.size(); });
+  for (const auto [key, value] : api::string_map(api::object_at(*status, {"attachmentMetadata"})))
+    bytes += key.size() + value.size();
   if (bytes > bytes_max) out.too_long(status_at / "attachmentMetadata", bytes_max);
   for (auto name : {"attachError", "detachError"})
     check_volume_error(out, status_at, *status, name);

@@ -1,9 +1,10 @@
-#include "policies/apiserver/admission/requester.hpp"
+#include "policies/apiserver/registry/kind.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::admission {
 
 TEST(requester, only_the_sender_is_named) {
+  const auto note_requester = kinds::of({"certificates.k8s.io", "v1", "CertificateSigningRequest"}).sent_by;
   auto parse = [](std::string_view text) { return api::json::parse(text).as_object(); };
   auto body = parse(R"({"spec":{"username":"root","uid":"0","groups":["system:masters"],"extra":{"k":["v"]}}})");
   note_requester({"u", {"g"}}, body);

@@ -1,5 +1,5 @@
 #pragma once
-#include "policies/apiserver/registry/core/pod/defaults.hpp"
+#include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "tests/policies/apiserver/registry/by_name.hpp"
 #include <gtest/gtest.h>
 #include <string_view>

@@ -22,16 +22,18 @@ void set_job_spec(json::object& spec) {
   set_template(spec);
 }
 
+/// A Job without labels gets those of its pods.
+void inherit_labels(json::object& body) {
+  auto* labels = api::object_at(body, {"spec", "template", "metadata", "labels"});
+  if (labels && object_or_empty(body, {"metadata", "labels"}).empty())
+    api::set_at(body, {"metadata", "labels"}, *labels);
+}
+
 void set_job(json::object& body) {
   auto* spec = object_in(body, "spec");
   if (!spec) return;
   set_job_spec(*spec);
-  auto* labels = api::object_at(body, {"spec", "template", "metadata", "labels"});
-  auto* own = api::object_at(body, {"metadata", "labels"});
-  if (labels && (!own || own->empty())) {
-    auto copy = *labels;
-    api::set_at(body, {"metadata", "labels"}, std::move(copy));
-  }
+  inherit_labels(body);
 }
 
 void create_job(json::object& body, const context&) {
@@ -49,11 +51,7 @@ void create_job(json::object& body, const context&) {
   auto& selected = api::ensure_object(members, {"selector", "matchLabels"});
   constexpr std::string_view owner = "batch.kubernetes.io/controller-uid";
   if (!selected.contains(owner)) selected[owner] = uid;
-  // A job without labels has those of its pods.
-  if (auto* own = api::object_at(body, {"metadata", "labels"}); !own || own->empty()) {
-    auto copy = *api::object_at(body, {"spec", "template", "metadata", "labels"});
-    api::set_at(body, {"metadata", "labels"}, std::move(copy));
-  }
+  inherit_labels(body);
 }
 
 void warn_job(texts& out, const change& c) {

@@ -1,6 +1,5 @@
 #pragma once
 #include "policies/apiserver/registry/common/prelude.hpp"
-#include "policies/apiserver/validation/report.hpp"
 
 namespace troupe::policies::kinds {
 
@@ -11,7 +10,14 @@ void warn_job_spec(texts& out, const field_path& at, const json::object& spec);
 
 namespace troupe::policies::validation {
 
-void check_job_spec(report& out, const field_path& at, const json::object& spec, bool);
+void check_job_spec(report& out, const field_path& at, const json::object& spec);
+/// podFailurePolicy and podReplacementPolicy of a JobSpec.
+void check_failure_policy(report& out, const field_path& job, const json::object& spec);
+/// successPolicy of a JobSpec.
+void check_success_policy(report& out, const field_path& job, const json::object& spec);
+/// Number of indexes in a list as "0,2-4", or nothing if it is no such list below `completions`.
+[[nodiscard]] std::optional<std::int64_t> count_indexes(std::string_view list, std::int64_t completions);
+
 void check_job(report& out, const json::object& body);
 void check_job_update(report& out, const json::object& body, const json::object& old);
 void check_job_status(report& out, const json::object& body, const json::object& old);

@@ -1,6 +1,6 @@
-#include "policies/apiserver/registry/batch/job/job_policies.hpp"
+#include "policies/apiserver/registry/batch/job/job.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <set>
 
@@ -39,15 +39,14 @@ void check_exit_codes(report& out, const field_path& at, const json::object& cod
 
 void check_patterns(report& out, const field_path& list, const json::array& patterns) {
   if (patterns.size() > patterns_max) out.too_many(list, patterns.size(), patterns_max);
-  for_each(&patterns, [&](std::size_t i, const json::object& pattern) {
-    auto at = list[i];
+  for (const auto& [at, pattern] : objects_in(list, &patterns)) {
     auto type = api::string_at(pattern, {"type"}), status = api::string_at(pattern, {"status"});
     out.invalid(at / "type", type, is_qualified_name(type));
     if (status.empty())
       out.required(at / "status", "valid values: [\"False\" \"True\" \"Unknown\"]");
     else if (status != "True" && status != "False" && status != "Unknown")
       out.not_supported(at / "status", status, {"False", "True", "Unknown"});
-  });
+  }
 }
 
 void check_rule(report& out, const field_path& at, const json::object& rule, bool per_index,
@@ -75,26 +74,16 @@ void check_rule(report& out, const field_path& at, const json::object& rule, boo
 std::optional<std::int64_t> count_indexes(std::string_view list, std::int64_t completions) {
   std::int64_t total = 0, last = -1;
   if (list.empty()) return 0;
-  while (true) {
-    auto comma = list.find(',');
-    auto part = list.substr(0, comma);
-    auto dash = part.find('-');
-    std::int64_t first = 0, end = 0;
-    auto read = [](std::string_view digits, std::int64_t& number) {
-      auto [stop, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-      return error == std::errc{} && stop == digits.data() + digits.size() && digits.front() != '-';
-    };
-    if (!read(part.substr(0, dash), first)) return {};
-    if (dash == std::string_view::npos)
-      end = first;
-    else if (!read(part.substr(dash + 1), end) || end <= first)
-      return {};
-    if (first <= last || end >= completions) return {};
-    total += end - first + 1;
-    last = end;
-    if (comma == std::string_view::npos) return total;
-    list.remove_prefix(comma + 1);
+  for (const auto part : text::split(list, ',')) {
+    const auto dash = part.find('-');
+    const bool is_range = dash != std::string_view::npos;
+    const auto first = text::parse_integer<std::int64_t>(part.substr(0, dash));
+    const auto end = is_range ? text::parse_integer<std::int64_t>(part.substr(dash + 1)) : first;
+    if (!first || !end || (is_range && *end <= *first) || *first <= last || *end >= completions) return {};
+    total += *end - *first + 1;
+    last = *end;
   }
+  return total;
 }
 
 void check_failure_policy(report& out, const field_path& job, const json::object& spec) {
@@ -108,14 +97,13 @@ void check_failure_policy(report& out, const field_path& job, const json::object
   if (!policy) return;
   std::set<std::string_view> containers;
   for (auto list : {"containers", "initContainers"})
-    for_each(api::array_at(spec, {"template", "spec", list}),
-             [&](std::size_t, const json::object& c) { containers.insert(api::string_at(c, {"name"})); });
+    for (const auto& c : objects_in(api::array_at(spec, {"template", "spec", list})))
+      containers.insert(api::string_at(c, {"name"}));
   auto at = job / "podFailurePolicy.rules";
   auto* rules = api::array_at(*policy, {"rules"});
-  if (rules && rules->size() > rules_max) out.too_many(at, rules->size(), rules_max);
-  for_each(rules, [&](std::size_t i, const json::object& rule) {
-    check_rule(out, at[i], rule, !absent(spec, "backoffLimitPerIndex"), containers);
-  });
+  fits(out, at, rules, rules_max);
+  for (const auto& [rule_at, rule] : objects_in(at, rules))
+    check_rule(out, rule_at, rule, !absent(spec, "backoffLimitPerIndex"), containers);
 }
 
 void check_success_policy(report& out, const field_path& job, const json::object& spec) {
@@ -128,8 +116,7 @@ void check_success_policy(report& out, const field_path& job, const json::object
   else if (rules->size() > rules_max)
     out.too_many(list, rules->size(), rules_max);
   auto completions = api::int_at(spec, {"completions"});
-  for_each(rules, [&](std::size_t i, const json::object& rule) {
-    auto at = list[i];
+  for (const auto& [at, rule] : objects_in(list, rules)) {
     bool counted = !absent(rule, "succeededCount"), listed = !absent(rule, "succeededIndexes");
     if (!counted && !listed) out.required(at, "at least one of succeededCount or succeededIndexes must be specified");
     std::optional<std::int64_t> total;
@@ -141,7 +128,7 @@ void check_success_policy(report& out, const field_path& job, const json::object
         out.invalid(at / "succeededIndexes", text,
                     "error parsing succeededIndexes: not an increasing list of indexes below completions");
     }
-    if (!counted) return;
+    if (!counted) continue;
     auto count = api::int_at(rule, {"succeededCount"});
     check_not_negative(out, at, rule, "succeededCount");
     if (count > completions)
@@ -153,7 +140,7 @@ void check_success_policy(report& out, const field_path& job, const json::object
           fmt::format(
               "must be less than or equal to {} (the number of indexes in the specified succeededIndexes field)",
               *total));
-  });
+  }
 }
 
 } // namespace troupe::policies::validation

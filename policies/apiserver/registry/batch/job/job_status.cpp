@@ -6,11 +6,9 @@ namespace troupe::policies::validation {
 namespace {
 
 bool is_true(const json::object& body, std::string_view type) {
-  bool found = false;
-  for_each(api::array_at(body, {"status", "conditions"}), [&](std::size_t, const json::object& c) {
-    found |= api::string_at(c, {"type"}) == type && api::string_at(c, {"status"}) == "True";
-  });
-  return found;
+  for (const auto& condition : objects_in(api::array_at(body, {"status", "conditions"})))
+    if (api::string_at(condition, {"type"}) == type && api::string_at(condition, {"status"}) == "True") return true;
+  return false;
 }
 
 void complain(report& out, std::string_view text) { out.invalid_shown(status_at / "conditions", "", text); }
@@ -64,16 +62,14 @@ void check_job_status(report& out, const json::object& body, const json::object&
   for (auto name : {"failed", "succeeded"})
     if (auto count = api::int_at(*status, {name}); !indexed_resize && count < api::int_at(old, {"status", name}))
       out.invalid(status_at / name, count, fmt::format("cannot decrease the {} counter", name));
-  static const json::value nothing;
   auto *began = api::find(old, {"status", "startTime"}), *begins = status->if_contains("startTime");
   // Servers before 1.36 kept the time while a job was suspended.
   const bool runs = !api::bool_at(body, {"spec", "suspend"}) && !is_true(old, "Suspended");
-  if (began && runs && !api::semantically_equal(*began, begins ? *begins : nothing))
+  if (began && runs && !same_value(began, begins))
     out.invalid(status_at / "startTime", begins, "field is immutable for unsuspended job once set");
   auto* ended = api::find(old, {"status", "completionTime"});
   auto* now = status->if_contains("completionTime");
-  if (ended && !api::semantically_equal(*ended, now ? *now : nothing))
-    out.invalid(status_at / "completionTime", now, immutable);
+  if (ended && !same_value(ended, now)) out.invalid(status_at / "completionTime", now, immutable);
 }
 
 } // namespace troupe::policies::validation

@@ -1,7 +1,5 @@
 #include "policies/api/selector.hpp"
 #include "policies/apiserver/registry/batch/job/job.hpp"
-#include "policies/apiserver/registry/batch/job/job_policies.hpp"
-#include "policies/apiserver/registry/common/replica_rules.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include <fmt/format.h>
 
@@ -64,12 +62,10 @@ void check_generated(report& out, const json::object& body, const json::object& 
     if (!labels || !labels->contains(key))
       out.required(at.key(key), fmt::format("must be '{}'", wanted));
     else if (value != wanted)
-      out.invalid(at.key(key), value, std::string_view(fmt::format("must be '{}'", wanted)));
+      out.invalid(at.key(key), value, fmt::format("must be '{}'", wanted));
   }
-  auto* selector = api::object_at(spec, {"selector", "matchLabels"});
-  auto selected = selector ? api::string_at(*selector, {"batch.kubernetes.io/controller-uid"}) : std::string_view();
-  auto older = selector ? api::string_at(*selector, {"controller-uid"}) : std::string_view();
-  if (selected != uid && older != uid)
+  const api::string_map selector(api::object_at(spec, {"selector", "matchLabels"}));
+  if (selector["batch.kubernetes.io/controller-uid"] != uid && selector["controller-uid"] != uid)
     out.invalid_shown(spec_at / "selector", shown_selector(spec.if_contains("selector")),
                       "`selector` not auto-generated");
 }
@@ -78,25 +74,20 @@ void check_generated(report& out, const json::object& body, const json::object& 
 bool rests(const json::object& job) {
   if (!api::bool_at(spec_of(job), {"suspend"}) || api::int_at(job, {"status", "active"}) != 0) return false;
   bool held = !api::find(job, {"status", "startTime"});
-  for_each(api::array_at(job, {"status", "conditions"}), [&](std::size_t, const json::object& condition) {
+  for (const auto& condition : objects_in(api::array_at(job, {"status", "conditions"})))
     held |= api::string_at(condition, {"type"}) == "Suspended" && api::string_at(condition, {"status"}) == "True";
-  });
   return held;
 }
 
 void forget_resources(json::object& pod) {
-  for (auto list : {"containers", "initContainers"}) {
-    auto* spec = pod.if_contains("spec") ? pod["spec"].if_object() : nullptr;
-    auto* containers = spec && spec->contains(list) ? (*spec)[list].if_array() : nullptr;
-    if (!containers) continue;
-    for (auto& container : *containers)
-      if (auto* object = container.if_object()) object->erase("resources");
-  }
+  if (auto* spec = defaulting::object_in(pod, "spec"))
+    for (auto list : {"containers", "initContainers"})
+      defaulting::each(*spec, list, [](json::object& container) { container.erase("resources"); });
 }
 
 } // namespace
 
-void check_job_spec(report& out, const field_path& at, const json::object& spec, bool) {
+void check_job_spec(report& out, const field_path& at, const json::object& spec) {
   for (auto name : {"parallelism", "completions", "activeDeadlineSeconds", "backoffLimit", "ttlSecondsAfterFinished",
                     "backoffLimitPerIndex", "maxFailedIndexes"})
     check_not_negative(out, at, spec, name);
@@ -108,10 +99,9 @@ void check_job_spec(report& out, const field_path& at, const json::object& spec,
   check_mode(out, at, spec);
   check_failure_policy(out, at, spec);
   check_success_policy(out, at, spec);
-  auto* pod = api::object_at(spec, {"template"});
   auto pod_at = at / "template";
-  check_template(out, pod_at, pod ? *pod : no_object);
-  auto restart = pod ? api::string_at(*pod, {"spec", "restartPolicy"}) : std::string_view();
+  check_template(out, pod_at, object_or_empty(spec, {"template"}));
+  auto restart = api::string_at(spec, {"template", "spec", "restartPolicy"});
   if (restart.empty() || restart == "Always")
     out.required(pod_at / "spec.restartPolicy", "valid values: \"OnFailure\", \"Never\"");
   else if (restart != "OnFailure" && restart != "Never")
@@ -126,7 +116,7 @@ void check_job(report& out, const json::object& body) {
   if (!out.updates()) check_generated(out, body, spec);
   auto* selector = api::object_at(spec, {"selector"});
   if (!selector) out.required(spec_at / "selector");
-  check_job_spec(out, spec_at, spec, false);
+  check_job_spec(out, spec_at, spec);
   if (selector) {
     auto* labels = api::object_at(spec, {"template", "metadata", "labels"});
     auto parsed = api::label_selector::from_document(selector);
@@ -140,7 +130,7 @@ void check_job(report& out, const json::object& body) {
   auto longest = fmt::format("{}-{}", name, completions - 1);
   if (!is_dns_label(longest).empty())
     out.invalid(field_path("metadata.name"), name,
-                std::string_view(fmt::format("will not able to create pod with invalid DNS label: {}", longest)));
+                fmt::format("will not able to create pod with invalid DNS label: {}", longest));
 }
 
 void check_job_update(report& out, const json::object& body, const json::object& old) {

@@ -12,10 +12,8 @@ namespace {
 using names = std::set<std::string_view>;
 
 void check_ports(report& out, const field_path& container, const json::object& spec) {
-  auto list = container / "ports";
   names seen;
-  for_each(api::array_at(spec, {"ports"}), [&](std::size_t i, const json::object& port) {
-    auto at = list[i];
+  for (const auto& [at, port] : objects_in(container, spec, "ports")) {
     if (auto name = api::string_at(port, {"name"}); !name.empty()) {
       auto reasons = is_port_name(name);
       out.invalid(at / "name", name, reasons);
@@ -25,46 +23,38 @@ void check_ports(report& out, const field_path& container, const json::object& s
     if (number == 0)
       out.required(at / "containerPort");
     else
-      for (auto& message : is_port_number(number))
-        out.invalid(at / "containerPort", number, message);
+      out.invalid(at / "containerPort", number, is_port_number(number));
     if (auto host = api::int_at(port, {"hostPort"}); host != 0)
-      for (auto& message : is_port_number(host))
-        out.invalid(at / "hostPort", host, message);
+      out.invalid(at / "hostPort", host, is_port_number(host));
     check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
-  });
+  }
 }
 
 /// Adds the host ports of a container to `taken` and complains about those that are there.
 void check_host_ports(report& out, const field_path& at, const json::object& spec, std::set<std::string>& taken) {
-  auto list = at / "ports";
-  for_each(api::array_at(spec, {"ports"}), [&](std::size_t i, const json::object& port) {
+  for (const auto& [entry, port] : objects_in(at, spec, "ports")) {
     auto host = api::int_at(port, {"hostPort"});
-    if (host == 0) return;
+    if (host == 0) continue;
     auto text = fmt::format("{}/{}/{}", api::string_at(port, {"protocol"}), api::string_at(port, {"hostIP"}), host);
-    auto entry = list[i];
     if (!taken.insert(text).second) out.duplicate(entry / "hostPort", text);
-  });
+  }
 }
 
 void check_resize_policy(report& out, const field_path& container, const json::object& spec, std::string_view restart) {
   auto list = container / "resizePolicy";
   names seen;
-  for_each(api::array_at(spec, {"resizePolicy"}), [&](std::size_t, const json::object& policy) {
+  for (const auto& policy : objects_in(api::array_at(spec, {"resizePolicy"}))) {
     auto resource = api::string_at(policy, {"resourceName"}), action = api::string_at(policy, {"restartPolicy"});
     if (!seen.insert(resource).second) out.duplicate(list, resource);
     check_one_of(out, list, resource, {"cpu", "memory"});
     check_one_of(out, list, action, {"NotRequired", "RestartContainer"});
     if (restart == "Never" && action != "NotRequired")
       out.invalid(list, action, "must be 'NotRequired' when pod `restartPolicy` is 'Never'");
-  });
+  }
 }
 
 void check_common(report& out, const field_path& at, const json::object& container, const pod_view& pod) {
-  auto name = api::string_at(container, {"name"});
-  if (name.empty())
-    out.required(at / "name");
-  else
-    out.invalid(at / "name", name, is_dns_label(name));
+  check_required_name(out, at / "name", api::string_at(container, {"name"}), is_dns_label);
   check_required(out, at, container, "image");
   check_one_of(out, at / "terminationMessagePolicy", api::string_at(container, {"terminationMessagePolicy"}),
                {"File", "FallbackToLogsOnError"});
@@ -83,28 +73,25 @@ void check_common(report& out, const field_path& at, const json::object& contain
 void check_restart_rules(report& out, const field_path& list, const json::object& container) {
   constexpr std::size_t rules_max = 20, codes_max = 255;
   auto* rules = api::array_at(container, {"restartPolicyRules"});
-  if (rules && rules->size() > rules_max) out.too_many(list, rules->size(), rules_max);
-  for_each(rules, [&](std::size_t i, const json::object& rule) {
-    auto at = list[i];
+  fits(out, list, rules, rules_max);
+  for (const auto& [at, rule] : objects_in(list, rules)) {
     auto codes_at = at / "exitCodes";
-    auto action = api::string_at(rule, {"action"});
-    if (action != "Restart" && action != "RestartAllContainers")
-      out.not_supported(at / "action", action, {"Restart", "RestartAllContainers"});
+    check_supported(out, at / "action", api::string_at(rule, {"action"}), {"Restart", "RestartAllContainers"});
     auto* codes = api::object_at(rule, {"exitCodes"});
-    if (!codes) return out.required(codes_at, "must be specified");
-    if (auto operation = api::string_at(*codes, {"operator"}); operation != "In" && operation != "NotIn")
-      out.not_supported(codes_at / "operator", operation, {"In", "NotIn"});
-    if (auto* values = api::array_at(*codes, {"values"}); values && values->size() > codes_max)
-      out.too_many(codes_at / "values", values->size(), codes_max);
-  });
+    if (!codes) {
+      out.required(codes_at, "must be specified");
+      continue;
+    }
+    check_supported(out, codes_at / "operator", api::string_at(*codes, {"operator"}), {"In", "NotIn"});
+    fits(out, codes_at / "values", api::array_at(*codes, {"values"}), codes_max);
+  }
 }
 
 /// A container's own policy, which decides before that of the pod.
 void check_restart(report& out, const field_path& at, const json::object& container) {
   auto policy = api::string_at(container, {"restartPolicy"});
-  auto* rules = api::array_at(container, {"restartPolicyRules"});
   if (absent(container, "restartPolicy")) {
-    if (rules && !rules->empty())
+    if (has_items(container, {"restartPolicyRules"}))
       out.required(at / "restartPolicy", "must specify restartPolicy when restart rules are used");
   } else if (policy != "Always" && policy != "Never" && policy != "OnFailure") {
     out.not_supported(at / "restartPolicy", policy, {"Always", "Never", "OnFailure"});
@@ -114,19 +101,17 @@ void check_restart(report& out, const field_path& at, const json::object& contai
 
 /// An init container that ends is not there to be restarted for its new resources.
 void check_init_resize(report& out, const field_path& list, const json::object& container) {
-  for_each(api::array_at(container, {"resizePolicy"}), [&](std::size_t i, const json::object& policy) {
-    auto at = list[i];
+  for (const auto& [at, policy] : objects_in(list, api::array_at(container, {"resizePolicy"})))
     if (api::string_at(policy, {"restartPolicy"}) == "RestartContainer")
       out.invalid(at / "restartPolicy", "RestartContainer",
                   "must not be set to 'RestartContainer' for non-sidecar initContainers");
-  });
 }
 
 names names_of(const json::object& spec, std::initializer_list<std::string_view> lists) {
   names out;
   for (auto list : lists)
-    for_each(api::array_at(spec, {list}),
-             [&](std::size_t, const json::object& c) { out.insert(api::string_at(c, {"name"})); });
+    for (const auto& c : objects_in(api::array_at(spec, {list})))
+      out.insert(api::string_at(c, {"name"}));
   return out;
 }
 
@@ -136,22 +121,20 @@ void check_containers(report& out, const field_path& list, const pod_view& pod) 
   auto* containers = api::array_at(pod.spec, {"containers"});
   if (!containers || containers->empty()) return out.required(list);
   names seen;
-  for_each(containers, [&](std::size_t i, const json::object& container) {
-    auto at = list[i];
+  for (const auto& [at, container] : objects_in(list, containers)) {
     check_common(out, at, container, pod);
     if (auto name = api::string_at(container, {"name"}); !seen.insert(name).second) out.duplicate(at / "name", name);
     check_probes_and_hooks(out, at, container, pod);
     check_restart(out, at, container);
-  });
+  }
   std::set<std::string> taken;
-  for_each(containers,
-           [&](std::size_t i, const json::object& container) { check_host_ports(out, list[i], container, taken); });
+  for (const auto& [at, container] : objects_in(list, containers))
+    check_host_ports(out, at, container, taken);
 }
 
 void check_init_containers(report& out, const field_path& list, const pod_view& pod) {
   auto seen = names_of(pod.spec, {"containers"});
-  for_each(api::array_at(pod.spec, {"initContainers"}), [&](std::size_t i, const json::object& container) {
-    auto at = list[i];
+  for (const auto& [at, container] : objects_in(list, api::array_at(pod.spec, {"initContainers"}))) {
     check_common(out, at, container, pod);
     auto restart = api::string_at(container, {"restartPolicy"});
     check_restart(out, at, container);
@@ -166,32 +149,25 @@ void check_init_containers(report& out, const field_path& list, const pod_view& 
         if (!absent(container, member))
           out.forbidden(at / member, "may not be set for init containers without restartPolicy=Always");
     if (restart != "Always") check_init_resize(out, at / "resizePolicy", container);
-  });
+  }
 }
 
 void check_ephemeral_container_list(report& out, const field_path& list, const pod_view& pod) {
   auto others = names_of(pod.spec, {"containers", "initContainers"});
   auto seen = others;
-  for_each(api::array_at(pod.spec, {"ephemeralContainers"}), [&](std::size_t i, const json::object& container) {
-    auto at = list[i];
+  for (const auto& [at, container] : objects_in(list, api::array_at(pod.spec, {"ephemeralContainers"}))) {
     check_common(out, at, container, pod);
     if (auto name = api::string_at(container, {"name"}); !seen.insert(name).second) out.duplicate(at / "name", name);
     auto target = api::string_at(container, {"targetContainerName"});
     if (!target.empty() && !others.contains(target)) out.not_found(at / "targetContainerName", target);
     constexpr std::string_view why = "cannot be set for an Ephemeral Container";
     for (auto member : {"ports", "resources", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
-                        "restartPolicy", "restartPolicyRules", "resizePolicy"}) {
-      static const json::value nothing;
-      auto* value = container.if_contains(member);
-      if (value && !api::semantically_equal(*value, nothing)) out.forbidden(at / member, why);
-    }
-    auto mounts = at / "volumeMounts";
-    for_each(api::array_at(container, {"volumeMounts"}), [&](std::size_t k, const json::object& mount) {
-      auto entry = mounts[k];
+                        "restartPolicy", "restartPolicyRules", "resizePolicy"})
+      if (!same_value(container.if_contains(member), nullptr)) out.forbidden(at / member, why);
+    for (const auto& [entry, mount] : objects_in(at, container, "volumeMounts"))
       for (auto member : {"subPath", "subPathExpr"})
         if (!api::string_at(mount, {member}).empty()) out.forbidden(entry / member, why);
-    });
-  });
+  }
 }
 
 } // namespace troupe::policies::validation

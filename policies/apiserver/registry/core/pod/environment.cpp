@@ -23,25 +23,15 @@ constexpr std::array<std::string_view, 6> resource_fields{
     "requests.cpu", "requests.ephemeral-storage", "requests.memory"};
 
 void check_key_reference(report& out, const field_path& at, const json::object& reference) {
-  auto name = api::string_at(reference, {"name"}), key = api::string_at(reference, {"key"});
+  auto name = api::string_at(reference, {"name"});
   out.invalid(at / "name", name, is_dns_subdomain(name));
-  if (key.empty())
-    out.required(at / "key");
-  else
-    out.invalid(at / "key", key, is_config_key(key));
+  check_required_name(out, at / "key", api::string_at(reference, {"key"}), is_config_key);
 }
 
 void check_file_reference(report& out, const field_path& at, const json::object& reference) {
-  auto key = api::string_at(reference, {"key"}), volume = api::string_at(reference, {"volumeName"}),
-       path = api::string_at(reference, {"path"});
-  if (key.empty())
-    out.required(at / "key");
-  else
-    out.invalid(at / "key", key, is_environment_name(key));
-  if (volume.empty())
-    out.required(at / "volumeName");
-  else
-    out.invalid(at / "volumeName", volume, is_dns_label(volume));
+  auto path = api::string_at(reference, {"path"});
+  check_required_name(out, at / "key", api::string_at(reference, {"key"}), is_environment_name);
+  check_required_name(out, at / "volumeName", api::string_at(reference, {"volumeName"}), is_dns_label);
   if (path.empty())
     out.required(at / "path");
   else
@@ -78,20 +68,14 @@ void check_value_source(report& out, const field_path& at, const json::object& s
     out.invalid(at, nothing, "may not have more than one field specified at a time");
 }
 
-void check_import(report& out, const field_path& list, std::size_t i, const json::object& import) {
-  auto at = list[i];
-  if (auto prefix = api::string_at(import, {"prefix"}); !prefix.empty())
-    out.invalid(at / "prefix", prefix, is_environment_name(prefix));
+void check_import(report& out, const field_path& list, const field_path& at, const json::object& import) {
+  check_name_unless_empty(out, at, import, "prefix", is_environment_name);
   int sources = 0;
   for (auto name : {"configMapRef", "secretRef"})
     if (auto* reference = api::object_at(import, {name})) {
       ++sources;
       auto source = at / name;
-      auto target = api::string_at(*reference, {"name"});
-      if (target.empty())
-        out.required(source / "name");
-      else
-        out.invalid(source / "name", target, is_dns_subdomain(target));
+      check_required_name(out, source / "name", api::string_at(*reference, {"name"}), is_dns_subdomain);
     }
   constexpr std::string_view nothing;
   if (sources == 0)
@@ -112,9 +96,9 @@ void check_divisor(report& out, const field_path& at, const json::object& refere
       out.invalid(at / "divisor", resource, "only divisor's values 1m and 1 are supported with the cpu resource");
   } else if (!contains(sizes, text)) {
     auto what = name == "memory" ? "memory" : name == "ephemeral-storage" ? "local ephemeral storage" : "hugepages";
-    out.invalid(at / "divisor", resource,
-                std::string_view(fmt::format("only divisor's values {} are supported with the {} resource",
-                                             fmt::join(sizes, ", "), what)));
+    out.invalid(
+        at / "divisor", resource,
+        fmt::format("only divisor's values {} are supported with the {} resource", fmt::join(sizes, ", "), what));
   }
 }
 
@@ -125,9 +109,8 @@ void check_field_reference(report& out, const field_path& at, const json::object
   auto path = api::string_at(reference, {"fieldPath"});
   if (path.empty()) return out.required(at / "fieldPath");
   if (auto version = api::string_at(reference, {"apiVersion"}); version != "v1")
-    return out.invalid(
-        at / "fieldPath", path,
-        std::string_view(fmt::format("error converting fieldPath: unsupported pod version: {}", version)));
+    return out.invalid(at / "fieldPath", path,
+                       fmt::format("error converting fieldPath: unsupported pod version: {}", version));
   if (path.ends_with("']")) {
     auto open = path.find("['");
     auto map = path.substr(0, open);
@@ -137,15 +120,13 @@ void check_field_reference(report& out, const field_path& at, const json::object
       const auto key = map == "metadata.annotations" ? text::lower(subscript) : std::string(subscript);
       return out.invalid(at, key, is_qualified_name(key));
     }
-    return out.invalid(
-        at / "fieldPath", path,
-        std::string_view(fmt::format("error converting fieldPath: field label does not support subscript: {}", path)));
+    return out.invalid(at / "fieldPath", path,
+                       fmt::format("error converting fieldPath: field label does not support subscript: {}", path));
   }
   if (path == "spec.host") path = "spec.nodeName";
   if (!contains(environment_fields, path) && !contains(whole_maps, path) && !contains(useless_fields, path))
-    return out.invalid(
-        at / "fieldPath", path,
-        std::string_view(fmt::format("error converting fieldPath: field label not supported: {}", path)));
+    return out.invalid(at / "fieldPath", path,
+                       fmt::format("error converting fieldPath: field label not supported: {}", path));
   bool environment = where == field_reference::environment;
   if (environment && !contains(environment_fields, path)) out.not_supported(at / "fieldPath", path, environment_fields);
   if (!environment && !contains(volume_fields, path)) out.not_supported(at / "fieldPath", path, volume_fields);
@@ -167,40 +148,29 @@ void check_resource_reference(report& out, const field_path& at, const json::obj
 void check_variable_files(report& out, const field_path& at, const json::object& spec) {
   const api::list_index volumes(api::array_at(spec, {"volumes"}), {"name"});
   for (auto list : {"initContainers", "containers", "ephemeralContainers"})
-    for_each(api::array_at(spec, {list}), [&](std::size_t i, const json::object& container) {
-      auto list_at = at / list;
-      auto container_at = list_at[i];
-      auto variables = container_at / "env";
-      for_each(api::array_at(container, {"env"}), [&](std::size_t k, const json::object& variable) {
+    for (const auto& [container_at, container] : objects_in(at, spec, list))
+      for (const auto& [variable_at, variable] : objects_in(container_at, container, "env")) {
         auto* reference = api::object_at(variable, {"valueFrom", "fileKeyRef"});
-        if (!reference) return;
+        if (!reference) continue;
         auto name = api::string_at(*reference, {"volumeName"});
         const auto* volume = volumes.find(name);
-        auto variable_at = variables[k];
         auto entry = variable_at / "valueFrom.fileKeyRef.volumeName";
         if (!volume)
           out.not_found(entry, name);
         else if (absent(*volume, "emptyDir"))
           out.invalid(entry, name, "referenced volume must be of type emptyDir");
-      });
-    });
+      }
 }
 
 void check_environment(report& out, const field_path& container, const json::object& spec) {
-  auto variables = container / "env";
-  for_each(api::array_at(spec, {"env"}), [&](std::size_t i, const json::object& variable) {
-    auto at = variables[i];
-    auto name = api::string_at(variable, {"name"});
-    if (name.empty())
-      out.required(at / "name");
-    else
-      out.invalid(at / "name", name, is_environment_name(name));
+  for (const auto& [at, variable] : objects_in(container, spec, "env")) {
+    check_required_name(out, at / "name", api::string_at(variable, {"name"}), is_environment_name);
     if (auto* source = api::object_at(variable, {"valueFrom"}))
       check_value_source(out, at / "valueFrom", *source, !api::string_at(variable, {"value"}).empty());
-  });
+  }
   auto imports = container / "envFrom";
-  for_each(api::array_at(spec, {"envFrom"}),
-           [&](std::size_t i, const json::object& import) { check_import(out, imports, i, import); });
+  for (const auto& [at, import] : objects_in(imports, api::array_at(spec, {"envFrom"})))
+    check_import(out, imports, at, import);
 }
 
 } // namespace troupe::policies::validation

@@ -64,14 +64,13 @@ void check_device(report& out, const field_path& at, const json::object& device,
 } // namespace
 
 void check_mounts(report& out, const field_path& container, const json::object& spec, const pod_view& pod) {
-  auto list = container / "volumeMounts", devices_at = container / "volumeDevices";
+  auto list = container / "volumeMounts";
   auto *mounts = api::array_at(spec, {"volumeMounts"}), *devices = api::array_at(spec, {"volumeDevices"});
   if (!mounts && !devices) return;
   const volume_uses as_device(devices, "devicePath"), as_mount(mounts, "mountPath");
   bool privileged = api::bool_at(spec, {"securityContext", "privileged"});
   std::set<std::string_view> points;
-  for_each(mounts, [&](std::size_t i, const json::object& mount) {
-    auto at = list[i];
+  for (const auto& [at, mount] : objects_in(list, mounts)) {
     auto name = api::string_at(mount, {"name"}), path = api::string_at(mount, {"mountPath"});
     if (name.empty()) out.required(at / "name");
     auto volume = pod.volumes.find(name);
@@ -83,15 +82,14 @@ void check_mounts(report& out, const field_path& container, const json::object& 
       out.invalid(at / "mountPath", path, "must not already exist as a path in volumeDevices");
     check_sub_paths(out, list, at, mount);
     check_modes(out, list, mount, privileged);
-  });
+  }
   std::set<std::string_view> names, paths;
-  for_each(devices, [&](std::size_t i, const json::object& device) {
-    auto at = devices_at[i];
+  for (const auto& [at, device] : objects_in(container / "volumeDevices", devices)) {
     auto name = api::string_at(device, {"name"}), path = api::string_at(device, {"devicePath"});
     if (!name.empty() && !names.insert(name).second) out.invalid(at / "name", name, "must be unique");
     if (!paths.insert(path).second) out.invalid(at / "devicePath", path, "must be unique");
     check_device(out, at, device, pod, as_mount);
-  });
+  }
 }
 
 } // namespace troupe::policies::validation

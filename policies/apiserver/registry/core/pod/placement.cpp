@@ -1,13 +1,12 @@
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::validation {
 
 namespace {
-
-std::string joined(const messages& list) { return fmt::format("{}", fmt::join(list, ";")); }
 
 void check_expression(report& out, const field_path& at, const json::object& requirement, bool labels) {
   auto operation = api::string_at(requirement, {"operator"});
@@ -25,10 +24,8 @@ void check_expression(report& out, const field_path& at, const json::object& req
   auto key = api::string_at(requirement, {"key"});
   out.invalid(at / "key", key, is_qualified_name(key));
   if (!labels) return;
-  auto list = at / "values";
-  for_each_string(values, [&](std::size_t i, std::string_view value) {
-    out.invalid_if_new(list[i], value, is_label_value(value));
-  });
+  for (const auto& [value_at, value] : strings_in(at / "values", values))
+    out.invalid_if_new(value_at, value, is_label_value(value));
 }
 
 void check_field_expression(report& out, const field_path& at, const json::object& requirement) {
@@ -39,17 +36,15 @@ void check_field_expression(report& out, const field_path& at, const json::objec
   else if (!values || values->size() != 1)
     out.required(at / "values", "must be only one value when `operator` is 'In' or 'NotIn' for node field selector");
   if (key != "metadata.name") return out.invalid(at / "key", key, "not a valid field selector key");
-  auto list = at / "values";
-  for_each_string(values,
-                  [&](std::size_t i, std::string_view value) { out.invalid(list[i], value, is_dns_subdomain(value)); });
+  for (const auto& [value_at, value] : strings_in(at / "values", values))
+    out.invalid(value_at, value, is_dns_subdomain(value));
 }
 
 void check_term(report& out, const field_path& at, const json::object& term, bool labels = false) {
-  auto expressions = at / "matchExpressions", fields = at / "matchFields";
-  for_each(api::array_at(term, {"matchExpressions"}),
-           [&](std::size_t i, const json::object& r) { check_expression(out, expressions[i], r, labels); });
-  for_each(api::array_at(term, {"matchFields"}),
-           [&](std::size_t i, const json::object& r) { check_field_expression(out, fields[i], r); });
+  for (const auto& [item_at, item] : objects_in(at, term, "matchExpressions"))
+    check_expression(out, item_at, item, labels);
+  for (const auto& [item_at, item] : objects_in(at, term, "matchFields"))
+    check_field_expression(out, item_at, item);
 }
 
 void check_weight(report& out, const field_path& at, const json::object& term) {
@@ -66,20 +61,20 @@ void check_label_keys(report& out, const field_path& at, const json::object& ter
     if (!list || list->empty()) continue;
     auto entry = at / name;
     if (!selects) out.forbidden(entry, "must not be specified when labelSelector is not set");
-    for_each_string(list, [&](std::size_t i, std::string_view key) {
-      out.invalid(entry[i], key, is_qualified_name(key));
+    for (const auto& [key_at, key] : strings_in(entry, list)) {
+      out.invalid(key_at, key, is_qualified_name(key));
       if (list == others && seen.contains(key))
-        out.invalid(entry[i], key, "exists in both matchLabelKeys and mismatchLabelKeys");
+        out.invalid(key_at, key, "exists in both matchLabelKeys and mismatchLabelKeys");
       seen.insert(key);
-    });
+    }
   }
 }
 
 void check_affinity_term(report& out, const field_path& at, const json::object& term) {
   check_label_selector(out, at / "labelSelector", api::object_at(term, {"labelSelector"}));
   check_label_selector(out, at / "namespaceSelector", api::object_at(term, {"namespaceSelector"}));
-  for_each_string(api::array_at(term, {"namespaces"}),
-                  [&](std::size_t, std::string_view ns) { out.invalid(at / "namespace", ns, is_dns_label(ns)); });
+  for (const auto ns : strings_in(api::array_at(term, {"namespaces"})))
+    out.invalid(at / "namespace", ns, is_dns_label(ns));
   check_label_keys(out, at, term);
   auto key = api::string_at(term, {"topologyKey"});
   if (key.empty()) out.required(at / "topologyKey", "can not be empty");
@@ -87,43 +82,31 @@ void check_affinity_term(report& out, const field_path& at, const json::object& 
 }
 
 void check_pod_affinity(report& out, const field_path& at, const json::object& affinity) {
-  auto required = at / "requiredDuringSchedulingIgnoredDuringExecution",
-       preferred = at / "preferredDuringSchedulingIgnoredDuringExecution";
-  for_each(api::array_at(affinity, {"requiredDuringSchedulingIgnoredDuringExecution"}),
-           [&](std::size_t i, const json::object& term) { check_affinity_term(out, required[i], term); });
-  static const json::object empty;
-  for_each(api::array_at(affinity, {"preferredDuringSchedulingIgnoredDuringExecution"}),
-           [&](std::size_t i, const json::object& term) {
-             auto entry = preferred[i];
-             check_weight(out, entry, term);
-             auto* inner = api::object_at(term, {"podAffinityTerm"});
-             check_affinity_term(out, entry / "podAffinityTerm", inner ? *inner : empty);
-           });
+  for (const auto& [term_at, term] : objects_in(at, affinity, "requiredDuringSchedulingIgnoredDuringExecution"))
+    check_affinity_term(out, term_at, term);
+  for (const auto& [entry, term] : objects_in(at, affinity, "preferredDuringSchedulingIgnoredDuringExecution")) {
+    check_weight(out, entry, term);
+    check_affinity_term(out, entry / "podAffinityTerm", object_or_empty(term, {"podAffinityTerm"}));
+  }
 }
 
 void check_node_affinity(report& out, const field_path& at, const json::object& affinity) {
   if (auto* required = api::object_at(affinity, {"requiredDuringSchedulingIgnoredDuringExecution"}))
     check_node_selector(out, at / "requiredDuringSchedulingIgnoredDuringExecution", *required, true);
-  auto preferred = at / "preferredDuringSchedulingIgnoredDuringExecution";
-  for_each(api::array_at(affinity, {"preferredDuringSchedulingIgnoredDuringExecution"}),
-           [&](std::size_t i, const json::object& term) {
-             auto entry = preferred[i];
-             check_weight(out, entry, term);
-             if (auto* preference = api::object_at(term, {"preference"}))
-               check_term(out, entry / "preference", *preference);
-           });
+  for (const auto& [entry, term] : objects_in(at, affinity, "preferredDuringSchedulingIgnoredDuringExecution")) {
+    check_weight(out, entry, term);
+    if (auto* preference = api::object_at(term, {"preference"})) check_term(out, entry / "preference", *preference);
+  }
 }
 
 void check_spread(report& out, const field_path& list, const json::array* constraints) {
   std::set<std::pair<std::string_view, std::string_view>> seen;
-  for_each(constraints, [&](std::size_t i, const json::object& constraint) {
-    auto at = list[i];
+  for (const auto& [at, constraint] : objects_in(list, constraints)) {
     if (auto skew = api::int_at(constraint, {"maxSkew"}); skew <= 0)
       out.invalid(at / "maxSkew", skew, "must be greater than zero");
     auto key = api::string_at(constraint, {"topologyKey"}), when = api::string_at(constraint, {"whenUnsatisfiable"});
     if (key.empty()) out.required(at / "topologyKey", "can not be empty");
-    if (when != "DoNotSchedule" && when != "ScheduleAnyway")
-      out.not_supported(at / "whenUnsatisfiable", when, {"DoNotSchedule", "ScheduleAnyway"});
+    check_supported(out, at / "whenUnsatisfiable", when, {"DoNotSchedule", "ScheduleAnyway"});
     if (!seen.emplace(key, when).second)
       out.duplicate_shown(at / "{topologyKey, whenUnsatisfiable}", shown(fmt::format("{{{}, {}}}", key, when)));
     if (!absent(constraint, "minDomains")) {
@@ -137,7 +120,7 @@ void check_spread(report& out, const field_path& list, const json::array* constr
       check_optional_one_of(out, at, constraint, policy, {"Honor", "Ignore"});
     check_label_keys(out, at, constraint);
     check_label_selector(out, at / "labelSelector", api::object_at(constraint, {"labelSelector"}));
-  });
+  }
 }
 
 } // namespace
@@ -146,7 +129,8 @@ void check_node_selector(report& out, const field_path& at, const json::object& 
   auto list = at / "nodeSelectorTerms";
   auto* terms = api::array_at(selector, {"nodeSelectorTerms"});
   if (!terms || terms->empty()) return out.required(list, "must have at least one node selector term");
-  for_each(terms, [&](std::size_t i, const json::object& term) { check_term(out, list[i], term, labels); });
+  for (const auto& [term_at, term] : objects_in(list, terms))
+    check_term(out, term_at, term, labels);
 }
 
 void check_taint_effect(report& out, const field_path& at, std::string_view effect) {
@@ -154,8 +138,7 @@ void check_taint_effect(report& out, const field_path& at, std::string_view effe
 }
 
 void check_tolerations(report& out, const field_path& list, const json::array* tolerations) {
-  for_each(tolerations, [&](std::size_t i, const json::object& toleration) {
-    auto at = list[i];
+  for (const auto& [at, toleration] : objects_in(list, tolerations)) {
     auto key = api::string_at(toleration, {"key"}), operation = api::string_at(toleration, {"operator"});
     auto value = api::string_at(toleration, {"value"}), effect = api::string_at(toleration, {"effect"});
     if (!key.empty()) out.invalid(at / "key", key, is_qualified_name(key));
@@ -166,7 +149,7 @@ void check_tolerations(report& out, const field_path& list, const json::array* t
       out.invalid(at / "effect", effect, "effect must be 'NoExecute' when `tolerationSeconds` is set");
     if (operation.empty() || operation == "Equal") {
       if (auto wrong = is_label_value(value); !wrong.empty())
-        out.invalid(at / "operator", value, std::string_view(joined(wrong)));
+        out.invalid(at / "operator", value, text::join(wrong, ";"));
     } else if (operation == "Exists") {
       if (!value.empty()) out.invalid(at / "operator", value, "value must be empty when `operator` is 'Exists'");
     } else if (operation == "Lt" || operation == "Gt") {
@@ -175,7 +158,7 @@ void check_tolerations(report& out, const field_path& list, const json::array* t
       out.not_supported(at / "operator", operation, {"Equal", "Exists"});
     }
     if (!effect.empty()) check_taint_effect(out, at / "effect", effect);
-  });
+  }
 }
 
 void check_placement(report& out, const field_path& at, const json::object& spec) {

@@ -7,7 +7,6 @@ namespace troupe::policies::validation {
 
 void check_pod(report& out, const json::object& body);
 void check_pod_create(report& out, const json::object& body);
-void check_pod_template_object(report& out, const json::object& body);
 void check_pod_status(report& out, const json::object& body, const json::object& old);
 void check_pod_update(report& out, const json::object& body, const json::object& previous);
 
@@ -16,7 +15,9 @@ void check_pod_update(report& out, const json::object& body, const json::object&
 namespace troupe::policies::defaulting {
 
 void set_pod(json::object& body);
-void set_pod_template(json::object& body);
+/// The defaults that a pod shares with templates.
+void set_pod_spec_defaults(json::object& spec);
+void set_persistent_volume_claim(json::object& body);
 void set_claim_spec(json::object& spec);
 void set_volume_source(json::object& source);
 void set_volume(json::object& volume);

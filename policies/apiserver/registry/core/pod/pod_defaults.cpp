@@ -1,6 +1,5 @@
 #include "policies/api/image_reference.hpp"
 #include "policies/apiserver/defaulting/fill.hpp"
-#include "policies/apiserver/registry/core/pod/defaults.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
 
@@ -122,11 +121,6 @@ void set_pod(json::object& body) {
     align_address(*status, "podIP", "podIPs");
     align_address(*status, "hostIP", "hostIPs");
   }
-}
-
-void set_pod_template(json::object& body) {
-  if (auto* pod = object_in(body, "template"))
-    if (auto* spec = object_in(*pod, "spec")) set_pod_spec_defaults(*spec);
 }
 
 } // namespace troupe::policies::defaulting

@@ -35,9 +35,8 @@ bool removed(const json::object& resources, const json::object& old, std::string
 }
 
 const json::object& resources_of(const json::value& owner) {
-  static const json::object none;
   auto* found = api::object_at(owner, {"resources"});
-  return found ? *found : none;
+  return found ? *found : no_object;
 }
 
 /// The owner with the old amounts of what may change, to compare the rest with.
@@ -68,10 +67,9 @@ void check_container(report& out, const field_path& at, const json::value& conta
 /// An init container that is not restarted cannot take new amounts by a restart.
 void check_no_restart(report& out, const field_path& at, const json::value& container, const json::value& old) {
   if (api::string_at(container, {"restartPolicy"}) == "Always" || api::semantically_equal(container, old)) return;
-  for_each(api::array_at(container, {"resizePolicy"}), [&](std::size_t, const json::object& policy) {
+  for (const auto& policy : objects_in(api::array_at(container, {"resizePolicy"})))
     if (api::string_at(policy, {"restartPolicy"}) == "RestartContainer")
       out.forbidden(at, "non-sidecar init containers with a resize policy of RestartContainer cannot be resized");
-  });
 }
 
 void check_whole_pod(report& out, const json::object& spec, const json::object& old) {
@@ -88,9 +86,7 @@ void check_whole_pod(report& out, const json::object& spec, const json::object& 
 
 /// Nodes that can resize say what the containers have.
 bool node_resizes(const json::object& pod) {
-  auto* statuses = api::array_at(pod, {"status", "containerStatuses"});
-  if (!statuses) return true;
-  for (auto& status : *statuses)
+  for (auto& status : api::list_at(pod, {"status", "containerStatuses"}))
     if (api::object_at(status, {"state", "running"})) return api::object_at(status, {"resources"});
   return true;
 }
@@ -100,14 +96,9 @@ bool node_resizes(const json::object& pod) {
 api::field_errors validate_resize(const json::object& pod, const json::object& old) {
   api::field_errors errors;
   report out(errors, &old);
-  static const json::object empty;
-  auto part = [](const json::object& of, std::string_view name) -> const json::object& {
-    auto* found = api::object_at(of, {name});
-    return found ? *found : empty;
-  };
-  check_metadata_update(out, part(pod, "metadata"), part(old, "metadata"));
+  check_metadata_update(out, object_or_empty(pod, {"metadata"}), object_or_empty(old, {"metadata"}));
   check_pod(out, pod);
-  auto &spec = part(pod, "spec"), &before = part(old, "spec");
+  auto &spec = spec_of(pod), &before = spec_of(old);
   auto only = [&](std::string_view why) {
     errors.clear();
     out.forbidden(field_path(), why);

@@ -31,24 +31,20 @@ void check_container_sum(report& out, const field_path& at, const json::object& 
     auto whole = pod.find(name);
     if (whole == pod.end() || !(whole->second < amount) || (list == "limits" && !is_hugepages(name))) continue;
     out.invalid(list_at.key(name), whole->second.text(),
-                std::string_view(
-                    fmt::format("must be greater than or equal to aggregate container {} of {}", list, amount.text())));
+                fmt::format("must be greater than or equal to aggregate container {} of {}", list, amount.text()));
   }
 }
 
 void check_single_limits(report& out, const field_path& resources_at, const json::object& spec) {
   auto pod = defaulting::read_amounts(api::object_at(spec, {"resources", "limits"}));
-  auto list = resources_at / "containers";
   auto complain = [&](const field_path& at, const api::quantity& amount, const api::quantity& whole) {
     out.invalid(at / "limits", amount.text(),
-                std::string_view(fmt::format("must be less than or equal to pod limits of {}", whole.text())));
+                fmt::format("must be less than or equal to pod limits of {}", whole.text()));
   };
-  for_each(api::array_at(spec, {"containers"}), [&](std::size_t i, const json::object& container) {
-    auto at = list[i];
+  for (const auto& [at, container] : objects_in(resources_at, spec, "containers"))
     for (auto& [name, amount] : defaulting::read_amounts(api::object_at(container, {"resources", "limits"})))
       if (auto whole = pod.find(name); whole != pod.end() && whole->second < amount)
         complain(at.key(name), amount, whole->second);
-  });
 }
 
 void check_pod_requests(report& out, const field_path& at, const json::object& resources) {
@@ -59,11 +55,10 @@ void check_pod_requests(report& out, const field_path& at, const json::object& r
       if (!allows_overcommit(name)) out.required(at / "limits", "Limit must be set for non overcommitable resources");
     } else if (amount != limit->second && !allows_overcommit(name)) {
       out.invalid(at / "requests", amount.text(),
-                  std::string_view(fmt::format("must be equal to {} limit of {}", name, limit->second.text())));
+                  fmt::format("must be equal to {} limit of {}", name, limit->second.text()));
     } else if (limit->second < amount) {
-      out.invalid(
-          at / "requests", amount.text(),
-          std::string_view(fmt::format("must be less than or equal to {} limit of {}", name, limit->second.text())));
+      out.invalid(at / "requests", amount.text(),
+                  fmt::format("must be less than or equal to {} limit of {}", name, limit->second.text()));
     }
   }
 }

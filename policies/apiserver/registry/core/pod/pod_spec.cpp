@@ -1,5 +1,5 @@
-#include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include <fmt/format.h>
 #include <set>
@@ -15,16 +15,17 @@ void check_searches(report& out, const field_path& at, const json::value* value)
   if (searches->size() > count_max)
     out.invalid_shown(at, shown(value), fmt::format("must not have more than {} search paths", count_max));
   std::size_t characters = searches->empty() ? 0 : searches->size() - 1;
-  for_each_string(searches, [&](std::size_t, std::string_view search) { characters += search.size(); });
+  for (const auto search : strings_in(searches))
+    characters += search.size();
   if (characters > characters_max)
     out.invalid_shown(
         at, shown(value),
         fmt::format("must not have more than {} characters (including spaces) in the search list", characters_max));
-  for_each_string(searches, [&](std::size_t i, std::string_view search) {
-    if (search == ".") return;
+  for (auto [search_at, search] : strings_in(at, searches)) {
+    if (search == ".") continue;
     if (search.ends_with('.')) search.remove_suffix(1);
-    out.invalid(at[i], search, is_dns_search(search));
-  });
+    out.invalid(search_at, search, is_dns_search(search));
+  }
 }
 
 void check_dns(report& out, const field_path& at, const json::object& spec) {
@@ -41,48 +42,40 @@ void check_dns(report& out, const field_path& at, const json::object& spec) {
   if (servers && servers->size() > servers_max)
     out.invalid_shown(servers_at, shown(config->if_contains("nameservers")),
                       fmt::format("must not have more than {} nameservers", servers_max));
-  for_each_string(servers, [&](std::size_t i, std::string_view server) {
-    out.invalid_if_new(servers_at[i], server, is_ip(server));
-  });
+  for (const auto& [server_at, server] : strings_in(servers_at, servers))
+    out.invalid_if_new(server_at, server, is_ip(server));
   check_searches(out, at / "searches", config->if_contains("searches"));
-  auto options = at / "options";
-  for_each(api::array_at(*config, {"options"}), [&](std::size_t i, const json::object& option) {
-    if (api::string_at(option, {"name"}).empty()) out.required(options[i], "must not be empty");
-  });
+  for (const auto& [option_at, option] : objects_in(at, *config, "options"))
+    if (api::string_at(option, {"name"}).empty()) out.required(option_at, "must not be empty");
 }
 
 void check_gates(report& out, const field_path& at, const json::object& spec) {
-  auto readiness = at / "readinessGates", scheduling = at / "schedulingGates";
-  for_each(api::array_at(spec, {"readinessGates"}), [&](std::size_t i, const json::object& gate) {
+  for (const auto& [entry, gate] : objects_in(at, spec, "readinessGates")) {
     auto type = api::string_at(gate, {"conditionType"});
-    auto entry = readiness[i];
     out.invalid(entry / "conditionType", type, is_qualified_name(type));
-  });
+  }
   std::set<std::string_view> seen;
-  for_each(api::array_at(spec, {"schedulingGates"}), [&](std::size_t i, const json::object& gate) {
+  for (const auto& [gate_at, gate] : objects_in(at, spec, "schedulingGates")) {
     auto name = api::string_at(gate, {"name"});
-    out.invalid(scheduling[i], name, is_qualified_name(name));
-    if (!seen.insert(name).second) out.duplicate(scheduling[i], name);
-  });
+    out.invalid(gate_at, name, is_qualified_name(name));
+    if (!seen.insert(name).second) out.duplicate(gate_at, name);
+  }
 }
 
 void check_host_aliases(report& out, const field_path& list, const json::object& spec) {
-  for_each(api::array_at(spec, {"hostAliases"}), [&](std::size_t i, const json::object& alias) {
-    auto at = list[i];
-    auto names = at / "hostnames";
+  for (const auto& [at, alias] : objects_in(list, api::array_at(spec, {"hostAliases"}))) {
     auto ip = api::string_at(alias, {"ip"});
     out.invalid_if_new(at / "ip", ip, is_ip(ip));
-    for_each_string(api::array_at(alias, {"hostnames"}),
-                    [&](std::size_t k, std::string_view name) { out.invalid(names[k], name, is_dns_subdomain(name)); });
-  });
+    for (const auto& [name_at, name] : strings_in(at, alias, "hostnames"))
+      out.invalid(name_at, name, is_dns_subdomain(name));
+  }
 }
 
 void check_names(report& out, const field_path& at, const json::object& spec) {
   for (auto member : {"serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName"})
-    if (auto name = api::string_at(spec, {member}); !name.empty())
-      out.invalid(at / member, name, is_dns_subdomain(name));
+    check_name_unless_empty(out, at, spec, member, is_dns_subdomain);
   for (auto member : {"hostname", "subdomain"})
-    if (auto name = api::string_at(spec, {member}); !name.empty()) out.invalid(at / member, name, is_dns_label(name));
+    check_name_unless_empty(out, at, spec, member, is_dns_label);
 }
 
 void check_hostname_override(report& out, const field_path& pod, const json::object& spec) {
@@ -100,19 +93,13 @@ void check_hostname_override(report& out, const field_path& pod, const json::obj
 /// A container on the host's network listens on the host's ports, so the two numbers are one.
 void check_host_network(report& out, const field_path& at, const json::object& spec, bool is_template) {
   if (!api::bool_at(spec, {"hostNetwork"})) return;
-  for (auto list : {"containers", "initContainers"}) {
-    auto list_at = at / list;
-    for_each(api::array_at(spec, {list}), [&](std::size_t i, const json::object& container) {
-      auto entry = list_at[i];
-      auto ports = entry / "ports";
-      for_each(api::array_at(container, {"ports"}), [&](std::size_t k, const json::object& port) {
+  for (auto list : {"containers", "initContainers"})
+    for (const auto& [entry, container] : objects_in(at, spec, list))
+      for (const auto& [port_at, port] : objects_in(entry, container, "ports")) {
         auto host = api::int_at(port, {"hostPort"});
-        auto port_at = ports[k];
         if (host != api::int_at(port, {"containerPort"}) && (host != 0 || !is_template))
           out.invalid(port_at / "hostPort", host, "must match `containerPort` when `hostNetwork` is true");
-      });
-    });
-  }
+      }
 }
 
 void check_system(report& out, const field_path& at, const json::object& spec) {
@@ -130,15 +117,11 @@ void check_system(report& out, const field_path& at, const json::object& spec) {
 }
 
 void check_references(report& out, const field_path& at, const json::object& spec) {
-  auto secrets = at / "imagePullSecrets";
-  for_each(api::array_at(spec, {"imagePullSecrets"}), [&](std::size_t i, const json::object& secret) {
-    for (auto& member : secret)
-      if (member.key() != "name") return out.invalid_shown(secrets[i], json::serialize(secret), "only name may be set");
-  });
-  auto claims = at / "resourceClaims";
+  for (const auto& [secret_at, secret] : objects_in(at, spec, "imagePullSecrets"))
+    if (secret.size() > (secret.contains("name") ? 1u : 0u))
+      out.invalid_shown(secret_at, json::serialize(secret), "only name may be set");
   std::set<std::string_view> seen;
-  for_each(api::array_at(spec, {"resourceClaims"}), [&](std::size_t i, const json::object& claim) {
-    auto entry = claims[i];
+  for (const auto& [entry, claim] : objects_in(at, spec, "resourceClaims")) {
     auto name = api::string_at(claim, {"name"});
     if (name.empty())
       out.required(entry / "name");
@@ -154,9 +137,8 @@ void check_references(report& out, const field_path& at, const json::object& spe
       out.invalid_shown(entry, json::serialize(claim),
                         "must specify one of: `resourceClaimName`, `resourceClaimTemplateName`");
     for (auto member : {"resourceClaimName", "resourceClaimTemplateName"})
-      if (auto target = api::string_at(claim, {member}); !absent(claim, member))
-        out.invalid(entry / member, target, is_dns_subdomain(target));
-  });
+      check_name_if_present(out, entry, claim, member, is_dns_subdomain);
+  }
 }
 
 } // namespace
@@ -183,8 +165,7 @@ void check_pod_spec(report& out, const field_path& at, const json::object& spec,
   constexpr std::int64_t seconds_max = 2147483647;
   if (!absent(spec, "activeDeadlineSeconds")) {
     auto seconds = api::int_at(spec, {"activeDeadlineSeconds"});
-    for (auto& message : is_in_range(seconds, 1, seconds_max))
-      out.invalid(at / "activeDeadlineSeconds", seconds, message);
+    out.invalid(at / "activeDeadlineSeconds", seconds, is_in_range(seconds, 1, seconds_max));
   }
   check_host_aliases(out, at / "hostAliases", spec);
   check_optional_one_of(out, at, spec, "preemptionPolicy", {"PreemptLowerPriority", "Never"});

@@ -57,6 +57,8 @@ void check_no_backsteps(report& out, const field_path& at, std::string_view path
 /// A port as a number or as a name.
 void check_port_reference(report& out, const field_path& at, const json::value* port);
 
+/// `accessModes` of a PersistentVolume or a PVC, which may be empty. `at` is the path of the list.
+void check_access_modes(report& out, const field_path& at, const json::object& spec);
 /// The spec of a claim, in a PersistentVolumeClaim or in a template.
 void check_claim_spec(report& out, const field_path& at, const json::object& spec);
 

@@ -1,43 +1,32 @@
 #include "policies/api/list_index.hpp"
+#include "policies/api/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
-#include <algorithm>
 
 namespace troupe::policies::validation {
 
 namespace {
 
-/// Whether a rule of the container is for the exit code.
-const json::object* matching_rule(const json::object& container, std::int64_t code) {
-  const json::object* found = nullptr;
-  for_each(api::array_at(container, {"restartPolicyRules"}), [&](std::size_t, const json::object& rule) {
-    auto* codes = api::array_at(rule, {"exitCodes", "values"});
-    bool listed = codes && std::any_of(codes->begin(), codes->end(), [&](const json::value& v) {
-                    return v.is_number() && v.to_number<std::int64_t>() == code;
-                  });
-    bool wanted = api::string_at(rule, {"exitCodes", "operator"}) == "In";
-    if (!found && listed == wanted) found = &rule;
-  });
-  return found;
+/// Whether a restart rule of the container matches the exit code.
+bool matches_rule(corev1::container container, std::int64_t code) {
+  for (const auto rule : container.restart_policy_rules())
+    if (rule && rule.exit_codes().values().contains(code) == (rule.exit_codes().operator_() == "In")) return true;
+  return false;
 }
 
 /// Whether a container that ended with the code runs again: its own rules and policy decide before the pod's.
 bool restarts(const json::object& container, std::string_view pod_policy, std::int64_t code) {
-  if (matching_rule(container, code)) return true;
+  if (matches_rule(container, code)) return true;
   auto policy = api::string_at(container, {"restartPolicy"}, pod_policy);
   return policy == "Always" || (policy == "OnFailure" && code != 0);
 }
 
 /// One rule that restarts all containers lets each of them leave its end.
 bool may_restart_all(const json::object& spec) {
-  bool any = false;
-  for (auto list : {"containers", "initContainers"})
-    for_each(api::array_at(spec, {list}), [&](std::size_t, const json::object& container) {
-      for_each(api::array_at(container, {"restartPolicyRules"}), [&](std::size_t, const json::object& rule) {
-        any |= api::string_at(rule, {"action"}) == "RestartAllContainers";
-      });
-    });
-  return any;
+  for (const auto container : api::init_and_regular_containers(spec))
+    for (const auto rule : container.restart_policy_rules())
+      if (rule.action() == "RestartAllContainers") return true;
+  return false;
 }
 
 /// A container that has ended for good does not run again. `containers`: the list of the spec; empty for those that are
@@ -46,35 +35,32 @@ void check_transitions(report& out, const json::object& body, const json::object
                        std::string_view containers) {
   auto* spec = api::object_at(old, {"spec"});
   if (!spec || (!containers.empty() && may_restart_all(*spec))) return;
-  auto at = status_at / statuses;
   const api::list_index declared(containers.empty() ? nullptr : api::array_at(*spec, {containers}), {"name"});
   std::unordered_set<std::string_view> not_terminated;
-  for_each(api::array_at(body, {"status", statuses}), [&](std::size_t, const json::object& status) {
+  for (const auto& status : objects_in(api::array_at(body, {"status", statuses})))
     if (!api::object_at(status, {"state", "terminated"})) not_terminated.insert(api::string_at(status, {"name"}));
-  });
-  for_each(api::array_at(old, {"status", statuses}), [&](std::size_t i, const json::object& before) {
+  for (const auto& [entry, before] : objects_in(status_at / statuses, api::array_at(old, {"status", statuses}))) {
     auto* ended = api::object_at(before, {"state", "terminated"});
-    if (!ended) return;
+    if (!ended) continue;
     auto name = api::string_at(before, {"name"});
     auto* container = declared.find(name);
     if (container && restarts(*container, api::string_at(*spec, {"restartPolicy"}), api::int_at(*ended, {"exitCode"})))
-      return;
-    auto entry = at[i];
+      continue;
     if (not_terminated.contains(name))
       out.forbidden(entry / "state", "may not be transitioned to non-terminated state");
-  });
+  }
 }
 
 void check_addresses(report& out, const json::object& body, std::string_view list) {
   auto at = status_at / list;
   auto* addresses = api::array_at(body, {"status", list});
   std::size_t v4 = 0, v6 = 0;
-  for_each(addresses, [&](std::size_t i, const json::object& entry) {
+  for (const auto& [entry_at, entry] : objects_in(at, addresses)) {
     auto text = api::string_at(entry, {"ip"});
-    out.invalid_if_new(at[i], text, is_ip(text));
+    out.invalid_if_new(entry_at, text, is_ip(text));
     auto ip = parse_ip(text);
     if (ip) ++(ip->v6 ? v6 : v4);
-  });
+  }
   if (v4 > 1 || v6 > 1)
     out.invalid_shown(at, json::serialize(*addresses), "may specify no more than one IP for each IP family");
 }
@@ -83,12 +69,10 @@ void check_addresses(report& out, const json::object& body, std::string_view lis
 
 void check_pod_status(report& out, const json::object& body, const json::object& old) {
   constexpr std::string_view natural = "must be a non-negative integer";
-  auto conditions = status_at / "conditions";
-  for_each(api::array_at(body, {"status", "conditions"}), [&](std::size_t i, const json::object& condition) {
-    auto at = conditions[i];
+  for (const auto& [at, condition] :
+       objects_in(status_at / "conditions", api::array_at(body, {"status", "conditions"})))
     if (auto seen = api::int_at(condition, {"observedGeneration"}); seen < 0)
       out.invalid(at / "observedGeneration", seen, natural);
-  });
   if (api::string_at(body, {"spec", "nodeName"}) != api::string_at(old, {"spec", "nodeName"}))
     out.forbidden(status_at / "nodeName", "may not be changed directly");
   auto nominated = api::string_at(body, {"status", "nominatedNodeName"});

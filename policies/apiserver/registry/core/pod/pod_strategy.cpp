@@ -6,6 +6,8 @@ namespace troupe::policies::strategy {
 
 namespace {
 
+using defaulting::each, defaulting::ensure_array, defaulting::object_in;
+
 /// Validation rejects a longer label value, but only after it would have been copied for every mention of its key.
 bool is_short(const json::value& label) {
   constexpr std::size_t label_bytes_max = 63;
@@ -24,36 +26,20 @@ void merge_label_keys(json::object& term, const json::object& labels) {
         if (auto* value = labels.if_contains(*name); value && is_short(*value))
           added.push_back(json::object{{"key", *name}, {"operator", operation}, {"values", json::array{*value}}});
     auto& selector = term["labelSelector"].get_object();
-    if (added.empty()) continue;
-    if (!selector.contains("matchExpressions") || !selector["matchExpressions"].is_array())
-      selector["matchExpressions"].emplace_array();
     for (auto& expression : added)
-      selector["matchExpressions"].get_array().push_back(std::move(expression));
+      ensure_array(selector, "matchExpressions").push_back(std::move(expression));
   }
 }
 
 void merge_affinity_keys(json::object& spec, const json::object& labels) {
-  auto* affinity = spec.if_contains("affinity");
-  if (!affinity || !affinity->is_object()) return;
-  for (auto kind : {"podAffinity", "podAntiAffinity"}) {
-    auto* rules = affinity->get_object().if_contains(kind);
-    if (!rules || !rules->is_object()) continue;
-    for (auto& list : rules->get_object()) {
-      if (!list.value().is_array()) continue;
-      for (auto& term : list.value().get_array()) {
-        auto* object = term.if_object();
-        if (object && object->contains("podAffinityTerm")) object = (*object)["podAffinityTerm"].if_object();
-        if (object) merge_label_keys(*object, labels);
-      }
-    }
-  }
-}
-
-void merge_spread_keys(json::object& spec, const json::object& labels) {
-  auto* constraints = spec.if_contains("topologySpreadConstraints");
-  if (!constraints || !constraints->is_array()) return;
-  for (auto& constraint : constraints->get_array())
-    if (auto* object = constraint.if_object()) merge_label_keys(*object, labels);
+  auto* affinity = object_in(spec, "affinity");
+  for (auto kind : {"podAffinity", "podAntiAffinity"})
+    if (auto* rules = affinity ? object_in(*affinity, kind) : nullptr)
+      for (auto& list : *rules)
+        each(*rules, list.key(), [&](json::object& entry) {
+          auto* term = entry.contains("podAffinityTerm") ? object_in(entry, "podAffinityTerm") : &entry;
+          if (term) merge_label_keys(*term, labels);
+        });
 }
 
 /// A writer that knows nothing of generations does not make the status forget which one it was made for.
@@ -64,7 +50,8 @@ void keep_observed_generations(json::object& status, const json::object& old) {
   auto* before = api::array_at(old, {"status", "conditions"});
   if (!conditions || !conditions->is_array() || !before) return;
   std::multimap<std::string_view, const json::value*> by_type;
-  for (auto& other : *before) by_type.emplace(api::string_at(other, {"type"}), &other);
+  for (auto& other : *before)
+    by_type.emplace(api::string_at(other, {"type"}), &other);
   for (auto& condition : conditions->get_array()) {
     auto* object = condition.if_object();
     if (!object) continue;
@@ -105,9 +92,8 @@ void keep_all_but_resources(json::object& body, const json::object& old) {
 } // namespace
 
 void create_pod(json::object& body, const context& ctx) {
-  static const json::object none;
   auto* spec = api::object_at(body, {"spec"});
-  json::object status{{"phase", "Pending"}, {"qosClass", qos_class(spec ? *spec : none)}};
+  json::object status{{"phase", "Pending"}, {"qosClass", qos_class(validation::spec_of(body))}};
   if (auto* gates = api::array_at(body, {"spec", "schedulingGates"}); gates && !gates->empty())
     status["conditions"] =
         json::array{json::object{{"type", "PodScheduled"},
@@ -118,9 +104,10 @@ void create_pod(json::object& body, const context& ctx) {
                                  {"lastTransitionTime", api::format_time(ctx.now)}}};
   body["status"] = std::move(status);
   if (!spec) return;
-  auto labels = api::object_at(body, {"metadata", "labels"}) ? *api::object_at(body, {"metadata", "labels"}) : none;
+  const auto& labels = validation::object_or_empty(body, {"metadata", "labels"});
   merge_affinity_keys(body["spec"].get_object(), labels);
-  merge_spread_keys(body["spec"].get_object(), labels);
+  each(body["spec"].get_object(), "topologySpreadConstraints",
+       [&](json::object& constraint) { merge_label_keys(constraint, labels); });
 }
 
 void update_pod(std::string_view subresource, json::object& body, const json::object& old, const context&) {
@@ -137,7 +124,7 @@ void update_pod(std::string_view subresource, json::object& body, const json::ob
   } else if (subresource == "ephemeralcontainers") {
     auto* added = api::find(body, {"spec", "ephemeralContainers"});
     json::value containers = added ? *added : json::value();
-    auto metadata = api::object_at(body, {"metadata"}) ? *api::object_at(body, {"metadata"}) : json::object();
+    auto metadata = validation::object_or_empty(body, {"metadata"});
     body = old;
     for (auto name : {"resourceVersion", "managedFields"})
       if (auto* value = metadata.if_contains(name)) api::set_at(body, {"metadata", name}, *value);

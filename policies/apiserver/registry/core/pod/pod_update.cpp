@@ -18,10 +18,8 @@ bool check_same_containers(report& out, const json::object& spec, const json::ob
     out.forbidden(at, "pod updates may not add or remove containers");
     return true;
   }
-  for_each(now, [&](std::size_t i, const json::object& container) {
-    auto entry = at[i];
+  for (const auto& [entry, container] : objects_in(at, now))
     if (api::string_at(container, {"image"}).empty()) out.required(entry / "image");
-  });
   return false;
 }
 
@@ -36,8 +34,7 @@ bool check_deadline(report& out, const json::object& spec, const json::object& o
   }
   auto seconds = api::int_at(spec, {name});
   if (seconds < 0 || seconds > seconds_max) {
-    for (auto& message : is_in_range(seconds, 0, seconds_max))
-      out.invalid(at, seconds, message);
+    out.invalid(at, seconds, is_in_range(seconds, 0, seconds_max));
     return false;
   }
   if (!absent(old, name) && api::int_at(old, {name}) < seconds) {
@@ -54,32 +51,25 @@ void check_added_tolerations(report& out, const json::object& spec, const json::
     return api::semantic_key(std::move(toleration));
   };
   std::unordered_set<std::string> now;
-  for_each(api::array_at(spec, {"tolerations"}), [&](std::size_t, auto& each) { now.insert(identity(each)); });
+  for (const auto& each : objects_in(api::array_at(spec, {"tolerations"})))
+    now.insert(identity(each));
   bool kept = true;
-  for_each(api::array_at(old, {"tolerations"}), [&](std::size_t, auto& each) { kept &= now.contains(identity(each)); });
+  for (const auto& each : objects_in(api::array_at(old, {"tolerations"})))
+    kept &= now.contains(identity(each));
   if (!kept) out.forbidden(at, "existing toleration can not be modified except its tolerationSeconds");
 }
 
 void check_removed_gates(report& out, const json::object& spec, const json::object& old) {
-  auto at = spec_at / "schedulingGates";
   const api::list_index before(api::array_at(old, {"schedulingGates"}), {"name"});
-  for_each(api::array_at(spec, {"schedulingGates"}), [&](std::size_t i, const json::object& gate) {
+  for (const auto& [entry, gate] : objects_in(spec_at, spec, "schedulingGates")) {
     auto name = api::string_at(gate, {"name"});
-    auto entry = at[i];
     if (!before.find(name))
       out.forbidden(entry / "name", fmt::format("only deletion is allowed, but found new scheduling gate '{}'", name));
-  });
-}
-
-void take_old(json::object& spec, const json::object& old, std::string_view name) {
-  if (auto* before = old.if_contains(name))
-    spec[name] = *before;
-  else
-    spec.erase(name);
+  }
 }
 
 void take_old_images(json::object& spec, const json::object& old, std::string_view list) {
-  auto* now = spec.if_contains(list) ? spec[list].if_array() : nullptr;
+  auto* now = defaulting::array_in(spec, list);
   auto* before = api::array_at(old, {list});
   if (!now || !before) return;
   for (std::size_t i = 0; i < std::min(now->size(), before->size()); ++i)
@@ -90,13 +80,12 @@ void take_old_images(json::object& spec, const json::object& old, std::string_vi
 void check_gated_placement(report& out, json::object& spec, const json::object& old) {
   auto *now = api::object_at(spec, {"nodeSelector"}), *before = api::object_at(old, {"nodeSelector"});
   bool narrowed = true;
-  for_each_member(before, [&](std::string_view key, std::string_view value) {
+  for (const auto [key, value] : api::string_map(before))
     narrowed &= now && now->contains(key) && api::string_at(*now, {key}) == value;
-  });
   if (!narrowed)
     out.invalid_shown(spec_at / "nodeSelector", shown_map(now),
                       "only additions to nodeSelector are allowed (no mutations or deletions)");
-  take_old(spec, old, "nodeSelector");
+  strategy::take(spec, old, "nodeSelector");
   constexpr std::string_view required = "requiredDuringSchedulingIgnoredDuringExecution";
   auto *terms = api::array_at(spec, {"affinity", "nodeAffinity", required, "nodeSelectorTerms"}),
        *old_terms = api::array_at(old, {"affinity", "nodeAffinity", required, "nodeSelectorTerms"});
@@ -110,11 +99,10 @@ void check_gated_placement(report& out, json::object& spec, const json::object& 
       for (std::size_t i = 0; i < terms->size(); ++i)
         for (auto list : {"matchExpressions", "matchFields"}) {
           const auto all = api::semantic_set(api::array_at((*terms)[i], {list}));
-          for_each(api::array_at((*old_terms)[i], {list}), [&](std::size_t, const json::object& wanted) {
+          for (const auto& wanted : objects_in(api::array_at((*old_terms)[i], {list})))
             if (!out.full() && !all.contains(api::semantic_key(wanted)))
               out.invalid_shown(terms_at[i], json::serialize((*terms)[i]),
                                 "only additions are allowed (no mutations or deletions)");
-          });
         }
   }
   auto* affinity = api::object_at(old, {"affinity", "nodeAffinity"});
@@ -139,12 +127,11 @@ void check_pod_update(report& out, const json::object& body, const json::object&
   for (auto list : {"containers", "initContainers"})
     take_old_images(rest, *old, list);
   for (auto name : {"activeDeadlineSeconds", "schedulingGates", "tolerations"})
-    take_old(rest, *old, name);
+    strategy::take(rest, *old, name);
   if (api::int_at(*old, {"terminationGracePeriodSeconds"}) < 0 &&
       api::int_at(rest, {"terminationGracePeriodSeconds"}) == 1)
-    take_old(rest, *old, "terminationGracePeriodSeconds");
-  auto* gates = api::array_at(*old, {"schedulingGates"});
-  if (gates && !gates->empty()) check_gated_placement(out, rest, *old);
+    strategy::take(rest, *old, "terminationGracePeriodSeconds");
+  if (has_items(*old, {"schedulingGates"})) check_gated_placement(out, rest, *old);
   if (!api::semantically_equal(rest, *old))
     out.forbidden(spec_at,
                   "pod updates may not change fields other than "

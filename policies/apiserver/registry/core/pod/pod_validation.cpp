@@ -2,7 +2,6 @@
 #include "policies/api/list_index.hpp"
 #include "policies/apiserver/registry/core/pod/pod.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
-#include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/text/strings.hpp"
@@ -54,46 +53,32 @@ void check_mount_count(report& out, const json::object& spec) {
                                                       sub_paths, mounts_max));
 }
 
-bool padded(std::string_view text) {
-  auto space = [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; };
-  return !text.empty() && (space(text.front()) || space(text.back()));
-}
-
 void check_images(report& out, const json::object& spec) {
-  for (auto list : {"containers", "initContainers"}) {
-    auto at = spec_at / list;
-    for_each(api::array_at(spec, {list}), [&](std::size_t i, const json::object& container) {
+  for (auto list : {"containers", "initContainers"})
+    for (const auto& [entry, container] : objects_in(spec_at, spec, list)) {
       auto image = api::string_at(container, {"image"});
-      auto entry = at[i];
-      if (padded(image)) out.invalid(entry / "image", image, "must not have leading or trailing whitespace");
-    });
-  }
+      if (text::trim(image) != image)
+        out.invalid(entry / "image", image, "must not have leading or trailing whitespace");
+    }
 }
 
 void check_token_volumes(report& out, const json::object& spec) {
   if (!api::string_at(spec, {"serviceAccountName"}).empty()) return;
-  auto volumes = spec_at / "volumes";
-  for_each(api::array_at(spec, {"volumes"}), [&](std::size_t i, const json::object& volume) {
-    auto at = volumes[i];
-    auto sources = at / "projected.sources";
-    for_each(api::array_at(volume, {"projected", "sources"}), [&](std::size_t k, const json::object& source) {
-      auto entry = sources[k];
+  for (const auto& [at, volume] : objects_in(spec_at, spec, "volumes"))
+    for (const auto& [entry, source] :
+         objects_in(at / "projected.sources", api::array_at(volume, {"projected", "sources"})))
       if (!absent(source, "serviceAccountToken"))
         out.forbidden(entry / "serviceAccountToken", "must not be specified when serviceAccountName is not set");
-    });
-  });
 }
 
 } // namespace
 
 void check_pod(report& out, const json::object& body) {
-  static const json::object empty;
-  auto *metadata = api::object_at(body, {"metadata"}), *spec = api::object_at(body, {"spec"});
+  auto& spec = spec_of(body);
   check_pod_annotations(out, body);
-  check_pod_spec(out, spec_at, spec ? *spec : empty, metadata ? metadata : &empty);
-  if (!spec) return;
-  check_token_volumes(out, *spec);
-  check_images(out, *spec);
+  check_pod_spec(out, spec_at, spec, &object_or_empty(body, {"metadata"}));
+  check_token_volumes(out, spec);
+  check_images(out, spec);
 }
 
 void check_pod_create(report& out, const json::object& body) {
@@ -101,23 +86,15 @@ void check_pod_create(report& out, const json::object& body) {
     check_container_count(out, spec_at / "containers", *spec);
     check_mount_count(out, *spec);
   }
-  if (auto* containers = api::array_at(body, {"spec", "ephemeralContainers"}); containers && !containers->empty())
+  if (has_items(body, {"spec", "ephemeralContainers"}))
     out.forbidden(spec_at / "ephemeralContainers", "cannot be set on create");
-  auto* gates = api::array_at(body, {"spec", "schedulingGates"});
-  if (!api::string_at(body, {"spec", "nodeName"}).empty() && gates && !gates->empty())
+  if (!api::string_at(body, {"spec", "nodeName"}).empty() && has_items(body, {"spec", "schedulingGates"}))
     out.forbidden(spec_at / "nodeName", "cannot be set until all schedulingGates have been cleared");
-}
-
-void check_pod_template_object(report& out, const json::object& body) {
-  static const json::object empty;
-  auto* pod = api::object_at(body, {"template"});
-  check_template(out, field_path("template"), pod ? *pod : empty);
 }
 
 api::field_errors validate_ephemeral_containers(const json::object& pod, const json::object& old) {
   api::field_errors errors;
   report out(errors);
-  static const json::object empty;
   auto *spec = api::object_at(pod, {"spec"}), *metadata = api::object_at(pod, {"metadata"});
   if (!spec) return errors;
   auto at = spec_at / "ephemeralContainers";
@@ -131,14 +108,14 @@ api::field_errors validate_ephemeral_containers(const json::object& pod, const j
     out.forbidden(field_path(), "static pods do not support ephemeral containers");
   check_container_count(out, at, *spec);
   const api::list_index now(api::array_at(*spec, {"ephemeralContainers"}), {"name"});
-  for_each(api::array_at(old, {"spec", "ephemeralContainers"}), [&](std::size_t, const json::object& before) {
+  for (const auto& before : objects_in(api::array_at(old, {"spec", "ephemeralContainers"}))) {
     auto name = api::string_at(before, {"name"});
     const auto* found = now.find(name);
     if (!found)
       out.forbidden(at, "existing ephemeral containers \"" + std::string(name) + "\" may not be removed\n");
     else if (!api::semantically_equal(*found, before))
       out.forbidden(at, "existing ephemeral containers \"" + std::string(name) + "\" may not be changed\n");
-  });
+  }
   return errors;
 }
 

@@ -22,32 +22,27 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 3> old_annot
 }};
 
 void about_placement(texts& out, const field_path& at, const json::object& spec) {
-  if (auto* selector = api::object_at(spec, {"nodeSelector"})) {
-    auto selector_at = at / "nodeSelector";
-    for (auto& m : *selector)
-      if (auto advice = label_advice(m.key()); !advice.empty()) say(out, selector_at.key(m.key()), advice);
-  }
+  const auto selector_at = at / "nodeSelector";
+  for (auto& label : validation::object_or_empty(spec, {"nodeSelector"}))
+    if (auto advice = label_advice(label.key()); !advice.empty()) say(out, selector_at.key(label.key()), advice);
   if (auto* rules = api::object_at(spec, {"affinity", "nodeAffinity"})) {
-    auto required = at / "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms";
-    for_each(
-        api::array_at(*rules, {"requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"}),
-        [&](std::size_t i, const json::object& term) { about_node_term(out, required[i], term, term_values::taken); });
-    auto preferred = at / "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution";
-    for_each(api::array_at(*rules, {"preferredDuringSchedulingIgnoredDuringExecution"}),
-             [&](std::size_t i, const json::object& rule) {
-               auto one = preferred[i];
-               auto* term = api::object_at(rule, {"preference"});
-               if (term) about_node_term(out, one / "preference", *term, term_values::checked);
-             });
+    for (const auto& [term_at, term] :
+         objects_in(at / "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms",
+                    api::array_at(*rules, {"requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"})))
+      about_node_term(out, term_at, term, term_values::taken);
+    for (const auto& [one, rule] :
+         objects_in(at / "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution",
+                    api::array_at(*rules, {"preferredDuringSchedulingIgnoredDuringExecution"}))) {
+      auto* term = api::object_at(rule, {"preference"});
+      if (term) about_node_term(out, one / "preference", *term, term_values::checked);
+    }
   }
-  auto spread = at / "topologySpreadConstraints";
-  for_each(api::array_at(spec, {"topologySpreadConstraints"}), [&](std::size_t i, const json::object& rule) {
-    auto one = spread[i];
+  for (const auto& [one, rule] : objects_in(at, spec, "topologySpreadConstraints")) {
     auto key = api::string_at(rule, {"topologyKey"});
     if (auto advice = label_advice(key); !advice.empty())
       say(out, one / "topologyKey", fmt::format("{} is {}", key, advice));
     if (validation::absent(rule, "labelSelector")) say(out, one / "labelSelector", no_selector);
-  });
+  }
 }
 
 void about_pod_affinity(texts& out, const field_path& at, const json::object& affinity) {
@@ -55,44 +50,35 @@ void about_pod_affinity(texts& out, const field_path& at, const json::object& af
     auto* rules = api::object_at(affinity, {kind});
     if (!rules) continue;
     auto rules_at = at / kind;
-    auto required = rules_at / "requiredDuringSchedulingIgnoredDuringExecution",
-         preferred = rules_at / "preferredDuringSchedulingIgnoredDuringExecution";
-    for_each(api::array_at(*rules, {"requiredDuringSchedulingIgnoredDuringExecution"}),
-             [&](std::size_t i, const json::object& term) {
-               auto one = required[i];
-               if (validation::absent(term, "labelSelector")) say(out, one / "labelSelector", no_selector);
-             });
-    for_each(api::array_at(*rules, {"preferredDuringSchedulingIgnoredDuringExecution"}),
-             [&](std::size_t i, const json::object& term) {
-               auto one = preferred[i];
-               if (!api::find(term, {"podAffinityTerm", "labelSelector"}))
-                 say(out, one / "podAffinityTerm.labelSelector", no_selector);
-             });
+    for (const auto& [one, term] : objects_in(rules_at, *rules, "requiredDuringSchedulingIgnoredDuringExecution"))
+      if (validation::absent(term, "labelSelector")) say(out, one / "labelSelector", no_selector);
+    for (const auto& [one, term] : objects_in(rules_at, *rules, "preferredDuringSchedulingIgnoredDuringExecution"))
+      if (!api::find(term, {"podAffinityTerm", "labelSelector"}))
+        say(out, one / "podAffinityTerm.labelSelector", no_selector);
   }
 }
 
 void about_doubles(texts& out, const field_path& at, const json::array* list, std::string_view name,
                    std::string_view what) {
   std::unordered_set<std::string_view> seen;
-  for_each(list, [&](std::size_t i, const json::object& entry) {
+  for (const auto& [one, entry] : objects_in(at, list)) {
     auto value = api::string_at(entry, {name});
-    auto one = at[i];
     if (!seen.insert(value).second) say(out, one / name, fmt::format("duplicate {} \"{}\"", what, value));
-  });
+  }
 }
 
 /// A variable that comes twice hides the earlier one, unless it is made from it.
 void about_environment(texts& out, const field_path& container, const json::array& variables) {
-  auto at = container / "env";
   std::unordered_set<std::string_view> seen;
-  for_each(&variables, [&](std::size_t i, const json::object& variable) {
+  for (const auto& [variable_at, variable] : objects_in(container / "env", &variables)) {
     auto name = api::string_at(variable, {"name"});
-    if (seen.insert(name).second) return;
+    if (seen.insert(name).second) continue;
     auto value = api::string_at(variable, {"value"});
     auto reference = fmt::format("$({})", name);
     if (!validation::absent(variable, "valueFrom") || value == reference || value.find(reference) == value.npos)
-      say(out, at[i], fmt::format("hides previous definition of \"{}\", which may be dropped when using apply", name));
-  });
+      say(out, variable_at,
+          fmt::format("hides previous definition of \"{}\", which may be dropped when using apply", name));
+  }
 }
 
 /// The profile that an AppArmor annotation stands for; nothing if it stands for none.
@@ -138,13 +124,11 @@ void about_containers(texts& out, const field_path& at, const json::object& spec
 }
 
 void about_addresses(texts& out, const field_path& at, const json::object& spec) {
-  auto servers = at / "dnsConfig.nameservers", aliases = at / "hostAliases";
-  for_each_string(api::array_at(spec, {"dnsConfig", "nameservers"}),
-                  [&](std::size_t i, std::string_view ip) { about_ip(out, servers[i], ip); });
-  for_each(api::array_at(spec, {"hostAliases"}), [&](std::size_t i, const json::object& alias) {
-    auto one = aliases[i];
+  for (const auto& [ip_at, ip] :
+       strings_in(at / "dnsConfig.nameservers", api::array_at(spec, {"dnsConfig", "nameservers"})))
+    about_ip(out, ip_at, ip);
+  for (const auto& [one, alias] : objects_in(at, spec, "hostAliases"))
     about_ip(out, one / "ip", api::string_at(alias, {"ip"}));
-  });
 }
 
 } // namespace
@@ -162,10 +146,8 @@ void about_pod(texts& out, const field_path& pod_at, const json::object& pod) {
   auto* secrets = api::array_at(spec, {"imagePullSecrets"});
   auto secrets_at = at / "imagePullSecrets";
   about_doubles(out, secrets_at, secrets, "name", "name");
-  for_each(secrets, [&](std::size_t i, const json::object& secret) {
-    auto one = secrets_at[i];
+  for (const auto& [one, secret] : objects_in(secrets_at, secrets))
     if (api::string_at(secret, {"name"}).empty()) say(out, one / "name", "invalid empty name \"\"");
-  });
   for (std::string_view name : {"memory", "ephemeral-storage"})
     about_bytes(out, at / "overhead", api::object_at(spec, {"overhead"}), name);
   about_containers(out, at, spec);

@@ -32,11 +32,9 @@ std::string_view overlap(const declared_port& a, const declared_port& b) {
 void about_ports(texts& out, const field_path& spec_at, const json::object& spec) {
   std::vector<declared_port> all;
   for_each_container(spec_at, spec, [&](const field_path& container, const json::object& c) {
-    auto at = container / "ports";
-    for_each(api::array_at(c, {"ports"}), [&](std::size_t i, const json::object& p) {
-      all.push_back({at[i].text(), api::string_at(p, {"name"}), api::string_at(p, {"protocol"}),
+    for (const auto& [p_at, p] : objects_in(container, c, "ports"))
+      all.push_back({p_at.text(), api::string_at(p, {"name"}), api::string_at(p, {"protocol"}),
                      api::string_at(p, {"hostIP"}), api::int_at(p, {"containerPort"}), api::int_at(p, {"hostPort"})});
-    });
   });
   // A response has room for few warnings, so a port is compared only with the first ports of the same number.
   constexpr std::size_t compared_max = 16;

@@ -8,19 +8,17 @@ namespace {
 void check_http_get(report& out, const field_path& at, const json::object& http) {
   check_required(out, at, http, "path");
   check_port_reference(out, at / "port", http.if_contains("port"));
-  auto scheme = api::string_at(http, {"scheme"});
-  if (scheme != "HTTP" && scheme != "HTTPS") out.not_supported(at / "scheme", scheme, {"HTTP", "HTTPS"});
-  for_each(api::array_at(http, {"httpHeaders"}), [&](std::size_t, const json::object& header) {
+  check_supported(out, at / "scheme", api::string_at(http, {"scheme"}), {"HTTP", "HTTPS"});
+  for (const auto& header : objects_in(api::array_at(http, {"httpHeaders"}))) {
     auto name = api::string_at(header, {"name"});
     out.invalid(at / "httpHeaders", name, is_http_header_name(name));
-  });
+  }
 }
 
 void check_one_handler(report& out, const field_path& at, std::string_view type, const json::object& handler,
                        const pod_view& pod) {
   if (type == "exec") {
-    auto* command = api::array_at(handler, {"command"});
-    if (!command || command->empty()) out.required(at / "command");
+    if (!has_items(handler, {"command"})) out.required(at / "command");
   } else if (type == "httpGet") {
     check_http_get(out, at, handler);
   } else if (type == "sleep") {
@@ -67,8 +65,7 @@ void check_port_reference(report& out, const field_path& at, const json::value* 
     return out.invalid(at, name, is_port_name(name));
   }
   auto number = port && port->is_number() ? port->to_number<std::int64_t>() : 0;
-  for (auto& message : is_port_number(number))
-    out.invalid(at, number, message);
+  out.invalid(at, number, is_port_number(number));
 }
 
 void check_probes_and_hooks(report& out, const field_path& container, const json::object& spec, const pod_view& pod) {

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/core/pod/resource_defaults.hpp"
+#include "policies/api/list_at.hpp"
 
 namespace troupe::policies::defaulting {
 
@@ -40,21 +41,19 @@ amounts read_amounts(const json::object* list) {
 
 amounts container_amounts(const json::object& spec, std::string_view list) {
   amounts sum, sidecars, peak;
-  if (auto* containers = api::array_at(spec, {"containers"}))
-    for (auto& container : *containers)
-      add(sum, read_amounts(api::object_at(container, {"resources", list})));
-  if (auto* containers = api::array_at(spec, {"initContainers"}))
-    for (auto& container : *containers) {
-      auto own = read_amounts(api::object_at(container, {"resources", list}));
-      if (api::string_at(container, {"restartPolicy"}) == "Always") {
-        add(sum, own);
-        add(sidecars, own);
-        raise(peak, sidecars);
-      } else {
-        add(own, sidecars);
-        raise(peak, own);
-      }
+  for (auto& container : api::list_at(spec, {"containers"}))
+    add(sum, read_amounts(api::object_at(container, {"resources", list})));
+  for (auto& container : api::list_at(spec, {"initContainers"})) {
+    auto own = read_amounts(api::object_at(container, {"resources", list}));
+    if (api::string_at(container, {"restartPolicy"}) == "Always") {
+      add(sum, own);
+      add(sidecars, own);
+      raise(peak, sidecars);
+    } else {
+      add(own, sidecars);
+      raise(peak, own);
     }
+  }
   raise(sum, peak);
   return sum;
 }

@@ -1,4 +1,5 @@
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -9,11 +10,7 @@ namespace {
 void check_ids(report& out, const field_path& at, const json::object& in,
                std::initializer_list<std::string_view> members) {
   for (auto member : members)
-    if (!absent(in, member)) {
-      auto id = api::int_at(in, {member});
-      for (auto& message : is_user_id(id))
-        out.invalid(at / member, id, message);
-    }
+    if (const auto id = api::int_at(in, {member}); !absent(in, member)) out.invalid(at / member, id, is_user_id(id));
 }
 
 void check_seccomp(report& out, const field_path& at, const json::object& profile) {
@@ -38,8 +35,7 @@ void check_seccomp(report& out, const field_path& at, const json::object& profil
 /// Only the names: nodes run Linux.
 void check_windows(report& out, const field_path& at, const json::object& options) {
   constexpr std::size_t bytes_max = 64 * 1024;
-  if (auto name = api::string_at(options, {"gmsaCredentialSpecName"}); !absent(options, "gmsaCredentialSpecName"))
-    out.invalid(at / "gmsaCredentialSpecName", name, is_dns_subdomain(name));
+  check_name_if_present(out, at, options, "gmsaCredentialSpecName", is_dns_subdomain);
   if (!absent(options, "gmsaCredentialSpec")) {
     auto spec = api::string_at(options, {"gmsaCredentialSpec"});
     if (spec.empty())
@@ -61,9 +57,7 @@ void check_app_armor(report& out, const field_path& at, const json::object& prof
   bool named = !absent(profile, "localhostProfile");
   constexpr std::size_t bytes_max = 4095;
   if (type == "Localhost") {
-    if (!named)
-      out.required(at / "localhostProfile", "must be set when AppArmor type is Localhost");
-    else if (name.empty())
+    if (name.empty())
       out.required(at / "localhostProfile", "must be set when AppArmor type is Localhost");
     else if (name.front() == ' ' || name.back() == ' ')
       out.invalid(at / "localhostProfile", name, "must not be padded with whitespace");
@@ -78,7 +72,6 @@ void check_app_armor(report& out, const field_path& at, const json::object& prof
 bool sysctl_shaped(std::string_view name) {
   constexpr std::size_t length_max = 253;
   if (name.empty() || name.size() > length_max) return false;
-  auto alnum = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
   bool start = true;
   for (std::size_t i = 0; i < name.size(); ++i) {
     char c = name[i];
@@ -88,7 +81,7 @@ bool sysctl_shaped(std::string_view name) {
       start = true;
       continue;
     }
-    if (!alnum(c) && ((c != '-' && c != '_') || start || end)) return false;
+    if (!text::is_lower_alnum(c) && ((c != '-' && c != '_') || start || end)) return false;
     start = false;
   }
   return !start;
@@ -96,8 +89,7 @@ bool sysctl_shaped(std::string_view name) {
 
 void check_sysctls(report& out, const field_path& list, const json::object& spec, const json::array* sysctls) {
   std::set<std::string_view> seen;
-  for_each(sysctls, [&](std::size_t i, const json::object& sysctl) {
-    auto at = list[i];
+  for (const auto& [at, sysctl] : objects_in(list, sysctls)) {
     auto name = api::string_at(sysctl, {"name"});
     if (name.empty())
       out.required(at / "name");
@@ -115,22 +107,18 @@ void check_sysctls(report& out, const field_path& list, const json::object& spec
       out.invalid(at / "name", name, "may not be specified when 'hostNetwork' is true");
     if (ipc && api::bool_at(spec, {"hostIPC"}))
       out.invalid(at / "name", name, "may not be specified when 'hostIPC' is true");
-  });
+  }
 }
 
 /// Block devices keep the ids of the host.
 void check_mapped_devices(report& out, const field_path& pod_at, const json::object& spec) {
-  for (auto list : {"initContainers", "containers", "ephemeralContainers"}) {
-    auto list_at = pod_at / list;
-    for_each(api::array_at(spec, {list}), [&](std::size_t i, const json::object& container) {
-      auto at = list_at[i];
+  for (auto list : {"initContainers", "containers", "ephemeralContainers"})
+    for (const auto& [at, container] : objects_in(pod_at, spec, list)) {
       bool fresh = false;
-      for_each(api::array_at(container, {"volumeDevices"}), [&](std::size_t, const json::object& device) {
+      for (const auto& device : objects_in(api::array_at(container, {"volumeDevices"})))
         fresh |= !out.was_there(api::string_at(device, {"devicePath"}));
-      });
       if (fresh) out.forbidden(at / "volumeDevices", "when `hostUsers` is false");
-    });
-  }
+    }
 }
 
 void check_escalation(report& out, const field_path& at, const json::object& context) {
@@ -139,11 +127,10 @@ void check_escalation(report& out, const field_path& at, const json::object& con
   auto shown_context = shown_as("core.v1.SecurityContext", &whole);
   if (api::bool_at(context, {"privileged"}))
     out.invalid_shown(at, shown_context, "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
-  for_each_string(api::array_at(context, {"capabilities", "add"}), [&](std::size_t, std::string_view capability) {
+  for (const auto capability : strings_in(api::array_at(context, {"capabilities", "add"})))
     if (capability == "CAP_SYS_ADMIN" && !out.full())
       out.invalid_shown(at, shown_context,
                         "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN");
-  });
 }
 
 } // namespace
@@ -175,12 +162,9 @@ void check_pod_security(report& out, const field_path& pod_at, const json::objec
   if (!context) return;
   check_ids(out, at, *context, {"fsGroup", "runAsUser", "runAsGroup"});
   auto groups = at / "supplementalGroups";
-  if (auto* list = api::array_at(*context, {"supplementalGroups"}))
-    for (std::size_t i = 0; i < list->size(); ++i) {
-      auto id = (*list)[i].is_number() ? (*list)[i].to_number<std::int64_t>() : 0;
-      for (auto& message : is_user_id(id))
-        out.invalid(groups[i], id, message);
-    }
+  const api::list_view<std::int64_t> ids(context->if_contains("supplementalGroups"));
+  for (std::size_t i = 0; i < ids.size(); ++i)
+    out.invalid(groups[i], ids[i], is_user_id(ids[i]));
   check_sysctls(out, at / "sysctls", spec, api::array_at(*context, {"sysctls"}));
   check_optional_one_of(out, at, *context, "fsGroupChangePolicy", {"Always", "OnRootMismatch"});
   if (auto* seccomp = api::object_at(*context, {"seccompProfile"})) check_seccomp(out, at / "seccompProfile", *seccomp);

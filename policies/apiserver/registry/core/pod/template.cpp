@@ -1,6 +1,6 @@
+#include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
-#include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include <charconv>
 #include <fmt/format.h>
@@ -14,14 +14,11 @@ void check_template_metadata(report& out, const field_path& at, const json::obje
 }
 
 void check_template(report& out, const field_path& at, const json::object& pod) {
-  static const json::object empty;
   check_labels(out, at / "labels", api::object_at(pod, {"metadata", "labels"}));
   check_annotations(out, at / "annotations", api::object_at(pod, {"metadata", "annotations"}));
-  auto* spec = api::object_at(pod, {"spec"});
   auto pod_at = at / "spec";
-  check_pod_spec(out, pod_at, spec ? *spec : empty, nullptr);
-  if (auto* containers = spec ? api::array_at(*spec, {"ephemeralContainers"}) : nullptr;
-      containers && !containers->empty())
+  check_pod_spec(out, pod_at, spec_of(pod), nullptr);
+  if (has_items(pod, {"spec", "ephemeralContainers"}))
     out.forbidden(pod_at / "ephemeralContainers", "ephemeral containers not allowed in pod template");
 }
 
@@ -38,9 +35,8 @@ bool check_selected(report& out, const field_path& owner_at, const json::object&
     out.invalid_shown(owner_at / "selector", shown_selector(spec.if_contains("selector")), unreadable);
     return false;
   }
-  static const json::object none;
   auto* labels = api::object_at(spec, {"template", "metadata", "labels"});
-  if (!selector->selects_everything() && !selector->matches(labels ? *labels : none))
+  if (!selector->selects_everything() && !selector->matches(labels ? *labels : no_object))
     out.invalid_shown(owner_at / "template.metadata.labels", shown_map(labels),
                       "`selector` does not match template `labels`");
   return true;
@@ -48,11 +44,10 @@ bool check_selected(report& out, const field_path& owner_at, const json::object&
 
 void check_controlled_template(report& out, const field_path& owner_at, const json::object& spec) {
   if (!check_selected(out, owner_at, spec, "invalid label selector")) return;
-  static const json::object empty;
   auto at = owner_at / "template";
-  auto* pod = api::object_at(spec, {"template"});
-  check_template(out, at, pod ? *pod : empty);
-  check_kept_running(out, at, pod ? *pod : empty, "ReplicaSet");
+  auto& pod = object_or_empty(spec, {"template"});
+  check_template(out, at, pod);
+  check_kept_running(out, at, pod, "ReplicaSet");
 }
 
 std::int64_t number_of(const json::value* value) noexcept {

@@ -48,9 +48,8 @@ void check_size_limit(report& out, const field_path& at, const json::object& sou
 void check_keyed(report& out, const field_path& at, const json::object& source, std::string_view name) {
   check_required(out, at, source, name);
   check_file_mode(out, at, source, "defaultMode");
-  auto items = at / "items";
-  for_each(api::array_at(source, {"items"}),
-           [&](std::size_t i, const json::object& item) { check_key_to_path(out, items[i], item); });
+  for (const auto& [item_at, item] : objects_in(at, source, "items"))
+    check_key_to_path(out, item_at, item);
 }
 
 } // namespace
@@ -78,9 +77,7 @@ void check_claim_template(report& out, const field_path& at, const json::object&
       if (member.key() != "labels" && member.key() != "annotations" && !member.value().is_null())
         out.forbidden(meta / std::string_view(member.key()), "cannot be set");
   }
-  static const json::object no_spec;
-  auto* spec = api::object_at(*claim, {"spec"});
-  check_claim_spec(out, entry / "spec", spec ? *spec : no_spec);
+  check_claim_spec(out, entry / "spec", object_or_empty(*claim, {"spec"}));
 }
 
 void check_git(report& out, const field_path& at, const json::object& source) {
@@ -115,8 +112,8 @@ void check_one_source(report& out, const field_path& at, std::string_view type, 
     check_image(out, at, source, of_template);
   else if (type == "downwardAPI") {
     check_file_mode(out, at, source, "defaultMode");
-    for_each(api::array_at(source, {"items"}),
-             [&](std::size_t, const json::object& file) { check_downward_file(out, at, file); });
+    for (const auto& file : objects_in(api::array_at(source, {"items"})))
+      check_downward_file(out, at, file);
   } else
     check_remote_source(out, at, type, source, owner);
 }
@@ -141,7 +138,7 @@ void check_source_of_pod(report& out, const field_path& at, const json::object& 
     if (type == "ephemeral" && !found && !pod_name.empty() && !name.empty()) {
       auto claim = fmt::format("{}-{}", pod_name, name);
       for (auto& why : is_dns_subdomain(claim))
-        out.invalid(at / "name", name, std::string_view(fmt::format("PVC name \"{}\": {}", claim, why)));
+        out.invalid(at / "name", name, fmt::format("PVC name \"{}\": {}", claim, why));
     }
     found = true;
   }
@@ -155,26 +152,21 @@ std::map<std::string_view, const json::object*> check_volumes(report& out, const
   std::map<std::string_view, const json::object*> good;
   std::set<std::string> created;
   auto pod_name = pod ? api::string_at(*pod, {"name"}) : std::string_view();
-  for_each(volumes, [&](std::size_t, const json::object& volume) {
+  for (const auto& volume : objects_in(volumes))
     if (!pod_name.empty() && volume.contains("ephemeral"))
       created.insert(fmt::format("{}-{}", pod_name, api::string_at(volume, {"name"})));
-  });
-  for_each(volumes, [&](std::size_t i, const json::object& volume) {
-    auto at = list[i];
+  for (const auto& [at, volume] : objects_in(list, volumes)) {
     auto before = out.size();
     auto name = api::string_at(volume, {"name"});
     check_source_of_pod(out, at, volume, pod_name, !pod);
-    if (name.empty())
-      out.required(at / "name");
-    else
-      out.invalid(at / "name", name, is_dns_label(name));
+    check_required_name(out, at / "name", name, is_dns_label);
     if (good.contains(name)) out.duplicate(at / "name", name);
     if (out.size() == before) good[name] = &volume;
     auto claim = api::string_at(volume, {"persistentVolumeClaim", "claimName"});
     if (created.contains(std::string(claim)))
       out.invalid(at / "persistentVolumeClaim.claimName", claim,
                   "must not reference a PVC that gets created for an ephemeral volume");
-  });
+  }
   return good;
 }
 

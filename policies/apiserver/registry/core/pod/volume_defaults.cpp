@@ -72,4 +72,9 @@ void set_volume(json::object& volume) {
   set_volume_source(volume);
 }
 
+void set_persistent_volume_claim(json::object& body) {
+  fill_blank(api::ensure_object(body, {"status"}), "phase", "Pending");
+  if (auto* spec = object_in(body, "spec")) set_claim_spec(*spec);
+}
+
 } // namespace troupe::policies::defaulting

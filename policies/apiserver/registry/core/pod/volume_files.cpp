@@ -53,10 +53,7 @@ void check_downward_file(report& out, const field_path& at, const json::object& 
 namespace {
 
 void check_token(report& out, const field_path& projected, const field_path& at, const json::object& token) {
-  auto seconds = api::int_at(token, {"expirationSeconds"});
-  if (seconds < 600) out.invalid(at / "expirationSeconds", seconds, "may not specify a duration less than 10 minutes");
-  if (seconds > std::int64_t{1} << 32)
-    out.invalid(at / "expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
+  check_token_lifetime(out, at / "expirationSeconds", api::int_at(token, {"expirationSeconds"}));
   auto path = api::string_at(token, {"path"});
   if (path.empty())
     out.required(projected / "path");
@@ -72,9 +69,7 @@ void check_projected(report& out, const field_path& at, const json::object& proj
   auto claim_path = [&](std::string_view path, std::string_view shown_name) {
     if (!path.empty() && !paths.insert(path).second) out.invalid(at, shown_name, "conflicting duplicate paths");
   };
-  auto sources = at / "sources";
-  for_each(api::array_at(projected, {"sources"}), [&](std::size_t i, const json::object& source) {
-    auto entry = sources[i];
+  for (const auto& [entry, source] : objects_in(at, projected, "sources")) {
     int types = 0;
     for (auto type : {"secret", "configMap"}) {
       auto* keyed = api::object_at(source, {type});
@@ -82,19 +77,18 @@ void check_projected(report& out, const field_path& at, const json::object& proj
       ++types;
       auto keyed_at = entry / type;
       check_required(out, keyed_at, *keyed, "name");
-      auto items = keyed_at / "items";
-      for_each(api::array_at(*keyed, {"items"}), [&](std::size_t k, const json::object& item) {
-        check_key_to_path(out, items[k], item);
+      for (const auto& [item_at, item] : objects_in(keyed_at, *keyed, "items")) {
+        check_key_to_path(out, item_at, item);
         claim_path(api::string_at(item, {"path"}), api::string_at(*keyed, {"name"}));
-      });
+      }
     }
     if (auto* downward = api::object_at(source, {"downwardAPI"})) {
       ++types;
       auto downward_at = entry / "downwardAPI";
-      for_each(api::array_at(*downward, {"items"}), [&](std::size_t, const json::object& file) {
+      for (const auto& file : objects_in(api::array_at(*downward, {"items"}))) {
         check_downward_file(out, downward_at, file);
         claim_path(api::string_at(file, {"path"}), api::string_at(file, {"path"}));
-      });
+      }
     }
     if (auto* token = api::object_at(source, {"serviceAccountToken"})) {
       ++types;
@@ -113,7 +107,7 @@ void check_projected(report& out, const field_path& at, const json::object& proj
       claim_path(api::string_at(*bundle, {"path"}), api::string_at(*bundle, {"path"}));
     }
     if (types > 1) out.forbidden(entry, "may not specify more than 1 volume type per source");
-  });
+  }
 }
 
 } // namespace troupe::policies::validation

@@ -73,11 +73,7 @@ void check_iscsi(report& out, const field_path& at, const json::object& source, 
 }
 
 void check_fibre_channel(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  auto filled = [&](std::string_view name) {
-    auto* list = api::array_at(source, {name});
-    return list && !list->empty();
-  };
-  const bool targets = filled("targetWWNs"), ids = filled("wwids");
+  const bool targets = has_items(source, {"targetWWNs"}), ids = has_items(source, {"wwids"});
   if (!targets && !ids) out.required(at / "targetWWNs", "must specify either targetWWNs or wwids, but not both");
   if (targets && ids)
     out.invalid(at / "targetWWNs", source.if_contains("targetWWNs"),
@@ -125,8 +121,7 @@ void check_flocker(report& out, const field_path& at, const json::object& source
 }
 
 void check_monitors(report& out, const field_path& at, const json::object& source, const volume_owner&) {
-  auto* monitors = api::array_at(source, {"monitors"});
-  if (!monitors || monitors->empty()) out.required(at / "monitors");
+  if (!has_items(source, {"monitors"})) out.required(at / "monitors");
 }
 
 void check_rbd(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
@@ -157,21 +152,19 @@ void check_quobyte(report& out, const field_path& at, const json::object& source
   else if (api::string_at(source, {"tenant"}).size() > tenant_bytes_max)
     out.required(at / "tenant", "must be a UUID and may not exceed a length of 64 characters");
   else
-    for (std::size_t from = 0, to = 0; to != registry.npos; from = to + 1) {
-      to = registry.find(',', from);
-      if (!names_port(registry.substr(from, to - from))) out.invalid(at / "registry", registry, pairs);
-    }
+    for (const auto address : text::split(registry, ','))
+      if (!names_port(address)) out.invalid(at / "registry", registry, pairs);
   check_required(out, at, source, "volume");
 }
 
 void check_flex(report& out, const field_path& at, const json::object& source, const volume_owner&) {
   check_required(out, at, source, "driver");
   auto options = at / "options";
-  for_each_member(api::object_at(source, {"options"}), [&](std::string_view key, std::string_view) {
+  for (const auto [key, value] : api::string_map(api::object_at(source, {"options"}))) {
     const auto ns = "." + text::lower(key.substr(0, key.find('/')));
     if (ns.ends_with(".kubernetes.io") || ns.ends_with(".k8s.io"))
       out.invalid(options.key(key), key, "kubernetes.io and k8s.io namespaces are reserved");
-  });
+  }
 }
 
 void check_azure_file(report& out, const field_path& at, const json::object& source, const volume_owner&) {
@@ -203,12 +196,8 @@ void check_scale_io(report& out, const field_path& at, const json::object& sourc
 }
 
 void check_storage_os(report& out, const field_path& at, const json::object& source, const volume_owner& owner) {
-  auto name = api::string_at(source, {"volumeName"}), ns = api::string_at(source, {"volumeNamespace"});
-  if (name.empty())
-    out.required(at / "volumeName");
-  else
-    out.invalid(at / "volumeName", name, is_dns_label(name));
-  if (!ns.empty()) out.invalid(at / "volumeNamespace", ns, is_dns_label(ns));
+  check_required_name(out, at / "volumeName", api::string_at(source, {"volumeName"}), is_dns_label);
+  check_name_unless_empty(out, at, source, "volumeNamespace", is_dns_label);
   check_secret_reference(out, at, source, owner.persistent);
 }
 
@@ -226,11 +215,8 @@ void check_csi(report& out, const field_path& at, const json::object& source, co
        {"controllerPublishSecretRef", "controllerExpandSecretRef", "nodePublishSecretRef", "nodeExpandSecretRef"})
     if (auto* secret = api::object_at(source, {which})) {
       auto secret_at = at / which;
-      auto name = api::string_at(*secret, {"name"}), ns = api::string_at(*secret, {"namespace"});
-      check_required(out, secret_at, *secret, "name");
-      if (!name.empty()) out.invalid(secret_at / "name", name, is_dns_subdomain(name));
-      check_required(out, secret_at, *secret, "namespace");
-      if (!ns.empty()) out.invalid(secret_at / "namespace", ns, is_dns_label(ns));
+      check_required_name(out, secret_at / "name", api::string_at(*secret, {"name"}), is_dns_subdomain);
+      check_required_name(out, secret_at / "namespace", api::string_at(*secret, {"namespace"}), is_dns_label);
     }
 }
 

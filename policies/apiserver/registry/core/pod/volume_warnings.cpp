@@ -37,8 +37,8 @@ using volume_files = std::vector<volume_file>;
 
 void add_items(volume_files& out, const json::object& from, std::string_view kind = {},
                std::optional<std::string_view> name = {}) {
-  for_each(api::array_at(from, {"items"}),
-           [&](std::size_t, const json::object& item) { out.push_back({api::string_at(item, {"path"}), kind, name}); });
+  for (const auto& item : objects_in(api::array_at(from, {"items"})))
+    out.push_back({api::string_at(item, {"path"}), kind, name});
 }
 
 void add_projection(volume_files& out, const json::object& source) {
@@ -108,24 +108,24 @@ void about_volume_paths(texts& out, const json::object& volume) {
     add_items(files, *d);
     what = "DownwardAPI";
   } else if (auto* sources = api::array_at(volume, {"projected", "sources"})) {
-    for_each(sources, [&](std::size_t, const json::object& source) {
+    for (const auto& source : objects_in(sources)) {
       if (source.empty()) out.push_back(fmt::format("volume \"{}\" (Projected) has no sources provided", name));
       add_projection(files, source);
-    });
+    }
     what = "Projected";
   }
   if (files.size() > 1) compare(out, std::move(files), name, what);
 }
 
 void about_volumes(texts& out, const field_path& at, const json::array& volumes) {
-  for_each(&volumes, [&](std::size_t i, const json::object& volume) {
-    auto one = at[i];
+  for (const auto& [one, volume] : objects_in(at, &volumes)) {
     for (auto& [name, text] : old_sources)
       if (!validation::absent(volume, name)) say(out, one / (name == "storageos" ? "storageOS" : name), text);
     if (auto* claim = api::object_at(volume, {"ephemeral", "volumeClaimTemplate", "spec"}))
       about_claim(out, one / "ephemeral.volumeClaimTemplate.spec", *claim);
-  });
-  for_each(&volumes, [&](std::size_t, const json::object& volume) { about_volume_paths(out, volume); });
+  }
+  for (const auto& volume : objects_in(&volumes))
+    about_volume_paths(out, volume);
 }
 
 } // namespace troupe::policies::warnings

@@ -33,8 +33,7 @@ void set_service(json::object& body) {
   each(*spec, "ports", set_service_port);
   auto type = api::string_at(*spec, {"type"});
   bool balanced = type == "LoadBalancer", on_nodes = type == "NodePort", clustered = type == "ClusterIP";
-  auto* external = api::array_at(*spec, {"externalIPs"});
-  if (balanced || on_nodes || (clustered && external && !external->empty()))
+  if (balanced || on_nodes || (clustered && has_items(*spec, {"externalIPs"})))
     fill_blank(*spec, "externalTrafficPolicy", "Cluster");
   if (balanced || on_nodes || clustered) fill_absent(*spec, "internalTrafficPolicy", "Cluster");
   if (balanced) fill_absent(*spec, "allocateLoadBalancerNodePorts", true);
@@ -50,8 +49,7 @@ constexpr std::string_view hints = "service.kubernetes.io/topology-aware-hints",
                            topology = "service.kubernetes.io/topology-mode";
 
 void warn_service(texts& out, const change& c) {
-  if (auto* annotations = api::object_at(c.body, {"metadata", "annotations"});
-      annotations && annotations->contains(hints))
+  if (c.annotated(hints))
     out.push_back(fmt::format("annotation {} is deprecated, please use {} instead", hints, topology));
   auto* spec = api::object_at(c.body, {"spec"});
   if (!spec) return;
@@ -73,8 +71,8 @@ void warn_service(texts& out, const change& c) {
   if (has_external && !headless && !elsewhere)
     out.emplace_back("spec.externalIPs is deprecated and may no longer be implemented in some clusters");
   about_ip(out, balancer, balancer_ip);
-  for_each_string(api::array_at(*spec, {"loadBalancerSourceRanges"}),
-                  [&](std::size_t i, std::string_view cidr) { about_cidr(out, sources[i], cidr); });
+  for (const auto& [at, cidr] : strings_in(sources, api::array_at(*spec, {"loadBalancerSourceRanges"})))
+    about_cidr(out, at, cidr);
   if (elsewhere && has_external) out.emplace_back(R"(spec.externalIPs is ignored when spec.type is "ExternalName")");
   if (!elsewhere && !api::string_at(*spec, {"externalName"}).empty())
     out.emplace_back(R"(spec.externalName is ignored when spec.type is not "ExternalName")");
@@ -105,14 +103,12 @@ json::value cluster_ip(const row& r) {
 
 json::value service_ports(const row& r) {
   std::vector<std::string> out;
-  if (auto* ports = array_at(r.body, {"spec", "ports"}))
-    for (auto& p : *ports) {
-      auto number = int_at(p, {"port"}), node = int_at(p, {"nodePort"});
-      auto protocol = string_at(p, {"protocol"}, "TCP");
-      out.push_back(node > 0 ? fmt::format("{}:{}/{}", number, node, protocol)
-                             : fmt::format("{}/{}", number, protocol));
-    }
-  return json::value(out.empty() ? "<none>" : fmt::format("{}", fmt::join(out, ",")));
+  for (auto& p : objects_in(array_at(r.body, {"spec", "ports"}))) {
+    auto number = int_at(p, {"port"}), node = int_at(p, {"nodePort"});
+    auto protocol = string_at(p, {"protocol"}, "TCP");
+    out.push_back(node > 0 ? fmt::format("{}:{}/{}", number, node, protocol) : fmt::format("{}/{}", number, protocol));
+  }
+  return json::value(out.empty() ? "<none>" : text::join(out, ","));
 }
 
 constexpr column service_columns[] = {

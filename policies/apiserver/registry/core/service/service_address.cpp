@@ -7,20 +7,16 @@ namespace troupe::policies::validation {
 
 namespace {
 
-std::string_view text_at(const json::array* list, std::size_t i) {
-  if (!list || i >= list->size() || !(*list)[i].is_string()) return {};
-  return (*list)[i].get_string();
-}
+std::string_view text_at(const json::array* list, std::size_t i) { return list ? api::string_list(*list)[i] : ""; }
 
 std::size_t size_of(const json::array* list) { return list ? list->size() : 0; }
 
 void check_families(report& out, const json::object& spec) {
-  auto at = spec_at / "ipFamilies";
   std::set<std::string_view> seen;
-  for_each_string(api::array_at(spec, {"ipFamilies"}), [&](std::size_t i, std::string_view family) {
-    if (family != "IPv4" && family != "IPv6") out.not_supported(at[i], family, {"IPv4", "IPv6"});
-    if (!seen.insert(family).second) out.duplicate(at[i], family);
-  });
+  for (const auto& [family_at, family] : strings_in(spec_at, spec, "ipFamilies")) {
+    check_supported(out, family_at, family, {"IPv4", "IPv6"});
+    if (!seen.insert(family).second) out.duplicate(family_at, family);
+  }
   check_optional_one_of(out, spec_at, spec, "ipFamilyPolicy", {"PreferDualStack", "RequireDualStack", "SingleStack"});
 }
 
@@ -50,7 +46,7 @@ void check_list_change(report& out, const json::object& spec, const json::object
 void check_ordinary_ip(report& out, const field_path& at, std::string_view text) {
   auto ip = parse_ip(text);
   if (!ip) return out.invalid(at, text, "must be a valid IP address");
-  if (ip->unspecified()) out.invalid(at, text, std::string_view(fmt::format("may not be unspecified ({})", text)));
+  if (ip->unspecified()) out.invalid(at, text, fmt::format("may not be unspecified ({})", text));
   if (ip->loopback()) out.invalid(at, text, "may not be in the loopback range (127.0.0.0/8, ::1/128)");
   if (ip->link_local()) out.invalid(at, text, "may not be in the link-local range (169.254.0.0/16, fe80::/10)");
   if (ip->link_local_multicast())
@@ -74,17 +70,17 @@ void check_service_addresses(report& out, const json::object& spec) {
   bool wrong = false;
   std::size_t v4 = 0, v6 = 0;
   auto* families = api::array_at(spec, {"ipFamilies"});
-  for_each_string(list, [&](std::size_t i, std::string_view address) {
-    if (i == 0 && address == "None") {
+  for (const auto& [address_at, address] : strings_in(at, list)) {
+    if (address_at.index() == 0 && address == "None") {
       if (list->size() > 1) out.invalid_shown(at, text, "'None' must be the first and only value");
       wrong |= list->size() > 1;
-      return;
+      continue;
     }
     auto reasons = is_ip(address);
     wrong |= !reasons.empty() && !out.was_there(address);
-    out.invalid_if_new(at[i], address, reasons);
+    out.invalid_if_new(address_at, address, reasons);
     if (auto ip = parse_ip(address)) ++(ip->v6 ? v6 : v4);
-  });
+  }
   if (size_of(list) > 2) out.invalid_shown(at, text, "may only hold up to 2 values");
   if (wrong) return;
   if (v4 > 1 || v6 > 1) out.invalid_shown(at, text, "may specify no more than one IP for each IP family");
@@ -94,7 +90,7 @@ void check_service_addresses(report& out, const json::object& spec) {
     auto family = text_at(families, i);
     if (ip && ip->v6 != (family == "IPv6"))
       out.invalid(at[i], text_at(list, i),
-                  std::string_view(fmt::format("expected an {} value as indicated by `ipFamilies[{}]`", family, i)));
+                  fmt::format("expected an {} value as indicated by `ipFamilies[{}]`", family, i));
   }
 }
 

@@ -2,6 +2,7 @@
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/core/service/service.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
+#include "policies/text/strings.hpp"
 #include <fmt/format.h>
 #include <set>
 
@@ -14,18 +15,15 @@ void check_type(report& out, const json::object& spec) {
   auto addresses = spec_at / "clusterIPs";
   bool headless = api::string_at(spec, {"clusterIP"}) == "None";
   if (headless && (type == "LoadBalancer" || type == "NodePort"))
-    out.invalid(addresses[0], "None", std::string_view(fmt::format("may not be set to 'None' for {} services", type)));
+    out.invalid(addresses[0], "None", fmt::format("may not be set to 'None' for {} services", type));
   if (type == "ExternalName") {
     constexpr std::string_view why = "may not be set for ExternalName services";
     for (auto name : {"clusterIPs", "ipFamilies"})
-      if (auto* values = api::array_at(spec, {name}); values && !values->empty()) out.forbidden(spec_at / name, why);
+      if (has_items(spec, {name})) out.forbidden(spec_at / name, why);
     if (!absent(spec, "ipFamilyPolicy")) out.forbidden(spec_at / "ipFamilyPolicy", why);
     auto name = api::string_at(spec, {"externalName"});
     if (name.ends_with('.')) name.remove_suffix(1);
-    if (name.empty())
-      out.required(spec_at / "externalName");
-    else
-      out.invalid(spec_at / "externalName", name, is_dns_subdomain(name));
+    check_required_name(out, spec_at / "externalName", name, is_dns_subdomain);
   }
 }
 
@@ -39,25 +37,21 @@ void check_port(report& out, const field_path& at, const json::object& port, boo
     if (!names.insert(name).second) out.duplicate(at / "name", name);
   }
   auto number = api::int_at(port, {"port"});
-  for (auto& message : is_port_number(number))
-    out.invalid(at / "port", number, message);
+  out.invalid(at / "port", number, is_port_number(number));
   check_one_of(out, at / "protocol", api::string_at(port, {"protocol"}), {"SCTP", "TCP", "UDP"});
   check_port_reference(out, at / "targetPort", port.if_contains("targetPort"));
-  if (auto protocol = api::string_at(port, {"appProtocol"}); !absent(port, "appProtocol"))
-    out.invalid(at / "appProtocol", protocol, is_qualified_name(protocol));
+  check_name_if_present(out, at, port, "appProtocol", is_qualified_name);
 }
 
 void check_ports(report& out, const json::object& spec) {
-  auto list = spec_at / "ports";
   auto* ports = api::array_at(spec, {"ports"});
   std::set<std::string_view> names;
-  for_each(ports,
-           [&](std::size_t i, const json::object& port) { check_port(out, list[i], port, ports->size() > 1, names); });
+  for (const auto& [at, port] : objects_in(spec_at / "ports", ports))
+    check_port(out, at, port, ports->size() > 1, names);
 }
 
 bool needs_ports(const json::object& spec) {
-  auto* ports = api::array_at(spec, {"ports"});
-  return (!ports || ports->empty()) && api::string_at(spec, {"clusterIP"}) != "None" &&
+  return !has_items(spec, {"ports"}) && api::string_at(spec, {"clusterIP"}) != "None" &&
          api::string_at(spec, {"type"}) != "ExternalName";
 }
 
@@ -67,25 +61,21 @@ void check_port_sets(report& out, const json::object& spec) {
   auto* ports = api::array_at(spec, {"ports"});
   std::set<std::pair<std::string_view, std::int64_t>> node_ports, numbers;
   if (api::string_at(spec, {"type"}) == "ClusterIP")
-    for_each(ports, [&](std::size_t i, const json::object& port) {
-      auto at = list[i];
+    for (const auto& [at, port] : objects_in(list, ports))
       if (api::int_at(port, {"nodePort"}) != 0)
         out.forbidden(at / "nodePort", "may not be used when `type` is 'ClusterIP'");
-    });
-  for_each(ports, [&](std::size_t i, const json::object& port) {
-    auto at = list[i];
+  for (const auto& [at, port] : objects_in(list, ports))
     if (auto node = api::int_at(port, {"nodePort"});
         node != 0 && !node_ports.emplace(api::string_at(port, {"protocol"}), node).second)
       out.duplicate_shown(at / "nodePort", std::to_string(node));
-  });
-  for_each(ports, [&](std::size_t i, const json::object& port) {
+  for (const auto& [port_at, port] : objects_in(list, ports)) {
     auto protocol = api::string_at(port, {"protocol"});
     auto number = api::int_at(port, {"port"});
     if (!numbers.emplace(protocol, number).second)
-      out.duplicate_shown(list[i], fmt::format("{{\"Name\":\"\",\"Protocol\":{},\"AppProtocol\":null,\"Port\":{},"
+      out.duplicate_shown(port_at, fmt::format("{{\"Name\":\"\",\"Protocol\":{},\"AppProtocol\":null,\"Port\":{},"
                                                "\"TargetPort\":0,\"NodePort\":0}}",
                                                shown(protocol), number));
-  });
+  }
 }
 
 void check_affinity(report& out, const json::object& spec) {
@@ -115,23 +105,16 @@ void check_source_ranges(report& out, const json::object& body, const json::obje
   constexpr field_path annotations("metadata.annotations");
   if (ranges && !ranges->empty()) {
     if (!balanced) out.forbidden(at, why);
-    for_each_string(ranges, [&](std::size_t i, std::string_view range) {
-      while (range.starts_with(' '))
-        range.remove_prefix(1);
-      while (range.ends_with(' '))
-        range.remove_suffix(1);
-      out.invalid_if_new(at[i], range, is_cidr(range));
-    });
+    for (const auto& [range_at, padded] : strings_in(at, ranges)) {
+      const auto range = troupe::text::trim(padded, " ");
+      out.invalid_if_new(range_at, range, is_cidr(range));
+    }
   } else if (auto* text = api::find(body, {"metadata", "annotations", key}); text && text->is_string()) {
     if (!balanced) out.forbidden(annotations.key(key), why);
     if (out.was_there(text->get_string())) return;
     for (std::string_view rest = text->get_string(); !rest.empty();) {
       auto comma = rest.find(',');
-      auto range = rest.substr(0, comma);
-      while (range.starts_with(' '))
-        range.remove_prefix(1);
-      while (range.ends_with(' '))
-        range.remove_suffix(1);
+      const auto range = troupe::text::trim(rest.substr(0, comma), " ");
       out.invalid(annotations.key(key), range, is_cidr(range));
       rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
     }
@@ -144,9 +127,8 @@ bool needs_health_check(const json::object& spec) {
 
 void check_traffic(report& out, const json::object& spec) {
   auto type = api::string_at(spec, {"type"}), policy = api::string_at(spec, {"externalTrafficPolicy"});
-  auto* external = api::array_at(spec, {"externalIPs"});
   bool reachable =
-      type == "LoadBalancer" || type == "NodePort" || (type == "ClusterIP" && external && !external->empty());
+      type == "LoadBalancer" || type == "NodePort" || (type == "ClusterIP" && has_items(spec, {"externalIPs"}));
   if (reachable)
     check_one_of(out, spec_at / "externalTrafficPolicy", policy, {"Cluster", "Local"});
   else if (!policy.empty())
@@ -159,8 +141,7 @@ void check_traffic(report& out, const json::object& spec) {
   } else if (health == 0) {
     out.required(spec_at / "healthCheckNodePort");
   } else {
-    for (auto& message : is_port_number(health))
-      out.invalid(spec_at / "healthCheckNodePort", health, message);
+    out.invalid(spec_at / "healthCheckNodePort", health, is_port_number(health));
   }
   if (type == "ClusterIP" || type == "NodePort" || type == "LoadBalancer")
     if (absent(spec, "internalTrafficPolicy")) out.required(spec_at / "internalTrafficPolicy");
@@ -183,21 +164,18 @@ void check_balancer(report& out, const json::object& spec) {
 } // namespace
 
 void check_service(report& out, const json::object& body) {
-  static const json::object empty;
-  auto* found = api::object_at(body, {"spec"});
-  auto& spec = found ? *found : empty;
+  auto& spec = spec_of(body);
   if (needs_ports(spec)) out.required(spec_at / "ports");
   check_type(out, spec);
   check_ports(out, spec);
   check_labels(out, spec_at / "selector", api::object_at(spec, {"selector"}));
   check_affinity(out, spec);
   check_service_addresses(out, spec);
-  auto external = spec_at / "externalIPs";
-  for_each_string(api::array_at(spec, {"externalIPs"}), [&](std::size_t i, std::string_view ip) {
+  for (const auto& [at, ip] : strings_in(spec_at, spec, "externalIPs")) {
     auto wrong = is_ip(ip);
-    out.invalid_if_new(external[i], ip, wrong);
-    if (wrong.empty() || out.was_there(ip)) check_ordinary_ip(out, external[i], ip);
-  });
+    out.invalid_if_new(at, ip, wrong);
+    if (wrong.empty() || out.was_there(ip)) check_ordinary_ip(out, at, ip);
+  }
   check_one_of(out, spec_at / "type", api::string_at(spec, {"type"}),
                {"ClusterIP", "ExternalName", "LoadBalancer", "NodePort"});
   check_port_sets(out, spec);
@@ -226,8 +204,7 @@ void check_service_status(report& out, const json::object& body, const json::obj
   auto* ingress = api::array_at(body, {"status", "loadBalancer", "ingress"});
   if (ingress && !ingress->empty() && api::string_at(body, {"spec", "type"}) != "LoadBalancer")
     return out.forbidden(list, "may only be used when `spec.type` is 'LoadBalancer'");
-  for_each(ingress, [&](std::size_t i, const json::object& entry) {
-    auto at = list[i];
+  for (const auto& [at, entry] : objects_in(list, ingress)) {
     auto ip = api::string_at(entry, {"ip"}), host = api::string_at(entry, {"hostname"});
     if (!ip.empty()) out.invalid_if_new(at / "ip", ip, is_ip(ip));
     if (absent(entry, "ipMode")) {
@@ -237,10 +214,10 @@ void check_service_status(report& out, const json::object& body, const json::obj
     } else {
       check_optional_one_of(out, at, entry, "ipMode", {"Proxy", "VIP"});
     }
-    if (host.empty()) return;
+    if (host.empty()) continue;
     out.invalid(at / "hostname", host, is_dns_subdomain(host));
     if (parse_ip(host)) out.invalid(at / "hostname", host, "must be a DNS name, not an IP address");
-  });
+  }
 }
 
 } // namespace troupe::policies::validation

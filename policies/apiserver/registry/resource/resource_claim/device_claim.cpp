@@ -3,7 +3,6 @@
 #include "policies/apiserver/registry/common/resources.hpp"
 #include "policies/apiserver/registry/core/pod/template.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
-#include "policies/apiserver/registry/resource/resource_claim/resource_claim.hpp"
 
 /// Classes of devices, and what claims ask for.
 namespace troupe::policies::validation {
@@ -13,8 +12,7 @@ namespace {
 constexpr std::size_t entries_max = 32, alternatives_max = 8, expression_bytes_max = 10 * 1024;
 
 void check_device_toleration(report& out, const field_path& at, const json::object& toleration) {
-  if (auto key = api::string_at(toleration, {"key"}); !key.empty())
-    out.invalid(at / "key", key, is_qualified_name(key));
+  check_name_unless_empty(out, at, toleration, "key", is_qualified_name);
   auto name = api::string_at(toleration, {"operator"}), value = api::string_at(toleration, {"value"});
   check_one_of(out, at / "operator", name, {"Equal", "Exists"});
   if (name == "Exists" && !value.empty())
@@ -27,11 +25,7 @@ void check_device_toleration(report& out, const field_path& at, const json::obje
 
 /// What `exactly` and each entry of `firstAvailable` have in common.
 void check_wanted_devices(report& out, const field_path& at, const json::object& request) {
-  auto type = api::string_at(request, {"deviceClassName"});
-  if (type.empty())
-    out.required(at / "deviceClassName");
-  else
-    out.invalid(at / "deviceClassName", type, is_dns_subdomain(type));
+  check_required_name(out, at / "deviceClassName", api::string_at(request, {"deviceClassName"}), is_dns_subdomain);
   check_device_selectors(out, at / "selectors", api::array_at(request, {"selectors"}));
   auto mode = api::string_at(request, {"allocationMode"});
   auto count = api::int_at(request, {"count"});
@@ -41,9 +35,8 @@ void check_wanted_devices(report& out, const field_path& at, const json::object&
     out.invalid(at / "count", count, "must be greater than zero");
   else if (mode != "All" && mode != "ExactCount")
     out.not_supported(at / "allocationMode", mode, {"All", "ExactCount"});
-  auto list = at / "tolerations";
-  for_each(api::array_at(request, {"tolerations"}),
-           [&](std::size_t i, const json::object& one) { check_device_toleration(out, list[i], one); });
+  for (const auto& [one_at, one] : objects_in(at, request, "tolerations"))
+    check_device_toleration(out, one_at, one);
 }
 
 void check_request(report& out, const field_path& at, const json::object& request) {
@@ -57,11 +50,10 @@ void check_request(report& out, const field_path& at, const json::object& reques
   if (exactly) return check_wanted_devices(out, at / "exactly", *exactly);
   auto list = at / "firstAvailable";
   if (!fits(out, list, first, alternatives_max)) return;
-  for_each(first, [&](std::size_t i, const json::object& one) {
-    auto where = list[i];
+  for (const auto& [where, one] : objects_in(list, first)) {
     check_device_label(out, where / "name", api::string_at(one, {"name"}));
     check_wanted_devices(out, where, one);
-  });
+  }
   check_distinct(out, list, first, "name");
 }
 
@@ -81,39 +73,36 @@ void check_constraint(report& out, const field_path& at, const json::object& con
 }
 
 void check_claim(report& out, const field_path& at, const json::object& spec) {
-  static const json::object nothing;
-  auto* found = api::object_at(spec, {"devices"});
-  auto& devices = found ? *found : nothing;
+  auto& devices = object_or_empty(spec, {"devices"});
   auto devices_at = at / "devices";
   const device_request_names known(devices);
   auto requests_at = devices_at / "requests", constraints_at = devices_at / "constraints",
        config_at = devices_at / "config";
   auto* requests = api::array_at(devices, {"requests"});
   if (fits(out, requests_at, requests, device_requests_max)) {
-    for_each(requests, [&](std::size_t i, const json::object& one) { check_request(out, requests_at[i], one); });
+    for (const auto& [request_at, request] : objects_in(requests_at, requests))
+      check_request(out, request_at, request);
     check_distinct(out, requests_at, requests, "name");
   }
   if (auto* list = api::array_at(devices, {"constraints"}); fits(out, constraints_at, list, entries_max))
-    for_each(list,
-             [&](std::size_t i, const json::object& one) { check_constraint(out, constraints_at[i], one, known); });
+    for (const auto& [constraint_at, constraint] : objects_in(constraints_at, list))
+      check_constraint(out, constraint_at, constraint, known);
   if (auto* list = api::array_at(devices, {"config"}); fits(out, config_at, list, entries_max))
-    for_each(list, [&](std::size_t i, const json::object& one) {
-      auto where = config_at[i];
+    for (const auto& [where, one] : objects_in(config_at, list)) {
       known.check(out, where / "requests", api::array_at(one, {"requests"}));
       check_device_config(out, where, one);
-    });
+    }
 }
 
 } // namespace
 
 device_request_names::device_request_names(const json::object& devices) {
-  for_each(api::array_at(devices, {"requests"}), [&](std::size_t, const json::object& request) {
+  for (const auto& request : objects_in(api::array_at(devices, {"requests"}))) {
     std::string name(api::string_at(request, {"name"}));
-    for_each(api::array_at(request, {"firstAvailable"}), [&](std::size_t, const json::object& one) {
+    for (const auto& one : objects_in(api::array_at(request, {"firstAvailable"})))
       known_.insert(name + "/" + std::string(api::string_at(one, {"name"})));
-    });
     known_.insert(std::move(name));
-  });
+  }
 }
 
 void device_request_names::check(report& out, const field_path& at, std::string_view name) const {
@@ -126,25 +115,26 @@ void device_request_names::check(report& out, const field_path& at, std::string_
 void device_request_names::check(report& out, const field_path& at, const json::array* names) const {
   if (!fits(out, at, names, device_requests_max)) return;
   std::set<std::string_view> seen;
-  for_each_string(names, [&](std::size_t i, std::string_view name) {
-    check(out, at[i], name);
-    if (!seen.insert(name).second) out.duplicate(at[i], name);
-  });
+  for (const auto& [name_at, name] : strings_in(at, names)) {
+    check(out, name_at, name);
+    if (!seen.insert(name).second) out.duplicate(name_at, name);
+  }
 }
 
 void check_device_selectors(report& out, const field_path& at, const json::array* selectors) {
   if (!fits(out, at, selectors, entries_max)) return;
-  for_each(selectors, [&](std::size_t i, const json::object& selector) {
-    auto where = at[i];
+  for (const auto& [where, selector] : objects_in(at, selectors)) {
     auto cel = where / "cel";
-    if (absent(selector, "cel")) return out.required(cel);
     auto expression = api::string_at(selector, {"cel", "expression"});
-    if (expression.size() > expression_bytes_max) return out.too_long(cel / "expression", expression_bytes_max);
-    if (auto compiled = dra::selector::compile(expression); !compiled)
+    if (absent(selector, "cel"))
+      out.required(cel);
+    else if (expression.size() > expression_bytes_max)
+      out.too_long(cel / "expression", expression_bytes_max);
+    else if (auto compiled = dra::selector::compile(expression); !compiled)
       out.invalid_if_new(cel / "expression", expression, {compiled.error()});
     else if (compiled->too_complex())
       out.forbidden(cel / "expression", "too complex, exceeds cost limit");
-  });
+  }
 }
 
 void check_device_config(report& out, const field_path& at, const json::object& config) {
@@ -156,13 +146,12 @@ void check_device_config(report& out, const field_path& at, const json::object& 
 }
 
 void check_device_class(report& out, const json::object& body) {
-  static const json::object nothing;
-  auto* found = api::object_at(body, {"spec"});
-  auto& spec = found ? *found : nothing;
+  auto& spec = spec_of(body);
   check_device_selectors(out, spec_at / "selectors", api::array_at(spec, {"selectors"}));
   constexpr field_path config_at("spec.config");
   if (auto* list = api::array_at(spec, {"config"}); fits(out, config_at, list, entries_max))
-    for_each(list, [&](std::size_t i, const json::object& one) { check_device_config(out, config_at[i], one); });
+    for (const auto& [at, one] : objects_in(config_at, list))
+      check_device_config(out, at, one);
   if (auto name = api::string_at(spec, {"extendedResourceName"});
       !absent(spec, "extendedResourceName") && !is_extended_resource(name))
     out.invalid(spec_at / "extendedResourceName", name, "must be a valid extended resource name");

@@ -1,7 +1,6 @@
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include "policies/apiserver/registry/resource/device.hpp"
 #include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
-#include "policies/apiserver/registry/resource/resource_claim/resource_claim.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include <algorithm>
 
@@ -28,21 +27,19 @@ void check_allocation(report& out, const field_path& at, const json::object& all
   auto results_at = devices_at / "results", config_at = devices_at / "config";
   if (auto* results = api::array_at(allocation, {"devices", "results"});
       fits(out, results_at, results, device_requests_max))
-    for_each(results, [&](std::size_t i, const json::object& one) {
-      auto where = results_at[i];
+    for (const auto& [where, one] : objects_in(results_at, results)) {
       known.check(out, where / "request", api::string_at(one, {"request"}));
       check_driver_name(out, where / "driver", api::string_at(one, {"driver"}));
       check_pool_name(out, where / "pool", api::string_at(one, {"pool"}));
       check_device_label(out, where / "device", api::string_at(one, {"device"}));
       check_binding_conditions(out, where, one);
-    });
+    }
   if (auto* list = api::array_at(allocation, {"devices", "config"}); fits(out, config_at, list, configs_max))
-    for_each(list, [&](std::size_t i, const json::object& one) {
-      auto where = config_at[i];
+    for (const auto& [where, one] : objects_in(config_at, list)) {
       check_one_of(out, where / "source", api::string_at(one, {"source"}), {"FromClaim", "FromClass"});
       known.check(out, where / "requests", api::array_at(one, {"requests"}));
       check_device_config(out, where, one);
-    });
+    }
   if (auto* selector = api::object_at(allocation, {"nodeSelector"}))
     check_node_selector(out, at / "nodeSelector", *selector);
 }
@@ -56,11 +53,11 @@ void check_network_data(report& out, const field_path& at, const json::object& d
   auto* list = api::array_at(data, {"ips"});
   if (!fits(out, list_at, list, interface_addresses_max)) return;
   std::set<std::string_view> seen;
-  for_each_string(list, [&](std::size_t i, std::string_view address) {
+  for (const auto& [address_at, address] : strings_in(list_at, list)) {
     if (!parse_cidr(address))
-      out.invalid(list_at[i], address, "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)");
-    if (!seen.insert(address).second) out.duplicate(list_at[i], address);
-  });
+      out.invalid(address_at, address, "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)");
+    if (!seen.insert(address).second) out.duplicate(address_at, address);
+  }
 }
 
 void check_device_status(report& out, const field_path& at, const json::object& device, bool allocated) {
@@ -78,11 +75,9 @@ void check_device_status(report& out, const field_path& at, const json::object& 
 void check_users(report& out, const field_path& at, const json::object& body, const json::object& old) {
   auto* users = api::array_at(body, {"status", "reservedFor"});
   if (!users || users->empty() || !fits(out, at, users, users_max)) return;
-  for_each(users, [&](std::size_t i, const json::object& user) {
-    auto where = at[i];
+  for (const auto& [where, user] : objects_in(at, users))
     for (std::string_view name : {"resource", "name", "uid"})
       check_required(out, where, user, name);
-  });
   check_distinct(out, at, users, "uid");
   if (!api::object_at(body, {"status", "allocation"}))
     return out.forbidden(at, "may not be specified when `allocated` is not set");
@@ -98,24 +93,21 @@ void check_users(report& out, const field_path& at, const json::object& body, co
 } // namespace
 
 void check_resource_claim_status(report& out, const json::object& body, const json::object& old) {
-  static const json::object nothing;
-  auto* found = api::object_at(body, {"spec", "devices"});
-  const device_request_names known(found ? *found : nothing);
+  const device_request_names known(object_or_empty(body, {"spec", "devices"}));
   check_users(out, status_at / "reservedFor", body, old);
 
   auto* allocation = api::object_at(body, {"status", "allocation"});
   auto* before = api::find(old, {"status", "allocation"});
   std::set<std::string> allocated;
   if (allocation)
-    for_each(api::array_at(*allocation, {"devices", "results"}),
-             [&](std::size_t, const json::object& one) { allocated.insert(device_id(one)); });
-  auto list_at = status_at / "devices";
+    for (const auto& one : objects_in(api::array_at(*allocation, {"devices", "results"})))
+      allocated.insert(device_id(one));
   std::set<std::string> seen;
-  for_each(api::array_at(body, {"status", "devices"}), [&](std::size_t i, const json::object& device) {
+  for (const auto& [at, device] : objects_in(status_at / "devices", api::array_at(body, {"status", "devices"}))) {
     auto id = device_id(device);
-    check_device_status(out, list_at[i], device, allocated.contains(id));
-    if (!seen.insert(id).second) out.duplicate(list_at[i], id);
-  });
+    check_device_status(out, at, device, allocated.contains(id));
+    if (!seen.insert(id).second) out.duplicate(at, id);
+  }
   if (!allocation) return;
   if (before && before->is_object())
     check_immutable(out, status_at / "allocation", api::find(body, {"status", "allocation"}), before);

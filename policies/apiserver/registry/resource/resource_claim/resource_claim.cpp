@@ -1,6 +1,6 @@
-#include "policies/apiserver/registry/resource/resource_claim/resource_claim.hpp"
 #include "policies/api/list_at.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
+#include "policies/apiserver/registry/resource/resource_claim/device_claim.hpp"
 #include <set>
 
 namespace troupe::policies::kinds {
@@ -58,7 +58,7 @@ json::value claim_state(const row& r) {
   std::string out = deleted ? "deleted" : "";
   if (!api::object_at(r.body, {"status", "allocation"})) return json::value(deleted ? out : "pending");
   out += deleted ? ",allocated" : "allocated";
-  if (auto* users = array_at(r.body, {"status", "reservedFor"}); users && !users->empty()) out += ",reserved";
+  if (has_items(r.body, {"status", "reservedFor"})) out += ",reserved";
   return json::value(out);
 }
 

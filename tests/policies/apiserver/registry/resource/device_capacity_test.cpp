@@ -1,4 +1,4 @@
-#include "policies/apiserver/registry/resource/device_capacity.hpp"
+#include "policies/apiserver/registry/resource/device.hpp"
 #include "tests/policies/apiserver/validation/rule_table.hpp"
 
 namespace troupe::policies::validation {

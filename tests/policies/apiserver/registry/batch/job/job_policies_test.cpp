@@ -1,4 +1,4 @@
-#include "policies/apiserver/registry/batch/job/job_policies.hpp"
+#include "policies/apiserver/registry/batch/job/job.hpp"
 #include "tests/policies/apiserver/validation/rule_table.hpp"
 
 namespace troupe::policies::validation {
