@@ -4,16 +4,7 @@
 
 namespace troupe::policies::admission_policy {
 
-namespace {
-
 using webhooks::compile_expression, webhooks::outcome;
-
-const json::object& or_empty(const json::object* found) {
-  static const json::object none;
-  return found ? *found : none;
-}
-
-} // namespace
 
 bool is_own_type(const api::group_resource& type) noexcept {
   return type.group == group && !type.resource.ends_with("webhookconfigurations");
@@ -27,41 +18,36 @@ expressions::expressions(const json::object& spec, const cel::type_ptr& object, 
   if (spec.contains("paramKind")) of_conditions.push_back({"params", parameters});
   auto known = of_conditions;
   known.push_back({"variables", cel::object_type("kubernetes.variables", {})});
-  auto each_of = [&](std::string_view list, const std::function<void(const json::object&)>& act) {
-    for (const auto& entry : validation::objects_in(api::array_at(spec, {list})))
-      act(entry);
-  };
-  each_of("variables", [&](const json::object& entry) {
+  for (auto& entry : validation::objects_in(api::array_at(spec, {"variables"}))) {
     auto name = "variables." + std::string(api::string_at(entry, {"name"}));
     auto made = compile_expression(api::string_at(entry, {"expression"}), known, outcome::anything);
     known.push_back(
         {name, made.program ? std::make_shared<const cel::type>(made.program->result_type()) : cel::dyn_type()});
     variables.emplace_back(std::move(name), std::move(made));
-  });
+  }
   auto for_texts = known;
   std::erase_if(for_texts, [](auto& each) { return each.name.starts_with("authorizer"); });
-  each_of("validations", [&](const json::object& entry) {
+  for (auto& entry : validation::objects_in(api::array_at(spec, {"validations"}))) {
     validations.push_back(compile_expression(api::string_at(entry, {"expression"}), known, outcome::truth));
     messages.push_back(compile_expression(api::string_at(entry, {"messageExpression"}), for_texts, outcome::text));
-  });
-  each_of("auditAnnotations", [&](const json::object& entry) {
+  }
+  for (auto& entry : validation::objects_in(api::array_at(spec, {"auditAnnotations"})))
     annotations.push_back(compile_expression(api::string_at(entry, {"valueExpression"}), known, outcome::text_or_null));
-  });
-  each_of("mutations", [&](const json::object& entry) {
+  for (auto& entry : validation::objects_in(api::array_at(spec, {"mutations"}))) {
     const bool patch = api::string_at(entry, {"patchType"}) == "JSONPatch";
     const auto source = api::string_at(entry, {patch ? "jsonPatch" : "applyConfiguration", "expression"});
     mutations.push_back(compile_expression(source, known, patch ? outcome::json_patch : outcome::object));
-  });
+  }
 }
 
 policy::policy(api::object_ptr stored)
     : object(std::move(stored)), spec(object->spec()), compiled(spec),
       conditions(api::array_at(spec, {"matchConditions"}), compiled.of_conditions),
-      match(or_empty(api::object_at(spec, {"matchConstraints"})), "resourceRules") {}
+      match(validation::object_or_empty(spec, {"matchConstraints"}), "resourceRules") {}
 
 bound_policy::bound_policy(policy_ptr what, api::object_ptr by)
     : rules(std::move(what)), binding(std::move(by)),
-      match(or_empty(api::object_at(binding->spec(), {"matchResources"})), "resourceRules") {}
+      match(validation::object_or_empty(binding->spec(), {"matchResources"}), "resourceRules") {}
 
 const schema::descriptor* bound_policy::wanted_version(const webhooks::subject& of,
                                                        const schema::registry& types) const {

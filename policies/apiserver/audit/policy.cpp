@@ -49,31 +49,13 @@ bool matches(const rule& rule, const authorization::attributes& r) {
 } // namespace
 
 std::string_view text(level l) noexcept {
-  switch (l) {
-  case level::none:
-    return "None";
-  case level::metadata:
-    return "Metadata";
-  case level::request:
-    return "Request";
-  case level::request_response:
-    return "RequestResponse";
-  }
-  return "";
+  constexpr std::string_view names[] = {"None", "Metadata", "Request", "RequestResponse"};
+  return names[static_cast<std::size_t>(l)];
 }
 
 std::string_view text(stage s) noexcept {
-  switch (s) {
-  case stage::request_received:
-    return "RequestReceived";
-  case stage::response_started:
-    return "ResponseStarted";
-  case stage::response_complete:
-    return "ResponseComplete";
-  case stage::panic:
-    return "Panic";
-  }
-  return "";
+  constexpr std::string_view names[] = {"RequestReceived", "ResponseStarted", "ResponseComplete", "Panic"};
+  return names[static_cast<std::size_t>(s)];
 }
 
 verdict judge(const policy& p, const authorization::attributes& request) {

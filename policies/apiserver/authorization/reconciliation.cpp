@@ -1,5 +1,6 @@
 #include "policies/apiserver/authorization/reconciliation.hpp"
 #include "policies/apiserver/authorization/escalation.hpp"
+#include "policies/apiserver/defaulting/fill.hpp"
 #include <algorithm>
 
 namespace troupe::policies::authorization {
@@ -24,17 +25,12 @@ bool add_members(json::object& body, const json::object& expected, std::string_v
   return changed;
 }
 
-json::array& ensure_array(json::object& in, std::string_view member) {
-  auto& value = in[member];
-  return value.is_array() ? value.get_array() : value.emplace_array();
-}
-
 /// Adds the expected items of a list that are not there.
 bool add_items(json::object& body, const json::object& expected, std::string_view list) {
   auto* wanted = api::array_at(expected, {list});
   if (!wanted || wanted->empty()) return false;
   bool changed = false;
-  auto& present = ensure_array(body, list);
+  auto& present = defaulting::ensure_array(body, list);
   for (auto& item : *wanted)
     if (std::ranges::none_of(present, [&](auto& p) { return api::semantically_equal(p, item); })) {
       present.push_back(item);
@@ -46,7 +42,7 @@ bool add_items(json::object& body, const json::object& expected, std::string_vie
 bool add_rules(json::object& body, const json::object& expected) {
   auto missing = missing_rules(read_rules(body), read_rules(expected));
   if (missing.empty()) return false;
-  auto& rules = ensure_array(body, "rules");
+  auto& rules = defaulting::ensure_array(body, "rules");
   auto list = [](const std::vector<std::string>& items) { return json::array(items.begin(), items.end()); };
   for (auto& rule : missing) {
     json::object next{{"verbs", list(rule.verbs)}};

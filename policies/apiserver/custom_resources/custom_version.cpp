@@ -6,9 +6,9 @@
 #include "policies/apiserver/custom_resources/field_types.hpp"
 #include "policies/apiserver/custom_resources/pruning.hpp"
 #include "policies/apiserver/custom_resources/published.hpp"
-#include "policies/apiserver/custom_resources/rule_check.hpp"
-#include "policies/apiserver/custom_resources/rule_compiler.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include "policies/apiserver/printing/cells.hpp"
+#include "policies/apiserver/validation/fields.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/text/base64.hpp"
@@ -109,8 +109,7 @@ bool holds(const api::object& definition, std::string_view condition) {
 
 struct custom_version::compiled {
   static structural with_rules(const json::object* document) {
-    static const json::object nothing;
-    auto out = read_schema(document ? *document : nothing);
+    auto out = read_schema(document ? *document : validation::no_object);
     compile_rules(out);
     return out;
   }

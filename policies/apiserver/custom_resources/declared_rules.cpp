@@ -1,8 +1,7 @@
 #include "policies/apiserver/custom_resources/constraints.hpp"
+#include "policies/apiserver/custom_resources/definition_rules.hpp"
 #include "policies/apiserver/custom_resources/pruning.hpp"
-#include "policies/apiserver/custom_resources/rule_check.hpp"
-#include "policies/apiserver/custom_resources/rule_compiler.hpp"
-#include "policies/apiserver/custom_resources/schema_rules.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 #include "policies/apiserver/custom_resources/definition_rules.hpp"
 #include "policies/api/list_index.hpp"
-#include "policies/apiserver/custom_resources/rule_compiler.hpp"
-#include "policies/apiserver/custom_resources/schema_rules.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include "policies/apiserver/printing/cells.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
 #include "policies/text/strings.hpp"

@@ -1,4 +1,3 @@
-#include "policies/apiserver/custom_resources/rule_check.hpp"
 #include "policies/apiserver/custom_resources/constraints.hpp"
 #include "policies/apiserver/custom_resources/former_values.hpp"
 #include "policies/apiserver/validation/report.hpp"

@@ -1,5 +1,5 @@
-#include "policies/apiserver/custom_resources/rule_compiler.hpp"
 #include "policies/api/schema/decode.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

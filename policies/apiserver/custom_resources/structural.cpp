@@ -1,4 +1,5 @@
 #include "policies/apiserver/custom_resources/structural.hpp"
+#include "policies/apiserver/validation/fields.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -29,9 +30,8 @@ std::unique_ptr<structural> read_below(const json::object& from, std::string_vie
 
 std::vector<structural> read_alternatives(const json::object& from, std::string_view name) {
   std::vector<structural> out;
-  if (auto* list = api::array_at(from, {name}))
-    for (auto& each : *list)
-      if (each.is_object()) out.push_back(read_level(each.get_object()));
+  for (auto& each : validation::objects_in(api::array_at(from, {name})))
+    out.push_back(read_level(each));
   return out;
 }
 
@@ -72,9 +72,8 @@ structural read_level(const json::object& from) {
   out.items = read_below(from, "items");
   auto list = api::string_at(from, {"x-kubernetes-list-type"});
   out.list = list == "map" ? cel::list_type::map : list == "set" ? cel::list_type::set : cel::list_type::atomic;
-  if (auto* keys = api::array_at(from, {"x-kubernetes-list-map-keys"}))
-    for (auto& key : *keys)
-      if (key.is_string()) out.keys.emplace_back(key.get_string());
+  for (auto key : validation::strings_in(api::array_at(from, {"x-kubernetes-list-map-keys"})))
+    out.keys.emplace_back(key);
   read_constraints(from, out);
   return out;
 }

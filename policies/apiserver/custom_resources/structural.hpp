@@ -73,4 +73,11 @@ struct member_path {
 [[nodiscard]] tl::expected<member_path, std::string> parse_member_path(std::string_view text,
                                                                        const structural* schema = nullptr);
 
+/// Compiles the rules of `x-kubernetes-validations` at all levels, each for the type that the schema has there.
+/// A compile error is stored with its rule.
+void compile_rules(structural& root);
+
+/// How many values of this schema fit into one request.
+[[nodiscard]] std::uint64_t most_in_a_request(const structural& of);
+
 } // namespace troupe::policies::custom_resources

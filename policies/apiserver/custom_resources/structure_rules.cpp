@@ -1,4 +1,4 @@
-#include "policies/apiserver/custom_resources/schema_rules.hpp"
+#include "policies/apiserver/custom_resources/definition_rules.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>

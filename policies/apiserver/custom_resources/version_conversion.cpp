@@ -2,6 +2,7 @@
 #include "policies/api/document_text.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/custom_resources/pruning.hpp"
+#include "policies/apiserver/validation/fields.hpp"
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/webhook_client.hpp"
 #include <fmt/format.h>
@@ -11,9 +12,7 @@ namespace troupe::policies::custom_resources {
 namespace {
 
 const json::object& conversion_of(const schema::descriptor& type) {
-  static const json::object none;
-  auto* found = api::object_at(version_of(type).definition().spec(), {"conversion"});
-  return found ? *found : none;
+  return validation::object_or_empty(version_of(type).definition().spec(), {"conversion"});
 }
 
 bool is_in_version(const schema::descriptor& type, const json::object& body) {

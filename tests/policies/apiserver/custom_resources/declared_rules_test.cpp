@@ -1,4 +1,4 @@
-#include "policies/apiserver/custom_resources/schema_rules.hpp"
+#include "policies/apiserver/custom_resources/definition_rules.hpp"
 #include "tests/policies/apiserver/custom_resources/definitions.hpp"
 
 namespace troupe::policies::custom_resources {

@@ -1,6 +1,6 @@
 #pragma once
 #include "policies/apiserver/custom_resources/custom_version.hpp"
-#include "policies/apiserver/custom_resources/rule_compiler.hpp"
+#include "policies/apiserver/custom_resources/structural.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "policies/apiserver/custom_resources/rule_check.hpp"
+#include "policies/apiserver/custom_resources/constraints.hpp"
 #include "tests/policies/apiserver/custom_resources/definitions.hpp"
 
 namespace troupe::policies::custom_resources {
