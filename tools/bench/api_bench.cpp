@@ -1,9 +1,7 @@
-#include "tools/bench/api_bench.hpp"
 #include "tools/bench/bench_namespace.hpp"
+#include "tools/bench/benchmarks.hpp"
 #include "tools/bench/closed_loop.hpp"
 #include "tools/bench/interrupt.hpp"
-#include "tools/bench/loop_report.hpp"
-#include "tools/bench/machine.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/bench/watch_loop.hpp"
 #include <algorithm>

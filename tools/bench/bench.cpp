@@ -1,10 +1,5 @@
 #include "tools/bench/bench.hpp"
-#include "tools/bench/api_bench.hpp"
-#include "tools/bench/etcd_bench.hpp"
-#include "tools/bench/hollow_bench.hpp"
-#include "tools/bench/idle_bench.hpp"
-#include "tools/bench/pods_bench.hpp"
-#include "tools/bench/startup_bench.hpp"
+#include "tools/bench/benchmarks.hpp"
 #include "tools/options/output.hpp"
 #include <CLI/CLI.hpp>
 #include <memory>

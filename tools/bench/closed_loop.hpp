@@ -2,6 +2,7 @@
 #include "tools/bench/histogram.hpp"
 #include "tools/bench/lane.hpp"
 #include "tools/bench/load_plan.hpp"
+#include "tools/bench/report.hpp"
 #include "tools/bench/request_pattern.hpp"
 #include <chrono>
 #include <functional>
@@ -35,5 +36,24 @@ struct loop_result {
 /// times a second, on the calling thread.
 [[nodiscard]] loop_result run_closed_loop(const dialer& to, const request_pattern& what, const loop_options& options,
                                           const std::function<void(std::uint64_t answered)>& tell);
+
+/// CPU time and memory of the server's processes over one measurement, from its construction on.
+class server_processes {
+public:
+  explicit server_processes(const std::vector<int>& pids) : pids_(pids), before_(cpu()) {}
+  /// `operations` 0: the time for one is not told.
+  void report(section& to, double seconds, std::uint64_t operations = 0) const;
+
+private:
+  [[nodiscard]] double cpu() const;
+  const std::vector<int>& pids_;
+  double before_;
+};
+
+/// Count, rate, latencies, client CPU and errors of a closed loop.
+void add_loop(section& to, const loop_result& got);
+
+/// As many descriptors as the system allows: watches and clients may each have a connection.
+void raise_file_limit();
 
 } // namespace troupe::tools::bench

@@ -1,4 +1,4 @@
-#include "tools/bench/machine.hpp"
+#include "tools/bench/benchmarks.hpp"
 #include "tools/bench/load_plan.hpp"
 #include <chrono>
 #include <cstdio>

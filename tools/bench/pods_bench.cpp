@@ -1,8 +1,7 @@
-#include "tools/bench/pods_bench.hpp"
 #include "tools/bench/bench_namespace.hpp"
+#include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
 #include "tools/bench/interrupt.hpp"
-#include "tools/bench/machine.hpp"
 #include "tools/bench/pod_phases.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/bench/request_pattern.hpp"
@@ -17,7 +16,6 @@ namespace {
 using clock = std::chrono::steady_clock;
 using failure = tl::unexpected<std::string>;
 using done = tl::expected<void, std::string>;
-
 
 class pods_session {
 public:

@@ -1,6 +1,5 @@
 #include "tools/chaos/command.hpp"
 #include "policies/diagnostics/chaos/minimize.hpp"
-#include "tools/chaos/live/hold.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/live_run.hpp"
 #include "tools/chaos/orders.hpp"

@@ -1,8 +1,8 @@
 #include "tools/chaos/orders.hpp"
 #include "net/http/target.hpp"
 #include "policies/diagnostics/chaos/scenario.hpp"
+#include "tools/chaos/live/given.hpp"
 #include "tools/chaos/live/keeper.hpp"
-#include "tools/chaos/live/order_path.hpp"
 #include "tools/chaos/live/status.hpp"
 #include "tools/troupe/run.hpp"
 #include <algorithm>

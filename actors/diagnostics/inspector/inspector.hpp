@@ -10,8 +10,8 @@
 #include "policies/metrics/interface/history.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
-#include <memory>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
@@ -132,5 +132,16 @@ struct inspector_state {
 /// `inspector(self, directory, config)`. One in each process.
 inspector_actor::behavior_type inspector(inspector_state::self_pointer self, directory::directory_actor directory,
                                          inspector_config config);
+
+/// Asks an actor of that kind for its state. What `then` gets has a "state", or a "stateError" that says why not.
+void ask_state(inspector_state::self_pointer self, const caf::actor& target, const std::string& kind,
+               caf::timespan timeout, inspector_state::on_answer then);
+
+/// An actor of this process; null if it has ended.
+[[nodiscard]] caf::actor living_actor(inspector_state::self_pointer self, std::uint64_t id);
+
+/// Asks the store of this process for its shards: "shards" is a list of the state of each member.
+void ask_store(inspector_state::self_pointer self, const caf::actor& store, const caf::actor& shards,
+               caf::timespan timeout, inspector_state::on_answer then);
 
 } // namespace troupe::actors::inspector

@@ -1,11 +1,12 @@
 #include "actors/diagnostics/inspector/inspector.hpp"
-#include "actors/diagnostics/inspector/states.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/insight.hpp"
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vitals.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
+#include <caf/actor_clock.hpp>
 #include <fstream>
 #include <sstream>
 #include <unistd.h>
@@ -187,6 +188,30 @@ void inspector_state::describe_store(on_answer then) {
           if (api::int_at(member, {"shard"}) == shard) member.get_object()["syncs"] = document(counts);
     then(std::move(out));
   });
+}
+
+// The load of the last hours, for plots.
+
+namespace {
+
+policies::metrics::load_history::moment moment_of(inspector_state::self_pointer self) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(self->clock().now().time_since_epoch());
+}
+
+} // namespace
+
+void inspector_state::note_load() {
+  history.add(moment_of(self), config.read_load());
+  self->delayed_send(self, history.pause(), tick_atom::value);
+}
+
+api::json::object inspector_state::history_of(const api::json::object& question) const {
+  constexpr auto longest = std::chrono::duration_cast<std::chrono::minutes>(policies::metrics::load_history::kept);
+  std::chrono::minutes span(api::int_at(question, {"minutes"}));
+  auto out = history.document(moment_of(self), span.count() > 0 ? std::min(span, longest) : longest);
+  out["node"] = config.node_id;
+  out["name"] = config.node_name;
+  return out;
 }
 
 } // namespace troupe::actors::inspector

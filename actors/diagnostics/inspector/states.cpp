@@ -1,5 +1,5 @@
-#include "actors/diagnostics/inspector/states.hpp"
 #include "actors/cluster/interface/links.hpp"
+#include "actors/diagnostics/inspector/inspector.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/probe.hpp"

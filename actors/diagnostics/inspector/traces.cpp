@@ -1,5 +1,4 @@
 #include "actors/diagnostics/inspector/inspector.hpp"
-#include "actors/diagnostics/inspector/states.hpp"
 #include "actors/framework/api_client/interface.hpp"
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/informer/interface.hpp"

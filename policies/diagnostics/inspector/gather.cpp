@@ -2,8 +2,7 @@
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/views/admissionregistration_v1.hpp"
-#include "policies/diagnostics/inspector/taint_trouble.hpp"
-#include "policies/diagnostics/inspector/webhook_trouble.hpp"
+#include "policies/diagnostics/inspector/why.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/tree.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include <algorithm>
 #include <map>
 #include <set>

@@ -7,8 +7,6 @@
 #include "policies/api/views/batch_v1.hpp"
 #include "policies/api/views/discovery_v1.hpp"
 #include "policies/apiserver/interface/missing.hpp"
-#include "policies/diagnostics/inspector/taint_trouble.hpp"
-#include "policies/diagnostics/inspector/webhook_trouble.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>

@@ -56,4 +56,19 @@ struct reason {
 /// True for an object that is as it is wished: nobody needs to ask what blocks it.
 [[nodiscard]] bool settled(const api::json::object& object);
 
+/// Whether a pod waits for a node and its scheduler blames taints. It does not tell which: not everybody may know.
+[[nodiscard]] bool waits_for_taints(corev1::pod pod);
+
+/// The node's taints that keep the pod away, as `kubectl taint` writes them: "key=value:NoSchedule".
+[[nodiscard]] std::vector<std::string> taints_against(corev1::pod pod, corev1::node node);
+
+/// The webhook that could not be called, by the conditions and events of a workload; empty if there is none.
+[[nodiscard]] std::string failed_webhook(const api::json::object& object, const std::vector<api::json::object>& events);
+
+/// Whether the pods of a workload are those behind the Service.
+[[nodiscard]] bool runs_pods_of(const api::json::object& workload, const api::json::object& service);
+
+/// Which configuration stands in the way of the object's pods, and whether they are the webhook's own.
+[[nodiscard]] reason webhook_reason(const api::json::object& object, const webhook_evidence& webhook);
+
 } // namespace troupe::policies::inspection

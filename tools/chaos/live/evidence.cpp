@@ -1,6 +1,5 @@
 #include "tools/chaos/live/evidence.hpp"
 #include "policies/diagnostics/chaos/objects.hpp"
-#include "tools/chaos/live/watched_types.hpp"
 #include <algorithm>
 #include <optional>
 

@@ -1,11 +1,22 @@
 #pragma once
 #include "tools/chaos/live/watch_record.hpp"
+#include <cstddef>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
 /// What must hold, of what clients were answered and watches told.
 namespace troupe::tools::chaos::live {
+
+struct watched_type {
+  std::string_view name, path; ///< as in the store's keys; of the API, all namespaces
+};
+inline constexpr watched_type watched_types[] = {{"configmaps", "/api/v1/configmaps"},
+                                                 {"pods", "/api/v1/pods"},
+                                                 {"deployments.apps", "/apis/apps/v1/deployments"},
+                                                 {"replicasets.apps", "/apis/apps/v1/replicasets"}};
+inline constexpr std::size_t config_maps_type = 0, pods_type = 1, deployments_type = 2, replica_sets_type = 3;
 
 /// What the ledger is told at the end.
 struct written {

@@ -1,8 +1,7 @@
 #include "net/http/loop.hpp"
-#include "tools/client/api_client.hpp"
 #include "tools/chaos/live/live_run.hpp"
-#include "tools/chaos/live/load_space.hpp"
 #include "tools/chaos/report/interrupt.hpp"
+#include "tools/client/api_client.hpp"
 #include <fmt/format.h>
 
 // The cluster of a run that makes none, and the place for the load in any.

@@ -1,4 +1,5 @@
 #include "tools/chaos/live/given.hpp"
+#include "net/http/target.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -85,6 +86,16 @@ tl::expected<std::vector<node_order>, std::string> orders_of(const policies::cha
     case fault_kind::bit_rot: break;
   }
   return failure("a node cannot inject this fault into itself");
+}
+
+std::string order_path(const node_order& o) {
+  using net::http::percent_encode;
+  auto out = fmt::format("/troupe/v1/chaos/faults?fault={}&node={}&for={}", percent_encode(o.fault),
+                         percent_encode(o.node), o.for_ms);
+  if (o.by_ms != 0) out += fmt::format("&by={}", o.by_ms);
+  if (!o.actor.empty()) out += "&actor=" + percent_encode(o.actor);
+  if (!o.others.empty()) out += "&other=" + percent_encode(o.others);
+  return out;
 }
 
 } // namespace troupe::tools::chaos::live

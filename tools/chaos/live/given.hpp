@@ -1,10 +1,21 @@
 #pragma once
 #include "policies/diagnostics/chaos/scenario.hpp"
-#include "tools/chaos/live/order_path.hpp"
+#include <cstdint>
+#include <string>
 #include <vector>
 
 /// Scenarios on a cluster that is there already: its nodes stand for those of the scenario, and break themselves.
 namespace troupe::tools::chaos::live {
+
+/// What a node is to do to itself, as the API takes it. Names are those of the cluster.
+struct node_order {
+  std::string fault, node;
+  std::uint64_t for_ms = 0;
+  std::int64_t by_ms = 0; ///< of a loss: percent
+  std::string actor;
+  std::string others; ///< whom it is to lose, with commas between; empty: all
+};
+[[nodiscard]] std::string order_path(const node_order& o);
 
 struct place {
   std::string name, address;

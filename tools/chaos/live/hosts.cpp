@@ -3,8 +3,8 @@
 #include "net/owned/process.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "tools/bench/load_plan.hpp"
-#include "tools/chaos/live/bystanders.hpp"
 #include "tools/chaos/live/keeper.hpp"
+#include "tools/chaos/live/layout.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
 #include <chrono>

@@ -8,6 +8,7 @@
 #include "tools/options/output.hpp"
 #include "tools/options/text_file.hpp"
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
@@ -168,6 +169,19 @@ int heal(const std::string& format, api::json::object document) {
   if (as_document) fmt::print("{}", document_text(document, format));
   else if (healed.empty() && status == 0) fmt::print("nothing to clean up from live runs on this machine\n");
   return status;
+}
+
+int hold(std::int64_t pid, std::uint64_t ms) {
+  // Whoever ended this one now would leave the other one asleep.
+  for (int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE, SIGQUIT}) std::signal(number, SIG_IGN);
+  const auto parent = net::owned::process::verified(pid, [&] { return ::getppid() == pid; });
+  if (!parent) {
+    fmt::print(stderr, "Error: only a child process can pause its parent\n");
+    return 2;
+  }
+  if (!parent->signal(SIGSTOP)) return 1;
+  parent->wait(std::chrono::milliseconds(ms));
+  return parent->signal(SIGCONT) || errno == ESRCH ? 0 : 1;
 }
 
 } // namespace troupe::tools::chaos::live

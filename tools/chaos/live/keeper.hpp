@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "tools/chaos/live/state.hpp"
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -27,5 +28,9 @@ inline constexpr const char* state_folder = "/run/troupe-chaos";
 /// Clears up after runs whose harness does not run any more. Returns the exit status.
 /// JSON and YAML output also contains the members of `document`.
 [[nodiscard]] int heal(const std::string& format, api::json::object document);
+
+/// Makes the process that has started this one stand still for so long; a process can't wake itself. Ends with it,
+/// whatever comes first. Answers an exit status.
+[[nodiscard]] int hold(std::int64_t pid, std::uint64_t ms);
 
 } // namespace troupe::tools::chaos::live

@@ -29,4 +29,11 @@ using words = std::vector<std::string>;
 [[nodiscard]] std::vector<words> unplug_commands(std::string_view id, std::uint64_t node);
 [[nodiscard]] words within(std::string_view name_space, const words& command);
 
+// A process, a file, a mount, a route and an nftables table that are on each host of a live run and do not belong to
+// Troupe. No fault may make a node touch them. Both commands run on the host, with a directory for the files.
+
+[[nodiscard]] std::vector<std::string> create_bystanders_command(const std::string& directory);
+/// The command prints the bystanders that are missing or changed, and nothing if all are intact.
+[[nodiscard]] std::vector<std::string> check_bystanders_command(const std::string& directory);
+
 } // namespace troupe::tools::chaos::live

@@ -1,8 +1,8 @@
 #include "tools/chaos/live/live_run.hpp"
 #include "net/http/loop.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
-#include "tools/client/endpoint.hpp"
 #include "tools/chaos/report/interrupt.hpp"
+#include "tools/client/endpoint.hpp"
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -246,6 +246,30 @@ tl::expected<report, std::string> live_run::run() {
 
 std::int64_t revision_of(const api::json::object& o) {
   return std::strtoll(std::string(api::string_at(o, {"metadata", "resourceVersion"}, "0")).c_str(), nullptr, 10);
+}
+
+// Faults that nodes carry out on themselves, as `troupe chaos inject` asks for them.
+
+namespace {
+
+constexpr std::uint64_t repeat_ms = 300;
+
+} // namespace
+
+/// Until a server has passed it on, or its time is over. It ends by itself.
+void live_run::order(node_order what, const std::string& text, std::uint64_t until_ms) {
+  if (now_ms() + repeat_ms > until_ms) return skip(text + ": no API server could forward it in time");
+  what.for_ms = until_ms - now_ms();
+  request ask{.method = "POST", .path = order_path(what), .body = "{}", .limit = std::chrono::milliseconds(2'000)};
+  // A node with a server needs no link to hear it.
+  auto server = any_server();
+  for (std::size_t n = 0; n < servers_->size(); ++n)
+    if (nodes_[n].name == what.node && chance_.percent(70)) server = n;
+  servers_->call(server, std::move(ask), [=, this](const reply& r) {
+    if (r.ok() || (r.code == 0 && r.sent)) return; // What may have been heard is not said twice.
+    if (r.code == 400) return skip(fmt::format("{}: {}", text, api::string_at(r.body, {"message"})));
+    at(now_ms() + repeat_ms, [=, this] { order(what, text, until_ms); });
+  });
 }
 
 } // namespace troupe::tools::chaos::live

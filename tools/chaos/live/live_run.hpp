@@ -6,13 +6,22 @@
 #include "tools/chaos/live/evidence.hpp"
 #include "tools/chaos/live/given.hpp"
 #include "tools/chaos/live/hosts.hpp"
-#include "tools/chaos/live/past.hpp"
 #include "tools/chaos/live/rest.hpp"
+#include "tools/chaos/live/watch_record.hpp"
 #include "tools/chaos/report/report.hpp"
 #include <map>
 #include <set>
+#include <string>
 
 namespace troupe::tools::chaos::live {
+
+// Where the load of a run is in the API: what it does belongs to nobody else.
+
+inline const std::string load_namespace = "chaos-load", load_path = "/api/v1/namespaces/" + load_namespace,
+                         config_maps_path = load_path + "/configmaps", pods_path = load_path + "/pods",
+                         apps_path = "/apis/apps/v1/namespaces/" + load_namespace,
+                         deployments_path = apps_path + "/deployments",
+                         config_map_keys = "/registry/configmaps/" + load_namespace + "/";
 
 struct live_options {
   /// What pods run, if they are containers: an archive, or the name of an image that a running cluster gets by itself.

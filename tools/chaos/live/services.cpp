@@ -1,7 +1,6 @@
-#include "tools/client/endpoint.hpp"
 #include "tools/chaos/live/live_run.hpp"
-#include "tools/chaos/live/load_space.hpp"
 #include "tools/chaos/live/pods.hpp"
+#include "tools/client/endpoint.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 

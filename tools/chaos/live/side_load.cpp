@@ -1,5 +1,4 @@
 #include "tools/chaos/live/live_run.hpp"
-#include "tools/chaos/live/load_space.hpp"
 #include "tools/chaos/live/pods.hpp"
 #include <fmt/format.h>
 

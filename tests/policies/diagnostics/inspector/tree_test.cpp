@@ -1,4 +1,4 @@
-#include "policies/diagnostics/inspector/tree.hpp"
+#include "policies/diagnostics/inspector/table.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::inspection {

@@ -1,5 +1,5 @@
 #include "net/process/process.hpp"
-#include "tools/chaos/live/bystanders.hpp"
+#include "tools/chaos/live/layout.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::chaos::live {

@@ -1,4 +1,4 @@
-#include "tools/chaos/live/containers.hpp"
+#include "tools/chaos/live/rest.hpp"
 #include <gmock/gmock.h>
 
 namespace troupe::tools::chaos::live {

@@ -1,6 +1,5 @@
 #include "tools/chaos/live/evidence.hpp"
 #include "policies/api/json.hpp"
-#include "tools/chaos/live/watched_types.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "tools/chaos/live/past.hpp"
+#include "tools/chaos/live/watch_record.hpp"
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

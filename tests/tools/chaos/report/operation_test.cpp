@@ -1,4 +1,4 @@
-#include "tools/chaos/report/operation.hpp"
+#include "tools/chaos/report/report.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools::chaos {
