@@ -6,13 +6,11 @@
 namespace troupe::tools::chaos {
 
 namespace apiserver = actors::apiserver;
-namespace json = api::json;
 using policies::chaos::autoscaled;
 
 namespace {
 
-const apiserver::resource_path scaled_deployments{"apps", "v1", "deployments"},
-    autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
+const apiserver::resource_path autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
 
 struct constant_load {
   const char* name;
@@ -21,25 +19,16 @@ struct constant_load {
 /// Half of the request is aimed at.
 constexpr constant_load constant_loads[] = {{"above", "80m,8Mi"}, {"within", "48m,8Mi"}, {"below", "10m,8Mi"}};
 
-json::object headed_scaled(std::string_view api_version, std::string_view kind, const std::string& name) {
-  return {{"apiVersion", api_version}, {"kind", kind}, {"metadata", {{"name", name}, {"namespace", "default"}}}};
-}
-
 json::object loaded_deployment(const std::string& name, const char* usage) {
-  auto out = headed_scaled("apps/v1", "Deployment", name);
-  json::object labels{{"app", name}}, pod_spec;
-  pod_spec["containers"].emplace_array().push_back(
-      json::object{{"name", "main"}, {"image", "load:1"}, {"resources", {{"requests", {{"cpu", "100m"}}}}}});
-  json::object pod{{"metadata", {{"labels", labels}, {"annotations", {{"troupe.dev/hollow-usage", usage}}}}},
-                   {"spec", std::move(pod_spec)}};
-  out["spec"] = json::object{
-      {"replicas", autoscaled::least}, {"selector", {{"matchLabels", labels}}}, {"template", std::move(pod)}};
-  return out;
+  auto container = main_container("load:1");
+  api::ensure_object(container, {"resources", "requests"})["cpu"] = "100m";
+  auto pod = app_template(name, std::move(container));
+  api::ensure_object(pod, {"metadata", "annotations"})["troupe.dev/hollow-usage"] = usage;
+  return replicated("Deployment", name, "default", autoscaled::least, std::move(pod));
 }
 
 /// It shrinks after one minute instead of five, so that a run comes to rest in time.
 json::object autoscaler_of(const std::string& name) {
-  auto out = headed_scaled("autoscaling/v2", "HorizontalPodAutoscaler", name);
   json::object half{{"type", "Utilization"}, {"averageUtilization", 50}};
   json::object spec{{"minReplicas", autoscaled::least},
                     {"maxReplicas", autoscaled::most},
@@ -47,8 +36,7 @@ json::object autoscaler_of(const std::string& name) {
                     {"behavior", {{"scaleDown", {{"stabilizationWindowSeconds", 60}}}}}};
   spec["metrics"].emplace_array().push_back(
       json::object{{"type", "Resource"}, {"resource", {{"name", "cpu"}, {"target", std::move(half)}}}});
-  out["spec"] = std::move(spec);
-  return out;
+  return manifest("autoscaling/v2", "HorizontalPodAutoscaler", name, "default", std::move(spec));
 }
 
 } // namespace
@@ -58,8 +46,8 @@ void simulated_run::place_autoscalers() {
   for (std::uint32_t n = 0; n < load.sets; ++n)
     for (auto& l : constant_loads) {
       auto name = fmt::format("{}-{}", l.name, n);
-      insist(apiserver::create(apiserver::admin(), scaled_deployments, loaded_deployment(name, l.usage)));
-      insist(apiserver::create(apiserver::admin(), autoscalers, autoscaler_of(name)));
+      create_object(deployments, loaded_deployment(name, l.usage));
+      create_object(autoscalers, autoscaler_of(name));
       at(begin_ms_ + load.every_ms / 2 + chance_.below(load.every_ms), [this, name] { scale_by_hand(name); });
     }
 }
@@ -68,19 +56,17 @@ void simulated_run::place_autoscalers() {
 void simulated_run::scale_by_hand(const std::string& name) {
   auto size = static_cast<std::int64_t>(1 + chance_.below(autoscaled::most + 2));
   insist(apiserver::strategic_patch(
-      apiserver::admin(), scaled_deployments, {"default", name},
+      apiserver::admin(), deployments, {"default", name},
       json::object{{"metadata", {{"annotations", {{autoscaled::by_hand, fmt::format("{} ({})", size, ++tokens_)}}}}},
                    {"spec", {{"replicas", size}}}}));
-  auto every = scenario_.load.autoscalers.every_ms;
-  at(now_ms() + every / 2 + chance_.below(every), [this, name] { scale_by_hand(name); });
+  after_about(scenario_.load.autoscalers.every_ms, [this, name] { scale_by_hand(name); });
 }
 
 void simulated_run::autoscalers_waiting(std::vector<std::string>& out) const {
   for (std::uint32_t n = 0; begin_ms_ > 0 && n < scenario_.load.autoscalers.sets; ++n)
     for (auto& l : constant_loads) {
       auto name = fmt::format("{}-{}", l.name, n);
-      auto* stored = history_.last("/registry/deployments.apps/default/" + name);
-      auto* d = stored ? document(stored->key, stored->value.get()) : nullptr;
+      auto* d = stored("deployments.apps", name);
       auto set = d ? api::string_at(*d, {"metadata", "annotations", autoscaled::by_hand}) : std::string_view();
       auto wanted = autoscaled::size_at_rest(*autoscaled::load_of(name),
                                              set.empty() ? autoscaled::least : std::stoll(std::string(set)));

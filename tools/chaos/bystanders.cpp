@@ -5,23 +5,16 @@
 namespace troupe::tools::chaos {
 
 namespace apiserver = actors::apiserver;
-namespace json = api::json;
 
 namespace {
 
-struct written {
+struct user_object {
   apiserver::resource_path type;
   json::object body;
 };
 
-json::object headed(std::string_view api_version, std::string_view kind, const std::string& name, bool in_namespace) {
-  json::object out{{"apiVersion", api_version}, {"kind", kind}, {"metadata", json::object{{"name", name}}}};
-  if (in_namespace) out["metadata"].as_object()["namespace"] = "default";
-  return out;
-}
-
 json::object endpoints(const std::string& name) {
-  auto out = headed("v1", "Endpoints", name, true);
+  auto out = manifest("v1", "Endpoints", name, "default");
   out["subsets"] = json::parse(R"([{"addresses":[{"ip":"192.0.2.7"}],"ports":[{"port":5432,"protocol":"TCP"}]}])");
   return out;
 }
@@ -32,21 +25,21 @@ void own(json::object& body, std::string_view api_version, std::string_view kind
 }
 
 /// What looks like the work of a controller that has forgotten to tidy up.
-std::vector<written> written_by_hand(std::uint32_t number) {
+std::vector<user_object> written_by_hand(std::uint32_t number) {
   auto name = fmt::format("by-hand-{}", number);
   const apiserver::resource_path endpoint_type{"", "v1", "endpoints"};
-  std::vector<written> out;
+  std::vector<user_object> out;
   // Endpoints without a service, as a lock, and of a service without a selector.
   out.push_back({endpoint_type, endpoints(name + "-alone")});
-  out.push_back({endpoint_type, headed("v1", "Endpoints", name + "-lock", true)});
+  out.push_back({endpoint_type, manifest("v1", "Endpoints", name + "-lock", "default")});
   out.back().body["metadata"].as_object()["annotations"] =
       json::object{{"control-plane.alpha.kubernetes.io/leader", "{}"}};
-  out.push_back({{"", "v1", "services"}, headed("v1", "Service", name, true)});
+  out.push_back({{"", "v1", "services"}, manifest("v1", "Service", name, "default")});
   out.back().body["spec"] = json::parse(R"({"ports":[{"port":80}]})");
   out.push_back({endpoint_type, endpoints(name)});
   // A slice that another controller looks after.
   out.push_back({{"discovery.k8s.io", "v1", "endpointslices"},
-                 headed("discovery.k8s.io/v1", "EndpointSlice", name + "-slice", true)});
+                 manifest("discovery.k8s.io/v1", "EndpointSlice", name + "-slice", "default")});
   auto& slice = out.back().body;
   slice["metadata"].as_object()["labels"] =
       json::object{{"kubernetes.io/service-name", name}, {"endpointslice.kubernetes.io/managed-by", "people"}};
@@ -54,15 +47,14 @@ std::vector<written> written_by_hand(std::uint32_t number) {
   slice["endpoints"].emplace_array();
   slice["ports"].emplace_array();
   // Owners that nobody here can look up: of a type that is not served, and in a namespace that is not said.
-  out.push_back({config_maps, headed("v1", "ConfigMap", name + "-of-widget", true)});
+  out.push_back({config_maps, manifest("v1", "ConfigMap", name + "-of-widget", "default")});
   own(out.back().body, "example.com/v1", "Widget");
   out.push_back({{"rbac.authorization.k8s.io", "v1", "clusterroles"},
-                 headed("rbac.authorization.k8s.io/v1", "ClusterRole", name, false)});
+                 manifest("rbac.authorization.k8s.io/v1", "ClusterRole", name)});
   own(out.back().body, "v1", "ConfigMap");
   out.back().body["rules"].emplace_array();
-  out.push_back({{"", "v1", "serviceaccounts"}, headed("v1", "ServiceAccount", name, true)});
-  out.push_back({{"coordination.k8s.io", "v1", "leases"}, headed("coordination.k8s.io/v1", "Lease", name, false)});
-  out.back().body["metadata"].as_object()["namespace"] = "kube-node-lease";
+  out.push_back({{"", "v1", "serviceaccounts"}, manifest("v1", "ServiceAccount", name, "default")});
+  out.push_back({{"coordination.k8s.io", "v1", "leases"}, manifest("coordination.k8s.io/v1", "Lease", name, "kube-node-lease")});
   return out;
 }
 
@@ -74,19 +66,12 @@ void simulated_run::place_bystanders() {
       api::object_key key{std::string(api::string_at(w.body, {"metadata", "namespace"})),
                           std::string(api::string_at(w.body, {"metadata", "name"}))};
       handwritten_.expect(api::storage_key({w.type.group, w.type.resource}, key));
-      insist(apiserver::create(apiserver::admin(), w.type, std::move(w.body)));
+      create_object(w.type, std::move(w.body));
     }
   for (std::uint32_t n = 0; n < scenario_.load.steady.deployments; ++n) {
     auto name = fmt::format("{}{}", policies::chaos::steady_record::prefix, n);
-    auto body = headed("apps/v1", "Deployment", name, true);
-    json::object labels{{"app", name}};
-    json::object pod_spec;
-    pod_spec["containers"].emplace_array().push_back(json::object{{"name", "main"}, {"image", "steady:1"}});
-    body["spec"] = json::object{
-        {"replicas", scenario_.load.steady.replicas},
-        {"selector", json::object{{"matchLabels", labels}}},
-        {"template", json::object{{"metadata", json::object{{"labels", labels}}}, {"spec", std::move(pod_spec)}}}};
-    insist(apiserver::create(apiserver::admin(), {"apps", "v1", "deployments"}, std::move(body)));
+    auto pod = app_template(name, main_container("steady:1"));
+    create_object(deployments, replicated("Deployment", name, "default", scenario_.load.steady.replicas, std::move(pod)));
   }
 }
 

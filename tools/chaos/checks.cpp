@@ -11,7 +11,6 @@
 namespace troupe::tools::chaos {
 
 namespace chaos = policies::chaos;
-namespace json = api::json;
 
 namespace {
 
@@ -28,10 +27,6 @@ std::optional<json::object> parsed(const std::string* text) {
 }
 
 } // namespace
-
-void simulated_run::hold(const std::string& name, const std::string& wrong) {
-  if (!wrong.empty() && chaos::checks(scenario_, name)) violated(wrong, name);
-}
 
 void simulated_run::leads(const actors::store::store_status& s) {
   auto& voters = voters_[s.self];
@@ -101,9 +96,12 @@ void simulated_run::runs(std::uint64_t node, const actors::runtime::sandbox_conf
 }
 
 void simulated_run::verify() {
-  hold("writes", ledger_.verify(history_));
+  hold("writes", verify_writes(history_, done_, refused_));
   verify_members();
-  verify_watchers();
+  // Each watch through an API server must have delivered the store's history since its initial list.
+  for (std::size_t n = 0; n < watchers_.size(); ++n)
+    if (auto wrong = watchers_[n].record.verify(history_, "/registry/configmaps/"); !wrong.empty())
+      hold("watches", fmt::format("watch {} of ConfigMaps: {}", n, wrong));
   verify_owners();
 }
 
@@ -125,13 +123,6 @@ void simulated_run::verify_members() {
       hold("members", fmt::format("member {} has the voters {}, but member {} has {}", id,
                                   fmt::join(voters_[id], " "), first, fmt::join(voters_[first], " ")));
   }
-}
-
-/// Watches through the API servers have told what the store told, from the list that they began with.
-void simulated_run::verify_watchers() {
-  for (std::size_t n = 0; n < watchers_.size(); ++n)
-    if (auto wrong = watchers_[n].record.verify(history_, "/registry/configmaps/"); !wrong.empty())
-      hold("watches", fmt::format("watch {} of ConfigMaps: {}", n, wrong));
 }
 
 /// What is owned goes with its owners, and what is in a namespace with that.

@@ -6,25 +6,11 @@
 #include "tools/chaos/simulated_run.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 // What a cluster at rest looks like, read from the history of its store; and if it does not, who waits for what.
 namespace troupe::tools::chaos {
 
-namespace json = api::json;
-
 namespace {
-
-constexpr std::size_t reasons_max = 6;
-
-std::string summary(std::vector<std::string> all) {
-  if (all.size() > reasons_max) {
-    auto more = all.size() - reasons_max;
-    all.resize(reasons_max);
-    all.push_back(fmt::format("and {} more", more));
-  }
-  return fmt::format("{}", fmt::join(all, "; "));
-}
 
 bool leads_to(const net::nftables::balance& rule, const std::set<std::uint32_t>& pods) {
   return std::all_of(rule.endpoints.begin(), rule.endpoints.end(), [&](auto& e) { return pods.contains(e.address); });
@@ -41,6 +27,11 @@ const json::object* simulated_run::document(const std::string& key, const std::s
     from = text;
   }
   return value.if_object();
+}
+
+const json::object* simulated_run::stored(std::string_view type, std::string_view name) const {
+  auto* last = history_.last(fmt::format("/registry/{}/default/{}", type, name));
+  return last ? document(last->key, last->value.get()) : nullptr;
 }
 
 /// The objects of a type as they are stored.
@@ -71,8 +62,7 @@ void simulated_run::jobs_waiting(std::vector<std::string>& out) const {
 
 void simulated_run::sets_waiting(std::vector<std::string>& out) const {
   for (std::uint32_t n = 0; begin_ms_ > 0 && n < scenario_.load.identities.sets; ++n) {
-    auto* stored = history_.last(fmt::format("/registry/statefulsets.apps/default/db-{}", n));
-    auto* set = stored ? document(stored->key, stored->value.get()) : nullptr;
+    auto* set = stored("statefulsets.apps", fmt::format("db-{}", n));
     auto number = [&](std::string_view field) { return set ? api::int_at(*set, {"status", field}) : -1; };
     auto wanted = set ? api::int_at(*set, {"spec", "replicas"}, 1) : 0;
     if (!set || number("observedGeneration") < api::int_at(*set, {"metadata", "generation"}) ||
@@ -120,9 +110,6 @@ void simulated_run::deployments_waiting(std::vector<std::string>& out) const {
     if (auto reason = live::pending_reason(deployment); !reason.empty()) out.push_back(std::move(reason));
   for (const corev1::namespace_ ns : objects("namespaces"))
     if (ns.name().starts_with("churn-")) out.push_back(fmt::format("namespace {} has not been deleted", ns.name()));
-}
-
-void simulated_run::pods_waiting(std::vector<std::string>& out) const {
   for (const corev1::pod pod : objects("pods"))
     if (auto reason = live::pending_reason(pod); !reason.empty()) out.push_back(std::move(reason));
 }
@@ -160,8 +147,7 @@ void simulated_run::networks_waiting(std::vector<std::string>& out) const {
       out.push_back(
           fmt::format("the DNS server of {} has records for {} of {} Services", h->name(), named, services.size()));
     for (std::uint32_t n = 0; n < scenario_.load.rollouts.deployments; ++n) {
-      auto* stored = history_.last(fmt::format("/registry/deployments.apps/default/web-{}", n));
-      auto* web = stored ? document(stored->key, stored->value.get()) : nullptr;
+      auto* web = stored("deployments.apps", app_name(n));
       if (!web) continue;
       auto wanted = appsv1::deployment(web).spec().replicas().value_or(0);
       // Every service has a port of its own.
@@ -183,7 +169,6 @@ std::string simulated_run::objects_waiting() const {
   std::vector<std::string> all;
   nodes_waiting(all);
   deployments_waiting(all);
-  pods_waiting(all);
   sets_waiting(all);
   volumes_waiting(all);
   daemons_waiting(all);

@@ -1,3 +1,5 @@
+#include "policies/api/conditions.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <fmt/format.h>
 
@@ -5,7 +7,6 @@
 namespace troupe::tools::chaos {
 
 namespace apiserver = actors::apiserver;
-namespace json = api::json;
 
 namespace {
 
@@ -31,21 +32,18 @@ json::object definition_of(std::uint64_t number) {
 void simulated_run::change_types() {
   auto& load = scenario_.load.types;
   const auto number = chance_.below(type_names);
-  const auto* stored =
+  const auto* last =
       history_.last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
-  insist(stored && stored->value
+  insist(last && last->value
              ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
              : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
   // Many of them meet the type as it comes or goes.
   for (std::uint32_t n = 0; n < load.objects; ++n)
     at(now_ms() + chance_.below(n % 2 == 0 ? 40 : load.every_ms), [this, number] {
-      insist(
-          apiserver::create(apiserver::admin(), {"example.com", "v1", plural_of(number)},
-                            {{"apiVersion", "example.com/v1"},
-                             {"kind", fmt::format("Thing{}", number)},
-                             {"metadata", {{"name", fmt::format("thing-{}", ++tokens_)}, {"namespace", "default"}}}}));
+      create_object({"example.com", "v1", plural_of(number)},
+                    manifest("example.com/v1", fmt::format("Thing{}", number), fmt::format("thing-{}", ++tokens_), "default"));
     });
-  at(now_ms() + load.every_ms / 2 + chance_.below(load.every_ms), [this] { change_types(); });
+  after_about(load.every_ms, [this] { change_types(); });
 }
 
 void simulated_run::types_waiting(std::vector<std::string>& out) const {
@@ -53,12 +51,10 @@ void simulated_run::types_waiting(std::vector<std::string>& out) const {
   std::set<std::string_view> defined;
   for (auto* each : objects("customresourcedefinitions.apiextensions.k8s.io")) {
     const auto name = *defined.insert(api::string_at(*each, {"metadata", "name"})).first;
-    auto* conditions = api::array_at(*each, {"status", "conditions"});
+    const api::list_view<metav1::condition> conditions = api::find(*each, {"status", "conditions"});
     if (api::find(*each, {"metadata", "deletionTimestamp"}))
       out.push_back(fmt::format("the CRD {} is still being deleted", name));
-    else if (!conditions || std::ranges::none_of(*conditions, [](auto& c) {
-               return api::string_at(c, {"type"}) == "Established" && api::string_at(c, {"status"}) == "True";
-             }))
+    else if (!api::is_condition_true(conditions, "Established"))
       out.push_back(fmt::format("the CRD {} is not established", name));
   }
   for (std::uint64_t number = 0; number < type_names; ++number)

@@ -29,97 +29,69 @@ bool ends_once(fault_kind k) {
 }
 } // namespace
 
-void simulated_run::cut(std::uint64_t a, std::uint64_t b, bool both, bool on) {
-  auto& w = world_.wires();
-  auto one = [&](std::uint64_t from, std::uint64_t to) { on ? w.cut(from, to) : w.mend(from, to); };
-  one(a, b);
-  if (both) one(b, a);
-}
-
-void simulated_run::lose(const fault& f, bool on) {
-  for (std::uint64_t n = 1; n <= world_.size(); ++n) {
-    if (n == f.node || (f.other > 0 && n != f.other)) continue;
-    auto share = on ? static_cast<int>(f.percent) : -static_cast<int>(f.percent);
-    world_.wires().lose(f.node, n, share);
-    world_.wires().lose(n, f.node, share);
+void simulated_run::set_fault(const fault& f, bool on) {
+  spdlog::info("chaos: {} ms={} fault=\"{}\"", on ? "begins" : "ends", now_ms(),
+               policies::chaos::describe(f, scenario_.cluster));
+  auto& active = under_way_[{group_of(f.what), f.node}];
+  if (on) {
+    if (f.what == fault_kind::slow || f.what == fault_kind::split || f.node <= scenario_.cluster.control_plane)
+      steady_ms_ = std::max(steady_ms_, now_ms() + f.for_ms + recovery_ms);
+    sizes_.steady_since(steady_ms_);
+    ++active;
+  } else if (--active > 0 && ends_once(f.what)) {
+    return; // Another fault of the same group is still active.
   }
-}
-
-void simulated_run::begin(const fault& f) {
-  spdlog::info("chaos: begins ms={} fault=\"{}\"", now_ms(), policies::chaos::describe(f, scenario_.cluster));
-  if (f.what == fault_kind::slow || f.what == fault_kind::split || f.node <= scenario_.cluster.control_plane)
-    steady_ms_ = std::max(steady_ms_, now_ms() + f.for_ms + recovery_ms);
-  sizes_.steady_since(steady_ms_);
-  ++under_way_[{group_of(f.what), f.node}];
-  switch (f.what) {
-    case fault_kind::crash: return world_.crash(f.node, false);
-    case fault_kind::power: return world_.crash(f.node, true);
-    case fault_kind::pause: return world_.pause(f.node, true);
-    case fault_kind::cut: return cut(f.node, f.other, true, true);
-    case fault_kind::one_way: return cut(f.node, f.other, false, true);
-    case fault_kind::isolate:
-      for (std::uint64_t n = 1; n <= world_.size(); ++n)
-        if (n != f.node) cut(f.node, n, true, true);
-      return;
-    case fault_kind::split:
-      for (std::uint64_t a : f.side)
-        for (std::uint64_t b = 1; b <= world_.size(); ++b)
-          if (!f.side.contains(b)) cut(a, b, true, true);
-      return;
-    case fault_kind::loss: return lose(f, true);
-    case fault_kind::slow: {
-      auto us = static_cast<std::uint64_t>(f.amount_ms) * 1'000;
-      return world_.wires().quality({us / 4, us});
-    }
-    case fault_kind::reset:
-      for (std::uint64_t n = 1; n <= world_.size(); ++n)
-        if (n != f.node) world_.wires().reset(f.node, n);
-      return;
-    case fault_kind::skew: return world_.skew(f.node, milliseconds(f.amount_ms));
-    case fault_kind::slow_disk: return world_.slow(f.node, log_writer, milliseconds(f.amount_ms));
-    case fault_kind::full_disk: return world_.ail(f.node, ailment::full);
-    case fault_kind::failing_sync: return world_.ail(f.node, ailment::failing_sync);
-    case fault_kind::bit_rot: return world_.ail(f.node, ailment::bit_rot);
-    case fault_kind::slow_actor: return world_.slow(f.node, f.actor, milliseconds(f.amount_ms));
-    case fault_kind::container_kill: return; // No container has a process; `run` says so.
-  }
-}
-
-void simulated_run::end(const fault& f) {
-  spdlog::info("chaos: ends ms={} fault=\"{}\"", now_ms(), policies::chaos::describe(f, scenario_.cluster));
-  // Another one of its kind may go on.
-  if (--under_way_[{group_of(f.what), f.node}] > 0 && ends_once(f.what)) return;
+  auto& wires = world_.wires();
+  const auto cut_one_way = [&](std::uint64_t from, std::uint64_t to) { on ? wires.cut(from, to) : wires.mend(from, to); };
+  const auto cut = [&](std::uint64_t a, std::uint64_t b) {
+    cut_one_way(a, b);
+    cut_one_way(b, a);
+  };
+  const auto amount = milliseconds(on ? f.amount_ms : 0);
   switch (f.what) {
     case fault_kind::crash:
-    case fault_kind::power: return world_.start(f.node);
-    case fault_kind::pause: return world_.pause(f.node, false);
-    case fault_kind::cut: return cut(f.node, f.other, true, false);
-    case fault_kind::one_way: return cut(f.node, f.other, false, false);
+    case fault_kind::power: return on ? world_.crash(f.node, f.what == fault_kind::power) : world_.start(f.node);
+    case fault_kind::pause: return world_.pause(f.node, on);
+    case fault_kind::cut: return cut(f.node, f.other);
+    case fault_kind::one_way: return cut_one_way(f.node, f.other);
     case fault_kind::isolate:
       for (std::uint64_t n = 1; n <= world_.size(); ++n)
-        if (n != f.node) cut(f.node, n, true, false);
+        if (n != f.node) cut(f.node, n);
       return;
     case fault_kind::split:
       for (std::uint64_t a : f.side)
         for (std::uint64_t b = 1; b <= world_.size(); ++b)
-          if (!f.side.contains(b)) cut(a, b, true, false);
+          if (!f.side.contains(b)) cut(a, b);
       return;
-    case fault_kind::loss: return lose(f, false);
-    case fault_kind::slow: return world_.wires().quality({});
-    case fault_kind::reset: return;
-    case fault_kind::skew: return world_.skew(f.node, {});
-    case fault_kind::slow_disk: return world_.slow(f.node, log_writer, {});
-    case fault_kind::full_disk:
-    case fault_kind::failing_sync:
-    case fault_kind::bit_rot: return world_.ail(f.node, ailment::none);
-    case fault_kind::slow_actor: return world_.slow(f.node, f.actor, {});
-    case fault_kind::container_kill: return;
+    case fault_kind::loss:
+      for (std::uint64_t n = 1; n <= world_.size(); ++n) {
+        if (n == f.node || (f.other > 0 && n != f.other)) continue;
+        auto share = on ? static_cast<int>(f.percent) : -static_cast<int>(f.percent);
+        wires.lose(f.node, n, share);
+        wires.lose(n, f.node, share);
+      }
+      return;
+    case fault_kind::slow: {
+      auto us = static_cast<std::uint64_t>(f.amount_ms) * 1'000;
+      return on ? wires.quality({us / 4, us}) : wires.quality({});
+    }
+    case fault_kind::reset:
+      for (std::uint64_t n = 1; on && n <= world_.size(); ++n)
+        if (n != f.node) wires.reset(f.node, n);
+      return;
+    case fault_kind::skew: return world_.skew(f.node, amount);
+    case fault_kind::slow_disk: return world_.slow(f.node, log_writer, amount);
+    case fault_kind::full_disk: return world_.ail(f.node, on ? ailment::full : ailment::none);
+    case fault_kind::failing_sync: return world_.ail(f.node, on ? ailment::failing_sync : ailment::none);
+    case fault_kind::bit_rot: return world_.ail(f.node, on ? ailment::bit_rot : ailment::none);
+    case fault_kind::slow_actor: return world_.slow(f.node, f.actor, amount);
+    case fault_kind::container_kill: return; // Simulated containers have no process; `run` reports this.
   }
 }
 
 /// Whatever is still broken is whole again.
 void simulated_run::heal() {
-  std::erase_if(plan_, [](auto& each) { return !each.in_any_case; });
+  std::erase_if(plan_, [](auto& each) { return !each.second.in_any_case; });
   under_way_.clear();
   world_.wires().mend();
   world_.wires().quality({});

@@ -23,8 +23,7 @@ constexpr std::int64_t first_second = 1'767'225'600; ///< of the simulation's wa
 } // namespace
 
 void simulated_run::command() {
-  const auto every = scenario_.load.owner.every_ms;
-  at(now_ms() + every / 2 + chance_.below(every), [this] { command(); });
+  after_about(scenario_.load.owner.every_ms, [this] { command(); });
   if (owner_.under_way > 0) return;
   auto votes = [&](auto id) { return std::binary_search(owner_.voters.begin(), owner_.voters.end(), id); };
   policies::chaos::owner_view view{{}, now_ms() >= owner_.settled_ms + rest_ms, scenario_.load.owner.most};

@@ -6,7 +6,6 @@
 namespace troupe::tools::chaos {
 
 namespace apiserver = actors::apiserver;
-namespace json = api::json;
 namespace simulation = actors::simulation;
 
 namespace {
@@ -16,15 +15,6 @@ const apiserver::resource_path pods{"", "v1", "pods"}, replica_sets{"apps", "v1"
 const api::group_resource config_map_type{"", "configmaps"};
 
 constexpr std::uint64_t deletion_delay_ms = 500, release_delay_ms = 3'000;
-
-json::object config_map(const std::string& name) {
-  return {{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"metadata", {{"name", name}, {"namespace", "default"}}}};
-}
-
-json::object crowd_pod() {
-  return {{"metadata", {{"labels", {{"app", "crowd"}}}}},
-          {"spec", {{"containers", {{{"name", "main"}, {"image", "crowd:1"}}}}}}};
-}
 
 } // namespace
 
@@ -69,25 +59,19 @@ void simulated_run::keep_identities() {
   auto& load = scenario_.load.identities;
   for (std::uint32_t n = 0; n < load.sets; ++n) {
     auto name = fmt::format("db-{}", n);
-    json::object pod{{"metadata", {{"labels", {{"app", name}}}}},
-                     {"spec", {{"containers", {{{"name", "main"}, {"image", "db:1"}}}}}}};
     json::array claims;
     for (std::uint32_t c = 0; c < load.claims; ++c)
       claims.push_back(json::object{{"metadata", {{"name", fmt::format("data{}", c)}}},
                                     {"spec",
                                      {{"accessModes", json::array{"ReadWriteOnce"}},
                                       {"resources", {{"requests", {{"storage", "1Gi"}}}}}}}});
-    insist(apiserver::create(apiserver::admin(), stateful_sets,
-                             {{"apiVersion", "apps/v1"},
-                              {"kind", "StatefulSet"},
-                              {"metadata", {{"name", name}, {"namespace", "default"}}},
-                              {"spec",
-                               {{"replicas", load.replicas},
-                                {"serviceName", name},
-                                {"podManagementPolicy", n % 2 ? "Parallel" : "OrderedReady"},
-                                {"selector", {{"matchLabels", {{"app", name}}}}},
-                                {"volumeClaimTemplates", std::move(claims)},
-                                {"template", std::move(pod)}}}}));
+    json::object spec{{"replicas", load.replicas},
+                      {"serviceName", name},
+                      {"podManagementPolicy", n % 2 ? "Parallel" : "OrderedReady"},
+                      {"selector", app_selector(name)},
+                      {"volumeClaimTemplates", std::move(claims)},
+                      {"template", app_template(name, main_container("db:1"))}};
+    create_object(stateful_sets, manifest("apps/v1", "StatefulSet", name, "default", std::move(spec)));
     at(begin_ms_ + load.every_ms * (n + 1) / load.sets, [this, n] { change_set(n); });
   }
 }
@@ -96,42 +80,29 @@ void simulated_run::keep_identities() {
 void simulated_run::change_set(std::uint32_t number) {
   auto& load = scenario_.load.identities;
   auto name = fmt::format("db-{}", number);
-  auto patch = [&](json::object spec) {
-    insist(apiserver::strategic_patch(apiserver::admin(), stateful_sets, {"default", name},
-                                      json::object{{"spec", std::move(spec)}}));
-  };
   if (auto what = chance_.below(4); what == 0) {
-    json::object main{{"name", "main"}, {"image", fmt::format("db:{}", ++tokens_)}};
-    json::object pod_spec;
-    pod_spec["containers"].emplace_array().push_back(std::move(main));
-    patch({{"template", {{"spec", std::move(pod_spec)}}}});
+    patch_spec(stateful_sets, name, container_patch(main_container(fmt::format("db:{}", ++tokens_))));
   } else if (what == 1) {
-    patch({{"replicas", chance_.below(load.replicas * 2 + 1)}});
+    patch_spec(stateful_sets, name, {{"replicas", chance_.below(load.replicas * 2 + 1)}});
   } else {
     auto pod = fmt::format("{}-{}", name, chance_.below(load.replicas));
-    if (load.claims > 0 && what == 2)
-      insist(apiserver::remove(apiserver::admin(), {"", "v1", "persistentvolumeclaims"}, {"default", "data0-" + pod}));
-    insist(apiserver::remove(apiserver::admin(), pods, {"default", pod}));
+    if (load.claims > 0 && what == 2) delete_object({"", "v1", "persistentvolumeclaims"}, {"default", "data0-" + pod});
+    delete_object(pods, {"default", pod});
   }
-  at(now_ms() + load.every_ms / 2 + chance_.below(load.every_ms), [this, number] { change_set(number); });
+  after_about(load.every_ms, [this, number] { change_set(number); });
 }
 
 /// Several jobs at once, whose containers end after one to four seconds.
 void simulated_run::burst(std::uint64_t number) {
   auto& load = scenario_.load.jobs;
   for (std::uint32_t n = 0; n < load.jobs; ++n) {
-    json::object main{{"name", "main"}, {"image", "work:1"}};
     json::object pod_spec{{"restartPolicy", "OnFailure"}};
-    pod_spec["containers"].emplace_array().push_back(std::move(main));
+    pod_spec["containers"].emplace_array().push_back(main_container("work:1"));
     json::object annotations{{"troupe.dev/hollow-exit", fmt::format("0,{}", 1 + chance_.below(4))}};
     json::object pod{{"metadata", {{"annotations", std::move(annotations)}}}, {"spec", std::move(pod_spec)}};
     json::object spec{{"completions", load.pods}, {"parallelism", 2}, {"ttlSecondsAfterFinished", 1},
                       {"template", std::move(pod)}};
-    insist(apiserver::create(apiserver::admin(), jobs,
-                             {{"apiVersion", "batch/v1"},
-                              {"kind", "Job"},
-                              {"metadata", {{"name", fmt::format("burst-{}-{}", number, n)}, {"namespace", "default"}}},
-                              {"spec", std::move(spec)}}));
+    create_object(jobs, manifest("batch/v1", "Job", fmt::format("burst-{}-{}", number, n), "default", std::move(spec)));
   }
   at(now_ms() + load.every_ms, [this, number] { burst(number + 1); });
 }
@@ -140,10 +111,8 @@ void simulated_run::burst(std::uint64_t number) {
 void simulated_run::guard(std::uint64_t number) {
   auto name = fmt::format("guarded-{}", number);
   auto key = "/registry/configmaps/default/" + name;
-  auto object = config_map(name);
-  object["metadata"].as_object()["finalizers"].emplace_array().emplace_back("troupe.dev/guard");
   guarded_[key] = false;
-  insist(apiserver::create(apiserver::admin(), config_maps, object), [=, this](const reply&) {
+  create_object(config_maps, config_map_with_finalizer(name, "default"), [=, this](const reply&) {
     in_any_case_at(now_ms() + deletion_delay_ms, [=, this] {
       insist(apiserver::remove(apiserver::admin(), config_maps, {"default", name}), [=, this](const reply&) {
         in_any_case_at(now_ms() + release_delay_ms, [=, this] {
@@ -159,30 +128,13 @@ void simulated_run::guard(std::uint64_t number) {
 
 /// A replica set, and pods with its labels that a config map controls.
 void simulated_run::place_strangers() {
-  json::object spec{{"replicas", 2}, {"selector", {{"matchLabels", {{"app", "crowd"}}}}}, {"template", crowd_pod()}};
-  insist(apiserver::create(apiserver::admin(), replica_sets,
-                           {{"apiVersion", "apps/v1"},
-                            {"kind", "ReplicaSet"},
-                            {"metadata", {{"name", "crowd"}, {"namespace", "default"}}},
-                            {"spec", std::move(spec)}}));
-  insist(apiserver::create(apiserver::admin(), config_maps, config_map("keeper")));
+  auto pod = app_template("crowd", main_container("crowd:1"));
+  create_object(replica_sets, replicated("ReplicaSet", "crowd", "default", 2, std::move(pod)));
+  create_object(config_maps, manifest("v1", "ConfigMap", "keeper", "default"));
   insist(apiserver::get(apiserver::admin(), config_maps, {"default", "keeper"}), [this](const reply& r) {
     if (!r.ok() || !r.object) return at(now_ms() + 500, [this] { place_strangers(); });
-    json::object owner{{"apiVersion", "v1"},
-                       {"kind", "ConfigMap"},
-                       {"name", "keeper"},
-                       {"uid", r.object->uid()},
-                       {"controller", true}};
-    for (std::uint32_t n = 0; n < scenario_.load.strangers.pods; ++n) {
-      auto pod = crowd_pod();
-      pod["apiVersion"] = "v1";
-      pod["kind"] = "Pod";
-      auto& metadata = pod["metadata"].as_object();
-      metadata["name"] = fmt::format("stranger-{}", n);
-      metadata["namespace"] = "default";
-      metadata["ownerReferences"].emplace_array().push_back(owner);
-      insist(apiserver::create(apiserver::admin(), pods, std::move(pod)));
-    }
+    for (std::uint32_t n = 0; n < scenario_.load.strangers.pods; ++n)
+      create_object(pods, foreign_pod(n, "default", main_container("crowd:1"), r.object->uid()));
   });
 }
 

@@ -16,11 +16,10 @@ constexpr std::uint64_t settle_ms = 500;
 constexpr std::uint64_t late_ms = 30'000;
 
 simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, simulation::mutation wrong)
-    : scenario_(what), chance_(seed * 31 + 7),
+    : scenario_run(what, seed, "default"),
       world_({.seed = seed, .shape = {what.cluster.control_plane, what.cluster.workers}, .wrong = wrong,
               .pods = [this](auto node, auto* pod, bool started) { runs(node, pod, started); },
               .registrar = what.load.owner.every_ms > 0}) {
-  report_.seed = seed;
   // A request that nobody waits for any more may still be carried out.
   if (scenario_.random.every_ms > 0 || !scenario_.schedule.empty()) surges_.late(late_ms);
   world_.each_step([this] { step(); }, [this] { return due(); });
@@ -32,19 +31,10 @@ std::uint64_t simulated_run::now_ms() const {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<milliseconds>(world_.now()).count());
 }
 
-void simulated_run::violated(const std::string& what, const std::string& check) {
-  if (!report_.violation.empty()) return;
-  report_.violation = fmt::format("at {} ms: {}", now_ms(), what);
-  report_.check = check;
-}
-
 void simulated_run::step() {
   attend();
-  while (!plan_.empty() && plan_.begin()->at_ms <= now_ms()) {
-    auto next = plan_.extract(plan_.begin()).value();
-    next.what();
-  }
-  if (working_) work();
+  run_due_timers();
+  work();
   if (now_ms() % 1'000 == 0 && spdlog::should_log(spdlog::level::debug)) {
     spdlog::debug("chaos: time ms={} waiting=\"{}\"", now_ms(), waiting());
   }
@@ -53,7 +43,7 @@ void simulated_run::step() {
 /// When `step` has something to do, if nothing happens in the cluster before.
 simulation::moment simulated_run::due() const {
   auto next = std::numeric_limits<std::uint64_t>::max();
-  if (!plan_.empty()) next = plan_.begin()->at_ms;
+  if (!plan_.empty()) next = plan_.begin()->first;
   if (working_)
     for (auto& c : clients_)
       if (!c.busy) next = std::min(next, c.next_ms);
@@ -113,8 +103,8 @@ report simulated_run::run() {
     }
     report_.timeline.push_back(chaos::describe(f, scenario_.cluster));
     report_.faults.push_back({begin_ms_ + f.at_ms, begin_ms_ + f.at_ms + f.for_ms, report_.timeline.back()});
-    at(begin_ms_ + f.at_ms, [this, f] { begin(f); });
-    at(begin_ms_ + f.at_ms + f.for_ms, [this, f] { end(f); });
+    at(begin_ms_ + f.at_ms, [this, f] { set_fault(f, true); });
+    at(begin_ms_ + f.at_ms + f.for_ms, [this, f] { set_fault(f, false); });
   }
   go_on([this] { return now_ms() >= begin_ms_ + scenario_.run_ms; }, scenario_.run_ms + 1'000);
   heal();

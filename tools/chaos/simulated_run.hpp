@@ -5,19 +5,15 @@
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "policies/diagnostics/chaos/bystanders.hpp"
-#include "policies/diagnostics/chaos/faults.hpp"
-#include "policies/diagnostics/chaos/history.hpp"
 #include "policies/diagnostics/chaos/identities.hpp"
 #include "policies/diagnostics/chaos/objects.hpp"
-#include "policies/diagnostics/chaos/scenario.hpp"
 #include "policies/diagnostics/chaos/watches.hpp"
-#include "tools/chaos/report/report.hpp"
-#include <map>
-#include <set>
+#include "tools/chaos/scenario_run.hpp"
 
 namespace troupe::tools::chaos {
 
-inline const actors::apiserver::resource_path config_maps{"", "v1", "configmaps"};
+inline const actors::apiserver::resource_path config_maps{"", "v1", "configmaps"},
+    deployments{"apps", "v1", "deployments"};
 
 /// The port of the service in front of a deployment.
 [[nodiscard]] constexpr std::uint16_t service_port(std::uint32_t deployment) noexcept {
@@ -25,73 +21,47 @@ inline const actors::apiserver::resource_path config_maps{"", "v1", "configmaps"
 }
 
 /// One run of a scenario in the simulation. The seed decides everything.
-class simulated_run {
+class simulated_run final : scenario_run {
 public:
   simulated_run(const policies::chaos::scenario& what, std::uint64_t seed,
                 actors::simulation::mutation wrong = actors::simulation::mutation::none);
-  ~simulated_run();
+  ~simulated_run() override;
   [[nodiscard]] report run();
 
 private:
   using reply = actors::apiserver::reply;
-  struct client {
-    bool busy = false;
-    std::uint64_t next_ms = 0;
-    std::map<std::uint32_t, std::int64_t> known; ///< resource versions that it saw, by register
-  };
   /// One client's watch of config maps. It goes on elsewhere, from where it was.
   struct watcher {
     std::shared_ptr<const actors::simulation::follower_listener> listener;
     policies::chaos::watch_record record;
   };
-  struct timed {
-    std::uint64_t at_ms;
-    std::uint64_t order;
-    std::function<void()> what;
-    bool in_any_case = false; ///< also after the end of faults and load
-    bool operator<(const timed& o) const { return at_ms != o.at_ms ? at_ms < o.at_ms : order < o.order; }
-  };
 
   // simulated_run.cpp: the course of a run
   void step();
   [[nodiscard]] actors::simulation::moment due() const;
-  void violated(const std::string& what, const std::string& check = {});
   void attend();
   [[nodiscard]] bool unattended(std::uint64_t id) const;
-  void at(std::uint64_t ms, std::function<void()> what) { plan_.insert({ms, ++order_, std::move(what)}); }
-  /// The same, and the end of faults and load does not matter.
-  void in_any_case_at(std::uint64_t ms, std::function<void()> what) {
-    plan_.insert({ms, ++order_, std::move(what), true});
-  }
-  [[nodiscard]] std::uint64_t now_ms() const;
+  [[nodiscard]] std::uint64_t now_ms() const override;
   void summarize();
 
   // checks.cpp: what must hold
-  void hold(const std::string& name, const std::string& wrong);
   void leads(const actors::store::store_status& s);
   void told(std::uint64_t node, const actors::store::event_batch& b);
   void object_changed(const std::string& key, const std::string* was, const std::string* now);
   void runs(std::uint64_t node, const actors::runtime::sandbox_config* pod, bool started);
   void verify();
   void verify_members();
-  void verify_watchers();
   void verify_owners();
 
   // workload.cpp: what clients do
   void prepare_workload();
-  void work();
-  void use_register(std::size_t number);
-  std::size_t note(std::size_t client, std::uint32_t key, std::string token, std::int64_t after);
-  void read_register(std::size_t number, std::uint32_t key);
-  void write_register(std::size_t number, std::uint32_t key);
+  [[nodiscard]] register_connection connect() override;
   void roll(std::uint32_t number);
   void keep_identities();
   void change_set(std::uint32_t number);
   void burst(std::uint64_t number);
   void churn(std::uint64_t number);
-  void remove_namespace(const std::string& name);
   void sweep();
-  void answered(std::uint64_t asked_ms, const reply* r, bool write);
 
   // side_load.cpp: watches, finalizers, and pods of somebody else
   void prepare_side_load();
@@ -110,6 +80,11 @@ private:
   void autoscalers_waiting(std::vector<std::string>& out) const;
   /// Asks some API server until it has answered without an error of its own.
   void insist(actors::apiserver::call_ptr what, std::function<void(const reply&)> then = {});
+  void create_object(const actors::apiserver::resource_path& type, json::object object,
+                     std::function<void(const reply&)> then = {});
+  void patch_spec(const actors::apiserver::resource_path& type, const std::string& name, json::object spec,
+                  std::function<void(const reply&)> then = {});
+  void delete_object(const actors::apiserver::resource_path& type, const api::object_key& key);
   actors::simulation::host* server();
 
   // owner.cpp: who comes to the control plane, and who goes
@@ -124,23 +99,21 @@ private:
   [[nodiscard]] std::string voters_waiting() const;
 
   // disturb.cpp: what breaks, and what heals
-  void begin(const policies::chaos::fault& f);
-  void end(const policies::chaos::fault& f);
-  void cut(std::uint64_t a, std::uint64_t b, bool both, bool on);
-  void lose(const policies::chaos::fault& f, bool on);
+  void set_fault(const policies::chaos::fault& f, bool on);
   void heal();
 
   // convergence.cpp
   /// What a text of the history says, which is the value of the key; null if it is no object. It holds until the key is
   /// asked for with another text.
   [[nodiscard]] const api::json::object* document(const std::string& key, const std::string* text) const;
+  /// Returns the stored object in the namespace "default", or null.
+  [[nodiscard]] const json::object* stored(std::string_view type, std::string_view name) const;
   [[nodiscard]] std::vector<const api::json::object*> objects(const std::string& type) const;
   /// Who waits for what; empty if everything is as it should be.
   [[nodiscard]] std::string waiting() const;
   [[nodiscard]] std::string objects_waiting() const;
   void nodes_waiting(std::vector<std::string>& out) const;
   void deployments_waiting(std::vector<std::string>& out) const;
-  void pods_waiting(std::vector<std::string>& out) const;
   void jobs_waiting(std::vector<std::string>& out) const;
   void sets_waiting(std::vector<std::string>& out) const;
   void volumes_waiting(std::vector<std::string>& out) const;
@@ -149,12 +122,7 @@ private:
   [[nodiscard]] std::set<std::uint32_t> addresses_of(std::uint32_t deployment) const;
   void networks_waiting(std::vector<std::string>& out) const;
 
-  policies::chaos::scenario scenario_;
-  report report_;
-  policies::chaos::chance chance_;
   policies::chaos::store_history history_;
-  policies::chaos::write_ledger ledger_;
-  policies::chaos::leader_record leaders_;
   policies::chaos::binding_record bindings_;
   policies::chaos::owner_record owners_;
   policies::chaos::surge_record surges_;
@@ -172,12 +140,7 @@ private:
   mutable std::map<std::string, std::pair<const std::string*, api::json::value>> documents_;
   mutable std::pair<std::size_t, std::string> objects_waited_{0, ""}; ///< what was found at that length of the history
   std::map<std::uint64_t, std::uint64_t> attended_; ///< the life of each node that has its observer
-  std::set<timed> plan_;
-  std::uint64_t order_ = 0, begin_ms_ = 0, newest_term_ = 0, last_write_ms_ = 0;
-  bool working_ = false;
-  std::vector<client> clients_;
-  std::map<std::uint32_t, std::int64_t> newest_; ///< known revision of each register: nothing older may be seen
-  std::uint64_t tokens_ = 0, insisting_ = 0;
+  std::uint64_t begin_ms_ = 0;
   struct {
     std::set<std::uint64_t> lost;         ///< nodes that the cluster was not told of yet
     std::uint64_t keys = 0, leader = 0, settled_ms = 0;
@@ -185,7 +148,6 @@ private:
     std::uint32_t wanted = 3;
     std::uint32_t under_way = 0;          ///< commands
   } owner_;
-  std::set<std::string> namespaces_; ///< that are there, as far as the workload knows
   actors::simulation::world world_;  ///< last: its end calls back into the above
 };
 

@@ -2,6 +2,7 @@
 #include "policies/api/documents/document.hpp"
 #include "policies/api/documents/words.hpp"
 #include "policies/api/json.hpp"
+#include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include <algorithm>
 #include <charconv>
@@ -43,7 +44,8 @@ struct reader {
   std::string wrong, wrong_at;
 
   using field = std::function<void(const std::string& path, const json::value&)>;
-  void object(const std::string& path, const json::value& v, const std::map<std::string, field, std::less<>>& fields) {
+  using field_map = std::map<std::string, field, std::less<>>;
+  void object(const std::string& path, const json::value& v, const field_map& fields) {
     auto* o = v.if_object();
     if (!o) return fail(path, "is not a mapping");
     for (auto& m : *o) {
@@ -83,6 +85,13 @@ struct reader {
       to = static_cast<Number>(n);
     };
   }
+  /// Reads a part of the workload. Its presence enables it by setting `enabler` to `initial`, which `fields` may override.
+  template <class Number> field load(Number& enabler, std::type_identity_t<Number> initial, field_map fields) {
+    return [&enabler, initial, this, fields = std::move(fields)](const std::string& path, const json::value& v) {
+      enabler = initial;
+      object(path, v, fields);
+    };
+  }
   field duration(std::uint64_t& to) {
     return [&, this](const std::string& path, const json::value& v) {
       using result = tl::expected<std::uint64_t, std::string>;
@@ -102,7 +111,7 @@ struct reader {
 
 std::uint64_t node_of(std::string_view name, const shape& nodes) {
   for (std::uint64_t n = 1; n <= nodes.control_plane + nodes.workers; ++n)
-    if (name == fmt::format("{}{}", n <= nodes.control_plane ? "master" : "worker", n)) return n;
+    if (name == node_name(n, nodes)) return n;
   return 0;
 }
 
@@ -115,13 +124,12 @@ reader::field node_field(reader& r, std::uint64_t& to, const shape& nodes) {
 
 void read_fault(reader& r, const std::string& path, const json::value& item, scenario& out) {
   fault f;
-  std::int64_t amount = 0;
   auto by = [&](const std::string& at, const json::value& v) {
     auto share = read_share(v.is_string() ? std::string_view(v.get_string()) : std::string_view{});
     if (share)
       f.percent = *share;
     else
-      r.signed_duration(amount)(at, v);
+      r.signed_duration(f.amount_ms)(at, v);
   };
   r.object(path, item,
            {{"at", r.duration(f.at_ms)},
@@ -148,7 +156,6 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
                         documents::advice_for(name.is_string() ? std::string_view(name.get_string()) : "",
                                               kinds_of_faults()));
              }}});
-  f.amount_ms = amount;
   f.actor = inspection::current_name(f.actor);
   bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
   bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way;
@@ -188,75 +195,37 @@ void read_random(reader& r, const std::string& path, const json::value& v, fault
 }
 
 void read_workload(reader& r, const std::string& path, const json::value& v, workload& out) {
-  r.object(path, v,
-           {{"owner", [&](const std::string& at, const json::value& x) {
-               out.owner.every_ms = 10'000;
-               r.object(at, x, {{"every", r.duration(out.owner.every_ms)}, {"most", r.number(out.owner.most, 1)}});
-             }},
-            {"registers", [&](const std::string& at, const json::value& x) {
-               out.registers.clients = 4;
-               r.object(at, x, {{"keys", r.number(out.registers.keys, 1)}, {"clients", r.number(out.registers.clients)},
-                                {"every", r.duration(out.registers.every_ms)}});
-             }},
-            {"rollouts", [&](const std::string& at, const json::value& x) {
-               out.rollouts.deployments = 1;
-               r.object(at, x, {{"deployments", r.number(out.rollouts.deployments)},
-                                {"replicas", r.number(out.rollouts.replicas)},
-                                {"every", r.duration(out.rollouts.every_ms)}});
-             }},
-            {"handwritten", [&](const std::string& at, const json::value& x) {
-               out.handwritten.sets = 1;
-               r.object(at, x, {{"sets", r.number(out.handwritten.sets)}});
-             }},
-            {"steady", [&](const std::string& at, const json::value& x) {
-               out.steady.deployments = 1;
-               r.object(at, x, {{"deployments", r.number(out.steady.deployments)},
-                                {"replicas", r.number(out.steady.replicas)}});
-             }},
-            {"statefulSets", [&](const std::string& at, const json::value& x) {
-               out.identities.sets = 1;
-               r.object(at, x, {{"sets", r.number(out.identities.sets)},
-                                {"replicas", r.number(out.identities.replicas)},
-                                {"claims", r.number(out.identities.claims)},
-                                {"every", r.duration(out.identities.every_ms)}});
-             }},
-            {"daemonSets", [&](const std::string& at, const json::value& x) {
-               out.daemons.sets = 1;
-               r.object(at, x, {{"sets", r.number(out.daemons.sets)}, {"every", r.duration(out.daemons.every_ms)}});
-             }},
-            {"types", [&](const std::string& at, const json::value& x) {
-               out.types.every_ms = 5'000;
-               r.object(at, x, {{"every", r.duration(out.types.every_ms)}, {"objects", r.number(out.types.objects)}});
-             }},
-            {"autoscalers", [&](const std::string& at, const json::value& x) {
-               out.autoscalers.sets = 1;
-               r.object(at, x,
-                        {{"sets", r.number(out.autoscalers.sets)}, {"every", r.duration(out.autoscalers.every_ms)}});
-             }},
-            {"jobs", [&](const std::string& at, const json::value& x) {
-               out.jobs.every_ms = 10'000;
-               r.object(at, x, {{"every", r.duration(out.jobs.every_ms)},
-                                {"jobs", r.number(out.jobs.jobs, 1)},
-                                {"pods", r.number(out.jobs.pods, 1)}});
-             }},
-            {"namespaces", [&](const std::string& at, const json::value& x) {
-               out.namespaces.every_ms = 10'000;
-               r.object(at, x, {{"every", r.duration(out.namespaces.every_ms)},
-                                {"objects", r.number(out.namespaces.objects)}});
-             }},
-            {"watches", [&](const std::string& at, const json::value& x) {
-               out.watches.clients = 4;
-               r.object(at, x,
-                        {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
-             }},
-            {"guards", [&](const std::string& at, const json::value& x) {
-               out.guards.every_ms = 5'000;
-               r.object(at, x, {{"every", r.duration(out.guards.every_ms)}});
-             }},
-            {"strangers", [&](const std::string& at, const json::value& x) {
-               out.strangers.pods = 1;
-               r.object(at, x, {{"pods", r.number(out.strangers.pods)}});
-             }}});
+  reader::field_map parts;
+  parts["owner"] = r.load(out.owner.every_ms, 10'000,
+      {{"every", r.duration(out.owner.every_ms)}, {"most", r.number(out.owner.most, 1)}});
+  parts["registers"] = r.load(out.registers.clients, 4,
+      {{"keys", r.number(out.registers.keys, 1)}, {"clients", r.number(out.registers.clients)},
+       {"every", r.duration(out.registers.every_ms)}});
+  parts["rollouts"] = r.load(out.rollouts.deployments, 1,
+      {{"deployments", r.number(out.rollouts.deployments)}, {"replicas", r.number(out.rollouts.replicas)},
+       {"every", r.duration(out.rollouts.every_ms)}});
+  parts["handwritten"] = r.load(out.handwritten.sets, 1, {{"sets", r.number(out.handwritten.sets)}});
+  parts["steady"] = r.load(out.steady.deployments, 1,
+      {{"deployments", r.number(out.steady.deployments)}, {"replicas", r.number(out.steady.replicas)}});
+  parts["statefulSets"] = r.load(out.identities.sets, 1,
+      {{"sets", r.number(out.identities.sets)}, {"replicas", r.number(out.identities.replicas)},
+       {"claims", r.number(out.identities.claims)}, {"every", r.duration(out.identities.every_ms)}});
+  parts["daemonSets"] = r.load(out.daemons.sets, 1,
+      {{"sets", r.number(out.daemons.sets)}, {"every", r.duration(out.daemons.every_ms)}});
+  parts["types"] = r.load(out.types.every_ms, 5'000,
+      {{"every", r.duration(out.types.every_ms)}, {"objects", r.number(out.types.objects)}});
+  parts["autoscalers"] = r.load(out.autoscalers.sets, 1,
+      {{"sets", r.number(out.autoscalers.sets)}, {"every", r.duration(out.autoscalers.every_ms)}});
+  parts["jobs"] = r.load(out.jobs.every_ms, 10'000,
+      {{"every", r.duration(out.jobs.every_ms)}, {"jobs", r.number(out.jobs.jobs, 1)},
+       {"pods", r.number(out.jobs.pods, 1)}});
+  parts["namespaces"] = r.load(out.namespaces.every_ms, 10'000,
+      {{"every", r.duration(out.namespaces.every_ms)}, {"objects", r.number(out.namespaces.objects)}});
+  parts["watches"] = r.load(out.watches.clients, 4,
+      {{"clients", r.number(out.watches.clients)}, {"every", r.duration(out.watches.every_ms)}});
+  parts["guards"] = r.load(out.guards.every_ms, 5'000, {{"every", r.duration(out.guards.every_ms)}});
+  parts["strangers"] = r.load(out.strangers.pods, 1, {{"pods", r.number(out.strangers.pods)}});
+  r.object(path, v, parts);
 }
 
 } // namespace

@@ -6,7 +6,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace chaos = policies::chaos;
-namespace json = api::json;
 
 namespace {
 
@@ -51,10 +50,7 @@ tl::expected<std::vector<finding>, std::string> judge_writes(const watch_record&
     add(out, "writes", history.told(0, e.what));
     next = key.first + 1;
   }
-  chaos::write_ledger ledger;
-  for (auto& w : acknowledged) ledger.acknowledged(w.key, w.at, w.token, w.after);
-  for (auto& w : refused) ledger.refused(w.key, w.token);
-  add(out, "writes", ledger.verify(history));
+  add(out, "writes", verify_writes(history, acknowledged, refused));
   find_lost_updates(record, history, out);
   return out;
 }

@@ -1,5 +1,6 @@
 #pragma once
 #include "tools/chaos/live/watch_record.hpp"
+#include "tools/chaos/scenario_run.hpp"
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -17,12 +18,6 @@ inline constexpr watched_type watched_types[] = {{"configmaps", "/api/v1/configm
                                                  {"deployments.apps", "/apis/apps/v1/deployments"},
                                                  {"replicasets.apps", "/apis/apps/v1/replicasets"}};
 inline constexpr std::size_t config_maps_type = 0, pods_type = 1, deployments_type = 2, replica_sets_type = 3;
-
-/// What the ledger is told at the end.
-struct written {
-  std::string key, token;
-  std::int64_t at = 0, after = 0;
-};
 
 /// What is wrong, and the check that says so.
 struct finding {

@@ -7,7 +7,6 @@
 // The cluster of a run that makes none, and the place for the load in any.
 namespace troupe::tools::chaos::live {
 
-namespace json = api::json;
 using failure = tl::unexpected<std::string>;
 using done = tl::expected<void, std::string>;
 
@@ -55,10 +54,9 @@ bool live_run::ask_until(const request& what, int code) {
 /// Whatever a run before has left goes, and pods may be made.
 done live_run::make_room() {
   if (auto ok = clear_room(); !ok) return ok;
-  json::object made{{"apiVersion", "v1"}, {"kind", "Namespace"}, {"metadata", {{"name", load_namespace}}}};
   // That it is there already is as good as an answer that it was made.
-  request post{"POST", "/api/v1/namespaces", json::serialize(made)};
-  for (auto n = 0; n < tries_max && ask(any_server(), post).code != 409; ++n) servers_->wait(pause);
+  request create{"POST", "/api/v1/namespaces", json::serialize(manifest("v1", "Namespace", load_namespace))};
+  for (auto n = 0; n < tries_max && ask(any_server(), create).code != 409; ++n) servers_->wait(pause);
   if (!ask_until({.path = load_path + "/serviceaccounts/default"}, 200))
     return failure("the namespace " + load_namespace + " has no default service account");
   return {};

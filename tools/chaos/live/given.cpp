@@ -1,5 +1,6 @@
 #include "tools/chaos/live/given.hpp"
 #include "net/http/target.hpp"
+#include "policies/api/view.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -10,11 +11,6 @@ using failure = tl::unexpected<std::string>;
 using policies::chaos::fault_kind;
 
 namespace {
-
-bool has_role(const json::object& node, std::string_view role) {
-  auto* all = api::array_at(node, {"roles"});
-  return all && std::any_of(all->begin(), all->end(), [&](auto& r) { return r.is_string() && r.get_string() == role; });
-}
 
 /// Why a node can't be broken; empty: it can.
 std::string refusal_of(const json::object& faults, std::string_view name) {
@@ -34,7 +30,7 @@ tl::expected<std::vector<place>, std::string> choose_nodes(const json::object& n
     for (auto& n : *all) {
       auto* o = n.if_object();
       if (!o) continue;
-      const bool master = has_role(*o, "control-plane");
+      const bool master = api::string_list(api::find(*o, {"roles"})).contains("control-plane");
       auto& to = master ? masters : workers;
       if (to.size() == (master ? wanted.control_plane : wanted.workers)) continue;
       to.push_back({std::string(api::string_at(*o, {"name"})), std::string(api::string_at(*o, {"address"})),

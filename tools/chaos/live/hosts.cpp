@@ -2,6 +2,7 @@
 #include "actors/runtime/interface/living.hpp"
 #include "net/owned/process.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/bench/load_plan.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
@@ -35,12 +36,7 @@ std::string path_variable() {
   return fmt::format("PATH={}", path ? path : "/usr/sbin:/usr/bin:/sbin:/bin");
 }
 
-process::outcome run(const words& argv) {
-  process::command what;
-  what.argv = argv;
-  what.env = {path_variable()};
-  return process::run(what);
-}
+process::outcome run(const words& argv) { return process::run({.argv = argv, .env = {path_variable()}}); }
 
 /// Gives back the room that programs have reserved behind the ends of their files, which they would fill before they
 /// notice anything.
@@ -71,9 +67,7 @@ done keep_program(const std::string& file) {
 done carry_out(const words& argv) {
   auto got = run(argv);
   if (got.ok()) return {};
-  std::string text;
-  for (auto& word : argv) text += (text.empty() ? "" : " ") + word;
-  return failure(fmt::format("{}: {}{}", text, got.err, got.out));
+  return failure(fmt::format("{}: {}{}", text::join(argv, " "), got.err, got.out));
 }
 
 } // namespace

@@ -29,11 +29,7 @@ namespace {
 constexpr int kill_tries = 100;
 constexpr auto look_again = std::chrono::milliseconds(50);
 
-net::process::outcome call(std::vector<std::string> argv) {
-  net::process::command what;
-  what.argv = std::move(argv);
-  return net::process::run(what);
-}
+net::process::outcome call(std::vector<std::string> argv) { return net::process::run({.argv = std::move(argv)}); }
 
 /// Ends what has the namespace's network; false if something does not go.
 bool end_processes(const std::string& name, std::size_t& ended) {
@@ -161,9 +157,7 @@ int heal(const std::string& format, api::json::object document) {
       continue;
     }
     if (!as_document) fmt::print("run {} was cleaned up; removed: {}\n", state->id, fmt::join(*gone, ", "));
-    api::json::array what;
-    for (auto& one : *gone) what.emplace_back(one);
-    healed.push_back({{"run", state->id}, {"removed", std::move(what)}});
+    healed.push_back({{"run", state->id}, {"removed", api::json::array(gone->begin(), gone->end())}});
   }
   document["healed"] = healed;
   if (as_document) fmt::print("{}", document_text(document, format));

@@ -12,20 +12,13 @@ constexpr std::chrono::milliseconds patience{2'000};
 
 std::vector<leader> leaders_in(const api::json::object& status) {
   std::vector<leader> out;
-  auto* nodes = api::array_at(status, {"nodes"});
-  if (!nodes) return out;
-  for (auto& n : *nodes) {
-    auto* node = n.if_object();
-    auto* shards = node ? api::array_at(*node, {"shards"}) : nullptr;
-    if (!shards) continue; // It has no store, or did not answer.
-    for (auto& s : *shards) {
-      auto* shard = s.if_object();
-      if (!shard || api::int_at(*shard, {"shard"}) != 0 || !api::bool_at(*shard, {"leading"})) continue;
-      out.push_back({static_cast<std::uint64_t>(api::int_at(*shard, {"term"})),
-                     static_cast<std::uint64_t>(api::int_at(*shard, {"self"})),
-                     std::string(api::string_at(*node, {"name"}))});
+  using items = api::list_view<api::view>;
+  for (const auto node : items(api::find(status, {"nodes"})))
+    for (const auto shard : items(api::find(node.document(), {"shards"}))) {
+      const auto number = [&](std::string_view key) { return static_cast<std::uint64_t>(api::int_at(shard.document(), {key})); };
+      if (number("shard") == 0 && api::bool_at(shard.document(), {"leading"}))
+        out.push_back({number("term"), number("self"), std::string(api::string_at(node.document(), {"name"}))});
     }
-  }
   return out;
 }
 

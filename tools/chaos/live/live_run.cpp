@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr std::uint64_t restart_ms = 5'000, look_every_ms = 500;
+constexpr std::uint64_t restart_ms = 5'000, look_every_ms = 500, repeat_ms = 300;
 constexpr std::uint64_t order_ms_min = 1'000; ///< for a node to hear of a fault, however short
 constexpr const char* unseen = "not checked yet";
 constexpr std::uint16_t api_port = 6443;
@@ -27,8 +27,7 @@ constexpr int crashes[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT};
 } // namespace
 
 live_run::live_run(const chaos::scenario& what, std::uint64_t seed, live_options options)
-    : scenario_(what), chance_(seed * 31 + 7), options_(std::move(options)) {
-  report_.seed = seed;
+    : scenario_run(what, seed, load_namespace), options_(std::move(options)) {
   report_.live = true;
 }
 
@@ -45,14 +44,6 @@ std::uint64_t live_run::now_ms() const {
     std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - start_).count());
 }
 
-void live_run::violated(const std::string& what) {
-  if (report_.violation.empty()) report_.violation = fmt::format("at {} ms: {}", now_ms(), what);
-}
-
-void live_run::hold(const std::string& name, const std::string& wrong) {
-  if (!wrong.empty() && chaos::checks(scenario_, name)) violated(wrong);
-}
-
 void live_run::skip(const std::string& what) {
   if (std::find(report_.skipped.begin(), report_.skipped.end(), what) == report_.skipped.end())
     report_.skipped.push_back(what);
@@ -61,13 +52,10 @@ void live_run::skip(const std::string& what) {
 void live_run::step() {
   if (servers_) servers_->wait(milliseconds(5));
   if (pages_) pages_->wait(milliseconds(0));
-  while (!plan_.empty() && plan_.begin()->at_ms <= now_ms()) {
-    auto next = plan_.extract(plan_.begin()).value();
-    next.what();
-  }
+  run_due_timers();
   supervise();
   attend();
-  if (working_) work();
+  work();
 }
 
 bool live_run::go_on(const std::function<bool()>& until, std::uint64_t limit_ms) {
@@ -248,15 +236,7 @@ std::int64_t revision_of(const api::json::object& o) {
   return std::strtoll(std::string(api::string_at(o, {"metadata", "resourceVersion"}, "0")).c_str(), nullptr, 10);
 }
 
-// Faults that nodes carry out on themselves, as `troupe chaos inject` asks for them.
-
-namespace {
-
-constexpr std::uint64_t repeat_ms = 300;
-
-} // namespace
-
-/// Until a server has passed it on, or its time is over. It ends by itself.
+/// Makes a node inject a fault into itself. Retries until an API server forwards the request or the time is over.
 void live_run::order(node_order what, const std::string& text, std::uint64_t until_ms) {
   if (now_ms() + repeat_ms > until_ms) return skip(text + ": no API server could forward it in time");
   what.for_ms = until_ms - now_ms();

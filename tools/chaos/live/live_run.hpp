@@ -1,16 +1,10 @@
 #pragma once
-#include "policies/diagnostics/chaos/chance.hpp"
-#include "policies/diagnostics/chaos/history.hpp"
-#include "policies/diagnostics/chaos/scenario.hpp"
 #include "tools/chaos/live/api.hpp"
 #include "tools/chaos/live/evidence.hpp"
 #include "tools/chaos/live/given.hpp"
 #include "tools/chaos/live/hosts.hpp"
 #include "tools/chaos/live/rest.hpp"
 #include "tools/chaos/live/watch_record.hpp"
-#include "tools/chaos/report/report.hpp"
-#include <map>
-#include <set>
 #include <string>
 
 namespace troupe::tools::chaos::live {
@@ -23,6 +17,9 @@ inline const std::string load_namespace = "chaos-load", load_path = "/api/v1/nam
                          deployments_path = apps_path + "/deployments",
                          config_map_keys = "/registry/configmaps/" + load_namespace + "/";
 
+/// The port on which the image of the pods serves HTTP.
+inline constexpr std::uint16_t pod_port = 8080;
+
 struct live_options {
   /// What pods run, if they are containers: an archive, or the name of an image that a running cluster gets by itself.
   /// It answers HTTP on port 8080, as that of `tools/sample/make-image` does.
@@ -33,24 +30,14 @@ struct live_options {
 
 /// A scenario with real processes, on hosts made of namespaces or on a cluster that is there. The seed decides what is
 /// asked for and what breaks, and when; the rest is real. One thread does everything.
-class live_run {
+class live_run final : scenario_run {
 public:
   live_run(const policies::chaos::scenario& what, std::uint64_t seed, live_options options);
-  ~live_run();
+  ~live_run() override;
   /// Blocks. The error: no cluster could be made, which says nothing about what holds.
   [[nodiscard]] tl::expected<report, std::string> run();
 
 private:
-  struct client {
-    bool busy = false;
-    std::uint64_t next_ms = 0;
-    std::map<std::uint32_t, std::int64_t> known; ///< revisions of registers that it has seen
-  };
-  struct timed {
-    std::uint64_t at_ms, order;
-    std::function<void()> what;
-    bool operator<(const timed& o) const { return std::pair(at_ms, order) < std::pair(o.at_ms, o.order); }
-  };
   /// Lists of one type at one revision after another, in place of a watch.
   struct past {
     std::size_t type = 0, span = 0;
@@ -67,12 +54,9 @@ private:
   };
 
   // live_run.cpp
-  [[nodiscard]] std::uint64_t now_ms() const;
-  void at(std::uint64_t ms, std::function<void()> what) { plan_.insert({ms, ++order_, std::move(what)}); }
+  [[nodiscard]] std::uint64_t now_ms() const override;
   bool go_on(const std::function<bool()>& until, std::uint64_t limit_ms);
   void step();
-  void violated(const std::string& what);
-  void hold(const std::string& name, const std::string& wrong);
   void skip(const std::string& what);
   void supervise();
   [[nodiscard]] tl::expected<void, std::string> start_cluster();
@@ -83,26 +67,25 @@ private:
   [[nodiscard]] words again(std::uint64_t node) const;
   void plan_faults();
   void come_to_rest();
+  void order(node_order what, const std::string& text, std::uint64_t until_ms);
 
   // load.cpp
   void prepare_load();
-  void work();
-  void use_register(std::size_t number);
-  std::size_t note(std::size_t client, std::uint32_t key, std::string token, std::int64_t after);
-  void read_register(std::size_t number, std::uint32_t key);
-  void write_register(std::size_t number, std::uint32_t key);
-  void answered(std::uint64_t asked_ms, const reply& r, bool write);
+  [[nodiscard]] register_connection connect() override;
   void roll(std::uint32_t number);
   void churn(std::uint64_t number);
   void sweep();
+  void guard(std::uint64_t number);
+  void release(const std::string& name);
+  void release_all();
+  void place_strangers();
+  void own_strangers();
   /// Asks one server after another until one has done it.
   void insist(request what, std::function<void(const reply&)> then = {});
   [[nodiscard]] std::size_t any_server() { return chance_.below(servers_->size()); }
-
-  [[nodiscard]] static std::string app_name(std::uint32_t number);
-
-  // orders.cpp
-  void order(node_order what, const std::string& text, std::uint64_t until_ms);
+  void post(const std::string& path, const json::object& object, std::function<void(const reply&)> then = {});
+  /// Returns the only container of a pod, which differs for each revision.
+  [[nodiscard]] json::object container_of(const std::string& app, std::uint64_t revision) const;
 
   // find_cluster.cpp
   [[nodiscard]] tl::expected<void, std::string> find_cluster();
@@ -117,14 +100,6 @@ private:
   void place_services();
   void look_at_services();
 
-  // side_load.cpp
-  void prepare_side_load();
-  void guard(std::uint64_t number);
-  void release(const std::string& name);
-  void release_all();
-  void place_strangers();
-  void own_strangers();
-
   // watches.cpp
   void watch_all();
   void attend();
@@ -132,14 +107,12 @@ private:
   void resume(watcher& w);
   void told(watcher& w, api::json::object event);
   [[nodiscard]] bool all_watched(std::int64_t upto) const;
-
-  // leaders.cpp
-  void ask_who_leads();
-
-  // recover.cpp
   [[nodiscard]] std::optional<past> next_gap() const;
   void recover();
   void list_past();
+
+  // leaders.cpp
+  void ask_who_leads();
 
   // verify.cpp
   void look();
@@ -149,9 +122,6 @@ private:
   void catch_up();
   void judge();
 
-  policies::chaos::scenario scenario_;
-  policies::chaos::chance chance_;
-  report report_;
   std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   live_options options_;
   std::vector<place> nodes_;     ///< 1 to n, those of the control plane first
@@ -160,16 +130,8 @@ private:
   std::unique_ptr<api_servers> servers_;
   std::string image_;                  ///< its name; empty: pods are hollow
   std::unique_ptr<api_servers> pages_; ///< each service at each host; null without containers
-  std::set<timed> plan_;
-  std::uint64_t order_ = 0, last_write_ms_ = 0, tokens_ = 0, insisting_ = 0, newest_term_ = 0;
-  bool working_ = false;
   std::set<std::uint64_t> begun_;                  ///< nodes that belong to the cluster
   std::map<std::uint64_t, std::uint64_t> ended_ms_; ///< when a process ended that nobody had killed
-  std::vector<client> clients_;
-  std::map<std::uint32_t, std::int64_t> newest_;
-  std::vector<written> done_, refused_;
-  policies::chaos::leader_record leaders_;
-  std::set<std::string> namespaces_;
   std::map<std::string, std::uint64_t> released_ms_; ///< by key: when a finalizer was to go; 0: not yet
   std::vector<std::unique_ptr<watcher>> watchers_;
   std::vector<watch_record> records_; ///< one a type

@@ -1,13 +1,10 @@
 #include "tools/chaos/live/live_run.hpp"
-#include "tools/chaos/live/pods.hpp"
 #include "tools/client/endpoint.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 
 // What is there only with real containers: their image, and services that answer.
 namespace troupe::tools::chaos::live {
-
-namespace json = api::json;
 
 namespace {
 
@@ -35,7 +32,10 @@ void live_run::place_services() {
   pages_ = std::make_unique<api_servers>(loop_);
   for (std::uint32_t n = 0; n < scenario_.load.rollouts.deployments; ++n) {
     auto port = static_cast<std::uint16_t>(first_node_port + n);
-    insist({"POST", load_path + "/services", json::serialize(service_for(app_name(n), port))});
+    json::object service_port{{"port", 80}, {"targetPort", pod_port}, {"nodePort", port}};
+    json::object spec{{"type", "NodePort"}, {"selector", {{"app", app_name(n)}}}};
+    spec["ports"].emplace_array().push_back(std::move(service_port));
+    post(load_path + "/services", manifest("v1", "Service", app_name(n), {}, std::move(spec)));
     for (auto& node : nodes_) {
       if (auto ok = pages_->add({.host = node.address, .port = port}); !ok) violated(ok.error());
     }

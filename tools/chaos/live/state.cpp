@@ -1,5 +1,6 @@
 #include "tools/chaos/live/state.hpp"
 #include "policies/api/json.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include <algorithm>
 #include <charconv>
@@ -15,15 +16,10 @@ namespace {
 constexpr std::size_t id_max = 16;
 
 bool right_id(std::string_view id) {
-  return !id.empty() && id.size() <= id_max &&
-         std::all_of(id.begin(), id.end(), [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); });
+  return !id.empty() && id.size() <= id_max && std::all_of(id.begin(), id.end(), text::is_lower_alnum);
 }
 
-json::array listed(const std::vector<std::string>& all) {
-  json::array out;
-  for (auto& one : all) out.emplace_back(one);
-  return out;
-}
+json::array listed(const std::vector<std::string>& all) { return json::array(all.begin(), all.end()); }
 
 /// False: something in the list is no text.
 bool read_list(const json::object& from, std::string_view field, std::vector<std::string>& to) {

@@ -4,17 +4,13 @@
 #include "tools/chaos/report/interrupt.hpp"
 #include <algorithm>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 // What is asked of the cluster at rest, and all that was seen of it put together.
 namespace troupe::tools::chaos::live {
 
-namespace json = api::json;
-
 namespace {
 
 constexpr std::uint64_t catch_up_ms = 30'000;
-constexpr std::size_t reasons_max = 6;
 constexpr std::chrono::milliseconds look_limit{3'000};
 const std::pair<const char*, std::string> looked_at[] = {{"nodes", "/api/v1/nodes"},
                                                          {"pods", pods_path},
@@ -76,12 +72,7 @@ std::string live_run::waiting() const {
   if (insisting_ > 0) all.push_back(fmt::format("{} client requests have no response", insisting_));
   if (std::any_of(clients_.begin(), clients_.end(), [](auto& c) { return c.busy; }))
     all.push_back("a client is waiting for a response");
-  if (all.size() > reasons_max) {
-    auto more = all.size() - reasons_max;
-    all.resize(reasons_max);
-    all.push_back(fmt::format("and {} more", more));
-  }
-  return fmt::format("{}", fmt::join(all, "; "));
+  return summary(std::move(all));
 }
 
 void live_run::verify() {
@@ -103,10 +94,7 @@ void live_run::verify() {
 /// Until the watches have told the last write of all, and with it everything before.
 void live_run::catch_up() {
   const auto& path = config_maps_path;
-  auto take = [this](const reply& r) {
-    last_revision_ = std::strtoll(std::string(api::string_at(r.body, {"metadata", "resourceVersion"}, "0")).c_str(),
-                                  nullptr, 10);
-  };
+  auto take = [this](const reply& r) { last_revision_ = revision_of(r.body); };
   request last{"POST", path, R"({"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"end"}})"};
   insist(std::move(last), [=, this](const reply& r) {
     if (r.ok()) take(r);

@@ -6,8 +6,6 @@
 // Watches of a few types through every API server, which resume where they ended.
 namespace troupe::tools::chaos::live {
 
-namespace json = api::json;
-
 namespace {
 
 constexpr std::uint64_t reopen_ms = 300;
@@ -94,13 +92,6 @@ bool live_run::all_watched(std::int64_t upto) const {
 
 // What no watch has told, because the servers that would have told it were gone: read from the store's past.
 
-namespace {
-
-constexpr std::uint64_t ask_again_ms = 300;
-constexpr int too_old = 410;
-
-} // namespace
-
 std::optional<live_run::past> live_run::next_gap() const {
   for (std::size_t type = 0; type < records_.size(); ++type)
     if (auto gap = records_[type].gap(forgotten_[type])) return past{type, 0, gap->first, gap->second, {}};
@@ -121,12 +112,12 @@ void live_run::list_past() {
                           past_->next);
   servers_->call(any_server(), {.path = std::move(path)}, [this](const reply& r) {
     auto& p = *past_;
-    if (r.code == too_old) {
+    if (r.code == 410) {
       // Whoever needs it will say that it is missing.
       forgotten_[p.type] = p.upto;
       return past_.reset();
     }
-    if (!r.ok()) return at(now_ms() + ask_again_ms, [this] { list_past(); });
+    if (!r.ok()) return at(now_ms() + reopen_ms, [this] { list_past(); });
     auto state = state_of(watched_types[p.type].name, r.body);
     auto& record = records_[p.type];
     if (p.before)
