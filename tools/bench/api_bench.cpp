@@ -1,8 +1,5 @@
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
-#include "tools/bench/closed_loop.hpp"
-#include "tools/bench/interrupt.hpp"
-#include "tools/bench/progress.hpp"
 #include "tools/bench/watch_loop.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -11,10 +8,7 @@ namespace troupe::tools::bench {
 
 namespace {
 
-using failure = tl::unexpected<std::string>;
 using measured = tl::expected<section, std::string>;
-
-/// Streams that we put on one HTTP/2 connection: what kube-apiserver allows at most.
 
 class api_session {
 public:
@@ -22,7 +16,7 @@ public:
       : options_(options), api_(api), where_(where), report_(out), run_(new_run_name()),
         path_(api.to().path + collection("configmaps", where.name())), name_(object_name(run_)) {}
 
-  tl::expected<void, std::string> measure(const std::vector<api_mode>& modes) {
+  done measure(const std::vector<api_mode>& modes) {
     for (const auto mode : modes) {
       if (interrupted()) break;
       auto got = measure(mode);
@@ -33,11 +27,11 @@ public:
     return {};
   }
 
-  tl::expected<void, std::string> clean_up() {
+  done clean_up() {
     progress_.say("deleting the benchmark's objects");
-    auto done = where_.clean_up(api_, run_, {"configmaps"});
+    auto result = where_.clean_up(api_, run_, {"configmaps"});
     progress_.clear();
-    return done;
+    return result;
   }
 
 private:
@@ -49,10 +43,7 @@ private:
 
   measured measure(api_mode mode) {
     if (mode == api_mode::watch) return watch();
-    if (mode == api_mode::create) {
-      auto got = loop("create", create_pattern(), 0);
-      return got;
-    }
+    if (mode == api_mode::create) return loop("create", create_pattern(), 0);
     if (auto ok = fill(); !ok) return failure(ok.error());
     if (mode == api_mode::get)
       return loop("get", {origin(), "GET", path_ + "/" + name_, {}}, std::min(made_, options_.objects));
@@ -60,21 +51,10 @@ private:
                 1);
   }
 
-  [[nodiscard]] loop_options options_of(std::uint64_t objects) const {
-    loop_options out;
-    out.how = how();
-    out.shares = spread(options_.clients, options_.threads, how(), options_.connections, usual_streams);
-    out.limit.count = options_.count;
-    out.limit.duration = std::chrono::milliseconds(static_cast<std::int64_t>(options_.duration_s * 1000));
-    if (out.limit.count == 0 && out.limit.duration.count() == 0) out.limit.duration = usual_duration;
-    out.objects = objects;
-    return out;
-  }
-
   /// Objects to read: what a create run left, or as many as are missing.
-  tl::expected<void, std::string> fill() {
+  done fill() {
     if (made_ >= options_.objects) return {};
-    auto plan = options_of(0);
+    auto plan = options_.plan(how(), 0);
     plan.first = made_;
     plan.limit = {options_.objects - made_, {}};
     const auto to = dialer::make(api_.to(), protocols_of(how()));
@@ -93,38 +73,23 @@ private:
   measured loop(std::string_view name, const request_pattern& what, std::uint64_t objects) {
     const auto to = dialer::make(api_.to(), protocols_of(how()));
     if (!to) return failure(to.error());
-    auto plan = options_of(objects);
+    auto plan = options_.plan(how(), objects);
     const auto creates = objects == 0;
     if (creates) plan.first = made_;
     const server_processes server(options_.pids);
-    const auto begin = std::chrono::steady_clock::now();
-    const auto got = run_closed_loop(*to, what, plan, [&](std::uint64_t n) {
-      const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-      progress_.say(fmt::format("{}: {} responses, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
-    });
-    if (creates) {
-      // Gets read what is there without a gap: nothing may have failed.
-      if (got.latencies.count() == got.issued) made_ += got.issued;
-    }
+    const auto got = run_closed_loop(*to, what, plan, show_rate(progress_, name));
+    // Gets need objects with consecutive numbers, so these count only if no create failed.
+    if (creates && got.latencies.count() == got.issued) made_ += got.issued;
     if (!got.fatal.empty()) return failure(got.fatal);
-    auto out = describe(name, plan, got);
-    server.report(out, std::chrono::duration<double>(got.wall).count());
+    const auto about = fmt::format("{} clients on {} connections, {}, {} client thread{}", options_.clients,
+                                   plan.connections(), protocol(), plan.shares.size(), plan.shares.size() == 1 ? "" : "s");
+    auto out = loop_section(name, about, got, report_.warnings);
+    server.report(out, in_seconds(got.wall));
     return out;
   }
 
-  [[nodiscard]] section describe(std::string_view name, const loop_options& plan, const loop_result& got) {
-    section out;
-    out.name = name;
-    std::size_t connections = 0;
-    for (const auto& each : plan.shares)
-      connections += each.streams.size();
-    out.about = fmt::format("{} clients on {} connections, HTTP/{}{}, {} client thread{}", options_.clients,
-                            connections, options_.http1 ? "1.1" : "2", api_.to().tls ? " over TLS" : "",
-                            plan.shares.size(), plan.shares.size() == 1 ? "" : "s");
-    add_loop(out, got);
-    if (!got.first_error.empty())
-      report_.warnings.push_back(fmt::format("{}: the first error was {}", name, got.first_error));
-    return out;
+  [[nodiscard]] std::string protocol() const {
+    return fmt::format("HTTP/{}{}", options_.http1 ? "1.1" : "2", api_.to().tls ? " over TLS" : "");
   }
 
   measured watch() {
@@ -144,17 +109,13 @@ private:
     const request_pattern open(
         origin(), "GET", fmt::format("{}?watch=1&allowWatchBookmarks=true&resourceVersion={}", path_, revision), {});
     const server_processes server(options_.pids);
-    const auto begin = std::chrono::steady_clock::now();
+    const auto begin = clock::now();
     const auto got = run_watch_loop(*watchers, *writer, open, create_pattern(), numbered_text(name_), plan,
                                     [&](std::string_view text) { progress_.say(text); });
     if (!got.fatal.empty()) return failure(got.fatal);
-    section out;
-    out.name = "watch";
-    out.about = fmt::format("{} watchers on {} connections, HTTP/{}{}, {} writes one at a time", options_.watchers,
-                            plan.streams.size(), kind == wire::h2 ? "2" : "1.1", api_.to().tls ? " over TLS" : "",
-                            got.written.count());
-    const auto opening = std::chrono::duration<double>(got.opening).count();
-    out.figures.push_back({"opening_seconds", "time to open", opening, "s", 2});
+    section out{"watch", fmt::format("{} watchers on {} connections, {}, {} writes one at a time", options_.watchers,
+                                     plan.streams.size(), protocol(), got.written.count())};
+    out.figures.push_back({"opening_seconds", "time to open", in_seconds(got.opening), "s", 2});
     add_latencies(out, got.seen);
     out.figures.push_back(milliseconds("last_watcher_p50_ms", "last watcher p50", got.last.at(0.5)));
     out.figures.push_back(milliseconds("last_watcher_p99_ms", "last watcher p99", got.last.at(0.99)));
@@ -162,7 +123,7 @@ private:
     out.figures.push_back(milliseconds("write_p99_ms", "write p99", got.written.at(0.99)));
     const auto events = static_cast<double>(std::max<std::uint64_t>(1, got.seen.count()));
     out.figures.push_back({"client_cpu_us", "client CPU", got.cpu_seconds * 1e6 / events, "µs/event", 2});
-    server.report(out, std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count());
+    server.report(out, in_seconds(clock::now() - begin));
     return out;
   }
 
@@ -179,8 +140,7 @@ private:
 
 int run_api(const api_options& options) {
   const auto modes = parse_modes(options.mode);
-  const auto form = parse_format(options.output);
-  if (!modes || !form) return complain("unknown mode or output");
+  if (!modes) return complain("unknown mode or output");
   auto to = resolve(options.server);
   if (!to) return complain(to.error());
   catch_signals();
@@ -192,14 +152,7 @@ int run_api(const api_options& options) {
   auto where = bench_namespace::open(**api, options.name_space);
   if (!where) return complain(where.error());
   api_session all(options, **api, *where, out);
-  const auto measured = all.measure(*modes);
-  int code = measured && !interrupted() ? 0 : 1;
-  if (!measured && !interrupted()) code = complain(measured.error());
-  if (!options.keep)
-    if (auto ok = all.clean_up(); !ok) code = complain(ok.error());
-  if (!out.sections.empty()) fmt::print("{}", render(out, *form));
-  if (interrupted()) return complain("interrupted");
-  return code;
+  return finish(options, out, all.measure(*modes), [&] { return all.clean_up(); });
 }
 
 } // namespace troupe::tools::bench

@@ -8,15 +8,22 @@ namespace troupe::tools::bench {
 
 namespace {
 
-struct chosen {
-  CLI::App *api = nullptr, *hollow = nullptr, *pods = nullptr, *idle = nullptr, *startup = nullptr, *etcd = nullptr;
-  api_options api_settings;
-  hollow_options hollow_settings;
-  pods_options pods_settings;
-  idle_options idle_settings;
-  startup_options startup_settings;
-  etcd_options etcd_settings;
-};
+using subcommands = std::vector<std::pair<CLI::App*, std::function<int()>>>;
+
+template <class Options>
+void add_benchmark(subcommands& all, CLI::App& bench, CLI::App* (*declare_flags)(CLI::App&, Options&),
+                   int (*run)(const Options&)) {
+  auto options = std::make_shared<Options>();
+  all.emplace_back(declare_flags(bench, *options), [options, run] { return run(*options); });
+}
+
+template <class Number> void add_number(CLI::App* app, const char* name, Number& value, int min, int max, const char* help) {
+  app->add_option(name, value, help)->check(CLI::Range(min, max))->capture_default_str();
+}
+
+void add_seconds(CLI::App* app, const char* name, double& value, const char* help) {
+  app->add_option(name, value, help)->check(CLI::PositiveNumber)->capture_default_str();
+}
 
 void declare_server(CLI::App& app, server_options& s) {
   app.add_option("--kubeconfig", s.kubeconfig, "Path of the kubeconfig (default: $KUBECONFIG, then ~/.kube/config)");
@@ -37,30 +44,20 @@ CLI::App* declare_api(CLI::App& bench, api_options& s) {
   app->add_option("--mode", s.mode, "Operation to measure")
       ->check(CLI::IsMember({"create", "get", "list", "watch", "all"}))
       ->capture_default_str();
-  app->add_option("--clients", s.clients, "Number of concurrent requests")
-      ->check(CLI::Range(1, 10'000))
-      ->capture_default_str();
+  add_number(app, "--clients", s.clients, 1, 10'000, "Number of concurrent requests");
   app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
   app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
       ->check(CLI::PositiveNumber);
-  app->add_option("--threads", s.threads, "Number of client threads")->check(CLI::Range(1, 64))->capture_default_str();
+  add_number(app, "--threads", s.threads, 1, 64, "Number of client threads");
   app->add_flag("--http1", s.http1,
                 "Use HTTP/1.1, with one connection per client and watch (default: HTTP/2, like kubectl)");
   app->add_option("--connections", s.connections,
                   "Number of HTTP/2 connections (default: as few as the clients need)");
-  app->add_option("--object-bytes", s.object_bytes, "Size of the data in each ConfigMap, in bytes")
-      ->check(CLI::Range(0, 900'000))
-      ->capture_default_str();
-  app->add_option("--objects", s.objects, "Number of ConfigMaps to get and list")
-      ->check(CLI::Range(1, 1'000'000))
-      ->capture_default_str();
+  add_number(app, "--object-bytes", s.object_bytes, 0, 900'000, "Size of the data in each ConfigMap, in bytes");
+  add_number(app, "--objects", s.objects, 1, 1'000'000, "Number of ConfigMaps to get and list");
   app->add_option("--list-limit", s.list_limit, "Page size of list requests")->capture_default_str();
-  app->add_option("--watchers", s.watchers, "Number of concurrent watches")
-      ->check(CLI::Range(1, 50'000))
-      ->capture_default_str();
-  app->add_option("--writes", s.writes, "Number of sequential writes that the watchers receive")
-      ->check(CLI::Range(1, 1'000'000))
-      ->capture_default_str();
+  add_number(app, "--watchers", s.watchers, 1, 50'000, "Number of concurrent watches");
+  add_number(app, "--writes", s.writes, 1, 1'000'000, "Number of sequential writes that the watchers receive");
   app->add_option("--namespace", s.name_space,
                   "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
@@ -85,23 +82,15 @@ CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
   app->add_option("--mode", s.mode, "Operation to measure")
       ->check(CLI::IsMember({"put", "get", "watch", "all"}))
       ->capture_default_str();
-  app->add_option("--clients", s.clients, "Number of concurrent requests")
-      ->check(CLI::Range(1, 10'000))
-      ->capture_default_str();
+  add_number(app, "--clients", s.clients, 1, 10'000, "Number of concurrent requests");
   app->add_option("--connections", s.connections, "Number of connections (default: as few as the clients need)");
-  app->add_option("--threads", s.threads, "Number of client threads")->check(CLI::Range(1, 64))->capture_default_str();
+  add_number(app, "--threads", s.threads, 1, 64, "Number of client threads");
   app->add_option("--count", s.count, "Stop after this number of operations")->check(CLI::Range(1, 90'000'000));
   app->add_option("--duration", s.duration_s, "Stop after this number of seconds (default: 10, unless --count is set)")
       ->check(CLI::PositiveNumber);
-  app->add_option("--value-bytes", s.value_bytes, "Size of each value, in bytes")
-      ->check(CLI::Range(0, 1'000'000))
-      ->capture_default_str();
-  app->add_option("--keys", s.keys, "Number of keys to put and get")
-      ->check(CLI::Range(1, 90'000'000))
-      ->capture_default_str();
-  app->add_option("--watchers", s.watchers, "Number of watches to open")
-      ->check(CLI::Range(1, 10'000'000))
-      ->capture_default_str();
+  add_number(app, "--value-bytes", s.value_bytes, 0, 1'000'000, "Size of each value, in bytes");
+  add_number(app, "--keys", s.keys, 1, 90'000'000, "Number of keys to put and get");
+  add_number(app, "--watchers", s.watchers, 1, 10'000'000, "Number of watches to open");
   app->add_flag("--serializable", s.serializable, "Use serializable reads, which may be stale");
   app->add_option("--pid", s.pids, "Process IDs of the server, to report its CPU time and memory");
   app->add_flag("--keep", s.keep, "Do not delete the keys afterwards");
@@ -116,16 +105,12 @@ CLI::App* declare_etcd(CLI::App& bench, etcd_options& s) {
 CLI::App* declare_hollow(CLI::App& bench, hollow_options& s) {
   auto* app = bench.add_subcommand("hollow", "Benchmark a temporary cluster with many simulated nodes and pods");
   declare_output(*app, s.output);
-  app->add_option("--nodes", s.nodes, "Number of simulated nodes")->check(CLI::Range(1, 5000))->capture_default_str();
-  app->add_option("--pods", s.pods, "Total number of pods")->check(CLI::Range(1, 500'000))->capture_default_str();
-  app->add_option("--deployments", s.deployments, "Number of Deployments that the pods are divided among")
-      ->check(CLI::Range(1, 10'000))
-      ->capture_default_str();
+  add_number(app, "--nodes", s.nodes, 1, 5000, "Number of simulated nodes");
+  add_number(app, "--pods", s.pods, 1, 500'000, "Total number of pods");
+  add_number(app, "--deployments", s.deployments, 1, 10'000, "Number of Deployments that the pods are divided among");
   app->add_flag("--bare", s.bare, "Create pods directly instead of through Deployments");
-  app->add_option("--clients", s.clients, "Number of concurrent requests")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
-  app->add_option("--timeout", s.timeout_s, "Timeout in seconds")->check(CLI::PositiveNumber)->capture_default_str();
+  add_number(app, "--clients", s.clients, 1, 1000, "Number of concurrent requests");
+  add_seconds(app, "--timeout", s.timeout_s, "Timeout in seconds");
   app->add_option("--data-root", s.data_root, "Parent of the temporary data directory (default: $TMPDIR or /tmp)");
   app->footer("This command does not need root, and it deletes the cluster afterwards.\n\n"
               "Examples:\n"
@@ -139,17 +124,11 @@ CLI::App* declare_pods(CLI::App& bench, pods_options& s) {
   auto* app = bench.add_subcommand("pods", "Measure how long pods take to become Ready and to be deleted");
   declare_server(*app, s.server);
   declare_output(*app, s.output);
-  app->add_option("--count", s.count, "Total number of pods")->check(CLI::Range(1, 100'000))->capture_default_str();
-  app->add_option("--parallel", s.parallel, "Number of concurrent pods")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
+  add_number(app, "--count", s.count, 1, 100'000, "Total number of pods");
+  add_number(app, "--parallel", s.parallel, 1, 1000, "Number of concurrent pods");
   app->add_option("--image", s.image, "Image to run. The nodes must already have it")->capture_default_str();
-  app->add_option("--grace", s.grace_s, "Termination grace period of the pods, in seconds")
-      ->check(CLI::Range(0, 60))
-      ->capture_default_str();
-  app->add_option("--timeout", s.timeout_s, "Timeout for each pod, in seconds")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
+  add_number(app, "--grace", s.grace_s, 0, 60, "Termination grace period of the pods, in seconds");
+  add_seconds(app, "--timeout", s.timeout_s, "Timeout for each pod, in seconds");
   app->add_option("--namespace", s.name_space,
                   "Namespace to use. If it does not exist, it is created and deleted afterwards")
       ->capture_default_str();
@@ -168,9 +147,7 @@ CLI::App* declare_idle(CLI::App& bench, idle_options& s) {
   which->add_option("--pid", s.pid, "ID of the process to measure")->check(CLI::PositiveNumber);
   which->add_option("--data-dir", s.data_dir, "Data directory of the node to measure");
   which->require_option(1);
-  app->add_option("--seconds", s.seconds, "Duration of the measurement, in seconds")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
+  add_seconds(app, "--seconds", s.seconds, "Duration of the measurement, in seconds");
   app->footer("Helper processes such as conmon are listed separately.\n\n"
               "Examples:\n"
               "  troupe bench idle --data-dir /var/lib/troupe\n"
@@ -181,7 +158,7 @@ CLI::App* declare_idle(CLI::App& bench, idle_options& s) {
 CLI::App* declare_startup(CLI::App& bench, startup_options& s) {
   auto* app = bench.add_subcommand("startup", "Measure how long a cluster takes to start and to restart");
   declare_output(*app, s.output);
-  app->add_option("--runs", s.runs, "Number of clusters to start")->check(CLI::Range(1, 1000))->capture_default_str();
+  add_number(app, "--runs", s.runs, 1, 1000, "Number of clusters to start");
   app->add_option("--runtime", s.runtime, "Container runtime (default: embedded for root, otherwise hollow)")
       ->check(CLI::IsMember({"embedded", "hollow"}));
   app->add_flag("--sample", s.sample,
@@ -199,26 +176,22 @@ CLI::App* declare_startup(CLI::App& bench, startup_options& s) {
 } // namespace
 
 std::function<std::optional<int>()> declare(CLI::App& app) {
-  auto all = std::make_shared<chosen>();
   auto* bench = app.add_subcommand("bench", "Run benchmarks");
   bench->require_subcommand(1);
   bench->footer(
       "Results are printed as a table, or with -o json or yaml for scripts.\nSee docs/reference/benchmarks.md for the "
       "published results and their method.\n\nExamples:\n  troupe bench api --mode create --clients 64\n  troupe bench "
       "startup\n  troupe bench idle --data-dir /var/lib/troupe -o json");
-  all->api = declare_api(*bench, all->api_settings);
-  all->pods = declare_pods(*bench, all->pods_settings);
-  all->startup = declare_startup(*bench, all->startup_settings);
-  all->idle = declare_idle(*bench, all->idle_settings);
-  all->etcd = declare_etcd(*bench, all->etcd_settings);
-  all->hollow = declare_hollow(*bench, all->hollow_settings);
+  subcommands all;
+  add_benchmark(all, *bench, declare_api, run_api);
+  add_benchmark(all, *bench, declare_pods, run_pods);
+  add_benchmark(all, *bench, declare_startup, run_startup);
+  add_benchmark(all, *bench, declare_idle, run_idle);
+  add_benchmark(all, *bench, declare_etcd, run_etcd);
+  add_benchmark(all, *bench, declare_hollow, run_hollow);
   return [all]() -> std::optional<int> {
-    if (*all->api) return run_api(all->api_settings);
-    if (*all->hollow) return run_hollow(all->hollow_settings);
-    if (*all->pods) return run_pods(all->pods_settings);
-    if (*all->idle) return run_idle(all->idle_settings);
-    if (*all->startup) return run_startup(all->startup_settings);
-    if (*all->etcd) return run_etcd(all->etcd_settings);
+    for (const auto& [command, run] : all)
+      if (*command) return run();
     return std::nullopt;
   };
 }

@@ -1,50 +1,46 @@
 #pragma once
-#include "tools/bench/load_plan.hpp"
-#include "tools/bench/report.hpp"
+#include "tools/bench/closed_loop.hpp"
+#include "tools/bench/interrupt.hpp"
+#include "tools/bench/progress.hpp"
 #include "tools/client/api_client.hpp"
-#include <cstddef>
-#include <cstdint>
-#include <string>
-#include <vector>
 
 namespace troupe::tools::bench {
 
-struct api_options {
-  server_options server;
+using clock = std::chrono::steady_clock;
+using failure = tl::unexpected<std::string>;
+using done = tl::expected<void, std::string>;
+
+/// The options that `troupe bench api` and `troupe bench etcd` share.
+struct load_options {
   std::string output = "text";
   std::string mode = "all";
-  std::string name_space = "bench";
   std::size_t clients = 64, threads = 1, connections = 0;
   std::uint64_t count = 0;
-  double duration_s = 0; ///< 0 with a count of 0: ten seconds
+  double duration_s = 0; ///< If this and `count` are 0, a measurement takes ten seconds.
+  bool keep = false;
+  std::vector<int> pids; ///< The server processes whose CPU time and memory are reported.
+
+  [[nodiscard]] loop_options plan(wire how, std::uint64_t objects) const;
+};
+
+struct api_options : load_options {
+  server_options server;
+  std::string name_space = "bench";
   std::size_t object_bytes = 400;
   std::size_t objects = 1000;   ///< that gets and lists are spread over
   std::size_t list_limit = 500; ///< objects a list asks for
   std::size_t watchers = 1000, writes = 100;
-  bool http1 = false, keep = false;
-  std::vector<int> pids; ///< server processes whose CPU time and memory are reported
+  bool http1 = false;
 };
 
-/// `troupe bench api`: the exit status.
-[[nodiscard]] int run_api(const api_options& options);
-
-struct etcd_options {
+struct etcd_options : load_options {
   std::string endpoint = "127.0.0.1:2379";
   std::string ca, certificate, key; ///< files; a CA means TLS
-  std::string output = "text";
-  std::string mode = "all"; ///< put, get or watch
-  std::size_t clients = 64, threads = 1, connections = 0;
-  std::uint64_t count = 0;
-  double duration_s = 0; ///< 0 with a count of 0: ten seconds
   std::size_t value_bytes = 256;
   std::uint64_t keys = 10'000; ///< that puts and gets go round
   std::size_t watchers = 100'000;
-  bool serializable = false, keep = false;
-  std::vector<int> pids; ///< server processes whose CPU time and memory are reported
+  bool serializable = false;
 };
-
-/// `troupe bench etcd`: the exit status.
-[[nodiscard]] int run_etcd(const etcd_options& options);
 
 struct hollow_options {
   std::string output = "text";
@@ -55,9 +51,6 @@ struct hollow_options {
   bool bare = false; ///< pods themselves instead of deployments
   double timeout_s = 300;
 };
-
-/// `troupe bench hollow`: a cluster of its own with simulated nodes, filled with pods; the exit status.
-[[nodiscard]] int run_hollow(const hollow_options& options);
 
 struct pods_options {
   server_options server;
@@ -70,18 +63,12 @@ struct pods_options {
   bool keep = false;
 };
 
-/// `troupe bench pods`: pods created, ready, deleted; the exit status.
-[[nodiscard]] int run_pods(const pods_options& options);
-
 struct idle_options {
   std::string output = "text";
   int pid = 0; ///< 0: that of the cluster in `data_dir`
   std::string data_dir;
   double seconds = 60;
 };
-
-/// `troupe bench idle`: what a running program uses while nobody asks anything of it; the exit status.
-[[nodiscard]] int run_idle(const idle_options& options);
 
 struct startup_options {
   std::string output = "text";
@@ -92,7 +79,12 @@ struct startup_options {
   std::string image_archive; ///< with `sample`: what tools/sample/make-image made
 };
 
-/// `troupe bench startup`: how long a cluster of its own takes to start; the exit status.
+/// Each of these runs one subcommand and returns its exit status.
+[[nodiscard]] int run_api(const api_options& options);
+[[nodiscard]] int run_etcd(const etcd_options& options);
+[[nodiscard]] int run_hollow(const hollow_options& options);
+[[nodiscard]] int run_pods(const pods_options& options);
+[[nodiscard]] int run_idle(const idle_options& options);
 [[nodiscard]] int run_startup(const startup_options& options);
 
 /// A report that already says on which machine and by which program it was made, with warnings if its figures may not
@@ -104,5 +96,16 @@ struct startup_options {
 
 /// Tells the user on standard error why there is no result; the exit status.
 [[nodiscard]] int complain(const std::string& what);
+
+/// Prints the report, unless it has no sections.
+void print_report(const report& out, const std::string& output);
+/// Runs `clean_up` unless --keep is set, prints the report and any errors, and returns the exit status.
+[[nodiscard]] int finish(const load_options& options, const report& out, const done& measured,
+                         const std::function<done()>& clean_up);
+
+[[nodiscard]] inline double in_seconds(std::chrono::duration<double> time) { return time.count(); }
+[[nodiscard]] inline std::chrono::milliseconds from_seconds(double seconds) {
+  return std::chrono::milliseconds(static_cast<std::int64_t>(seconds * 1000));
+}
 
 } // namespace troupe::tools::bench

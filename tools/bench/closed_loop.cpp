@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
-#include <ctime>
 #include <fmt/format.h>
 #include <memory>
 #include <mutex>
@@ -20,12 +19,6 @@ using clock = std::chrono::steady_clock;
 constexpr auto answer_limit = std::chrono::seconds(60);
 constexpr int reopen_max = 100;
 constexpr std::size_t error_bytes_max = 500;
-
-double thread_cpu_seconds() {
-  timespec t{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-  return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
-}
 
 /// What the threads of one run share.
 struct run {
@@ -154,8 +147,7 @@ private:
       each->next();
     settle();
     while (active_ > 0 && clock::now() - last_or_start() < answer_limit) {
-      for (const auto& e : events_.wait(poll_limit_ms))
-        static_cast<bench::lane*>(e.who)->ready(e.readable, e.writable);
+      events_.dispatch(poll_limit_ms);
       if (!mend()) return;
       settle();
     }
@@ -261,9 +253,7 @@ double server_processes::cpu() const {
 void server_processes::report(section& to, double seconds, std::uint64_t operations) const {
   if (pids_.empty() || seconds <= 0) return;
   const auto used = cpu() - before_;
-  std::uint64_t rss = 0;
-  for (const auto pid : pids_)
-    if (const auto p = read_process(pid)) rss += p->rss_kib;
+  const auto rss = read_memory(pids_);
   to.figures.push_back({"server_cpu_cores", "server CPU", used / seconds, "cores", 2});
   if (operations > 0) {
     const auto each = used * 1e6 / static_cast<double>(operations);
@@ -272,7 +262,23 @@ void server_processes::report(section& to, double seconds, std::uint64_t operati
   to.figures.push_back({"server_rss_mib", "server RSS", static_cast<double>(rss) / 1024, "MiB", 1});
 }
 
-void add_loop(section& to, const loop_result& got) {
+std::size_t loop_options::connections() const {
+  std::size_t sum = 0;
+  for (const auto& share : shares)
+    sum += share.streams.size();
+  return sum;
+}
+
+std::function<void(std::uint64_t)> show_rate(progress& line, std::string_view name) {
+  return [&line, name, begin = clock::now()](std::uint64_t n) {
+    const std::chrono::duration<double> took = clock::now() - begin;
+    line.say(fmt::format("{}: {} responses, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
+  };
+}
+
+section loop_section(std::string_view name, std::string about, const loop_result& got,
+                     std::vector<std::string>& warnings) {
+  section to{std::string(name), std::move(about)};
   const auto seconds = std::chrono::duration<double>(got.wall).count();
   const auto count = static_cast<double>(got.latencies.count());
   to.figures.push_back({"operations", "operations", count, "", 0});
@@ -284,6 +290,8 @@ void add_loop(section& to, const loop_result& got) {
   for (const auto& [code, number] : got.statuses)
     if (code < 200 || code >= 300) to.errors.emplace_back(std::to_string(code), number);
   if (got.broken > 0) to.errors.emplace_back("connection lost", got.broken);
+  if (!got.first_error.empty()) warnings.push_back(fmt::format("{}: the first error was {}", name, got.first_error));
+  return to;
 }
 
 } // namespace troupe::tools::bench

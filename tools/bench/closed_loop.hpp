@@ -1,14 +1,9 @@
 #pragma once
-#include "tools/bench/histogram.hpp"
 #include "tools/bench/lane.hpp"
-#include "tools/bench/load_plan.hpp"
+#include "tools/bench/progress.hpp"
 #include "tools/bench/report.hpp"
-#include "tools/bench/request_pattern.hpp"
-#include <chrono>
 #include <functional>
 #include <map>
-#include <string>
-#include <vector>
 
 namespace troupe::tools::bench {
 
@@ -18,6 +13,8 @@ struct loop_options {
   load_limit limit;
   std::uint64_t first = 0;   ///< number of the first request
   std::uint64_t objects = 0; ///< the numbers go round among so many, far apart one after another; 0: each comes once
+
+  [[nodiscard]] std::size_t connections() const;
 };
 
 struct loop_result {
@@ -50,8 +47,11 @@ private:
   double before_;
 };
 
-/// Count, rate, latencies, client CPU and errors of a closed loop.
-void add_loop(section& to, const loop_result& got);
+/// Returns the count, rate, latencies, client CPU and errors of a closed loop. The first error becomes a warning.
+[[nodiscard]] section loop_section(std::string_view name, std::string about, const loop_result& got,
+                                   std::vector<std::string>& warnings);
+/// Returns a callback for `run_closed_loop` that shows the rate since this call.
+[[nodiscard]] std::function<void(std::uint64_t)> show_rate(progress& line, std::string_view name);
 
 /// As many descriptors as the system allows: watches and clients may each have a connection.
 void raise_file_limit();

@@ -1,24 +1,14 @@
 #include "tools/bench/benchmarks.hpp"
-#include "tools/bench/closed_loop.hpp"
 #include "tools/bench/etcd_requests.hpp"
 #include "tools/bench/h2_lane.hpp"
-#include "tools/bench/interrupt.hpp"
-#include "tools/bench/lane.hpp"
-#include "tools/bench/link.hpp"
 #include "tools/bench/procfs.hpp"
-#include "tools/bench/progress.hpp"
-#include "tools/client/endpoint.hpp"
 #include <algorithm>
-#include <chrono>
-#include <cstddef>
-#include <cstdint>
 #include <fmt/format.h>
-#include <functional>
-#include <string>
 #include <thread>
-#include <vector>
 
 namespace troupe::tools::bench {
+
+namespace {
 
 struct watches_result {
   std::size_t streams = 0;
@@ -26,19 +16,6 @@ struct watches_result {
   std::uint64_t server_rss_kib = 0;    ///< with all of them open and a second of rest
   std::string fatal;
 };
-
-/// Resident memory of these processes together.
-[[nodiscard]] std::uint64_t read_memory(const std::vector<int>& pids);
-
-/// Opens watches, each of a key of its own below `prefix`, a thousand on a stream, and closes them again. Streams are
-/// spread over `connections` (0: as few as carry them).
-[[nodiscard]] watches_result open_watches(const dialer& to, const std::string& prefix, std::size_t watches,
-                                          std::size_t connections, const std::vector<int>& pids,
-                                          const std::function<void(std::uint64_t open)>& tell);
-
-namespace {
-
-using clock = std::chrono::steady_clock;
 
 constexpr std::size_t watches_of_a_stream = 1000, streams_of_a_connection = 50;
 constexpr auto silence_limit = std::chrono::seconds(60);
@@ -68,6 +45,7 @@ private:
   std::string error_;
 };
 
+/// Opens watches, each on its own key below `prefix`. With 0 `connections`, it uses as few as the streams need.
 class opener {
 public:
   opener(const dialer& to, const std::string& prefix, std::size_t watches, std::size_t connections)
@@ -118,7 +96,7 @@ private:
     for (const auto size : sizes_) wanted += size;
     for (auto last = clock::now(); clock::now() - last < silence_limit;) {
       if (interrupted()) return "interrupted";
-      for (const auto& e : events_.wait(poll_limit_ms)) static_cast<bench::lane*>(e.who)->ready(e.readable, e.writable);
+      events_.dispatch(poll_limit_ms);
       std::uint64_t open = 0;
       for (const auto& s : streams_) {
         if (s->ended()) return s->what();
@@ -140,33 +118,7 @@ private:
   std::vector<std::unique_ptr<lane>> lanes_; ///< last, so that they end before their calls
 };
 
-} // namespace
-
-std::uint64_t read_memory(const std::vector<int>& pids) {
-  std::uint64_t sum = 0;
-  for (const auto pid : pids)
-    if (const auto p = read_process(pid)) sum += p->rss_kib;
-  return sum;
-}
-
-watches_result open_watches(const dialer& to, const std::string& prefix, std::size_t watches, std::size_t connections,
-                            const std::vector<int>& pids, const std::function<void(std::uint64_t open)>& tell) {
-  return opener(to, prefix, watches, connections)(pids, tell);
-}
-
-namespace {
-
-using failure = tl::unexpected<std::string>;
 using measured = tl::expected<section, std::string>;
-
-tl::expected<endpoint, std::string> endpoint_of(const etcd_options& options) {
-  server_options from;
-  from.server = (options.ca.empty() ? "http://" : "https://") + options.endpoint;
-  from.ca = options.ca;
-  from.certificate = options.certificate;
-  from.key = options.key;
-  return resolve(from);
-}
 
 class etcd_session {
 public:
@@ -174,7 +126,7 @@ public:
       : options_(options), to_(std::move(to)), report_(out), prefix_("troupe-bench/" + new_run_name() + "/"),
         key_(prefix_ + std::string(numbered_text::place)) {}
 
-  tl::expected<void, std::string> measure() {
+  done measure() {
     for (std::string_view mode : {"put", "get", "watch"}) {
       if (interrupted() || (options_.mode != "all" && options_.mode != mode)) continue;
       auto got = mode == "put" ? loop("put", put_request()) : mode == "get" ? get() : watch();
@@ -185,17 +137,17 @@ public:
     return {};
   }
 
-  tl::expected<void, std::string> clean_up() {
+  done clean_up() {
     progress_.say("deleting the benchmark's keys");
-    const auto got = run(request(etcd::delete_path, etcd::remove_prefix(prefix_)), once());
+    const auto got = once(etcd::delete_path, etcd::remove_prefix(prefix_));
     progress_.clear();
     if (got.latencies.count() == 1) return {};
     return failure("cannot delete the benchmark's keys: " + (got.fatal.empty() ? got.first_error : got.fatal));
   }
 
   /// Shows a wrong address or protocol at once.
-  tl::expected<void, std::string> greet() {
-    const auto got = run(request(etcd::status_path, etcd::status()), once());
+  done greet() {
+    const auto got = once(etcd::status_path, etcd::status());
     if (got.latencies.count() == 1) return {};
     if (!got.fatal.empty()) return failure(got.fatal);
     return failure("the endpoint does not serve the etcd v3 API: " +
@@ -210,55 +162,27 @@ private:
     return request(etcd::put_path, etcd::put(key_, std::string(options_.value_bytes, 'v')));
   }
 
-  [[nodiscard]] static loop_options once() {
-    loop_options out;
-    out.how = wire::h2;
-    out.shares = spread(1, 1, wire::h2, 1, 1);
-    out.limit.count = 1;
-    return out;
-  }
-  [[nodiscard]] loop_options plan() const {
-    loop_options out;
-    out.how = wire::h2;
-    out.shares = spread(options_.clients, options_.threads, wire::h2, options_.connections, usual_streams);
-    out.limit.count = options_.count;
-    out.limit.duration = std::chrono::milliseconds(static_cast<std::int64_t>(options_.duration_s * 1000));
-    if (out.limit.count == 0 && out.limit.duration.count() == 0) out.limit.duration = usual_duration;
-    out.objects = options_.keys;
-    return out;
-  }
-  [[nodiscard]] loop_result run(const request_pattern& what, const loop_options& how, std::string_view name = {}) {
-    const auto begin = std::chrono::steady_clock::now();
-    return run_closed_loop(to_, what, how, [&](std::uint64_t n) {
-      const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-      if (!name.empty())
-        progress_.say(fmt::format("{}: {} responses, {:.0f}/s", name, n, static_cast<double>(n) / took.count()));
-    });
+  [[nodiscard]] loop_result once(std::string_view path, std::string_view body) const {
+    return run_closed_loop(to_, request(path, body), {wire::h2, spread(1, 1, wire::h2, 1, 1), {.count = 1}}, {});
   }
 
   measured loop(std::string_view name, const request_pattern& what) {
-    const auto how = plan();
+    const auto plan = options_.plan(wire::h2, options_.keys);
     const server_processes server(options_.pids);
-    const auto got = run(what, how, name);
+    const auto got = run_closed_loop(to_, what, plan, show_rate(progress_, name));
     if (!got.fatal.empty()) return failure(got.fatal);
-    std::size_t connections = 0;
-    for (const auto& each : how.shares) connections += each.streams.size();
-    section out;
-    out.name = name;
-    out.about =
-        fmt::format("{} clients on {} connections, {} keys, values of {} bytes{}", options_.clients, connections,
+    const auto about =
+        fmt::format("{} clients on {} connections, {} keys, values of {} bytes{}", options_.clients, plan.connections(),
                     options_.keys, options_.value_bytes, options_.serializable ? ", serializable" : "");
-    add_loop(out, got);
-    server.report(out, std::chrono::duration<double>(got.wall).count(), got.issued);
-    if (!got.first_error.empty())
-      report_.warnings.push_back(fmt::format("{}: the first error was {}", name, got.first_error));
+    auto out = loop_section(name, about, got, report_.warnings);
+    server.report(out, in_seconds(got.wall), got.issued);
     return out;
   }
 
   measured get() {
-    auto fill = plan();
+    auto fill = options_.plan(wire::h2, options_.keys);
     fill.limit = {options_.keys, {}};
-    const auto got = run(put_request(), fill, "keys to read");
+    const auto got = run_closed_loop(to_, put_request(), fill, show_rate(progress_, "keys to read"));
     if (interrupted()) return failure("interrupted");
     if (!got.fatal.empty()) return failure(got.fatal);
     if (got.latencies.count() != options_.keys) return failure("could not create the keys to read: " + got.first_error);
@@ -267,16 +191,13 @@ private:
 
   measured watch() {
     const auto cold = read_memory(options_.pids);
-    const server_processes server(options_.pids);
-    auto got = open_watches(to_, prefix_, options_.watchers, options_.connections, options_.pids, [&](std::uint64_t n) {
+    auto got = opener(to_, prefix_, options_.watchers, options_.connections)(options_.pids, [&](std::uint64_t n) {
       progress_.say(fmt::format("{} of {} watches are open", n, options_.watchers));
     });
     if (!got.fatal.empty()) return failure(got.fatal);
-    section out;
-    out.name = "watch";
-    out.about = fmt::format("{} watches of one key each on {} streams", options_.watchers, got.streams);
+    section out{"watch", fmt::format("{} watches of one key each on {} streams", options_.watchers, got.streams)};
     out.figures.push_back(
-        {"opening_seconds", "time to open", std::chrono::duration<double>(got.opening).count(), "s", 2});
+        {"opening_seconds", "time to open", in_seconds(got.opening), "s", 2});
     if (!options_.pids.empty()) {
       const auto bytes = static_cast<double>(got.server_rss_kib > cold ? got.server_rss_kib - cold : 0) * 1024;
       const auto each = bytes / static_cast<double>(options_.watchers);
@@ -298,9 +219,10 @@ private:
 } // namespace
 
 int run_etcd(const etcd_options& options) {
-  const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output format");
-  const auto where = endpoint_of(options);
+  const auto where = resolve({.server = (options.ca.empty() ? "http://" : "https://") + options.endpoint,
+                              .ca = options.ca,
+                              .certificate = options.certificate,
+                              .key = options.key});
   if (!where) return complain(where.error());
   auto to = dialer::make(*where, protocols_of(wire::h2));
   if (!to) return complain(to.error());
@@ -310,14 +232,7 @@ int run_etcd(const etcd_options& options) {
   out.facts.emplace_back("server", options.endpoint);
   etcd_session all(options, std::move(*to), out);
   if (auto ok = all.greet(); !ok) return complain(ok.error());
-  const auto done = all.measure();
-  int code = done && !interrupted() ? 0 : 1;
-  if (!done && !interrupted()) code = complain(done.error());
-  if (!options.keep)
-    if (auto ok = all.clean_up(); !ok) code = complain(ok.error());
-  if (!out.sections.empty()) fmt::print("{}", render(out, *form));
-  if (interrupted()) return complain("interrupted");
-  return code;
+  return finish(options, out, all.measure(), [&] { return all.clean_up(); });
 }
 
 } // namespace troupe::tools::bench

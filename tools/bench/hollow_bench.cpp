@@ -1,12 +1,9 @@
 #include "policies/api/pod.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
-#include "tools/bench/closed_loop.hpp"
 #include "tools/bench/event_feed.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/own_cluster.hpp"
 #include "tools/bench/procfs.hpp"
-#include "tools/bench/progress.hpp"
 #include <algorithm>
 #include <atomic>
 #include <fmt/format.h>
@@ -17,26 +14,18 @@ namespace troupe::tools::bench {
 
 namespace {
 
-using clock = std::chrono::steady_clock;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
-
 constexpr std::string_view place = "bench";
-
-double seconds_since(clock::time_point begin, clock::time_point end = clock::now()) {
-  return std::chrono::duration<double>(end - begin).count();
-}
 
 class hollow_session {
 public:
   hollow_session(const hollow_options& options, own_cluster& cluster, section& out)
       : options_(options), cluster_(cluster), out_(out),
-        limit_(clock::now() + std::chrono::milliseconds(static_cast<std::int64_t>(options.timeout_s * 1000))) {}
+        limit_(clock::now() + from_seconds(options.timeout_s)) {}
 
   done run() {
     const auto ready = cluster_.start();
     if (!ready) return failure(ready.error());
-    add("ready_seconds", "API ready", std::chrono::duration<double>(*ready).count(), "s");
+    add("ready_seconds", "API ready", in_seconds(*ready), "s");
     auto api = cluster_.connect();
     if (!api) return failure(api.error());
     api_ = std::move(*api);
@@ -62,7 +51,7 @@ private:
       if (!event || !api::is_node_ready(event->object)) continue;
       ready.emplace(api::object_view(event->object).name());
     }
-    add("nodes_ready_seconds", "nodes ready", seconds_since(cluster_.started()), "s");
+    add("nodes_ready_seconds", "nodes ready", in_seconds(clock::now() - cluster_.started()), "s");
     return {};
   }
 
@@ -80,7 +69,7 @@ private:
     auto counted = count(feed, begin, all_sent, created);
     sender.join();
     if (counted) {
-      const auto seconds = std::chrono::duration<double>(created.wall).count();
+      const auto seconds = in_seconds(created.wall);
       add("create_seconds", options_.bare ? "pods created" : "deployments created", seconds, "s");
       for (const auto& [code, number] : created.statuses)
         if (code >= 300) out_.errors.emplace_back(std::to_string(code), number);
@@ -90,11 +79,7 @@ private:
 
   loop_result create() const {
     const auto to = dialer::make(api_->to(), protocols_of(wire::h1));
-    loop_result failed;
-    if (!to) {
-      failed.fatal = to.error();
-      return failed;
-    }
+    if (!to) return {.fatal = to.error()};
     const auto run = new_run_name();
     const auto objects = options_.bare ? options_.pods : std::min(options_.deployments, options_.pods);
     const auto name = fmt::format("app-{}", numbered_text::place);
@@ -115,9 +100,8 @@ private:
     std::set<std::string, std::less<>> running;
     histogram times;
     while (running.size() < wanted) {
-      if (auto ok =
-              go_on(fmt::format("{} of {} pods running after {:.1f} s", running.size(), wanted, seconds_since(begin)));
-          !ok)
+      const auto took = in_seconds(clock::now() - begin);
+      if (auto ok = go_on(fmt::format("{} of {} pods running after {:.1f} s", running.size(), wanted, took)); !ok)
         return ok;
       if (all_sent && !created.fatal.empty()) return failure(created.fatal);
       if (all_sent && created.latencies.count() != created.issued)
@@ -162,8 +146,6 @@ private:
 } // namespace
 
 int run_hollow(const hollow_options& options) {
-  const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output format");
   catch_signals();
   auto out = open_report();
   auto cluster = own_cluster::prepare({options.data_root, "hollow", options.nodes});
@@ -175,10 +157,8 @@ int run_hollow(const hollow_options& options) {
           ? fmt::format("{} nodes, {} pods created by {} clients", options.nodes, options.pods, options.clients)
           : fmt::format("{} nodes, {} pods in {} Deployments", options.nodes, options.pods, options.deployments);
   const auto ok = hollow_session(options, **cluster, figures).run();
-  if (!figures.figures.empty()) {
-    out.sections.push_back(std::move(figures));
-    fmt::print("{}", render(out, *form));
-  }
+  if (!figures.figures.empty()) out.sections.push_back(std::move(figures));
+  print_report(out, options.output);
   return ok ? 0 : complain(ok.error());
 }
 

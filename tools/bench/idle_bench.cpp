@@ -1,11 +1,8 @@
 #include "net/process/process.hpp"
 #include "policies/api/json.hpp"
 #include "tools/bench/benchmarks.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/procfs.hpp"
-#include "tools/bench/progress.hpp"
 #include "tools/options/text_file.hpp"
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fmt/format.h>
@@ -16,9 +13,6 @@
 namespace troupe::tools::bench {
 
 namespace {
-
-using clock = std::chrono::steady_clock;
-using failure = tl::unexpected<std::string>;
 
 /// The program that runs in a data directory, which `troupe status` knows.
 tl::expected<pid_t, std::string> pid_in(const std::string& data_dir) {
@@ -52,7 +46,7 @@ std::map<pid_t, process_usage> look(const std::vector<pid_t>& pids) {
   return out;
 }
 
-void describe(section& to, const std::string& prefix, const std::vector<span>& of, double seconds) {
+section usage_section(std::string name, std::string about, const std::vector<span>& of, double seconds) {
   double cpu = 0, rss = 0, pss = 0, switches = 0, threads = 0;
   for (const auto& each : of) {
     cpu += each.after.cpu_seconds - each.before.cpu_seconds;
@@ -63,21 +57,18 @@ void describe(section& to, const std::string& prefix, const std::vector<span>& o
     if (each.after.switches > each.before.switches)
       switches += static_cast<double>(each.after.switches - each.before.switches);
   }
-  const auto add = [&](const char* key, const char* label, double value, const char* unit, int digits) {
-    to.figures.push_back({prefix + key, label, value, unit, digits});
-  };
-  add("rss_mib", "RSS", rss, "MiB", 1);
-  if (pss > 0) add("pss_mib", "PSS", pss, "MiB", 1);
-  add("cpu_percent", "CPU", 100 * cpu / seconds, "% of one core", 2);
-  add("switches_per_second", "context switches", switches / seconds, "/s", 1);
-  add("threads", "threads", threads, "", 0);
+  section out{std::move(name), std::move(about)};
+  out.figures.push_back({"rss_mib", "RSS", rss, "MiB", 1});
+  if (pss > 0) out.figures.push_back({"pss_mib", "PSS", pss, "MiB", 1});
+  out.figures.push_back({"cpu_percent", "CPU", 100 * cpu / seconds, "% of one core", 2});
+  out.figures.push_back({"switches_per_second", "context switches", switches / seconds, "/s", 1});
+  out.figures.push_back({"threads", "threads", threads, "", 0});
+  return out;
 }
 
 } // namespace
 
 int run_idle(const idle_options& options) {
-  const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output format");
   auto pid = static_cast<pid_t>(options.pid);
   if (pid == 0) {
     const auto found = pid_in(options.data_dir);
@@ -92,32 +83,26 @@ int run_idle(const idle_options& options) {
   pids.push_back(pid);
   const auto before = look(pids);
   const auto begin = clock::now();
-  const auto end = begin + std::chrono::milliseconds(static_cast<std::int64_t>(options.seconds * 1000));
+  const auto end = begin + from_seconds(options.seconds);
   while (clock::now() < end && !interrupted()) {
     line.say(fmt::format("measuring process {} for another {:.0f} s", pid,
-                         std::chrono::duration<double>(end - clock::now()).count()));
+                         in_seconds(end - clock::now())));
     std::this_thread::sleep_for(std::min<clock::duration>(std::chrono::milliseconds(200), end - clock::now()));
   }
   line.clear();
   const auto after = look(pids);
   if (!after.contains(pid)) return complain(fmt::format("process {} has exited", pid));
-  const auto seconds = std::chrono::duration<double>(clock::now() - begin).count();
-  section self;
-  self.name = "idle";
-  self.about = fmt::format("process {} ({}) over {:.0f} s", pid, before.at(pid).name, seconds);
-  describe(self, "", {{before.at(pid), after.at(pid)}}, seconds);
-  out.sections.push_back(std::move(self));
+  const auto seconds = in_seconds(clock::now() - begin);
+  const auto about = fmt::format("process {} ({}) over {:.0f} s", pid, before.at(pid).name, seconds);
+  out.sections.push_back(usage_section("idle", about, {{before.at(pid), after.at(pid)}}, seconds));
   std::map<std::string, std::vector<span>> others;
   for (const auto& [each, usage] : after)
     if (each != pid && before.contains(each)) others[usage.name].push_back({before.at(each), usage});
   for (const auto& [name, of] : others) {
-    section more;
-    more.name = name;
-    more.about = fmt::format("{} helper process{}", of.size(), of.size() == 1 ? "" : "es");
-    describe(more, "", of, seconds);
-    out.sections.push_back(std::move(more));
+    const auto count = fmt::format("{} helper process{}", of.size(), of.size() == 1 ? "" : "es");
+    out.sections.push_back(usage_section(name, count, of, seconds));
   }
-  fmt::print("{}", render(out, *form));
+  print_report(out, options.output);
   return interrupted() ? complain("interrupted") : 0;
 }
 

@@ -1,4 +1,5 @@
 #include "tools/bench/link.hpp"
+#include "tools/bench/lane.hpp"
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -126,27 +127,25 @@ bool link::flush() {
 poller::poller() : descriptor_(::epoll_create1(EPOLL_CLOEXEC)) {}
 poller::~poller() { ::close(descriptor_); }
 
-void poller::add(int descriptor, void* who) {
+void poller::add(int descriptor, lane* who) {
   epoll_event e{EPOLLIN, {who}};
   ::epoll_ctl(descriptor_, EPOLL_CTL_ADD, descriptor, &e);
 }
 
-void poller::want_write(int descriptor, void* who, bool wanted) {
+void poller::want_write(int descriptor, lane* who, bool wanted) {
   epoll_event e{wanted ? EPOLLIN | EPOLLOUT : EPOLLIN, {who}};
   ::epoll_ctl(descriptor_, EPOLL_CTL_MOD, descriptor, &e);
 }
 
 void poller::remove(int descriptor) { ::epoll_ctl(descriptor_, EPOLL_CTL_DEL, descriptor, nullptr); }
 
-std::span<const poller::event> poller::wait(int limit_ms) {
+void poller::dispatch(int limit_ms) {
   std::array<epoll_event, 256> got;
-  events_.clear();
   const int n = ::epoll_wait(descriptor_, got.data(), static_cast<int>(got.size()), limit_ms);
   for (int i = 0; i < n; ++i) {
     const auto& e = got[static_cast<std::size_t>(i)];
-    events_.push_back({e.data.ptr, (e.events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0, (e.events & EPOLLOUT) != 0});
+    static_cast<lane*>(e.data.ptr)->ready((e.events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0, (e.events & EPOLLOUT) != 0);
   }
-  return events_;
 }
 
 std::span<char> receive_buffer() {

@@ -11,6 +11,7 @@
 
 namespace troupe::tools::bench {
 
+class lane;
 class link;
 
 /// What links of this thread are read into: the lanes of a poller read one after another.
@@ -59,23 +60,18 @@ private:
 /// Calls back when sockets are ready: epoll, level-triggered, so that a request costs no registration.
 class poller {
 public:
-  struct event {
-    void* who;
-    bool readable, writable;
-  };
   poller();
   ~poller();
   poller(poller&&) = delete;
 
-  void add(int descriptor, void* who);
-  void want_write(int descriptor, void* who, bool wanted);
+  void add(int descriptor, lane* who);
+  void want_write(int descriptor, lane* who, bool wanted);
   void remove(int descriptor);
-  /// Waits for at most `limit_ms`; the view is valid until the next call.
-  [[nodiscard]] std::span<const event> wait(int limit_ms);
+  /// Waits for at most `limit_ms`, then calls `lane::ready` for each socket that is ready.
+  void dispatch(int limit_ms);
 
 private:
   int descriptor_;
-  std::vector<event> events_;
 };
 
 } // namespace troupe::tools::bench

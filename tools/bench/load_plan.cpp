@@ -27,17 +27,8 @@ std::vector<thread_share> spread(std::size_t clients, std::size_t threads, wire 
 }
 
 std::string_view name_of(api_mode mode) noexcept {
-  switch (mode) {
-  case api_mode::create:
-    return "create";
-  case api_mode::get:
-    return "get";
-  case api_mode::list:
-    return "list";
-  case api_mode::watch:
-    return "watch";
-  }
-  return {};
+  constexpr std::string_view names[] = {"create", "get", "list", "watch"};
+  return names[static_cast<std::size_t>(mode)];
 }
 
 std::optional<std::vector<api_mode>> parse_modes(std::string_view text) {

@@ -1,9 +1,7 @@
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/pod_phases.hpp"
-#include "tools/bench/progress.hpp"
 #include "tools/bench/request_pattern.hpp"
 #include <fmt/format.h>
 #include <map>
@@ -12,10 +10,6 @@
 namespace troupe::tools::bench {
 
 namespace {
-
-using clock = std::chrono::steady_clock;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 class pods_session {
 public:
@@ -69,7 +63,7 @@ private:
     progress_.say(fmt::format("{} of {} pods", finished_, options_.count));
     if (interrupted()) return failure("interrupted");
     if (const auto event = feed_.next(clock::now() + event_feed::look)) return take(*event);
-    const auto limit = std::chrono::milliseconds(static_cast<std::int64_t>(options_.timeout_s * 1000));
+    const auto limit = from_seconds(options_.timeout_s);
     for (const auto& [name, p] : pods_)
       if (clock::now() - p.sent > limit)
         return failure(fmt::format("pod {} is {} after {} s{}", name, p.ready ? "not deleted" : "not ready",
@@ -136,8 +130,6 @@ private:
 } // namespace
 
 int run_pods(const pods_options& options) {
-  const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output format");
   const auto to = resolve(options.server);
   if (!to) return complain(to.error());
   catch_signals();
@@ -158,7 +150,7 @@ int run_pods(const pods_options& options) {
   if (!options.keep)
     if (auto ok = where->clean_up(**api, run, {"pods"}); !ok) code = complain(ok.error());
   out.sections.push_back(std::move(figures));
-  fmt::print("{}", render(out, *form));
+  print_report(out, options.output);
   return code;
 }
 

@@ -1,7 +1,9 @@
 #include "tools/bench/procfs.hpp"
+#include "policies/text/strings.hpp"
+#include "policies/text/words.hpp"
 #include "tools/options/text_file.hpp"
 #include <algorithm>
-#include <charconv>
+#include <ctime>
 #include <filesystem>
 #include <fmt/format.h>
 #include <map>
@@ -13,24 +15,13 @@ namespace troupe::tools::bench {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::uint64_t to_number(std::string_view text) noexcept {
-  std::uint64_t out = 0;
-  std::from_chars(text.data(), text.data() + text.size(), out);
-  return out;
-}
-
-std::optional<pid_t> pid_of(const fs::path& folder) {
-  const auto name = folder.filename().string();
-  if (name.empty() || name.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
-  return static_cast<pid_t>(to_number(name));
-}
+namespace proc_text = policies::metrics;
 
 std::vector<pid_t> numbered_folders(const std::string& path) {
   std::vector<pid_t> out;
   std::error_code error;
   for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error))
-    if (const auto pid = pid_of(it->path())) out.push_back(*pid);
+    if (const auto pid = text::parse_integer<pid_t>(it->path().filename().string())) out.push_back(*pid);
   return out;
 }
 
@@ -41,7 +32,7 @@ std::optional<process_usage> parse_stat(std::string_view text, double ticks_per_
   const auto open = text.find('('), close = text.rfind(')');
   if (open == std::string_view::npos || close == std::string_view::npos || close < open) return std::nullopt;
   process_usage out;
-  out.pid = static_cast<pid_t>(to_number(text));
+  out.pid = static_cast<pid_t>(proc_text::number(text));
   out.name = text.substr(open + 1, close - open - 1);
   std::vector<std::string_view> fields; // From field 3, the state, on.
   for (auto rest = text.substr(close + 1); fields.size() < 18;) {
@@ -52,19 +43,18 @@ std::optional<process_usage> parse_stat(std::string_view text, double ticks_per_
     rest.remove_prefix(end);
   }
   if (fields.size() < 18) return std::nullopt;
-  out.parent = static_cast<pid_t>(to_number(fields[1]));
-  out.cpu_seconds = static_cast<double>(to_number(fields[11]) + to_number(fields[12])) / ticks_per_second;
-  out.threads = to_number(fields[17]);
+  out.parent = static_cast<pid_t>(proc_text::number(fields[1]));
+  out.cpu_seconds = static_cast<double>(proc_text::number(fields[11]) + proc_text::number(fields[12])) / ticks_per_second;
+  out.threads = proc_text::number(fields[17]);
   return out;
 }
 
 std::uint64_t number_after(std::string_view text, std::string_view name) noexcept {
   while (!text.empty()) {
-    const auto line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const auto line = proc_text::next_line(text);
     if (!line.starts_with(name) || line.size() <= name.size() || line[name.size()] != ':') continue;
     const auto digits = line.find_first_of("0123456789", name.size());
-    return digits == std::string_view::npos ? 0 : to_number(line.substr(digits));
+    return digits == std::string_view::npos ? 0 : proc_text::number(line.substr(digits));
   }
   return 0;
 }
@@ -86,6 +76,19 @@ std::optional<process_usage> read_process(pid_t pid) {
     out->switches += number_after(text, "voluntary_ctxt_switches") + number_after(text, "nonvoluntary_ctxt_switches");
   }
   return out;
+}
+
+std::uint64_t read_memory(const std::vector<int>& pids) {
+  std::uint64_t sum = 0;
+  for (const auto pid : pids)
+    if (const auto p = read_process(pid)) sum += p->rss_kib;
+  return sum;
+}
+
+double thread_cpu_seconds() {
+  timespec t{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+  return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
 }
 
 bool names_path(std::string_view command_line, std::string_view path) noexcept {

@@ -26,6 +26,10 @@ struct process_usage {
 
 /// Empty if there is no such process.
 [[nodiscard]] std::optional<process_usage> read_process(pid_t pid);
+/// Returns the total resident memory of these processes in KiB.
+[[nodiscard]] std::uint64_t read_memory(const std::vector<int>& pids);
+/// Returns the CPU time of the calling thread.
+[[nodiscard]] double thread_cpu_seconds();
 /// True if a word of a command line, or the name of a folder above it, is `path`.
 [[nodiscard]] bool names_path(std::string_view command_line, std::string_view path) noexcept;
 /// The descendants of a process, and those whose command line names one of `marks` or something below it: helpers like

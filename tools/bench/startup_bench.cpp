@@ -1,34 +1,19 @@
+#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "tools/bench/bench_namespace.hpp"
 #include "tools/bench/benchmarks.hpp"
 #include "tools/bench/event_feed.hpp"
-#include "tools/bench/interrupt.hpp"
 #include "tools/bench/own_cluster.hpp"
-#include "tools/bench/progress.hpp"
-#include "tools/client/api_client.hpp"
 #include <fmt/format.h>
-#include <string>
-#include <string_view>
 #include <thread>
 #include <unistd.h>
 
 namespace troupe::tools::bench {
 
-/// The image of the sample that the quickstart applies (tools/sample/web.yaml).
-inline constexpr std::string_view sample_image = "docker.io/library/troupe-sample:1";
-
-/// Creates the sample's Deployment of three replicas and its Service in the namespace "default".
-[[nodiscard]] tl::expected<void, std::string> apply_sample(api_client& api);
-/// Creates a pod that succeeds once the Service answers it by its DNS name.
-[[nodiscard]] tl::expected<void, std::string> ask_by_name(api_client& api, const std::string& pod);
-/// Waits until the Deployment has three ready replicas and the pod has succeeded; the error says what is missing.
-[[nodiscard]] tl::expected<void, std::string> await_sample(api_client& api, const std::string& pod);
-
-using clock = std::chrono::steady_clock;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
-
 namespace {
 
+/// The image of the sample that the quickstart applies (tools/sample/web.yaml).
+constexpr std::string_view sample_image = "docker.io/library/troupe-sample:1";
 constexpr auto sample_limit = std::chrono::seconds(60);
 constexpr int replicas = 3;
 
@@ -62,8 +47,7 @@ done await(api_client& api, const std::string& resource, const std::string& name
   return failure(fmt::format("{} {} is not ready after a minute: {}", resource, name, last));
 }
 
-} // namespace
-
+/// Creates the sample's Deployment and Service in the namespace "default".
 done apply_sample(api_client& api) {
   if (auto ok = create(
           api, "apps/deployments",
@@ -81,6 +65,7 @@ done apply_sample(api_client& api) {
                 R"("ports":[{"port":80,"targetPort":8080}]}})");
 }
 
+/// Creates a pod that succeeds once the Service responds by its DNS name.
 done ask_by_name(api_client& api, const std::string& pod) {
   return create(
       api, "pods",
@@ -92,23 +77,12 @@ done ask_by_name(api_client& api, const std::string& pod) {
 }
 
 done await_sample(api_client& api, const std::string& pod) {
-  if (auto ok = await(api, "apps/deployments", "web",
-                      [](const api::json::object& d) {
-                        return api::int_at(d, {"status", "readyReplicas"}) == replicas &&
-                               api::int_at(d, {"status", "observedGeneration"}) >=
-                                   api::int_at(d, {"metadata", "generation"});
-                      });
-      !ok)
-    return ok;
-  return await(api, "pods", pod, [](const api::json::object& p) {
-    return api::string_at(p, {"status", "phase"}) == "Succeeded";
-  });
+  const auto ready = [](appsv1::deployment web) {
+    return web.status().ready_replicas() == replicas && web.status().observed_generation() >= web.generation();
+  };
+  if (auto ok = await(api, "apps/deployments", "web", ready); !ok) return ok;
+  return await(api, "pods", pod, [](corev1::pod client) { return client.status().phase() == "Succeeded"; });
 }
-
-namespace {
-
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 class startup_session {
 public:
@@ -180,8 +154,6 @@ private:
 
 int run_startup(const startup_options& given) {
   auto options = given;
-  const auto form = parse_format(options.output);
-  if (!form) return complain("unknown output format");
   if (options.runtime.empty()) options.runtime = ::geteuid() == 0 ? "embedded" : "hollow";
   if (options.sample && options.runtime != "embedded")
     return complain("--sample runs containers, so it requires root and --runtime embedded");
@@ -193,7 +165,7 @@ int run_startup(const startup_options& given) {
   startup_session all(options);
   const auto ok = all.run();
   all.report(out);
-  if (!out.sections.empty()) fmt::print("{}", render(out, *form));
+  print_report(out, options.output);
   return ok ? 0 : complain(ok.error());
 }
 

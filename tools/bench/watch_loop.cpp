@@ -1,6 +1,6 @@
 #include "tools/bench/watch_loop.hpp"
 #include "tools/bench/interrupt.hpp"
-#include <ctime>
+#include "tools/bench/procfs.hpp"
 #include <fmt/format.h>
 #include <memory>
 
@@ -92,12 +92,6 @@ private:
   int code_ = 0;
 };
 
-double cpu_seconds() {
-  timespec t{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-  return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
-}
-
 class loop {
 public:
   explicit loop(watch_result& out) : out_(out) {}
@@ -115,7 +109,7 @@ public:
       }
       lanes_.back()->settle();
       asked += streams;
-      turn(0);
+      events_.dispatch(0);
       if (tell) tell(fmt::format("watch: {} of {} watchers open", stage_.open, asked));
       if (interrupted()) return fail("interrupted");
     }
@@ -159,15 +153,10 @@ private:
     return false;
   }
 
-  void turn(int limit_ms) {
-    for (const auto& e : events_.wait(limit_ms))
-      static_cast<lane*>(e.who)->ready(e.readable, e.writable);
-  }
-
   template <class Condition> bool until(const Condition& met, std::string_view otherwise) {
     const auto end = clock::now() + step_limit;
     while (!met()) {
-      turn(poll_limit_ms);
+      events_.dispatch(poll_limit_ms);
       if (!stage_.lost.empty()) return fail(stage_.lost);
       if (interrupted()) return fail("interrupted");
       if (clock::now() > end)
@@ -199,12 +188,12 @@ watch_result run_watch_loop(const dialer& watchers, const dialer& writer, const 
   if (!all.write(pattern.with(options.first), name.with(options.first))) return out;
   out.opening = clock::now() - begin;
   all.forget_figures();
-  const auto cpu = cpu_seconds();
+  const auto cpu = thread_cpu_seconds();
   for (std::uint64_t i = 1; i <= options.writes && !interrupted(); ++i) {
     if (!all.write(pattern.with(options.first + i), name.with(options.first + i))) break;
     if (tell) tell(fmt::format("watch: {} of {} writes", i, options.writes));
   }
-  out.cpu_seconds = cpu_seconds() - cpu;
+  out.cpu_seconds = thread_cpu_seconds() - cpu;
   out.seen = all.seen();
   return out;
 }

@@ -54,7 +54,8 @@ std::vector<user_object> written_by_hand(std::uint32_t number) {
   own(out.back().body, "v1", "ConfigMap");
   out.back().body["rules"].emplace_array();
   out.push_back({{"", "v1", "serviceaccounts"}, manifest("v1", "ServiceAccount", name, "default")});
-  out.push_back({{"coordination.k8s.io", "v1", "leases"}, manifest("coordination.k8s.io/v1", "Lease", name, "kube-node-lease")});
+  out.push_back(
+      {{"coordination.k8s.io", "v1", "leases"}, manifest("coordination.k8s.io/v1", "Lease", name, "kube-node-lease")});
   return out;
 }
 
@@ -71,7 +72,8 @@ void simulated_run::place_bystanders() {
   for (std::uint32_t n = 0; n < scenario_.load.steady.deployments; ++n) {
     auto name = fmt::format("{}{}", policies::chaos::steady_record::prefix, n);
     auto pod = app_template(name, main_container("steady:1"));
-    create_object(deployments, replicated("Deployment", name, "default", scenario_.load.steady.replicas, std::move(pod)));
+    create_object(deployments,
+                  replicated("Deployment", name, "default", scenario_.load.steady.replicas, std::move(pod)));
   }
 }
 

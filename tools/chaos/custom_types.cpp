@@ -34,14 +34,13 @@ void simulated_run::change_types() {
   const auto number = chance_.below(type_names);
   const auto* last =
       history_.last("/registry/customresourcedefinitions.apiextensions.k8s.io/" + definition_name(number));
-  insist(last && last->value
-             ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
-             : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
+  insist(last && last->value ? apiserver::remove(apiserver::admin(), definitions_path, {"", definition_name(number)})
+                             : apiserver::create(apiserver::admin(), definitions_path, definition_of(number)));
   // Many of them meet the type as it comes or goes.
   for (std::uint32_t n = 0; n < load.objects; ++n)
     at(now_ms() + chance_.below(n % 2 == 0 ? 40 : load.every_ms), [this, number] {
-      create_object({"example.com", "v1", plural_of(number)},
-                    manifest("example.com/v1", fmt::format("Thing{}", number), fmt::format("thing-{}", ++tokens_), "default"));
+      create_object({"example.com", "v1", plural_of(number)}, manifest("example.com/v1", fmt::format("Thing{}", number),
+                                                                       fmt::format("thing-{}", ++tokens_), "default"));
     });
   after_about(load.every_ms, [this] { change_types(); });
 }

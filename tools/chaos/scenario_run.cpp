@@ -7,8 +7,10 @@ namespace troupe::tools::chaos {
 std::string verify_writes(const policies::chaos::store_history& history, const std::vector<written>& acknowledged,
                           const std::vector<written>& refused) {
   policies::chaos::write_ledger ledger;
-  for (auto& write : acknowledged) ledger.acknowledged(write.key, write.at, write.token, write.after);
-  for (auto& write : refused) ledger.refused(write.key, write.token);
+  for (auto& write : acknowledged)
+    ledger.acknowledged(write.key, write.at, write.token, write.after);
+  for (auto& write : refused)
+    ledger.refused(write.key, write.token);
   return ledger.verify(history);
 }
 
@@ -28,7 +30,8 @@ void scenario_run::after_about(std::uint64_t mean_ms, std::function<void()> acti
 }
 
 void scenario_run::run_due_timers() {
-  while (!plan_.empty() && plan_.begin()->first <= now_ms()) plan_.extract(plan_.begin()).mapped().action();
+  while (!plan_.empty() && plan_.begin()->first <= now_ms())
+    plan_.extract(plan_.begin()).mapped().action();
 }
 
 void scenario_run::violated(const std::string& what, const std::string& check) {
@@ -108,14 +111,16 @@ void scenario_run::finish(operation& call, std::uint32_t key, std::int64_t least
   if (write && revision <= least)
     hold("writes", fmt::format("a write of {} got revision {} after {} was seen", call.key, revision, least));
   if (!write && revision < least)
-    hold("writes", fmt::format("a read of {} returned revision {} after {} was acknowledged", call.key, revision, least));
+    hold("writes",
+         fmt::format("a read of {} returned revision {} after {} was acknowledged", call.key, revision, least));
   newest_[key] = std::max(newest_[key], revision);
   c.known[key] = call.revision = revision;
   call.result = operation::outcome::done;
   if (write) return done_.push_back({key_prefix_ + call.key, call.token, revision, call.after});
   if (const auto* data = api::object_at(*response.object, {"data"})) call.data = *data;
   for (auto& field : call.data)
-    if (auto* token = field.value().if_string()) done_.push_back({key_prefix_ + call.key, std::string(*token), revision});
+    if (auto* token = field.value().if_string())
+      done_.push_back({key_prefix_ + call.key, std::string(*token), revision});
 }
 
 void scenario_run::count_response(const operation& call, int code) {

@@ -17,8 +17,6 @@ namespace troupe::actors::inspector {
 
 namespace {
 
-namespace json = api::json;
-
 std::uint64_t parent_of(std::uint64_t id) {
   for (auto& row : probe_table::instance().rows())
     if (row.id == id) return row.parent;
@@ -47,12 +45,7 @@ bool inspector_state::trusts(const caf::strong_actor_ptr& asker) const {
 }
 
 void inspector_state::restart_actor(std::uint64_t id, const std::string& by, const on_answer& then) {
-  json::object base{{"node", config.node_id}, {"name", config.node_name}};
-  auto answer = [=](std::string_view key, std::string text) {
-    auto out = base;
-    out[key] = std::move(text);
-    then(std::move(out));
-  };
+  auto answer = [this, then](std::string_view key, const std::string& text) { then(response(key, text)); };
   if (!living_actor(self, id)) return answer("error", fmt::format("no actor {} runs on that node", id));
   auto known = vitals();
   auto label = known.contains(id) ? known[id].label : std::string();
@@ -80,50 +73,34 @@ std::string inspector_state::never_held(std::uint64_t id) const {
 }
 
 void inspector_state::pause_actor(std::uint64_t id, caf::timespan lease, const std::string& by, const on_answer& then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(lease).count();
   auto target = living_actor(self, id);
   std::string kind = kind_of(id);
-  if (auto why = never_held(id); !why.empty()) {
-    out["error"] = why;
-  } else if (seconds < 1 || seconds > hold_seconds_max) {
-    out["error"] = fmt::format("a pause must last 1 to {} seconds", hold_seconds_max);
-  } else if (!actors::pause(target, lease)) {
-    out["error"] = fmt::format("actor {} has exited", id);
-  } else {
-    spdlog::warn("inspector: pause actor={} kind={} seconds={} by=\"{}\"", id, kind, seconds, by);
-    out["done"] = fmt::format("{} (actor {}) is paused for {} seconds", kind, id, seconds);
-  }
-  then(std::move(out));
+  if (auto why = never_held(id); !why.empty()) return then(response("error", why));
+  if (seconds < 1 || seconds > hold_seconds_max)
+    return then(response("error", fmt::format("a pause must last 1 to {} seconds", hold_seconds_max)));
+  if (!actors::pause(target, lease)) return then(response("error", fmt::format("actor {} has exited", id)));
+  spdlog::warn("inspector: pause actor={} kind={} seconds={} by=\"{}\"", id, kind, seconds, by);
+  then(response("done", fmt::format("{} (actor {}) is paused for {} seconds", kind, id, seconds)));
 }
 
 void inspector_state::resume_actor(std::uint64_t id, const std::string& by, const on_answer& then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
   auto target = living_actor(self, id);
-  if (!target) {
-    out["error"] = fmt::format("no actor {} runs on that node", id);
-  } else if (!actors::wake(target)) {
-    out["error"] = fmt::format("actor {} is not paused", id);
-  } else {
-    spdlog::warn("inspector: resume actor={} by=\"{}\"", id, by);
-    out["done"] = fmt::format("{} (actor {}) was resumed", kind_of(id), id);
-  }
-  then(std::move(out));
+  if (!target) return then(response("error", fmt::format("no actor {} runs on that node", id)));
+  if (!actors::wake(target)) return then(response("error", fmt::format("actor {} is not paused", id)));
+  spdlog::warn("inspector: resume actor={} by=\"{}\"", id, by);
+  then(response("done", fmt::format("{} (actor {}) was resumed", kind_of(id), id)));
 }
 
 void inspector_state::set_log_level(const std::string& level, const std::string& by, const on_answer& then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
-  auto wanted = spdlog::level::from_str(level); // "off" also for what it does not know.
-  if (wanted == spdlog::level::off && level != "off") {
-    out["error"] =
-        fmt::format("\"{}\" is not a log level: use trace, debug, info, warning, error, critical or off", level);
-    return then(std::move(out));
-  }
+  constexpr std::string_view levels = "trace, debug, info, warning, error, critical or off";
+  auto wanted = spdlog::level::from_str(level); // An unknown name also gives "off".
+  if (wanted == spdlog::level::off && level != "off")
+    return then(response("error", fmt::format("\"{}\" is not a log level: use {}", level, levels)));
   auto before = spdlog::level::to_string_view(spdlog::get_level());
-  out["done"] = fmt::format("log level set to {} (was {})", level, std::string_view(before.data(), before.size()));
   spdlog::warn("inspector: log_level level={} by=\"{}\"", level, by);
   spdlog::set_level(wanted);
-  then(std::move(out));
+  then(response("done", fmt::format("log level set to {} (was {})", level, before)));
 }
 
 void inspector_state::record(const std::string& node, const std::string& reason, const std::string& message) {
@@ -137,15 +114,8 @@ void inspector_state::record(const std::string& node, const std::string& reason,
   self->send(*config.recorder, event_atom::value, share(std::move(r)));
 }
 
-// Snapshots of the store on demand.
-
 void inspector_state::take_snapshot(std::uint32_t shard, const std::string& by, const on_answer& then) {
-  json::object base{{"node", config.node_id}, {"name", config.node_name}};
-  auto answer = [=](std::string_view key, std::string text) {
-    auto out = base;
-    out[key] = std::move(text);
-    then(std::move(out));
-  };
+  auto answer = [this, then](std::string_view key, const std::string& text) { then(response(key, text)); };
   auto failed = [=](caf::error& e) {
     answer("error", fmt::format("cannot take a snapshot of shard {}: {}", shard,
                                 e == caf::sec::request_timeout ? "the store did not respond" : text_of(e)));

@@ -67,23 +67,20 @@ tl::expected<asked, api::status> chaos_asked_by(const inspector_state& s, std::s
 }
 
 void inspector_state::order_chaos(const json::object& question, const on_answer& then) {
-  json::object base{{"node", config.node_id}, {"name", config.node_name}};
-  auto refuse = [=](std::string why) mutable {
-    base["error"] = std::move(why);
-    then(base);
-  };
-  if (!chaos) return refuse("it was started without --allow-chaos");
+  if (!chaos) return then(response("error", "it was started without --allow-chaos"));
   self->request(chaos, config.actor_timeout, call_atom::value, json::serialize(question))
     .then(
-      [=](const std::string& text) {
-        auto out = base;
+      [this, then](const std::string& text) {
+        auto out = response();
         boost::system::error_code error;
         auto told = json::parse(text, error);
         if (auto* o = error ? nullptr : told.if_object())
           for (auto& m : *o) out[m.key()] = std::move(m.value());
         then(std::move(out));
       },
-      [=](caf::error& e) mutable { refuse("the node's chaos actor did not respond: " + text_of(e)); });
+      [this, then](caf::error& e) {
+        then(response("error", "the node's chaos actor did not respond: " + text_of(e)));
+      });
 }
 
 } // namespace troupe::actors::inspector

@@ -45,6 +45,8 @@ struct inspector_state {
   using on_answer = std::function<void(api::json::object)>;
 
   // sample.cpp
+  /// Returns a response with this node's ID and name, and with `text` under `key` ("done" or "error") if one is given.
+  [[nodiscard]] api::json::object response(std::string_view key = {}, std::string_view text = {}) const;
   [[nodiscard]] policies::inspection::node_sample sample(bool all) const;
   /// What the question is about in this process.
   void answer(const api::json::object& question, on_answer then);
@@ -52,6 +54,9 @@ struct inspector_state {
   void describe_store(on_answer then);
   /// What has happened to these objects lately, as far as this process took part.
   [[nodiscard]] api::json::array steps_of(const api::json::object& question) const;
+  /// Takes a reading, and sets the timer for the next.
+  void note_load();
+  [[nodiscard]] api::json::object history_of(const api::json::object& question) const;
 
   // actions.cpp
   /// Whether the asker is this process, or the inspector of a control-plane node: these ask for administrators.
@@ -67,18 +72,11 @@ struct inspector_state {
   /// An Event about the node, for all to see what was done there.
   void record(const std::string& node, const std::string& reason, const std::string& message);
   void record_all(const std::string& by, const std::string& reason, const api::json::array& answers);
+  /// Has this node's member of a shard make its state durable and cut its log.
+  void take_snapshot(std::uint32_t shard, const std::string& by, const on_answer& then);
 
   // chaos.cpp
   void order_chaos(const api::json::object& question, const on_answer& then);
-
-  // history.cpp
-  /// Takes a reading, and sets the timer for the next.
-  void note_load();
-  [[nodiscard]] api::json::object history_of(const api::json::object& question) const;
-
-  // snapshots.cpp
-  /// Has this node's member of a shard make its state durable and cut its log.
-  void take_snapshot(std::uint32_t shard, const std::string& by, const on_answer& then);
 
   // traces.cpp
   /// What a trace has found since its last question, which begins it. Without more questions it ends.

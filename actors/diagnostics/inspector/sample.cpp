@@ -45,6 +45,10 @@ void tell_bonds(const bonds& b, const inspection::node_sample& all, json::object
   if (b.asks_elsewhere) to["asks"].get_array().push_back(json::object{{"name", "actors on other nodes"}});
 }
 
+policies::metrics::load_history::moment moment_of(inspector_state::self_pointer self) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(self->clock().now().time_since_epoch());
+}
+
 /// Adds what is told to an answer.
 inspector_state::on_answer with(inspector_state::on_answer then, json::object to) {
   return [then = std::move(then), to = std::move(to)](json::object told) mutable {
@@ -54,6 +58,12 @@ inspector_state::on_answer with(inspector_state::on_answer then, json::object to
 }
 
 } // namespace
+
+json::object inspector_state::response(std::string_view key, std::string_view text) const {
+  json::object out{{"node", config.node_id}, {"name", config.node_name}};
+  if (!key.empty()) out[key] = text;
+  return out;
+}
 
 inspection::node_sample inspector_state::sample(bool all) const {
   // Ages are of the machine's clock, as are the times in handlers.
@@ -92,15 +102,15 @@ inspection::node_sample inspector_state::sample(bool all) const {
 
 void inspector_state::answer(const json::object& question, on_answer then) {
   auto what = api::string_at(question, {"what"});
-  auto base = json::object{{"node", config.node_id}, {"name", config.node_name}};
   if (what == "actors") return then(document(sample(api::bool_at(question, {"all"}))));
   if (what == "actor")
     return describe_actor(static_cast<std::uint64_t>(api::int_at(question, {"id"})), std::move(then));
   if (what == "store") return describe_store(std::move(then));
   if (what == "history") return then(history_of(question));
   if (what == "steps") {
-    base["steps"] = steps_of(question);
-    return then(std::move(base));
+    auto out = response();
+    out["steps"] = steps_of(question);
+    return then(std::move(out));
   }
   std::string by(api::string_at(question, {"by"}));
   if (what == "trace") return trace(question, then);
@@ -114,18 +124,14 @@ void inspector_state::answer(const json::object& question, on_answer then) {
   if (what == "restart") return restart_actor(id, by, then);
   if (what == "chaos") return order_chaos(question, then);
   if (what == "logLevel") return set_log_level(std::string(api::string_at(question, {"level"})), by, then);
-  base["error"] = "this version does not support the query \"" + std::string(what) + "\"";
-  then(std::move(base));
+  then(response("error", "this version does not support the query \"" + std::string(what) + "\""));
 }
 
 void inspector_state::describe_actor(std::uint64_t id, on_answer then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
+  auto out = response();
   auto now = sample(true);
   auto row = std::find_if(now.actors.begin(), now.actors.end(), [&](auto& a) { return a.id == id; });
-  if (row == now.actors.end()) {
-    out["error"] = "no actor " + std::to_string(id) + " runs on that node";
-    return then(std::move(out));
-  }
+  if (row == now.actors.end()) return then(response("error", "no actor " + std::to_string(id) + " runs on that node"));
   json::array children;
   for (auto& a : now.actors)
     if (a.parent == id) children.push_back(json::object{{"id", a.id}, {"name", a.shown_name()}});
@@ -175,30 +181,16 @@ json::array inspector_state::steps_of(const json::object& question) const {
 }
 
 void inspector_state::describe_store(on_answer then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
-  if (!store) {
-    out["error"] = policies::inspection::no_store;
-    return then(std::move(out));
-  }
-  ask_store(self, store, shards, config.actor_timeout, [then, out, syncs = config.syncs](json::object told) mutable {
-    for (auto& m : told) out[m.key()] = m.value();
+  if (!store) return then(response("error", policies::inspection::no_store));
+  auto add_syncs = [then, syncs = config.syncs](json::object out) {
     if (auto* all = api::array_at(out, {"shards"}); all && syncs)
       for (auto& [shard, counts] : syncs->all())
         for (auto& member : out["shards"].get_array())
           if (api::int_at(member, {"shard"}) == shard) member.get_object()["syncs"] = document(counts);
     then(std::move(out));
-  });
+  };
+  ask_store(self, store, shards, config.actor_timeout, with(add_syncs, response()));
 }
-
-// The load of the last hours, for plots.
-
-namespace {
-
-policies::metrics::load_history::moment moment_of(inspector_state::self_pointer self) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(self->clock().now().time_since_epoch());
-}
-
-} // namespace
 
 void inspector_state::note_load() {
   history.add(moment_of(self), config.read_load());

@@ -112,7 +112,7 @@ inspector_state::~inspector_state() {
 }
 
 void inspector_state::trace(const json::object& question, const on_answer& then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
+  auto out = response();
   auto refuse = [&](std::string why) {
     out["error"] = std::move(why);
     then(std::move(out));
@@ -164,12 +164,8 @@ void inspector_state::tell_messages(const std::vector<traced_message>& found, js
 }
 
 void inspector_state::drain_actor(std::uint64_t id, bool end, const std::string& by, const on_answer& then) {
-  json::object out{{"node", config.node_id}, {"name", config.node_name}};
-  auto refuse = [&](std::string why) {
-    out["error"] = std::move(why);
-    then(std::move(out));
-  };
-  if (auto why = never_held(id); !why.empty()) return refuse(std::move(why));
+  auto out = response();
+  if (auto why = never_held(id); !why.empty()) return then(response("error", why));
   auto target = living_actor(self, id);
   if (end) {
     (void)wake(target);
@@ -177,7 +173,7 @@ void inspector_state::drain_actor(std::uint64_t id, bool end, const std::string&
   }
   know_contents();
   auto found = drain(target, config.drain_lease);
-  if (!found) return refuse(fmt::format("actor {} has exited", id));
+  if (!found) return then(response("error", fmt::format("actor {} has exited", id)));
   if (found->begun) {
     spdlog::warn("inspector: drain actor={} by=\"{}\"", id, by);
     out["done"] = fmt::format("removing messages from the mailbox of actor {}", id);
