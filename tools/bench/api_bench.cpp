@@ -81,8 +81,9 @@ private:
     // Gets need objects with consecutive numbers, so these count only if no create failed.
     if (creates && got.latencies.count() == got.issued) made_ += got.issued;
     if (!got.fatal.empty()) return failure(got.fatal);
-    const auto about = fmt::format("{} clients on {} connections, {}, {} client thread{}", options_.clients,
-                                   plan.connections(), protocol(), plan.shares.size(), plan.shares.size() == 1 ? "" : "s");
+    const auto about =
+        fmt::format("{} clients on {} connections, {}, {} client thread{}", options_.clients, plan.connections(),
+                    protocol(), plan.shares.size(), plan.shares.size() == 1 ? "" : "s");
     auto out = loop_section(name, about, got, report_.warnings);
     server.report(out, in_seconds(got.wall));
     return out;

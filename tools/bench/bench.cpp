@@ -17,7 +17,8 @@ void add_benchmark(subcommands& all, CLI::App& bench, CLI::App* (*declare_flags)
   all.emplace_back(declare_flags(bench, *options), [options, run] { return run(*options); });
 }
 
-template <class Number> void add_number(CLI::App* app, const char* name, Number& value, int min, int max, const char* help) {
+template <class Number>
+void add_number(CLI::App* app, const char* name, Number& value, int min, int max, const char* help) {
   app->add_option(name, value, help)->check(CLI::Range(min, max))->capture_default_str();
 }
 

@@ -78,7 +78,7 @@ struct h2_lane::callbacks {
 };
 
 h2_lane::h2_lane(std::unique_ptr<link> over, poller& events, const endpoint& to)
-    : link_(std::move(over)), events_(events), authority_(to.authority()),
+    : lane(std::move(over), events), authority_(to.authority()),
       authorization_(to.token.empty() ? std::string() : "Bearer " + to.token), scheme_(to.tls ? "https" : "http") {
   nghttp2_session_callbacks* table = nullptr;
   nghttp2_session_callbacks_new(&table);
@@ -92,12 +92,10 @@ h2_lane::h2_lane(std::unique_ptr<link> over, poller& events, const endpoint& to)
       {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0}, {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, window_bytes}}};
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, 16 * window_bytes);
-  events_.add(link_->descriptor(), this);
   settle();
 }
 
 h2_lane::~h2_lane() {
-  events_.remove(link_->descriptor());
   for (auto* s : streams_)
     delete s;
   streams_.clear();
@@ -154,10 +152,7 @@ void h2_lane::settle() {
     output_.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(n));
   }
   if (!output_.empty() && !link_->send(output_)) return fail();
-  if (link_->has_pending() != wants_write_) {
-    wants_write_ = !wants_write_;
-    events_.want_write(link_->descriptor(), this, wants_write_);
-  }
+  watch_writable();
 }
 
 void h2_lane::ready(bool readable, bool writable) {

@@ -22,7 +22,6 @@ public:
   void submit(const wire_request& what, call& who) override;
   void settle() override;
   void ready(bool readable, bool writable) override;
-  [[nodiscard]] bool accepts() const noexcept override { return !broken_ && !going_; }
 
 private:
   /// A request on its way: its body must lie still until it is sent.
@@ -36,14 +35,11 @@ private:
   void fail();
   void close(stream* s, bool complete);
 
-  std::unique_ptr<link> link_;
-  poller& events_;
   nghttp2_session* session_ = nullptr;
   std::string authority_, authorization_, scheme_;
   std::set<stream*> streams_;
   std::vector<std::unique_ptr<stream>> spare_;
   std::string output_;
-  bool broken_ = false, wants_write_ = false, going_ = false;
 };
 
 } // namespace troupe::tools::bench

@@ -17,7 +17,8 @@ public:
 /// One connection that carries requests; all on the thread of its poller. Calls must outlive the lane or their end.
 class lane {
 public:
-  virtual ~lane() = default;
+  lane(std::unique_ptr<link> over, poller& events);
+  virtual ~lane();
   /// Takes a request; its bytes are sent by `settle` at the latest. Not for more than the lane's streams at a time.
   virtual void submit(const wire_request& what, call& who) = 0;
   /// Sends what was submitted since the last time.
@@ -26,7 +27,19 @@ public:
   virtual void ready(bool readable, bool writable) = 0;
   /// False once the connection is lost, or the server lets it end: then calls in flight still hear their end, but new
   /// requests need a new lane.
-  [[nodiscard]] virtual bool accepts() const noexcept = 0;
+  [[nodiscard]] bool accepts() const noexcept { return !broken_ && !going_; }
+
+protected:
+  /// Makes the poller report a writable socket for as long as the link has unsent bytes.
+  void watch_writable();
+
+  std::unique_ptr<link> link_;
+  bool broken_ = false;
+  bool going_ = false; ///< The server has announced that it will close the connection.
+
+private:
+  poller& events_;
+  bool wants_write_ = false;
 };
 
 /// Opens a connection for that protocol and registers it. The error is a sentence.

@@ -144,7 +144,8 @@ void poller::dispatch(int limit_ms) {
   const int n = ::epoll_wait(descriptor_, got.data(), static_cast<int>(got.size()), limit_ms);
   for (int i = 0; i < n; ++i) {
     const auto& e = got[static_cast<std::size_t>(i)];
-    static_cast<lane*>(e.data.ptr)->ready((e.events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0, (e.events & EPOLLOUT) != 0);
+    static_cast<lane*>(e.data.ptr)
+        ->ready((e.events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0, (e.events & EPOLLOUT) != 0);
   }
 }
 

@@ -60,7 +60,8 @@ void print_report(const report& out, const std::string& output) {
   if (!out.sections.empty()) fmt::print("{}", render(out, parse_format(output).value_or(format::text)));
 }
 
-int finish(const load_options& options, const report& out, const done& measured, const std::function<done()>& clean_up) {
+int finish(const load_options& options, const report& out, const done& measured,
+           const std::function<done()>& clean_up) {
   int code = measured || interrupted() ? 0 : complain(measured.error());
   if (!options.keep)
     if (auto ok = clean_up(); !ok) code = complain(ok.error());

@@ -114,10 +114,8 @@ tl::expected<void, std::string> own_cluster::spawn() {
                "--kubeconfig",   kubeconfig(), "--api-port", std::to_string(port_),
                "--api-address",  "127.0.0.1",  "--runtime",  options_.runtime,
                "--log-level",    "warning"};
-  if (options_.hollow_nodes > 0) {
-    what.argv.emplace_back("--hollow-nodes");
-    what.argv.push_back(std::to_string(options_.hollow_nodes));
-  }
+  if (options_.hollow_nodes > 0)
+    what.argv.insert(what.argv.end(), {"--hollow-nodes", std::to_string(options_.hollow_nodes)});
   what.env = environment();
   what.files = {{out.number(), 1}, {out.number(), 2}};
   // An interrupt from the terminal is for us: we end the cluster in order.
@@ -186,15 +184,10 @@ tl::expected<void, std::string> own_cluster::stop() {
 }
 
 tl::expected<void, std::string> own_cluster::run(std::vector<std::string> words) const {
-  process::command what;
-  what.argv = std::move(words);
-  what.argv.insert(what.argv.begin(), options_.program);
-  what.argv.emplace_back("--data-dir");
-  what.argv.push_back(data_dir());
-  what.env = environment();
-  what.limit = std::chrono::minutes(2);
-  const auto got = process::run(what);
-  if (!got.ok()) return failure(fmt::format("troupe {}: {}{}", what.argv.at(1), got.out, got.err));
+  words.insert(words.begin(), options_.program);
+  words.insert(words.end(), {"--data-dir", data_dir()});
+  const auto got = process::run({.argv = words, .env = environment(), .limit = std::chrono::minutes(2)});
+  if (!got.ok()) return failure(fmt::format("troupe {}: {}{}", words.at(1), got.out, got.err));
   return {};
 }
 

@@ -140,8 +140,7 @@ int run_pods(const pods_options& options) {
   auto where = bench_namespace::open(**api, options.name_space);
   if (!where) return complain(where.error());
   const auto run = new_run_name();
-  section figures;
-  figures.name = "pods";
+  section figures{"pods"};
   figures.about = fmt::format(
       "created to Ready, {}, image {}",
       options.parallel == 1 ? "one at a time" : fmt::format("{} at a time", options.parallel), options.image);

@@ -44,7 +44,8 @@ std::optional<process_usage> parse_stat(std::string_view text, double ticks_per_
   }
   if (fields.size() < 18) return std::nullopt;
   out.parent = static_cast<pid_t>(proc_text::number(fields[1]));
-  out.cpu_seconds = static_cast<double>(proc_text::number(fields[11]) + proc_text::number(fields[12])) / ticks_per_second;
+  out.cpu_seconds =
+      static_cast<double>(proc_text::number(fields[11]) + proc_text::number(fields[12])) / ticks_per_second;
   out.threads = proc_text::number(fields[17]);
   return out;
 }

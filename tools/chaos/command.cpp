@@ -1,9 +1,8 @@
 #include "tools/chaos/command.hpp"
-#include "policies/diagnostics/chaos/minimize.hpp"
+#include "policies/diagnostics/chaos/faults.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/live_run.hpp"
 #include "tools/chaos/orders.hpp"
-#include "tools/chaos/report/interrupt.hpp"
 #include "tools/chaos/report/page.hpp"
 #include "tools/chaos/scenario_file.hpp"
 #include "tools/chaos/simulated_run.hpp"
@@ -218,12 +217,6 @@ std::vector<part> declare_inner(CLI::App& chaos) {
   return {{keeping, [=] { return live::keep(*file); }}, {holding, [=] { return live::hold(*pid, *ms); }}};
 }
 
-std::vector<part> declare_others(CLI::App& chaos) {
-  auto out = declare_inner(chaos);
-  for (auto declare_one : {declare_inject, declare_heal, declare_status}) out.push_back(declare_one(chaos));
-  return out;
-}
-
 } // namespace
 
 std::function<std::optional<int>()> declare(CLI::App& app) {
@@ -275,7 +268,8 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
                   "  troupe chaos run mixed.yaml --seed 42 --log\n"
                   "  troupe chaos run mixed.yaml --seeds 10 -o json\n"
                   "  troupe chaos run mixed.yaml --engine live --time 2m --report out");
-  auto parts = declare_others(*command);
+  auto parts = declare_inner(*command);
+  for (auto declare_one : {declare_inject, declare_heal, declare_status}) parts.push_back(declare_one(*command));
   return [=]() -> std::optional<int> {
     if (*running) return run(*s);
     for (auto& [which, what] : parts)

@@ -42,7 +42,9 @@ void simulated_run::set_fault(const fault& f, bool on) {
     return; // Another fault of the same group is still active.
   }
   auto& wires = world_.wires();
-  const auto cut_one_way = [&](std::uint64_t from, std::uint64_t to) { on ? wires.cut(from, to) : wires.mend(from, to); };
+  const auto cut_one_way = [&](std::uint64_t from, std::uint64_t to) {
+    on ? wires.cut(from, to) : wires.mend(from, to);
+  };
   const auto cut = [&](std::uint64_t a, std::uint64_t b) {
     cut_one_way(a, b);
     cut_one_way(b, a);

@@ -1,8 +1,26 @@
 #include "tools/chaos/scenario_run.hpp"
 #include "policies/text/strings.hpp"
+#include <csignal>
 #include <fmt/format.h>
 
 namespace troupe::tools::chaos {
+
+namespace {
+
+volatile std::sig_atomic_t wanted = 0;
+
+extern "C" void note_interrupt(int number) {
+  wanted = 1;
+  std::signal(number, SIG_DFL);
+}
+
+} // namespace
+
+void catch_interrupts() {
+  for (int number : {SIGINT, SIGTERM}) std::signal(number, note_interrupt);
+}
+
+bool interrupted() noexcept { return wanted != 0; }
 
 std::string verify_writes(const policies::chaos::store_history& history, const std::vector<written>& acknowledged,
                           const std::vector<written>& refused) {

@@ -6,6 +6,10 @@
 
 namespace troupe::tools::chaos {
 
+/// From now on SIGINT and SIGTERM end a run early, with its verdict and report; the second signal ends the process.
+void catch_interrupts();
+[[nodiscard]] bool interrupted() noexcept;
+
 /// A write that the store's history is checked against at the end of a run.
 struct written {
   std::string key, token;

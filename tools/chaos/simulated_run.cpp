@@ -1,5 +1,4 @@
 #include "tools/chaos/simulated_run.hpp"
-#include "tools/chaos/report/interrupt.hpp"
 #include <chrono>
 #include <fmt/format.h>
 #include <limits>
@@ -82,7 +81,7 @@ void simulated_run::summarize() {
   report_.pods_bound = bindings_.bound();
   report_.terms = leaders_.terms();
   report_.revisions = history_.all().empty() ? 0 : static_cast<std::uint64_t>(history_.all().back().at);
-  report_.connections = world_.wires().counted().connections;
+  report_.connections = world_.wires().connections();
 }
 
 report simulated_run::run() {

@@ -4,10 +4,8 @@
 #include "actors/diagnostics/simulation/registry.hpp"
 #include "actors/diagnostics/simulation/world.hpp"
 #include "actors/framework/api_client/client.hpp"
-#include "policies/diagnostics/chaos/bystanders.hpp"
-#include "policies/diagnostics/chaos/identities.hpp"
+#include "policies/diagnostics/chaos/history.hpp"
 #include "policies/diagnostics/chaos/objects.hpp"
-#include "policies/diagnostics/chaos/watches.hpp"
 #include "tools/chaos/scenario_run.hpp"
 
 namespace troupe::tools::chaos {

@@ -105,7 +105,8 @@ void simulated_run::roll(std::uint32_t number) {
   }
   patch_spec(deployments, app_name(number), std::move(spec), [=, this](const reply& r) {
     if (r.ok() && r.object && !image.empty())
-      done_.push_back({"/registry/deployments.apps/default/" + app_name(number), '"' + image + '"', r.object->revision()});
+      done_.push_back(
+          {"/registry/deployments.apps/default/" + app_name(number), '"' + image + '"', r.object->revision()});
   });
   ++report_.rollouts;
   after_about(load.every_ms, [this, number] { roll(number); });
@@ -120,8 +121,9 @@ void simulated_run::churn(std::uint64_t number) {
   for (std::uint32_t i = 0; i < scenario_.load.namespaces.objects; ++i)
     at(now_ms() + 1'000 + i * 50, [this, name, i] {
       if (auto* h = server())
-        h->call(apiserver::create(apiserver::admin(), config_maps, config_map_with_data(fmt::format("thing-{}", i), name)),
-                call_limit, [](const reply*) {});
+        h->call(
+            apiserver::create(apiserver::admin(), config_maps, config_map_with_data(fmt::format("thing-{}", i), name)),
+            call_limit, [](const reply*) {});
     });
   at(now_ms() + scenario_.load.namespaces.every_ms, [this, number] { churn(number + 1); });
 }

@@ -21,10 +21,7 @@ constexpr milliseconds patience{10'000};
 means::outcome hold(std::vector<std::string> keeper, milliseconds time) {
   keeper.push_back(std::to_string(::getpid()));
   keeper.push_back(std::to_string(time.count()));
-  net::process::command what;
-  what.argv = std::move(keeper);
-  what.limit = time + patience;
-  auto done = net::process::run(what);
+  auto done = net::process::run({.argv = std::move(keeper), .limit = time + patience});
   if (!done.ok())
     return failure(fmt::format("the fault injection process exited with code {}: {}", done.code, done.err));
   return {};

@@ -147,13 +147,10 @@ void inspector_state::serve_visitor(const apiserver::http_exchange_ptr& x, const
                net::http::percent_encode(who.name), r.method, r.path, r.query.empty() ? "" : "?", r.query, allowed,
                r.peer->address);
   if (allowed) return reply(x, who, *path, everybody ? std::move(node) : config.node_name);
-  api::status s;
-  s.code = 403;
-  s.reason = "Forbidden";
-  s.message = fmt::format(
-      "forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate is valid for that node only", who.name,
-      node);
-  refuse(*x, s);
+  refuse(*x, {403, "Forbidden",
+              fmt::format("forbidden: User \"{}\" cannot ask about node \"{}\": a node's certificate is valid for that "
+                          "node only",
+                          who.name, node)});
 }
 
 void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserver::user& who, std::string_view path,
@@ -178,11 +175,7 @@ void inspector_state::reply(const apiserver::http_exchange_ptr& x, const apiserv
     auto& o = all[0].get_object();
     auto why = api::string_at(o, {"error"});
     if (why.empty()) return respond(*x, 200, o);
-    api::status s;
-    s.code = changes ? 409 : 404;
-    s.reason = changes ? "Conflict" : "NotFound";
-    s.message = fmt::format("node {}: {}", node, why);
-    refuse(*x, s);
+    refuse(*x, {changes ? 409 : 404, changes ? "Conflict" : "NotFound", fmt::format("node {}: {}", node, why)});
   });
 }
 

@@ -35,12 +35,7 @@ inspection::read_answer answer_of(const apiserver::reply& r) {
 }
 
 api::status status_of(const inspection::read_error& e) {
-  if (e.code == 0) return api::service_unavailable(e.message);
-  api::status s;
-  s.code = e.code;
-  s.reason = e.reason;
-  s.message = e.message;
-  return s;
+  return e.code == 0 ? api::service_unavailable(e.message) : api::status{e.code, e.reason, e.message};
 }
 
 } // namespace

@@ -15,10 +15,7 @@ using policies::cluster::visitor;
 constexpr std::size_t visitors_max = 32, refused_max = 8, body_bytes_max = 65'536;
 
 void refuse(const net::http::responder& to, int code, std::string reason, std::string message) {
-  api::status s;
-  s.code = code;
-  s.reason = std::move(reason);
-  s.message = std::move(message);
+  const api::status s{code, std::move(reason), std::move(message)};
   to.respond(code, apiserver::answer_headers("application/json"), api::json::serialize(s.document()));
 }
 

@@ -27,13 +27,6 @@ public:
   static media::failure damage() { return media::failure(media::error{media::errc::damaged, "checksum mismatch"}); }
 };
 
-} // namespace
-
-disk_engine::disk_engine(std::size_t families)
-    : families_(families), seen_(in_memory(families)) {}
-
-namespace {
-
 media::batch copy_of(const media::batch& changes) {
   media::batch out;
   for (std::size_t i = 0; i < changes.size(); ++i) {
@@ -46,6 +39,8 @@ media::batch copy_of(const media::batch& changes) {
 }
 
 } // namespace
+
+disk_engine::disk_engine(std::size_t families) : families_(families), seen_(in_memory(families)) {}
 
 media::result<std::optional<std::string>> disk_engine::find(media::family where, std::string_view key) const {
   if (ails_ == ailment::bit_rot) return damaged_cursor::damage();
@@ -112,7 +107,7 @@ std::shared_ptr<disk_engine> disk_engine::after_crash(std::size_t kept) const {
 }
 
 member_disk::member_disk(const store::store_config& config, bool lies)
-    : config_(config), lies_(lies), log_(std::make_shared<disk_engine>(storage::log::families().size())),
+    : log_(std::make_shared<disk_engine>(storage::log::families().size())),
       state_(std::make_shared<disk_engine>(storage::mvcc::state::families().size())) {
   (void)open();
   storage::log::record first;

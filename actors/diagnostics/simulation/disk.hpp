@@ -70,8 +70,6 @@ private:
   [[nodiscard]] std::string open();
   bool install(std::shared_ptr<storage::engine::engine> received);
   [[nodiscard]] std::string reopen_log(std::unique_ptr<storage::mvcc::state> state);
-  store::store_config config_;
-  bool lies_;
   ailment ails_ = ailment::none;
   std::shared_ptr<disk_engine> log_, state_;
   std::shared_ptr<store::shard_files> files_;

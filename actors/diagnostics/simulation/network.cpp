@@ -61,7 +61,7 @@ network::moment network::delay() {
   return microseconds(chance_.between(quality_.delay_min_us, std::max(quality_.delay_min_us, quality_.delay_max_us)));
 }
 
-void network::after(moment d, std::function<void()> what) { later_.insert({now_ + d, ++order_, std::move(what)}); }
+void network::after(moment d, std::function<void()> what) { later_.emplace(now_ + d, std::move(what)); }
 
 void network::dial(std::uint64_t from, std::uint64_t to) {
   auto who = processes_.at(from);
@@ -92,7 +92,6 @@ network::moment network::sent_again(std::uint64_t from, std::uint64_t to, moment
 void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) {
   if (!alive(from)) return;
   auto refuse = [this, from, to](const char* why) {
-    ++counters_.refused;
     if (!alive(from)) return;
     if (auto m = from->minder()) actors::notify(m, open_atom::value, std::string(why), to);
   };
@@ -102,7 +101,7 @@ void network::answer_dial(const process_ptr& from, std::uint64_t to, bool lost) 
     return after(connect_limit, [refuse] { refuse("timed out"); });
   auto minder = target == processes_.end() ? link::links_actor{} : target->second->minder();
   if (!minder) return refuse("connection refused");
-  ++counters_.connections;
+  ++connections_;
   auto w = std::make_shared<wire>();
   w->ends[0].process = from;
   w->ends[1].process = target->second;
@@ -118,8 +117,6 @@ void network::send(wire& w, int to, std::vector<char> bytes) {
   auto& target = w.ends[to];
   auto late = sent_again(w.ends[1 - to].process->node, target.process->node, resend_min);
   target.last = std::max(target.last, now_ + delay() + late);
-  counters_.packets += 1;
-  counters_.bytes += bytes.size();
   if (lost_ > 0 && !bytes.empty() && chance_.below(1'000) < lost_) return;
   target.arriving.push_back({target.last, std::move(bytes)});
   auto n = target.arriving.size();
@@ -131,7 +128,6 @@ void network::send(wire& w, int to, std::vector<char> bytes) {
 void network::shut(wire& w, int side) {
   auto& mine = w.ends[side];
   if (!std::exchange(mine.open, false)) return;
-  ++counters_.broken;
   mine.arriving.clear();
   send(w, 1 - side, {});
   if (!alive(mine.process)) return;
@@ -220,7 +216,7 @@ bool network::held_up(const wire& w, int side) const {
 }
 
 network::moment network::next() const {
-  auto next = later_.empty() ? never : later_.begin()->at;
+  auto next = later_.empty() ? never : later_.begin()->first;
   for (auto& w : wires_)
     for (int side : {0, 1}) {
       auto& arriving = w->ends[side].arriving;
@@ -231,10 +227,7 @@ network::moment network::next() const {
 
 void network::deliver(moment now) {
   now_ = now;
-  while (!later_.empty() && later_.begin()->at <= now) {
-    auto next = later_.extract(later_.begin()).value();
-    next.what();
-  }
+  while (!later_.empty() && later_.begin()->first <= now) later_.extract(later_.begin()).mapped()();
   for (std::size_t i = 0; i < wires_.size(); ++i) {
     auto w = wires_[i];
     for (int side : {0, 1}) {

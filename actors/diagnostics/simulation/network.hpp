@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <vector>
 
 namespace troupe::actors::simulation {
@@ -83,10 +82,7 @@ public:
   /// Hands over what has arrived.
   void deliver(moment now);
 
-  struct counters {
-    std::uint64_t connections = 0, refused = 0, broken = 0, packets = 0, bytes = 0;
-  };
-  [[nodiscard]] const counters& counted() const noexcept { return counters_; }
+  [[nodiscard]] std::uint64_t connections() const noexcept { return connections_; }
   /// A checksum of everything that was delivered, in its order.
   [[nodiscard]] std::uint64_t trace() const noexcept { return trace_; }
 
@@ -112,12 +108,6 @@ private:
     end ends[2]; ///< who dialed, who was dialed
   };
   class wire_channel;
-  struct later {
-    moment at;
-    std::uint64_t order;
-    std::function<void()> what;
-    bool operator<(const later& o) const { return at != o.at ? at < o.at : order < o.order; }
-  };
 
   void after(moment delay, std::function<void()> what);
   void answer_dial(const process_ptr& from, std::uint64_t to, bool lost);
@@ -136,14 +126,13 @@ private:
   policies::chaos::chance chance_;
   network_quality quality_;
   moment now_{0};
-  std::uint64_t order_ = 0, lost_ = 0, swapped_ = 0;
+  std::uint64_t lost_ = 0, swapped_ = 0, connections_ = 0;
   int handles_ = 0;
   std::map<std::uint64_t, process_ptr> processes_; ///< by node
   std::vector<std::shared_ptr<wire>> wires_;
-  std::set<later> later_;
+  std::multimap<moment, std::function<void()>> later_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, int> cut_; ///< from, to: how often
   std::map<std::pair<std::uint64_t, std::uint64_t>, int> bad_; ///< from, to: percent that are lost
-  counters counters_;
   std::uint64_t trace_ = 14695981039346656037u;
 };
 

@@ -99,7 +99,7 @@ std::string describe(const fault& f, const std::function<std::string(std::uint64
       return out + fmt::format(" {} from the rest", fmt::join(names, " "));
     }
     case fault_kind::slow: return out + fmt::format(" by {} ms", f.amount_ms);
-    case fault_kind::skew: return out + fmt::format(" {} by {} ms", name(f.node), f.amount_ms);
+    case fault_kind::skew:
     case fault_kind::slow_disk: return out + fmt::format(" {} by {} ms", name(f.node), f.amount_ms);
     case fault_kind::slow_actor:
       return out + fmt::format(" {} of {} by {} ms", f.actor, name(f.node), f.amount_ms);

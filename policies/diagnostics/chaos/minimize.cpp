@@ -1,4 +1,3 @@
-#include "policies/diagnostics/chaos/minimize.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include <fmt/format.h>
 
@@ -116,11 +115,7 @@ json::object document_of(const scenario& s) {
                    {"converge", duration(s.converge_ms)},
                    {"workload", std::move(work)},
                    {"faults", std::move(faults)}};
-  if (!s.checks.empty()) {
-    json::array checks;
-    for (auto& name : s.checks) checks.emplace_back(name);
-    out["checks"] = std::move(checks);
-  }
+  if (!s.checks.empty()) out["checks"] = json::array(s.checks.begin(), s.checks.end());
   return out;
 }
 

@@ -1,4 +1,6 @@
 #include "policies/diagnostics/chaos/objects.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/api/views/meta_v1.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
@@ -9,19 +11,23 @@ namespace json = api::json;
 
 namespace {
 
-std::string uid_of(const json::object& o) { return std::string(api::string_at(o, {"metadata", "uid"})); }
+std::string uid_of(const json::object& o) { return std::string(api::object_view(o).uid()); }
 
 /// The uid of the owner that controls the object; empty if there is none.
 std::string controller_of(const json::object& o) {
-  auto* owners = api::array_at(o, {"metadata", "ownerReferences"});
-  if (!owners) return {};
-  for (auto& owner : *owners)
-    if (auto* reference = owner.if_object()) {
-      auto* controls = reference->if_contains("controller");
-      if (controls && controls->is_bool() && controls->get_bool())
-        return std::string(api::string_at(*reference, {"uid"}));
-    }
+  for (const auto owner : metav1::object_meta(api::find(o, {"metadata"})).owner_references())
+    if (owner.controller().value_or(false)) return std::string(owner.uid());
   return {};
+}
+
+/// What its author wrote, with defaults.
+json::object content(const json::object& stored) {
+  json::object out(stored, json::storage_ptr());
+  out.erase("status");
+  if (auto* metadata = out["metadata"].if_object())
+    for (auto* own : {"resourceVersion", "generation", "managedFields"})
+      metadata->erase(own);
+  return out;
 }
 
 /// How many pods a deployment may have for a while.
@@ -108,10 +114,7 @@ std::string size_record::replica_set_changed(const std::string& key, const json:
 
 std::string size_record::pod_changed(const std::string& key, const json::object* now, std::uint64_t now_ms) {
   std::string owner;
-  if (now && api::string_at(*now, {"metadata", "deletionTimestamp"}).empty()) {
-    auto phase = api::string_at(*now, {"status", "phase"});
-    if (phase != "Failed" && phase != "Succeeded") owner = controller_of(*now);
-  }
+  if (now && !corev1::pod(now).deleting() && !api::is_terminal(now)) owner = controller_of(*now);
   auto before = std::exchange(owner_[key], owner);
   if (owner.empty()) owner_.erase(key);
   if (before == owner) return {};
@@ -158,6 +161,57 @@ std::string lost_update(const json::object& was, const json::object& now) {
     if (!a->contains(m.key())) note(m.key(), nullptr, &m.value());
   if (count <= 1) return {};
   return fmt::format("one write changed {}: an update was lost", changes);
+}
+
+std::string handwritten_record::changed(const std::string& key, const json::object* now) {
+  auto found = all_.find(key);
+  if (found == all_.end()) return {};
+  if (!now)
+    return found->second.empty() ? std::string()
+                                 : fmt::format("{} was created by a user and was deleted unexpectedly", key);
+  auto fresh = content(*now);
+  if (found->second.empty())
+    found->second = fresh;
+  else if (found->second != fresh)
+    return fmt::format("{} was created by a user and was changed unexpectedly from {} to {}", key,
+                       json::serialize(found->second), json::serialize(fresh));
+  return {};
+}
+
+std::string steady_record::changed(const std::string& key, const json::object* now) const {
+  if (key.find("/" + std::string(prefix)) == std::string::npos) return {};
+  if (!now) return fmt::format("{} was deleted unexpectedly", key);
+  if (api::object_view(now).deleting()) return fmt::format("{} is being deleted unexpectedly", key);
+  return {};
+}
+
+std::string steady_record::ended(std::uint64_t node, const std::string& name) const {
+  if (name.find("/" + std::string(prefix)) == std::string::npos) return {};
+  return fmt::format("a container of pod {} exited unexpectedly on node {}", name, node);
+}
+
+std::string identity_record::started(std::uint64_t node, const std::string& name, const std::string& uid) {
+  auto& places = running_[name];
+  std::string wrong;
+  for (auto& [other, count] : places)
+    if (other.uid != uid)
+      wrong = fmt::format("pod {} was started on node {} while another pod with that name was running on node {}", name,
+                          node, other.node);
+  ++places[{node, uid}];
+  return wrong;
+}
+
+void identity_record::ended(std::uint64_t node, const std::string& name, const std::string& uid) {
+  auto places = running_.find(name);
+  if (places == running_.end()) return;
+  auto found = places->second.find({node, uid});
+  if (found != places->second.end() && --found->second <= 0) places->second.erase(found);
+  if (places->second.empty()) running_.erase(places);
+}
+
+void identity_record::lost(std::uint64_t node) {
+  for (auto& [name, places] : running_) std::erase_if(places, [node](auto& p) { return p.first.node == node; });
+  std::erase_if(running_, [](auto& each) { return each.second.empty(); });
 }
 
 } // namespace troupe::policies::chaos

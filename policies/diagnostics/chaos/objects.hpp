@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 /// What must hold of an object from one revision to the next. Every function answers a sentence about what is wrong, or
@@ -88,5 +89,47 @@ private:
 /// Of two following states of an object whose `data` has a field for each client: a client's write changes its own
 /// field only, so more changes are an update that was lost.
 [[nodiscard]] std::string lost_update(const api::json::object& was, const api::json::object& now);
+
+/// Objects that people have written: no controller changes or deletes them.
+class handwritten_record {
+public:
+  /// An object of this key in the store is one of them.
+  void expect(const std::string& key) { all_.try_emplace(key); }
+  [[nodiscard]] bool knows(const std::string& key) const { return all_.contains(key); }
+  /// A stored object changed; null: it is gone.
+  [[nodiscard]] std::string changed(const std::string& key, const api::json::object* now);
+
+private:
+  std::map<std::string, api::json::object> all_; ///< as first stored, without what the server keeps; empty before
+};
+
+/// Pods that nobody wants to end. Their names begin with the name of their deployment.
+class steady_record {
+public:
+  static constexpr std::string_view prefix = "steady-";
+  [[nodiscard]] std::string changed(const std::string& key, const api::json::object* now) const;
+  /// A container of the pod has ended; `name` is "<namespace>/<name>".
+  [[nodiscard]] std::string ended(std::uint64_t node, const std::string& name) const;
+};
+
+/// Pods whose names mean something, as those of a StatefulSet, never run twice at a time: a new one starts when the old
+/// one has ended, wherever that was. Told by the runtimes, not by the API.
+class identity_record {
+public:
+  /// A container of the pod has started on the node; the answer says what is wrong with it, or nothing.
+  [[nodiscard]] std::string started(std::uint64_t node, const std::string& name, const std::string& uid);
+  /// One of them has ended.
+  void ended(std::uint64_t node, const std::string& name, const std::string& uid);
+  /// The node is dark, and nothing runs there any more.
+  void lost(std::uint64_t node);
+
+private:
+  struct place {
+    std::uint64_t node;
+    std::string uid;
+    auto operator<=>(const place&) const = default;
+  };
+  std::map<std::string, std::map<place, int>> running_; ///< containers by name of the pod, "<namespace>/<name>"
+};
 
 } // namespace troupe::policies::chaos

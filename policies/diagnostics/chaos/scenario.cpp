@@ -4,8 +4,8 @@
 #include "policies/api/json.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <charconv>
 #include <fmt/format.h>
 #include <functional>
 
@@ -24,13 +24,6 @@ constexpr std::pair<fault_kind, std::string_view> names[] = {
   {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"}};
 
 constexpr std::uint64_t number_max = 10'000;
-
-template <class Map> std::vector<std::string> names_in(const Map& known) {
-  std::vector<std::string> out;
-  for (auto& each : known)
-    out.emplace_back(each.first);
-  return out;
-}
 
 std::vector<std::string> kinds_of_faults() {
   std::vector<std::string> out;
@@ -51,9 +44,13 @@ struct reader {
     for (auto& m : *o) {
       auto found = fields.find(std::string_view(m.key()));
       auto at = path.empty() ? std::string(m.key()) : path + "." + std::string(m.key());
-      if (found == fields.end())
-        fail(at, "is not a known field", documents::advice_for(m.key(), names_in(fields)));
-      else found->second(at, m.value());
+      if (found != fields.end()) {
+        found->second(at, m.value());
+        continue;
+      }
+      std::vector<std::string> known;
+      for (auto& each : fields) known.push_back(each.first);
+      fail(at, "is not a known field", documents::advice_for(m.key(), known));
     }
   }
   void fail(const std::string& path, std::string_view what, std::string_view advice = {}) {
@@ -70,22 +67,20 @@ struct reader {
         fail(path, "is not a string", v.is_object() || v.is_array() ? "" : "put it in quotes");
     };
   }
+  std::optional<std::uint64_t> bounded_number(const std::string& path, const json::value& v, std::uint64_t least) {
+    boost::system::error_code error;
+    const auto n = v.is_string() ? troupe::text::parse_integer<std::uint64_t>(v.get_string())
+                                 : std::optional(v.to_number<std::uint64_t>(error));
+    if (!error && n && *n >= least && *n <= number_max) return n;
+    fail(path, fmt::format("is not a number from {} to {}", least, number_max));
+    return std::nullopt;
+  }
   template <class Number> field number(Number& to, std::uint64_t least = 0) {
     return [&, this, least](const std::string& path, const json::value& v) {
-      boost::system::error_code error;
-      std::uint64_t n = 0;
-      if (auto* quoted = v.if_string()) {
-        auto [end, why] = std::from_chars(quoted->begin(), quoted->end(), n);
-        if (why != std::errc{} || end != quoted->end()) error = json::make_error_code(json::error::not_number);
-      } else {
-        n = v.to_number<std::uint64_t>(error);
-      }
-      if (error || n < least || n > number_max)
-        return fail(path, fmt::format("is not a number from {} to {}", least, number_max));
-      to = static_cast<Number>(n);
+      if (const auto n = bounded_number(path, v, least)) to = static_cast<Number>(*n);
     };
   }
-  /// Reads a part of the workload. Its presence enables it by setting `enabler` to `initial`, which `fields` may override.
+  /// Reads a part of the workload. Its presence sets `enabler` to `initial`, which `fields` may override.
   template <class Number> field load(Number& enabler, std::type_identity_t<Number> initial, field_map fields) {
     return [&enabler, initial, this, fields = std::move(fields)](const std::string& path, const json::value& v) {
       enabler = initial;

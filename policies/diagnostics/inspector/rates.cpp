@@ -1,6 +1,5 @@
 #include "policies/diagnostics/inspector/rates.hpp"
 #include <algorithm>
-#include <array>
 #include <map>
 #include <tuple>
 

@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/table.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
@@ -40,11 +41,7 @@ std::vector<std::string> numbers(const actor_row& r) {
 
 std::string name_cell(const actor_sample& a) { return (a.paused ? "PAUSED " : "") + a.shown_name(); }
 
-std::string roles_of(const actor_sample& a) {
-  std::string out;
-  for (auto& r : a.roles) out += (out.empty() ? "" : ",") + r;
-  return out.empty() ? "-" : out;
-}
+std::string roles_of(const actor_sample& a) { return a.roles.empty() ? "-" : text::join(a.roles, ","); }
 
 /// Code points: none that is drawn here is wider than one column.
 std::size_t width(std::string_view text) {

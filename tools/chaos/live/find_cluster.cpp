@@ -1,14 +1,10 @@
 #include "net/http/loop.hpp"
 #include "tools/chaos/live/live_run.hpp"
-#include "tools/chaos/report/interrupt.hpp"
 #include "tools/client/api_client.hpp"
 #include <fmt/format.h>
 
 // The cluster of a run that makes none, and the place for the load in any.
 namespace troupe::tools::chaos::live {
-
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 done live_run::find_cluster() {
   auto to = resolve({.kubeconfig = options_.kubeconfig, .context = options_.context});

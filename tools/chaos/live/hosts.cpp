@@ -3,7 +3,7 @@
 #include "net/owned/process.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/bench/load_plan.hpp"
+#include "tools/bench/benchmarks.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/options/text_file.hpp"
@@ -24,8 +24,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace process = net::process;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 namespace {
 
@@ -83,9 +81,7 @@ tl::expected<std::unique_ptr<hosts>, std::string> hosts::make(const policies::ch
 }
 
 hosts::hosts(const policies::chaos::shape& shape, bool small_disks) : shape_(shape), small_disks_(small_disks) {
-  auto clock = std::chrono::system_clock::now().time_since_epoch();
-  auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(clock).count();
-  state_.id = bench::run_name(static_cast<std::uint64_t>(ms), static_cast<std::uint64_t>(::getpid()));
+  state_.id = bench::new_run_name();
   state_.harness = own_mark();
   const char* named = std::getenv("TMPDIR");
   auto root = std::filesystem::absolute(named && *named ? named : "/tmp").lexically_normal().string();
@@ -118,12 +114,10 @@ done hosts::start_keeper() {
   if (::pipe2(ends, O_CLOEXEC) != 0) return failure("cannot create a pipe for the cleanup process");
   process::fd reading(ends[0]);
   lifeline_.reset(ends[1]);
-  process::launch what;
-  what.argv = {"/proc/self/exe", "chaos", "keep", state_file(state_.id)};
-  what.env = {path_variable()};
-  what.files = {{reading.number(), 0}};
-  what.new_session = true;
-  auto made = process::start(what);
+  auto made = process::start({.argv = {"/proc/self/exe", "chaos", "keep", state_file(state_.id)},
+                              .env = {path_variable()},
+                              .files = {{reading.number(), 0}},
+                              .new_session = true});
   if (!made) return failure("cannot start the cleanup process: " + made.error());
   keeper_ = std::move(*made);
   return {};
@@ -224,11 +218,9 @@ done hosts::start(std::uint64_t node, const words& arguments) {
 
 tl::expected<std::string, std::string> hosts::call(std::uint64_t node, const words& arguments) {
   if (auto ok = boot(node); !ok) return failure(ok.error());
-  process::command what;
-  what.argv = {program_};
-  what.argv.insert(what.argv.end(), arguments.begin(), arguments.end());
-  what.env = {path_variable()};
-  auto got = all_[node].first.run(what);
+  words argv{program_};
+  argv.insert(argv.end(), arguments.begin(), arguments.end());
+  auto got = all_[node].first.run({.argv = argv, .env = {path_variable()}});
   if (!got.ok()) return failure(fmt::format("troupe {}: {}{}", arguments.front(), got.err, got.out));
   return got.out;
 }
@@ -250,10 +242,7 @@ std::string hosts::last_words(std::uint64_t node) const {
   return read_or_empty(fmt::format("{}/{}/log", folder(), name(node)), most);
 }
 
-void hosts::signal(std::uint64_t node, int number) {
-  auto& h = all_[node];
-  net::owned::signal_child(h.child, number);
-}
+void hosts::signal(std::uint64_t node, int number) { net::owned::signal_child(all_[node].child, number); }
 
 std::string hosts::instance(std::uint64_t node) const { return instance_in(data(node)); }
 
@@ -329,14 +318,8 @@ done hosts::kill_container(const policies::chaos::fault& f) const {
   return {};
 }
 
-bool hosts::down(std::uint64_t node) const {
-  auto at = all_.find(node);
-  return at != all_.end() && at->second.down > 0;
-}
+bool hosts::down(std::uint64_t node) const { return all_.contains(node) && all_.at(node).down > 0; }
 
-bool hosts::disk_is_full(std::uint64_t node) const {
-  auto at = all_.find(node);
-  return at != all_.end() && at->second.full > 0;
-}
+bool hosts::disk_is_full(std::uint64_t node) const { return all_.contains(node) && all_.at(node).full > 0; }
 
 } // namespace troupe::tools::chaos::live

@@ -31,7 +31,7 @@ public:
   void at_bridge(const std::function<void()>& make) const;
 
   /// Starts `troupe` with these arguments as the host's process. A host that is dark boots first.
-  [[nodiscard]] tl::expected<void, std::string> start(std::uint64_t node, const words& arguments);
+  [[nodiscard]] done start(std::uint64_t node, const words& arguments);
   /// As the host's user would; the error is what it said.
   [[nodiscard]] tl::expected<std::string, std::string> call(std::uint64_t node, const words& arguments);
   [[nodiscard]] bool running(std::uint64_t node);
@@ -42,7 +42,7 @@ public:
   [[nodiscard]] const std::string& harm_to_bystanders();
 
   // Faults. Several may hold one host: it is back when the last one lets go.
-  [[nodiscard]] tl::expected<void, std::string> begin(const policies::chaos::fault& f, const std::string& text);
+  [[nodiscard]] done begin(const policies::chaos::fault& f, const std::string& text);
   void end(const policies::chaos::fault& f, const std::string& text);
   /// A fault wants the host to have no process.
   [[nodiscard]] bool down(std::uint64_t node) const;
@@ -57,16 +57,16 @@ private:
     int down = 0, paused = 0, full = 0; ///< faults that hold it
   };
   hosts(const policies::chaos::shape& shape, bool small_disks);
-  [[nodiscard]] tl::expected<void, std::string> prepare();
-  [[nodiscard]] tl::expected<void, std::string> start_keeper();
-  [[nodiscard]] tl::expected<void, std::string> boot(std::uint64_t node);
+  [[nodiscard]] done prepare();
+  [[nodiscard]] done start_keeper();
+  [[nodiscard]] done boot(std::uint64_t node);
   void stop(std::uint64_t node);
   [[nodiscard]] std::string bystander_directory(std::uint64_t node) const;
   void check_bystanders_of(std::uint64_t node);
-  [[nodiscard]] tl::expected<void, std::string> kill_container(const policies::chaos::fault& f) const;
+  [[nodiscard]] done kill_container(const policies::chaos::fault& f) const;
   void signal(std::uint64_t node, int number);
   void disk_size(std::uint64_t node, bool full) const;
-  [[nodiscard]] tl::expected<void, std::string> apply_rules() const;
+  [[nodiscard]] done apply_rules() const;
   void note(const std::string& text, bool begins);
 
   policies::chaos::shape shape_;

@@ -10,6 +10,8 @@
 namespace troupe::tools::chaos::live {
 
 using words = std::vector<std::string>;
+using failure = tl::unexpected<std::string>;
+using done = tl::expected<void, std::string>;
 
 [[nodiscard]] std::string namespace_prefix(std::string_view id);
 /// Of host 1 to n; 0: the bridge's.

@@ -15,7 +15,9 @@ std::vector<leader> leaders_in(const api::json::object& status) {
   using items = api::list_view<api::view>;
   for (const auto node : items(api::find(status, {"nodes"})))
     for (const auto shard : items(api::find(node.document(), {"shards"}))) {
-      const auto number = [&](std::string_view key) { return static_cast<std::uint64_t>(api::int_at(shard.document(), {key})); };
+      const auto number = [&](std::string_view key) {
+        return static_cast<std::uint64_t>(api::int_at(shard.document(), {key}));
+      };
       if (number("shard") == 0 && api::bool_at(shard.document(), {"leading"}))
         out.push_back({number("term"), number("self"), std::string(api::string_at(node.document(), {"name"}))});
     }

@@ -1,7 +1,6 @@
 #include "tools/chaos/live/live_run.hpp"
 #include "net/http/loop.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
-#include "tools/chaos/report/interrupt.hpp"
 #include "tools/client/endpoint.hpp"
 #include <algorithm>
 #include <csignal>
@@ -11,8 +10,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace chaos = policies::chaos;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 using std::chrono::milliseconds;
 
 namespace {
@@ -136,8 +133,7 @@ done live_run::start_cluster() {
     const std::string roles = master ? "control-plane,worker" : "worker";
     auto token = hosts_->call(1, {"token", "create", "--data-dir", hosts_->data(1), "--roles", roles});
     if (!token) return failure(token.error());
-    while (!token->empty() && std::isspace(static_cast<unsigned char>(token->back())))
-      token->pop_back();
+    token->erase(token->find_last_not_of(" \t\r\n") + 1);
     auto arguments = again(n);
     arguments.insert(arguments.end(), {"--join", token->substr(token->find_last_of(" \n") + 1), "--roles", roles});
     if (auto ok = hosts_->start(n, arguments); !ok) return ok;

@@ -59,10 +59,9 @@ private:
   void step();
   void skip(const std::string& what);
   void supervise();
-  [[nodiscard]] tl::expected<void, std::string> start_cluster();
-  [[nodiscard]] tl::expected<void, std::string> await(std::uint64_t node, const std::string& what,
-                                                      const std::function<bool()>& until);
-  [[nodiscard]] tl::expected<void, std::string> add_server(std::uint64_t node);
+  [[nodiscard]] done start_cluster();
+  [[nodiscard]] done await(std::uint64_t node, const std::string& what, const std::function<bool()>& until);
+  [[nodiscard]] done add_server(std::uint64_t node);
   [[nodiscard]] bool answers(std::size_t server);
   [[nodiscard]] words again(std::uint64_t node) const;
   void plan_faults();
@@ -88,15 +87,15 @@ private:
   [[nodiscard]] json::object container_of(const std::string& app, std::uint64_t revision) const;
 
   // find_cluster.cpp
-  [[nodiscard]] tl::expected<void, std::string> find_cluster();
-  [[nodiscard]] tl::expected<void, std::string> make_room();
-  [[nodiscard]] tl::expected<void, std::string> clear_room();
+  [[nodiscard]] done find_cluster();
+  [[nodiscard]] done make_room();
+  [[nodiscard]] done clear_room();
   [[nodiscard]] reply ask(std::size_t server, request what);
   [[nodiscard]] bool ask_until(const request& what, int code);
   [[nodiscard]] bool containers() const { return scenario_.cluster.pods == policies::chaos::pod_kind::embedded; }
 
   // services.cpp
-  [[nodiscard]] tl::expected<void, std::string> load_image(std::uint64_t node);
+  [[nodiscard]] done load_image(std::uint64_t node);
   void place_services();
   void look_at_services();
 

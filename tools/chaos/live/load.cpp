@@ -138,7 +138,8 @@ void live_run::release_all() {
 
 /// A replica set, and pods with its labels that a config map controls.
 void live_run::place_strangers() {
-  post(apps_path + "/replicasets", replicated("ReplicaSet", "crowd", {}, 2, app_template("crowd", container_of("crowd", 1))));
+  post(apps_path + "/replicasets",
+       replicated("ReplicaSet", "crowd", {}, 2, app_template("crowd", container_of("crowd", 1))));
   post(config_maps_path, manifest("v1", "ConfigMap", "keeper"), [this](const reply&) { own_strangers(); });
 }
 

@@ -14,7 +14,7 @@ constexpr std::chrono::milliseconds answer_limit{3'000};
 } // namespace
 
 /// Into a host's store of images, whether its node has begun or not.
-tl::expected<void, std::string> live_run::load_image(std::uint64_t node) {
+done live_run::load_image(std::uint64_t node) {
   if (!containers()) return {};
   // What runs on a host is not where we are.
   auto file = std::filesystem::absolute(options_.image).string();

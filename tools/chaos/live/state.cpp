@@ -9,7 +9,6 @@
 namespace troupe::tools::chaos::live {
 
 namespace json = api::json;
-using failure = tl::unexpected<std::string>;
 
 namespace {
 

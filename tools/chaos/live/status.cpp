@@ -37,16 +37,13 @@ std::string table_of(const std::vector<known_run>& all) {
 
 json::object document_of(const std::vector<known_run>& all) {
   json::array runs;
-  for (auto& r : all) {
-    json::array faults;
-    for (auto& f : r.state.faults) faults.emplace_back(f);
+  for (auto& r : all)
     runs.push_back({{"run", r.state.id},
                     {"goesOn", r.goes_on},
                     {"harness", r.state.harness.pid},
                     {"hosts", hosts_in(r.state)},
                     {"folder", r.state.folder},
-                    {"faults", std::move(faults)}});
-  }
+                    {"faults", json::array(r.state.faults.begin(), r.state.faults.end())}});
   return {{"runs", std::move(runs)}};
 }
 

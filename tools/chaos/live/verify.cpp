@@ -1,7 +1,6 @@
 #include "tools/chaos/live/evidence.hpp"
 #include "tools/chaos/live/live_run.hpp"
 #include "tools/chaos/live/rest.hpp"
-#include "tools/chaos/report/interrupt.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 

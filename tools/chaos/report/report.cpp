@@ -51,10 +51,7 @@ std::string text_of(const report& r, const std::string& scenario) {
 }
 
 api::json::object document_of(const report& r) {
-  api::json::array timeline, skipped, unproven;
-  for (auto& line : r.unproven) unproven.emplace_back(line);
-  for (auto& line : r.timeline) timeline.emplace_back(line);
-  for (auto& line : r.skipped) skipped.emplace_back(line);
+  const auto list = [](const std::vector<std::string>& lines) { return api::json::array(lines.begin(), lines.end()); };
   api::json::array seconds, leaders, gaps;
   for (std::size_t at = r.begin_ms / 1'000; at < r.seconds.size(); ++at) {
     auto& s = r.seconds[at];
@@ -72,12 +69,12 @@ api::json::object document_of(const report& r) {
           {"held", verdict_of(r) == "passed"},
           {"violation", r.violation},
           {"check", r.check},
-          {"unproven", std::move(unproven)},
+          {"unproven", list(r.unproven)},
           {"trace", fmt::format("{:016x}", r.trace)},
           {"virtualMilliseconds", r.virtual_ms},
           {"realSeconds", r.real_seconds},
-          {"timeline", std::move(timeline)},
-          {"skipped", std::move(skipped)},
+          {"timeline", list(r.timeline)},
+          {"skipped", list(r.skipped)},
           {"restMilliseconds", r.rest_ms},
           {"waitedFor", r.waited},
           {"seconds", std::move(seconds)},

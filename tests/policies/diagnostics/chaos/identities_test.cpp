@@ -1,4 +1,4 @@
-#include "policies/diagnostics/chaos/identities.hpp"
+#include "policies/diagnostics/chaos/objects.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::chaos {

@@ -1,5 +1,4 @@
 #include "policies/diagnostics/chaos/faults.hpp"
-#include "policies/diagnostics/chaos/minimize.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::chaos {

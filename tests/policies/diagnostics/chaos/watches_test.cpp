@@ -1,4 +1,4 @@
-#include "policies/diagnostics/chaos/watches.hpp"
+#include "policies/diagnostics/chaos/history.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::policies::chaos {
