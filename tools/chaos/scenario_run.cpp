@@ -17,7 +17,8 @@ extern "C" void note_interrupt(int number) {
 } // namespace
 
 void catch_interrupts() {
-  for (int number : {SIGINT, SIGTERM}) std::signal(number, note_interrupt);
+  for (int number : {SIGINT, SIGTERM})
+    std::signal(number, note_interrupt);
 }
 
 bool interrupted() noexcept { return wanted != 0; }
