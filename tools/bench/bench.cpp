@@ -2,6 +2,7 @@
 #include "tools/bench/benchmarks.hpp"
 #include "tools/options/output.hpp"
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 #include <memory>
 
 namespace troupe::tools::bench {
@@ -175,6 +176,25 @@ CLI::App* declare_startup(CLI::App& bench, startup_options& s) {
 }
 
 } // namespace
+
+void print_report(const report& out, const std::string& output) {
+  if (!out.sections.empty()) fmt::print("{}", render(out, parse_format(output).value_or(format::text)));
+}
+
+int finish(const load_options& options, const report& out, const done& measured,
+           const std::function<done()>& clean_up) {
+  int code = measured || interrupted() ? 0 : complain(measured.error());
+  if (!options.keep)
+    if (auto ok = clean_up(); !ok) code = complain(ok.error());
+  print_report(out, options.output);
+  return interrupted() ? complain("interrupted") : code;
+}
+
+loop_options load_options::plan(wire how, std::uint64_t objects) const {
+  load_limit limit{count, from_seconds(duration_s)};
+  if (limit.count == 0 && limit.duration.count() == 0) limit.duration = usual_duration;
+  return {how, spread(clients, threads, how, connections, usual_streams), limit, 0, objects};
+}
 
 std::function<std::optional<int>()> declare(CLI::App& app) {
   auto* bench = app.add_subcommand("bench", "Run benchmarks");

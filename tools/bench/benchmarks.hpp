@@ -1,6 +1,7 @@
 #pragma once
 #include "tools/bench/closed_loop.hpp"
 #include "tools/bench/interrupt.hpp"
+#include "tools/bench/machine.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/client/api_client.hpp"
 
@@ -86,16 +87,6 @@ struct startup_options {
 [[nodiscard]] int run_pods(const pods_options& options);
 [[nodiscard]] int run_idle(const idle_options& options);
 [[nodiscard]] int run_startup(const startup_options& options);
-
-/// A report that already says on which machine and by which program it was made, with warnings if its figures may not
-/// count: a build without optimization, a busy machine.
-[[nodiscard]] report open_report();
-
-/// `run_name` of now and this process.
-[[nodiscard]] std::string new_run_name();
-
-/// Tells the user on standard error why there is no result; the exit status.
-[[nodiscard]] int complain(const std::string& what);
 
 /// Prints the report, unless it has no sections.
 void print_report(const report& out, const std::string& output);

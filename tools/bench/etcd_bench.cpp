@@ -196,8 +196,7 @@ private:
     });
     if (!got.fatal.empty()) return failure(got.fatal);
     section out{"watch", fmt::format("{} watches of one key each on {} streams", options_.watchers, got.streams)};
-    out.figures.push_back(
-        {"opening_seconds", "time to open", in_seconds(got.opening), "s", 2});
+    out.figures.push_back({"opening_seconds", "time to open", in_seconds(got.opening), "s", 2});
     if (!options_.pids.empty()) {
       const auto bytes = static_cast<double>(got.server_rss_kib > cold ? got.server_rss_kib - cold : 0) * 1024;
       const auto each = bytes / static_cast<double>(options_.watchers);

@@ -19,8 +19,7 @@ constexpr std::string_view place = "bench";
 class hollow_session {
 public:
   hollow_session(const hollow_options& options, own_cluster& cluster, section& out)
-      : options_(options), cluster_(cluster), out_(out),
-        limit_(clock::now() + from_seconds(options.timeout_s)) {}
+      : options_(options), cluster_(cluster), out_(out), limit_(clock::now() + from_seconds(options.timeout_s)) {}
 
   done run() {
     const auto ready = cluster_.start();

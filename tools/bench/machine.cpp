@@ -1,8 +1,12 @@
-#include "tools/bench/benchmarks.hpp"
+#include "tools/bench/machine.hpp"
+#include "tools/bench/load_plan.hpp"
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <fmt/format.h>
 #include <fstream>
+#include <string>
+#include <string_view>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 #include <thread>
@@ -54,25 +58,6 @@ std::string new_run_name() {
 int complain(const std::string& what) {
   fmt::print(stderr, "troupe bench: {}\n", what);
   return 1;
-}
-
-void print_report(const report& out, const std::string& output) {
-  if (!out.sections.empty()) fmt::print("{}", render(out, parse_format(output).value_or(format::text)));
-}
-
-int finish(const load_options& options, const report& out, const done& measured,
-           const std::function<done()>& clean_up) {
-  int code = measured || interrupted() ? 0 : complain(measured.error());
-  if (!options.keep)
-    if (auto ok = clean_up(); !ok) code = complain(ok.error());
-  print_report(out, options.output);
-  return interrupted() ? complain("interrupted") : code;
-}
-
-loop_options load_options::plan(wire how, std::uint64_t objects) const {
-  load_limit limit{count, from_seconds(duration_s)};
-  if (limit.count == 0 && limit.duration.count() == 0) limit.duration = usual_duration;
-  return {how, spread(clients, threads, how, connections, usual_streams), limit, 0, objects};
 }
 
 } // namespace troupe::tools::bench

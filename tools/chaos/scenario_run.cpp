@@ -7,10 +7,10 @@ namespace troupe::tools::chaos {
 
 namespace {
 
-volatile std::sig_atomic_t wanted = 0;
+volatile std::sig_atomic_t stop_requested = 0;
 
 extern "C" void note_interrupt(int number) {
-  wanted = 1;
+  stop_requested = 1;
   std::signal(number, SIG_DFL);
 }
 
@@ -21,7 +21,7 @@ void catch_interrupts() {
     std::signal(number, note_interrupt);
 }
 
-bool interrupted() noexcept { return wanted != 0; }
+bool interrupted() noexcept { return stop_requested != 0; }
 
 std::string verify_writes(const policies::chaos::store_history& history, const std::vector<written>& acknowledged,
                           const std::vector<written>& refused) {

@@ -3,7 +3,7 @@
 #include "net/owned/process.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/text/strings.hpp"
-#include "tools/bench/benchmarks.hpp"
+#include "tools/bench/machine.hpp"
 #include "tools/chaos/live/keeper.hpp"
 #include "tools/chaos/live/layout.hpp"
 #include "tools/options/text_file.hpp"

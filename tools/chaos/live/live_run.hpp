@@ -136,7 +136,7 @@ private:
   std::vector<watch_record> records_; ///< one a type
   std::vector<std::int64_t> forgotten_; ///< by type: the revision up to which the store could not tell its past
   std::optional<past> past_;            ///< that is being read
-  std::int64_t first_revision_ = 0, last_revision_ = 0; ///< between these lies all that is verified
+  std::int64_t last_revision_ = 0;      ///< The run is verified up to this revision.
   /// What the cluster looks like as of the last look: lists by type, or who did not answer.
   listed_objects seen_;
   std::string look_failed_ = "not checked yet";
