@@ -1,5 +1,4 @@
 #include "tools/backup/backup_file.hpp"
-#include "tools/backup/key_progress.hpp"
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>

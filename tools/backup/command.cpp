@@ -2,6 +2,7 @@
 #include "tools/bench/interrupt.hpp"
 #include "tools/options/output.hpp"
 #include "tools/troupe/master.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <ctime>
 #include <iostream>
@@ -66,7 +67,7 @@ CLI::App* declare_restore(CLI::App& parent, const settings_ptr& s) {
 
 } // namespace
 
-std::function<std::optional<int>()> declare(CLI::App& store) {
+command_runner declare_snapshot(CLI::App& store) {
   auto s = std::make_shared<snapshot_settings>();
   auto* snapshot = store.add_subcommand("snapshot", "Save, verify and restore backups");
   snapshot->require_subcommand(1);

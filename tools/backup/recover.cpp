@@ -7,9 +7,11 @@
 #include "storage/raft/encoding.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/backup/stopped_store.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/settings.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <filesystem>
 #include <fmt/ostream.h>
@@ -24,11 +26,9 @@ namespace {
 namespace cluster = policies::cluster;
 namespace mvcc = storage::mvcc;
 namespace raft = storage::raft;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 /// Appends entries in a new term and declares everything committed.
-done append(actors::store::shard_files& files, const std::vector<std::pair<raft::entry_kind, std::string>>& what) {
+void append(actors::store::shard_files& files, const std::vector<std::pair<raft::entry_kind, std::string>>& what) {
   auto& log = *files.log;
   auto hard = log.hard();
   ++hard.term.value;
@@ -40,29 +40,24 @@ done append(actors::store::shard_files& files, const std::vector<std::pair<raft:
   hard.commit = index;
   r.hard = hard;
   r.must_sync = true;
-  if (auto ok = log.write({&r, 1}); !ok) return failure(ok.error().text());
-  return {};
+  unwrap(log.write({&r, 1}));
 }
 
-done vote_alone(const std::string& path, std::uint64_t own) {
+void vote_alone(const std::string& path, std::uint64_t own) {
   actors::store::store_config config;
   config.path = path;
   auto files = actors::store::open_shard(config);
-  if (!files) return failure(fmt::format("open {}: {}", path, files.error().text()));
+  if (!files) throw command_error(fmt::format("open {}: {}", path, files.error().text()));
   raft::configuration alone;
   alone.voters = {{own}};
-  return append(**files, {{raft::entry_kind::configuration, raft::encode(alone)}});
+  append(**files, {{raft::entry_kind::configuration, raft::encode(alone)}});
 }
 
-tl::expected<std::vector<cluster::node_record>, std::string> nodes_in(mvcc::state& state) {
+std::vector<cluster::node_record> nodes_in(mvcc::state& state) {
   auto found = state.range({.keys = mvcc::key_range::prefix(std::string(cluster::node_records_prefix))});
-  if (!found) return failure(found.error().detail);
+  if (!found) throw command_error(found.error().detail);
   std::vector<cluster::node_record> out;
-  for (auto& kv : found->kvs) {
-    auto record = cluster::decode_node_record(*kv->value);
-    if (!record) return failure(record.error());
-    out.push_back(std::move(*record));
-  }
+  for (auto& kv : found->kvs) out.push_back(unwrap(cluster::decode_node_record(*kv->value)));
   return out;
 }
 
@@ -76,22 +71,17 @@ struct content {
   survivor found;
 };
 
-tl::expected<content, std::string> read(const std::string& store, std::uint64_t own) {
-  auto files = open_shard_of(store, own);
-  if (!files) return tl::unexpected(files.error());
-  auto map = map_in(*(*files)->state);
-  if (!map) return tl::unexpected(map.error());
-  auto nodes = nodes_in(*(*files)->state);
-  if (!nodes) return tl::unexpected(nodes.error());
-  content out{std::move(*map), std::move(*nodes), {}};
-  out.found.revision = (*files)->state->current();
+content read_content(const std::string& store, std::uint64_t own) {
+  const auto files = unwrap(open_shard_of(store, own));
+  content out{unwrap(map_in(*files->state)), nodes_in(*files->state), {}};
+  out.found.revision = files->state->current();
   for (auto& n : out.nodes)
     if (n.control_plane && !n.removed && n.id != own) out.found.others.push_back(n.name);
   for (auto& s : out.map.shards) {
     if (s.in_memory) continue;
     ++out.found.shards;
     if (!std::filesystem::exists(path_of(store, s.id) + "/FORMAT"))
-      return failure(
+      throw command_error(
           fmt::format("this node has no replica of shard {} yet: recover on another node, or restore a backup", s.id));
   }
   return out;
@@ -132,33 +122,30 @@ std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own
 
 } // namespace
 
-tl::expected<survivor, std::string> look_at_survivor(const std::string& store, std::uint64_t own) {
-  return read(store, own).map([](content c) { return std::move(c.found); });
+tl::expected<survivor, std::string> look_at_survivor(const std::string& store, std::uint64_t own) try {
+  return read_content(store, own).found;
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
-tl::expected<survivor, std::string> recover_store(const std::string& store, std::uint64_t own) {
-  // The first look must not fail half-way: it says whether all shards are here.
-  auto before = read(store, own);
-  if (!before) return tl::unexpected(before.error());
-  for (auto& s : before->map.shards)
-    if (!s.in_memory)
-      if (auto ok = vote_alone(path_of(store, s.id), own); !ok) return tl::unexpected(ok.error());
-  auto now = read(store, own);
-  if (!now) return tl::unexpected(now.error());
-  auto wanted = changes(*now, own);
-  // Shard 0 last: it says who was lost, and a second try needs to know.
+tl::expected<survivor, std::string> recover_store(const std::string& store, std::uint64_t own) try {
+  // The first read checks that all shards are present before anything is changed.
+  const auto before = read_content(store, own);
+  for (auto& s : before.map.shards)
+    if (!s.in_memory) vote_alone(path_of(store, s.id), own);
+  auto now = read_content(store, own);
+  auto wanted = changes(now, own);
+  // Shard 0 is changed last, because a second attempt reads the lost nodes from it.
   for (auto s = wanted.rbegin(); s != wanted.rend(); ++s) {
-    auto files = open_shard_of(path_of(store, s->first), own);
-    if (!files) return tl::unexpected(files.error());
-    if (auto ok = append(**files, {{raft::entry_kind::command, mvcc::encode(s->second)}}); !ok)
-      return tl::unexpected(ok.error());
+    const auto files = unwrap(open_shard_of(path_of(store, s->first), own));
+    append(*files, {{raft::entry_kind::command, mvcc::encode(s->second)}});
   }
-  // What the node knows of the others before its store is open.
-  auto nodes = std::filesystem::path(store).parent_path() / "roster.json";
-  if (std::filesystem::exists(nodes))
-    if (auto ok = net::certificates::save_public(nodes, cluster::encode(now->nodes)); !ok)
-      return failure(ok.error().message);
-  return std::move(now->found);
+  // The node reads its peers from this file before its store is open.
+  auto roster = std::filesystem::path(store).parent_path() / "roster.json";
+  if (std::filesystem::exists(roster)) unwrap(net::certificates::save_public(roster, cluster::encode(now.nodes)));
+  return std::move(now.found);
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
@@ -197,7 +184,7 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
   return 0;
 }
 
-std::function<std::optional<int>()> declare_recover(CLI::App& store) {
+command_runner declare_recover(CLI::App& store) {
   auto s = std::make_shared<recover_settings>();
   s->data_dir = local_data_dir();
   auto* command =

@@ -1,16 +1,10 @@
 #pragma once
 #include "storage/mvcc/types.hpp"
 #include <cstdint>
-#include <functional>
 #include <iosfwd>
-#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
-
-namespace CLI {
-class App;
-}
 
 /// `troupe store recover`: the way out when most voters of a cluster's store are lost for good.
 namespace troupe::tools::backup {
@@ -36,8 +30,5 @@ struct recover_settings {
 };
 /// The exit status; errors are one line on `err`.
 [[nodiscard]] int recover(const recover_settings& s, std::ostream& out, std::ostream& err);
-
-/// Declares `recover` on the subcommand `troupe store`, as `declare` of snapshot.hpp does.
-[[nodiscard]] std::function<std::optional<int>()> declare_recover(CLI::App& store);
 
 } // namespace troupe::tools::backup

@@ -4,6 +4,7 @@
 #include "tools/backup/restore_cluster.hpp"
 #include "tools/backup/restore_directory.hpp"
 #include "tools/backup/snapshot.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/options/shell_word.hpp"
 #include <charconv>
 #include <fmt/ostream.h>
@@ -18,12 +19,9 @@ int restore_store(const snapshot_settings& s, const storage::backup::summary& fo
   if (!s.pki.empty() || !s.node_name.empty() || s.replace)
     return fail(
         err, "this is a backup of a standalone store: --pki, --node-name and --replace apply only to cluster backups");
-  auto source = read_from(s.file);
-  if (!source) return fail(err, source.error());
-  storage::backup::reader from(std::move(*source));
-  auto newest = restore_directory(from, s.data_dir, {.revisions_ahead = s.revisions_ahead, .edit = {}});
-  if (!newest) return fail(err, newest.error());
-  fmt::print(out, "Snapshot restored into {}: {} keys, next revision {}\n", s.data_dir, found.keys, *newest + 1);
+  storage::backup::reader from(unwrap(read_from(s.file)));
+  const auto newest = unwrap(restore_directory(from, s.data_dir, {.revisions_ahead = s.revisions_ahead, .edit = {}}));
+  fmt::print(out, "Snapshot restored into {}: {} keys, next revision {}\n", s.data_dir, found.keys, newest + 1);
   return 0;
 }
 
@@ -42,7 +40,7 @@ void tell(const restored_cluster& r, const storage::backup::summary& found, std:
 
 } // namespace
 
-int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::ostream& out, std::ostream& err) {
+int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::ostream& out, std::ostream& err) try {
   cluster_facts known;
   std::string unreadable;
   auto found = verify(s.file, [&](const storage::backup::entry& e) {
@@ -66,10 +64,10 @@ int restore_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::
   if (!identity) return fail(err, fmt::format("{}: {}", s.file, identity.error()));
   if (!unreadable.empty()) return fail(err, fmt::format("{}: {}", s.file, unreadable));
   known.identity = std::move(*identity);
-  auto done = restore_cluster(s, known, now_seconds);
-  if (!done) return fail(err, done.error());
-  tell(*done, *found, out);
+  tell(unwrap(restore_cluster(s, known, now_seconds)), *found, out);
   return 0;
+} catch (const command_error& error) {
+  return fail(err, error.what());
 }
 
 } // namespace troupe::tools::backup

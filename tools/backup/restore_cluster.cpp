@@ -3,8 +3,8 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/resource.hpp"
 #include "tools/backup/backup_file.hpp"
-#include "tools/backup/key_progress.hpp"
 #include "tools/backup/restore_directory.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
 #include <filesystem>
@@ -19,95 +19,75 @@ namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
 using actors::cluster::cluster_config;
-using failure = tl::unexpected<std::string>;
-using done = tl::expected<void, std::string>;
 
 /// Clients have seen revisions that the backup does not know of. That is what etcd advises for Kubernetes: more than a
 /// cluster writes in days.
 constexpr std::int64_t usual_revisions_ahead = 1'000'000'000;
 
 /// The node that will run the cluster: that of the directory, or the first one of a new directory.
-tl::expected<cluster_config, std::string> node_for(const snapshot_settings& s, const cluster_facts& known) {
+cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) {
   auto& c = known.identity;
   if (fs::exists(fs::path(s.data_dir) / "cluster.json")) {
-    auto there = load_instance(s.data_dir);
-    if (!there) return there;
-    if (there->cluster_id != c.settings.id)
-      return failure(fmt::format("{} belongs to another cluster ({}, but the backup is from {}): restore into a new "
-                                 "directory",
-                                 s.data_dir, there->cluster_id, c.settings.id));
-    if (!there->control_plane)
-      return failure(fmt::format("{} belongs to a worker: restore into a new directory", s.data_dir));
-    if (!s.node_name.empty() && s.node_name != there->node_name)
-      return failure(fmt::format("{} belongs to node {}, which cannot be renamed: remove --node-name", s.data_dir,
-                                 there->node_name));
-    return there;
+    auto existing = unwrap(load_instance(s.data_dir));
+    if (existing.cluster_id != c.settings.id)
+      throw command_error(fmt::format("{} belongs to another cluster ({}, but the backup is from {}): restore into a "
+                                      "new directory", s.data_dir, existing.cluster_id, c.settings.id));
+    if (!existing.control_plane)
+      throw command_error(fmt::format("{} belongs to a worker: restore into a new directory", s.data_dir));
+    if (!s.node_name.empty() && s.node_name != existing.node_name)
+      throw command_error(fmt::format("{} belongs to node {}, which cannot be renamed: remove --node-name", s.data_dir,
+                                      existing.node_name));
+    return existing;
   }
-  cluster_config wanted;
-  wanted.data_dir = s.data_dir;
-  wanted.node_name = s.node_name;
-  auto made = prepare_node(std::move(wanted));
-  if (!made) return made;
-  made->node_id = joining::restored_id(known.nodes, known.last_id, made->node_name);
-  made->cluster_id = c.settings.id;
-  made->cluster_cidr = c.settings.cluster_cidr;
-  made->service_cidr = c.settings.service_cidr;
-  made->dns_address = c.settings.dns_address;
-  made->domain = c.settings.domain;
-  made->pod_cidr = {};
-  if (!port_is_free(made->link_address, made->link_port)) made->link_port = 0;
-  return made;
+  cluster_config node;
+  node.data_dir = s.data_dir;
+  node.node_name = s.node_name;
+  node = unwrap(prepare_node(std::move(node)));
+  node.node_id = joining::restored_id(known.nodes, known.last_id, node.node_name);
+  node.cluster_id = c.settings.id;
+  node.cluster_cidr = c.settings.cluster_cidr;
+  node.service_cidr = c.settings.service_cidr;
+  node.dns_address = c.settings.dns_address;
+  node.domain = c.settings.domain;
+  node.pod_cidr = {};
+  if (!port_is_free(node.link_address, node.link_port)) node.link_port = 0;
+  return node;
 }
 
 struct pki_files {
   std::string authority, authority_key, service_account_key;
 };
 
-tl::expected<pki_files, std::string> read_pki(const fs::path& folder) {
-  pki_files out;
-  for (auto& [name, to] : std::map<const char*, std::string*>{
-         {"ca.crt", &out.authority}, {"ca.key", &out.authority_key}, {"sa.key", &out.service_account_key}}) {
-    auto text = certificates::load(folder / name);
-    if (!text) return failure(text.error().message);
-    *to = std::move(*text);
-  }
-  return out;
-}
-
 /// The keys that the node will use: its own, those of --pki, or those of the backup. They must be those of the cluster.
-tl::expected<pki_files, std::string> keys_for(const snapshot_settings& s, const joining::cluster_identity& c) {
+pki_files keys_for(const snapshot_settings& s, const joining::cluster_identity& c) {
   auto own = fs::path(s.data_dir) / "pki";
   auto from = fs::exists(own / "ca.key") ? own : fs::path(s.pki);
   if (from.empty()) {
-    if (c.has_keys()) return pki_files{c.authority, c.authority_key, c.service_account_key};
-    return failure("the backup was saved without the cluster's keys: pass a copy of a control-plane node's pki "
-                   "directory with --pki");
+    if (c.has_keys()) return {c.authority, c.authority_key, c.service_account_key};
+    throw command_error("the backup was saved without the cluster's keys: pass a copy of a control-plane node's pki "
+                        "directory with --pki");
   }
-  auto found = read_pki(from);
-  if (!found) return found;
-  auto theirs = certificates::public_key_hash(found->authority), wanted = certificates::public_key_hash(c.authority);
+  pki_files found;
+  found.authority = unwrap(certificates::load(from / "ca.crt"));
+  found.authority_key = unwrap(certificates::load(from / "ca.key"));
+  found.service_account_key = unwrap(certificates::load(from / "sa.key"));
+  auto theirs = certificates::public_key_hash(found.authority), wanted = certificates::public_key_hash(c.authority);
   if (!theirs || !wanted || *theirs != *wanted)
-    return failure(fmt::format("the CA in {} does not match the cluster in the backup", from.string()));
+    throw command_error(fmt::format("the CA in {} does not match the cluster in the backup", from.string()));
   return found;
 }
 
-done written(certificates::result<void> r) {
-  if (!r) return failure(r.error().message);
-  return {};
-}
-
-done write_beside_store(const cluster_config& c, const pki_files& keys, const joining::restored_members& members) {
+void write_beside_store(const cluster_config& c, const pki_files& keys, const joining::restored_members& members) {
   auto folder = fs::path(c.data_dir) / "pki";
   std::error_code error;
   fs::create_directories(folder, error);
-  if (error) return failure(fmt::format("cannot create {}: {}", folder.string(), error.message()));
-  if (auto ok = written(certificates::save_public(folder / "ca.crt", keys.authority)); !ok) return ok;
-  if (auto ok = written(certificates::save_private(folder / "ca.key", keys.authority_key)); !ok) return ok;
-  if (auto ok = written(certificates::save_private(folder / "sa.key", keys.service_account_key)); !ok) return ok;
-  // Nodes of before that still run are turned away from the first moment on.
-  auto nodes = policies::cluster::encode(members.nodes);
-  if (auto ok = written(certificates::save_public(fs::path(c.data_dir) / "roster.json", nodes)); !ok) return ok;
-  return save_instance(c);
+  if (error) throw command_error(fmt::format("cannot create {}: {}", folder.string(), error.message()));
+  unwrap(certificates::save_public(folder / "ca.crt", keys.authority));
+  unwrap(certificates::save_private(folder / "ca.key", keys.authority_key));
+  unwrap(certificates::save_private(folder / "sa.key", keys.service_account_key));
+  // With this roster, former members that still run are rejected from the start.
+  unwrap(certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(members.nodes)));
+  unwrap(save_instance(c));
 }
 
 /// Changes keys on their way, so that the cluster begins with those members.
@@ -147,44 +127,33 @@ private:
   std::set<std::string> gone_;
 };
 
-/// Makes "store", "store-1" and so on in `folder`; their number.
-tl::expected<std::size_t, std::string> fill(const snapshot_settings& s, const fs::path& folder, std::uint64_t member,
-                                            const policies::cluster::shard_map& shards, editor edit) {
-  auto source = read_from(s.file);
-  if (!source) return tl::unexpected(source.error());
-  storage::backup::reader from(std::move(*source));
-  if (auto head = from.open(); !head) return failure(head.error().text());
+/// Creates "store", "store-1" and so on in `folder`, and returns their number.
+std::size_t create_stores(const snapshot_settings& s, const fs::path& folder, std::uint64_t member,
+                          const policies::cluster::shard_map& shards, editor edit) {
+  storage::backup::reader from(unwrap(read_from(s.file)));
+  unwrap(from.open());
   storage::backup::restore_config config{member, s.revisions_ahead > 0 ? s.revisions_ahead : usual_revisions_ahead,
                                          std::ref(edit)};
   std::vector<std::unique_ptr<new_store>> stores;
   new_store* to = nullptr; ///< of the shard that is being read
   storage::mvcc::revision first = 1; ///< of shard 0
   key_progress line("restored");
-  for (;;) {
-    auto e = from.next();
-    if (!e) return failure(e.error().text());
-    if (!*e) break;
+  while (auto entry = unwrap(from.next())) {
     line.one_more();
-    if (auto* shard = std::get_if<storage::backup::shard>(&**e)) {
+    if (auto* shard = std::get_if<storage::backup::shard>(&*entry)) {
       auto* known = shards.find(shard->id);
       to = stores.empty() ? nullptr : stores.front().get();
-      if (to && (s.one_shard || (known && known->in_memory))) {
-        if (auto ok = to->add(*shard); !ok) return tl::unexpected(ok.error());
-        continue;
+      if (!to || !(s.one_shard || (known && known->in_memory))) {
+        const auto name = shard->id == 0 ? "store" : fmt::format("store-{}", shard->id);
+        to = stores.emplace_back(unwrap(new_store::create(folder / name, config))).get();
+        if (shard->id == 0) first = shard->revision;
       }
-      auto made = new_store::create(folder / (shard->id == 0 ? "store" : fmt::format("store-{}", shard->id)), config);
-      if (!made) return tl::unexpected(made.error());
-      if (shard->id == 0) first = shard->revision;
-      stores.push_back(std::move(*made));
-      to = stores.back().get();
     }
-    if (auto ok = to->add(std::move(**e)); !ok) return tl::unexpected(ok.error());
+    unwrap(to->add(std::move(*entry)));
   }
-  if (stores.empty()) return failure("the backup contains no shards");
-  for (auto& kv : edit.missing(first))
-    if (auto ok = stores.front()->add(std::move(kv)); !ok) return tl::unexpected(ok.error());
-  for (auto& store : stores)
-    if (auto newest = store->complete(); !newest) return tl::unexpected(newest.error());
+  if (stores.empty()) throw command_error("the backup contains no shards");
+  for (auto& kv : edit.missing(first)) unwrap(stores.front()->add(std::move(kv)));
+  for (auto& store : stores) unwrap(store->complete());
   return stores.size();
 }
 
@@ -199,14 +168,14 @@ std::vector<fs::path> stores_in(const fs::path& folder) {
   return out;
 }
 
-done move_all(const std::vector<fs::path>& what, const fs::path& to) {
+void move_all(const std::vector<fs::path>& what, const fs::path& to) {
   std::error_code error;
   fs::create_directories(to, error);
   for (auto& each : what) {
     if (!error) fs::rename(each, to / each.filename(), error);
-    if (error) return failure(fmt::format("cannot move {} to {}: {}", each.string(), to.string(), error.message()));
+    if (error)
+      throw command_error(fmt::format("cannot move {} to {}: {}", each.string(), to.string(), error.message()));
   }
-  return {};
 }
 
 /// A folder that goes with the object unless it is kept.
@@ -224,44 +193,38 @@ struct passing_folder {
 } // namespace
 
 tl::expected<restored_cluster, std::string>
-restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds) {
+restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int64_t now_seconds) try {
   if (!stores_in(s.data_dir).empty() && !s.replace)
-    return failure(
+    throw command_error(
         fmt::format("{} already contains a store: restore into a new directory, or move the store aside with --replace",
                     s.data_dir));
-  auto keys = keys_for(s, known.identity);
-  if (!keys) return tl::unexpected(keys.error());
+  const auto keys = keys_for(s, known.identity);
   restored_cluster out;
   passing_folder whole(s.data_dir, fs::exists(s.data_dir));
-  auto node = node_for(s, known);
-  if (!node) return tl::unexpected(node.error());
-  out.node = std::move(*node);
-  auto lock = data_dir_lock::take(out.node.data_dir);
-  if (!lock) return tl::unexpected(lock.error());
+  out.node = node_for(s, known);
+  const auto lock = unwrap(data_dir_lock::take(out.node.data_dir));
   policies::cluster::node_record own{.id = out.node.node_id, .name = out.node.node_name, .worker = out.node.worker,
                                      .address = out.node.node_ip, .pod_cidr = out.node.pod_cidr,
                                      .joined = now_seconds};
-  auto members = joining::restore_members(known.nodes, std::move(own), known.identity.settings.cluster_cidr);
-  if (!members) return tl::unexpected(members.error());
-  out.members = std::move(*members);
+  out.members = unwrap(joining::restore_members(known.nodes, std::move(own), known.identity.settings.cluster_cidr));
   out.node.pod_cidr = out.members.own.pod_cidr;
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
   editor edit(out.members, known.shards, s.one_shard);
-  auto count = fill(s, made.path, out.node.node_id, known.shards, std::move(edit));
-  if (!count) return tl::unexpected(count.error());
-  out.shards = *count;
+  out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
   // From here on there is little that can fail, and what there was is kept.
-  if (auto ok = write_beside_store(out.node, *keys, out.members); !ok) return tl::unexpected(ok.error());
+  write_beside_store(out.node, keys, out.members);
   if (auto old = stores_in(folder); !old.empty()) {
     auto aside = folder / fmt::format("replaced-{:%Y%m%dT%H%M%SZ}", fmt::gmtime(static_cast<std::time_t>(now_seconds)));
-    if (auto ok = move_all(old, aside); !ok) return tl::unexpected(ok.error());
+    move_all(old, aside);
     out.put_aside = aside.string();
   }
-  if (auto ok = move_all(stores_in(made.path), folder); !ok) return tl::unexpected(ok.error());
+  move_all(stores_in(made.path), folder);
   whole.kept = true;
   return out;
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 } // namespace troupe::tools::backup

@@ -1,17 +1,22 @@
 #include "net/certificates/files.hpp"
 #include "net/etcd/client.hpp"
 #include "tools/backup/backup_file.hpp"
-#include "tools/backup/running_cluster.hpp"
 #include "tools/backup/snapshot.hpp"
 #include "tools/backup/stopped_store.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/bench/progress.hpp"
 #include "tools/store/pem.hpp"
 #include "tools/troupe/instance.hpp"
+#include "tools/troupe/master.hpp"
 #include "tools/troupe/pki.hpp"
 #include "tools/troupe/version.hpp"
+#include <chrono>
+#include <condition_variable>
 #include <filesystem>
+#include <fmt/format.h>
 #include <fmt/ostream.h>
+#include <mutex>
+#include <optional>
 
 namespace troupe::tools::backup {
 
@@ -22,33 +27,84 @@ namespace joining = policies::joining;
 using failure = tl::unexpected<std::string>;
 using net::etcd::piece_sink;
 
+/// What the connection's thread tells the one that waits.
+struct progress_of {
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::uint64_t pieces = 0;
+  std::optional<std::string> end; ///< empty: in order
+
+  void ended(std::string why) {
+    std::lock_guard lock(mutex);
+    if (!end) end = std::move(why);
+    changed.notify_one();
+  }
+};
+
+std::string in_words(const api_error& why) {
+  constexpr int wrong_method = 405; // Of a path that it does not know.
+  if (why.code == 0) return "the backup was interrupted: " + why.message;
+  if (why.code == wrong_method) return "this cluster runs a version of troupe that does not support online backups";
+  return why.message;
+}
+
+tl::expected<void, std::string> wait_for_download(progress_of& p) {
+  constexpr auto poll_interval = std::chrono::milliseconds(200);
+  constexpr auto idle_timeout = std::chrono::seconds(60);
+  std::unique_lock lock(p.mutex);
+  auto seen = p.pieces;
+  auto since = std::chrono::steady_clock::now();
+  while (!p.end) {
+    p.changed.wait_for(lock, poll_interval);
+    if (bench::interrupted()) return failure("interrupted");
+    auto now = std::chrono::steady_clock::now();
+    if (std::exchange(seen, p.pieces) != p.pieces) since = now;
+    if (!p.end && now - since > idle_timeout)
+      return failure(fmt::format("the backup was interrupted: no data arrived for {} s", idle_timeout.count()));
+  }
+  if (p.end->empty()) return {};
+  return failure(*p.end);
+}
+
+/// `sink` runs on the connection's thread. It slows the node down, and is never called after this function returns.
+tl::expected<void, std::string> from_running(const snapshot_settings& s, const piece_sink& sink) {
+  auto cluster = connect_cluster({s.kubeconfig, s.context, s.data_dir});
+  progress_of p;
+  bool failed = false; // The connection's thread alone knows it.
+  auto take = [&](std::string_view bytes) {
+    if (failed) return;
+    auto ok = sink(bytes);
+    failed = !ok;
+    if (failed) return p.ended(ok.error());
+    std::lock_guard lock(p.mutex);
+    ++p.pieces;
+  };
+  auto cancel = cluster->stream(
+    fmt::format("/troupe/v1/store/snapshot{}", s.keys ? "" : "?keys=false"), take,
+    [&](std::optional<api_error> why) { p.ended(why ? in_words(*why) : std::string()); });
+  auto done = wait_for_download(p);
+  cancel();
+  cluster.reset(); // Ends its thread: nobody calls back any more.
+  return done;
+}
+
 tl::expected<void, std::string> from_endpoint(const snapshot_settings& s, const piece_sink& sink) {
   net::etcd::client_config c{s.endpoint, {}};
-  if (!s.ca.empty()) {
-    auto tls = store::read_client_tls(s.ca, s.certificate, s.key);
-    if (!tls) return tl::unexpected(tls.error());
-    c.tls = std::move(*tls);
-  } else if (!s.certificate.empty() || !s.key.empty()) {
+  if (!s.ca.empty())
+    c.tls = unwrap(store::read_client_tls(s.ca, s.certificate, s.key));
+  else if (!s.certificate.empty() || !s.key.empty())
     return failure("TLS requires --cacert, and also --cert with --key if the server asks for a client certificate");
-  }
   return net::etcd::fetch_snapshot(c, sink);
 }
 
-/// What a node that does not run says of its cluster.
-tl::expected<std::string, std::string> identity_in(const std::string& data_dir, bool keys) {
-  auto config = load_instance(data_dir);
-  if (!config) return tl::unexpected(config.error());
-  joining::cluster_identity out{settings_of(*config), program_version(), {}, {}, {}};
-  auto folder = fs::path(data_dir) / "pki";
-  struct {
-    const char* name;
-    std::string& to;
-  } wanted[] = {{"ca.crt", out.authority}, {"ca.key", out.authority_key}, {"sa.key", out.service_account_key}};
-  for (auto& [name, to] : wanted) {
-    if (!keys && &to != &out.authority) continue;
-    auto text = net::certificates::load(folder / name);
-    if (!text) return failure(text.error().message);
-    to = std::move(*text);
+/// Reads the cluster's identity from the data directory of a stopped node.
+std::string identity_in(const actors::cluster::cluster_config& config, bool keys) {
+  joining::cluster_identity out{settings_of(config), program_version(), {}, {}, {}};
+  const auto directory = fs::path(config.data_dir) / "pki";
+  out.authority = unwrap(net::certificates::load(directory / "ca.crt"));
+  if (keys) {
+    out.authority_key = unwrap(net::certificates::load(directory / "ca.key"));
+    out.service_account_key = unwrap(net::certificates::load(directory / "sa.key"));
   }
   return joining::encode(out);
 }
@@ -59,19 +115,15 @@ tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::in
   auto path = s.data_dir;
   std::uint64_t own = 1;
   if (fs::exists(fs::path(path) / "cluster.json")) {
-    auto config = load_instance(path);
-    if (!config) return tl::unexpected(config.error());
-    own = config->node_id;
-    auto identity = identity_in(path, s.keys);
-    if (!identity) return tl::unexpected(identity.error());
-    head.about = std::move(*identity);
+    const auto config = unwrap(load_instance(path));
+    own = config.node_id;
+    head.about = identity_in(config, s.keys);
     path += "/store";
   }
-  auto found = open_stopped(path, own);
-  if (!found) return tl::unexpected(found.error());
-  if (head.about.empty() && found->shards.size() > 1)
+  auto found = unwrap(open_stopped(path, own));
+  if (head.about.empty() && found.shards.size() > 1)
     return failure(path + " is part of a cluster: pass the cluster's data directory");
-  storage::backup::exporter out(head, std::move(found->shards));
+  storage::backup::exporter out(head, std::move(found.shards));
   for (;;) {
     auto piece = out.next();
     if (!piece) return failure(fmt::format("cannot read {}: {}", path, piece.error().text()));
@@ -86,42 +138,35 @@ tl::expected<void, std::string> fetch(const snapshot_settings& s, std::int64_t n
   bool stopped = !s.data_dir.empty() && s.kubeconfig.empty() &&
                  !(fs::exists(fs::path(s.data_dir) / "cluster.json") && running_in(s.data_dir));
   if (stopped) return from_stopped(s, now_seconds, sink);
-  return fetch_backup({s.kubeconfig, s.context, s.data_dir}, {.keys = s.keys, .stopped = bench::interrupted}, sink);
-}
-
-tl::expected<storage::backup::summary, std::string> save(const snapshot_settings& s, std::int64_t now_seconds) {
-  if (!s.endpoint.empty() && !(s.data_dir.empty() && s.kubeconfig.empty()))
-    return failure("--endpoint cannot be combined with --data-dir or --kubeconfig");
-  auto file = whole_file::create(s.file);
-  if (!file) return tl::unexpected(file.error());
-  bench::progress line;
-  std::uint64_t written = 0;
-  auto ok = fetch(s, now_seconds, [&](std::string_view piece) -> tl::expected<void, std::string> {
-    if (bench::interrupted()) return failure("interrupted");
-    written += piece.size();
-    line.say(fmt::format("{:.1f} MiB saved", static_cast<double>(written) / (1 << 20)));
-    return file->write(piece);
-  });
-  if (ok) ok = file->sync();
-  if (!ok) return tl::unexpected(ok.error());
-  line.clear();
-  auto found = verify(file->part());
-  if (!found) return found;
-  if (auto named = file->publish(); !named) return tl::unexpected(named.error());
-  return found;
+  return from_running(s, sink);
 }
 
 } // namespace
 
-int save_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::ostream& out, std::ostream& err) {
-  auto saved = save(s, now_seconds);
-  if (!saved) return fail(err, saved.error());
+int save_snapshot(const snapshot_settings& s, std::int64_t now_seconds, std::ostream& out, std::ostream& err) try {
+  if (!s.endpoint.empty() && !(s.data_dir.empty() && s.kubeconfig.empty()))
+    return fail(err, "--endpoint cannot be combined with --data-dir or --kubeconfig");
+  auto file = unwrap(whole_file::create(s.file));
+  bench::progress line;
+  std::uint64_t written = 0;
+  unwrap(fetch(s, now_seconds, [&](std::string_view piece) -> tl::expected<void, std::string> {
+    if (bench::interrupted()) return failure("interrupted");
+    written += piece.size();
+    line.say(fmt::format("{:.1f} MiB saved", static_cast<double>(written) / (1 << 20)));
+    return file.write(piece);
+  }));
+  unwrap(file.sync());
+  line.clear();
+  const auto saved = unwrap(verify(file.part()));
+  unwrap(file.publish());
   std::string revisions;
-  for (auto& each : saved->shards)
+  for (auto& each : saved.shards)
     revisions += fmt::format("{}{}", revisions.empty() ? "" : ", ", each.which.revision);
-  fmt::print(out, "Snapshot saved at {}: revision {}, {} keys, {} bytes\n", s.file, revisions, saved->keys,
-             saved->file_bytes);
+  fmt::print(out, "Snapshot saved at {}: revision {}, {} keys, {} bytes\n", s.file, revisions, saved.keys,
+             saved.file_bytes);
   return 0;
+} catch (const command_error& error) {
+  return fail(err, error.what());
 }
 
 } // namespace troupe::tools::backup

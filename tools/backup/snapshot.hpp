@@ -1,13 +1,7 @@
 #pragma once
 #include <cstdint>
-#include <functional>
 #include <iosfwd>
-#include <optional>
 #include <string>
-
-namespace CLI {
-class App;
-}
 
 /// `troupe store snapshot …`: backups of a cluster, or of a store alone (docs/guide/backup-restore.md).
 namespace troupe::tools::backup {
@@ -37,10 +31,6 @@ struct snapshot_settings {
                                    std::ostream& err);
 /// Reads all of it.
 [[nodiscard]] int show_snapshot(const snapshot_settings& s, std::ostream& out, std::ostream& err);
-
-/// Declares `snapshot` on the subcommand `troupe store`. After parsing, the answer runs what the user chose and gives
-/// the exit status; nothing if it was another subcommand.
-[[nodiscard]] std::function<std::optional<int>()> declare(CLI::App& store);
 
 /// "2026-12-18T15:04:05Z"
 [[nodiscard]] std::string when(std::int64_t seconds);

@@ -14,6 +14,10 @@ namespace troupe::tools::kubectl {
 
 namespace fs = std::filesystem;
 
+bool contains(std::initializer_list<std::string_view> all, std::string_view one) {
+  return std::find(all.begin(), all.end(), one) != all.end();
+}
+
 bool write_all(int descriptor, std::string_view bytes) {
   while (!bytes.empty()) {
     const auto written = ::write(descriptor, bytes.data(), bytes.size());

@@ -18,6 +18,9 @@ using policies::kubectl::arguments, policies::kubectl::contains, policies::kubec
     policies::kubectl::encode_base64, policies::kubectl::trim, policies::kubectl::upper, policies::kubectl::view,
     policies::kubectl::words;
 
+/// This overload builds no strings for a list of literals.
+[[nodiscard]] bool contains(std::initializer_list<std::string_view> all, std::string_view one);
+
 using deadline = std::chrono::steady_clock::time_point;
 inline constexpr deadline never = deadline::max();
 

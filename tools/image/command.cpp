@@ -1,7 +1,7 @@
-#include "tools/image/command.hpp"
 #include "policies/api/documents/encoding.hpp"
 #include "tools/image/image.hpp"
 #include "tools/options/output.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
@@ -33,7 +33,7 @@ CLI::App* with_dir(CLI::App* command, options& o) {
 
 } // namespace
 
-std::function<std::optional<int>()> declare(CLI::App& app, const std::string& default_data_dir) {
+command_runner declare(CLI::App& app, const std::string& default_data_dir) {
   auto o = std::make_shared<options>();
   o->data_dir = default_data_dir;
   auto* image = app.add_subcommand("image", "Load, list, pull and remove images");

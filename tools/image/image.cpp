@@ -1,13 +1,17 @@
 #include "tools/image/image.hpp"
+#include "actors/runtime/cri/image_calls.hpp"
+#include "actors/runtime/cri/image_import.hpp"
 #include "actors/runtime/embedded/work_directory.hpp"
+#include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/interface/messages.hpp"
 #include "policies/api/json.hpp"
-#include "tools/image/place.hpp"
 #include "tools/options/output.hpp"
 #include <fcntl.h>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
+#include <memory>
 #include <ostream>
 #include <unistd.h>
 
@@ -15,11 +19,82 @@ namespace troupe::tools::image {
 
 namespace {
 
-bool may_change(std::ostream& err) {
-  if (::geteuid() == 0) return true;
-  err << "error: unpacking images needs root: run this command with sudo\n";
-  return false;
+namespace cri = actors::cri;
+using actors::runtime::image_info;
+using actors::runtime::pull_request;
+
+/// Where a node has its images.
+class place {
+public:
+  template <class T> using outcome = tl::expected<T, std::string>;
+  virtual ~place() = default;
+  virtual outcome<std::vector<std::string>> load(const std::string& path) = 0;
+  virtual outcome<std::vector<image_info>> list() = 0;
+  virtual outcome<image_info> pull(const pull_request& wanted) = 0;
+  virtual bool has(const std::string& name) = 0;
+  virtual outcome<void> remove(const std::string& name) = 0;
+};
+
+class own_place final : public place {
+public:
+  explicit own_place(const std::string& data_dir) : store_(data_dir + "/images") {}
+  outcome<std::vector<std::string>> load(const std::string& path) override { return store_.load(path); }
+  outcome<std::vector<image_info>> list() override {
+    std::vector<image_info> out;
+    for (auto& image : store_.list())
+      out.push_back(image.info());
+    return out;
+  }
+  outcome<image_info> pull(const pull_request& wanted) override {
+    return store_.pull(wanted).map([](const auto& image) { return image.info(); });
+  }
+  bool has(const std::string& name) override { return store_.find(name).has_value(); }
+  outcome<void> remove(const std::string& name) override { return store_.remove(name); }
+
+private:
+  actors::runtime::image_store store_;
+};
+
+class runtime_place final : public place {
+public:
+  explicit runtime_place(std::string endpoint) : endpoint_(std::move(endpoint)), client_(endpoint_) {}
+  outcome<std::vector<std::string>> load(const std::string& path) override {
+    return cri::import_image(endpoint_, path);
+  }
+  outcome<std::vector<image_info>> list() override { return cri::list_images(client_); }
+  outcome<image_info> pull(const pull_request& wanted) override {
+    auto found = cri::pull_image(client_, wanted);
+    if (!found) return tl::unexpected(found.error());
+    if (!*found) return tl::unexpected("the runtime does not list " + wanted.image + " after pulling it");
+    return **found;
+  }
+  bool has(const std::string& name) override {
+    auto found = cri::find_image(client_, name);
+    return found && *found;
+  }
+  outcome<void> remove(const std::string& name) override { return cri::remove_image(client_, name); }
+
+private:
+  std::string endpoint_;
+  net::cri::client client_;
+};
+
+/// The images are in the data directory, unless the node uses an external container runtime.
+std::unique_ptr<place> images_of(const std::string& data_dir) {
+  boost::system::error_code ec;
+  auto node = api::json::parse(actors::runtime::files::read(data_dir + "/cluster.json").value_or("{}"), ec);
+  auto runtime = ec ? std::string_view() : api::string_at(node, {"runtime"});
+  if (runtime.starts_with("unix://")) return std::make_unique<runtime_place>(std::string(runtime));
+  return std::make_unique<own_place>(data_dir);
 }
+
+/// Returns the exit status.
+int report_error(std::ostream& err, const std::string& message) {
+  err << "error: " << message << "\n";
+  return 1;
+}
+
+constexpr const char* needs_root = "unpacking images needs root: run this command with sudo";
 
 std::string human_size(std::uint64_t bytes) {
   double n = static_cast<double>(bytes);
@@ -53,33 +128,24 @@ place::outcome<std::vector<std::string>> load_stream(place& to, const std::strin
 } // namespace
 
 int load(const std::string& data_dir, const std::vector<std::string>& paths, std::ostream& out, std::ostream& err) {
-  if (!may_change(err)) return 1;
+  if (::geteuid() != 0) return report_error(err, needs_root);
   auto there = images_of(data_dir);
   int code = 0;
   for (auto& path : paths) {
     std::error_code ignored;
     const bool stream = path == "-" || path == "/dev/stdin" || std::filesystem::is_other(path, ignored);
     auto names = stream ? load_stream(*there, data_dir, path == "/dev/stdin" ? "-" : path) : there->load(path);
-    if (!names) {
-      err << fmt::format("error: {}: {}\n", path, names.error());
-      code = 1;
-      continue;
-    }
-    for (auto& n : *names) out << "loaded " << n << "\n";
+    if (!names) code = report_error(err, path + ": " + names.error());
+    for (auto& n : names.value_or(std::vector<std::string>())) out << "loaded " << n << "\n";
   }
   return code;
 }
 
 int list(const std::string& data_dir, const std::string& format, std::ostream& out, std::ostream& err) {
-  if (::access((data_dir + "/images/index.json").c_str(), R_OK) != 0 && errno == EACCES) {
-    err << fmt::format("error: {}: permission denied\n", data_dir);
-    return 1;
-  }
+  if (::access((data_dir + "/images/index.json").c_str(), R_OK) != 0 && errno == EACCES)
+    return report_error(err, data_dir + ": permission denied");
   auto found = images_of(data_dir)->list();
-  if (!found) {
-    err << fmt::format("error: {}\n", found.error());
-    return 1;
-  }
+  if (!found) return report_error(err, found.error());
   if (is_document(format)) {
     api::json::array all;
     for (auto& i : *found)
@@ -109,35 +175,23 @@ int list(const std::string& data_dir, const std::string& format, std::ostream& o
 
 int pull(const std::string& data_dir, const std::string& name, const std::string& user, const std::string& password,
          std::ostream& out, std::ostream& err) {
-  if (!may_change(err)) return 1;
+  if (::geteuid() != 0) return report_error(err, needs_root);
   actors::runtime::pull_request request{.image = name};
   if (!user.empty()) request.secrets.push_back({user, password});
   auto image = images_of(data_dir)->pull(request);
-  if (!image) {
-    err << "error: " << image.error() << "\n";
-    return 1;
-  }
+  if (!image) return report_error(err, image.error());
   out << "pulled " << (image->digests.empty() ? image->id : image->digests[0]) << "\n";
   return 0;
 }
 
 int remove(const std::string& data_dir, const std::vector<std::string>& names, std::ostream& out, std::ostream& err) {
-  if (!may_change(err)) return 1;
+  if (::geteuid() != 0) return report_error(err, needs_root);
   auto there = images_of(data_dir);
   int code = 0;
   for (auto& n : names) {
-    if (!there->has(n)) {
-      err << fmt::format("error: no such image: {}\n", n);
-      code = 1;
-      continue;
-    }
-    auto done = there->remove(n);
-    if (!done) {
-      err << fmt::format("error: {}: {}\n", n, done.error());
-      code = 1;
-      continue;
-    }
-    out << "removed " << n << "\n";
+    if (!there->has(n)) code = report_error(err, "no such image: " + n);
+    else if (auto done = there->remove(n); !done) code = report_error(err, n + ": " + done.error());
+    else out << "removed " << n << "\n";
   }
   return code;
 }

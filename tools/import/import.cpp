@@ -1,5 +1,5 @@
-#include "tools/import/import.hpp"
 #include "policies/api/cli/portable.hpp"
+#include "tools/kubectl/command.hpp"
 #include <algorithm>
 #include <thread>
 

@@ -1,10 +1,10 @@
 #include "net/http/target.hpp"
+#include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
-#include "tools/inspect/output.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/inspect/screen.hpp"
 #include "tools/inspect/settings.hpp"
-#include "tools/troupe/run.hpp"
+#include "tools/options/output.hpp"
 #include <chrono>
 #include <cstdio>
 #include <fmt/format.h>
@@ -18,19 +18,17 @@ namespace inspection = policies::inspection;
 namespace json = api::json;
 using samples = std::vector<inspection::node_sample>;
 
-api_result<samples> sample(api_client& cluster, const inspect_settings& s) {
+samples sample(api_client& cluster, const inspect_settings& s) {
   auto path = fmt::format("/troupe/v1/inspect/actors?all={}", s.all);
   if (!s.node.empty()) path += "&node=" + net::http::percent_encode(s.node);
-  auto found = cluster.get(path);
-  if (!found) return tl::make_unexpected(found.error());
-  return inspection::read_nodes(*found);
+  return inspection::read_nodes(response_of(cluster.get(path), s));
 }
 
 void pause(const inspect_settings& s) {
   std::this_thread::sleep_for(std::chrono::duration<double>(s.interval_seconds));
 }
 
-std::vector<json::object> documents(const std::vector<inspection::actor_row>& rows) {
+template <class Row> std::vector<json::object> documents(const std::vector<Row>& rows) {
   std::vector<json::object> out;
   for (auto& r : rows) out.push_back(document(r));
   return out;
@@ -96,14 +94,11 @@ bool ended_by_key(const screen& on, const inspect_settings& s, inspection::sort_
 } // namespace
 
 int show_tree(const inspect_settings& s) {
-  auto cluster = open_inspector(s);
-  if (!cluster) return complain(cluster.error());
-  auto before = sample(**cluster, s);
-  if (!before) return complain(in_words(before.error(), s));
+  const auto cluster = unwrap(open_inspector(s));
+  auto before = sample(*cluster, s);
   pause(s);
-  auto after = sample(**cluster, s);
-  if (!after) return complain(in_words(after.error(), s));
-  auto tree = inspection::tree_of(inspection::rows_of(*before, *after));
+  auto after = sample(*cluster, s);
+  auto tree = inspection::tree_of(inspection::rows_of(before, after));
   if (s.where.format == "table") {
     fmt::print("{}", inspection::rendered(inspection::tree_table(tree)));
   } else {
@@ -111,27 +106,21 @@ int show_tree(const inspect_settings& s) {
     for (auto& r : tree) rows.push_back(std::move(r.row));
     print_documents(documents(rows), s.where.format);
   }
-  return tell_missing(*after) ? 0 : 1;
+  return tell_missing(after) ? 0 : 1;
 }
 
 int show_top(const inspect_settings& s) {
-  auto cluster = open_inspector(s);
-  if (!cluster) return complain(cluster.error());
-  auto before = sample(**cluster, s);
-  if (!before) return complain(in_words(before.error(), s));
+  const auto cluster = unwrap(open_inspector(s));
+  auto before = sample(*cluster, s);
   auto by = inspection::parse_sort_key(s.sort).value_or(inspection::sort_key::busy);
   bool table = s.where.format == "table";
   auto whole = table && s.rounds == 0 ? screen::open() : nullptr;
   for (std::uint32_t round = 1; s.rounds == 0 || round <= s.rounds; ++round) {
     if (!whole) pause(s);
     else if (ended_by_key(*whole, s, by)) return 0;
-    auto after = sample(**cluster, s);
-    if (!after) { // The screen goes before the message comes.
-      whole = nullptr;
-      return complain(in_words(after.error(), s));
-    }
-    auto rows = inspection::rows_of(*before, *after);
-    auto head = table ? summary(*after, rows) : std::string();
+    auto after = sample(*cluster, s);
+    auto rows = inspection::rows_of(before, after);
+    auto head = table ? summary(after, rows) : std::string();
     inspection::sort_rows(rows, by);
     if (s.rows > 0 && rows.size() > s.rows) rows.resize(s.rows);
     auto cells = table ? inspection::top_table(rows) : inspection::cells();
@@ -140,10 +129,21 @@ int show_top(const inspect_settings& s) {
     if (whole) whole->show(key_line(by) + text);
     else if (table) fmt::print("{}", text);
     else print_documents(documents(rows), s.where.format);
-    if (!table) tell_missing(*after);
+    if (!table) tell_missing(after);
     std::fflush(stdout);
     before = std::move(after);
   }
+  return 0;
+}
+
+int show_store(const inspect_settings& s) {
+  const auto cluster = unwrap(open_inspector(s));
+  auto path = std::string("/troupe/v1/inspect/store");
+  if (!s.node.empty()) path += "?node=" + net::http::percent_encode(s.node);
+  auto found = response_of(cluster->get(path), s);
+  const auto members = inspection::members_of(found);
+  if (s.where.format == "table") fmt::print("{}", inspection::rendered(inspection::store_table(members)));
+  else print_documents(documents(members), s.where.format);
   return 0;
 }
 

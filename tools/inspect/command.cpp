@@ -1,7 +1,7 @@
-#include "tools/inspect/command.hpp"
 #include "policies/diagnostics/inspector/rates.hpp"
 #include "tools/inspect/settings.hpp"
 #include "tools/options/output.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
@@ -54,9 +54,10 @@ CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
   return c;
 }
 
-CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what) {
+CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
+                    const std::string& example_flags = "") {
   auto* c = add(to, s, name, what,
-                fmt::format("  troupe inspect {0} 17\n  troupe inspect {0} 17 --node host2", name));
+                fmt::format("  troupe inspect {0} 17\n  troupe inspect {0} 17 --node host2{1}", name, example_flags));
   c->add_option("id", s->actor, "Actor ID, as shown by 'troupe inspect tree'")->required();
   add_direct(c, s);
   c->add_option("--node", s->node, "Node that runs the actor. Required if the cluster has several nodes");
@@ -92,7 +93,7 @@ CLI::App* add_object(CLI::App& to, const settings_ptr& s, const std::string& nam
 
 } // namespace
 
-std::function<std::optional<int>()> declare(CLI::App& app) {
+command_runner declare(CLI::App& app) {
   auto s = std::make_shared<inspect_settings>();
   auto* inspect = app.add_subcommand("inspect", "Inspect the actors, store and objects of a running cluster");
   inspect->require_subcommand(1);
@@ -105,11 +106,7 @@ std::function<std::optional<int>()> declare(CLI::App& app) {
                    "  troupe inspect tree\n  troupe inspect tree --node host2\n  troupe inspect tree -o jsonl");
   add_sampling(tree, s);
   auto* top = add_top(*inspect, s);
-  auto* actor = add(*inspect, s, "actor", "Show the statistics and state of one actor",
-                    "  troupe inspect actor 17\n  troupe inspect actor 17 --node host2 -o json");
-  actor->add_option("id", s->actor, "Actor ID, as shown by 'troupe inspect tree'")->required();
-  add_direct(actor, s);
-  actor->add_option("--node", s->node, "Node that runs the actor. Required if the cluster has several nodes");
+  auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");
   auto* restart = add_order(*inspect, s, "restart", "Restart a supervised actor");
   auto* pause = add_order(*inspect, s, "pause", "Pause an actor's message processing for a limited time");
   pause->add_option("--seconds", s->pause_seconds, "Maximum duration of the pause, in seconds")

@@ -1,11 +1,19 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
-#include "tools/inspect/output.hpp"
+#include "tools/inspect/harvest.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/inspect/settings.hpp"
+#include "tools/options/output.hpp"
 #include "tools/troupe/run.hpp"
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <memory>
+#include <thread>
+#include <unistd.h>
 
 // One actor, and what administrators do to actors and their processes.
 namespace troupe::tools::inspect {
@@ -32,40 +40,45 @@ int tell_done(const json::array& nodes, const std::string& format) {
 
 /// What is done to one actor.
 int order(const inspect_settings& s, std::string_view verb, const std::string& parameters = {}) {
-  auto cluster = open_inspector(s);
-  if (!cluster) return complain(cluster.error());
-  auto path = path_of(**cluster, s, verb);
-  if (!path) return complain(in_words(path.error(), s));
-  auto done = (*cluster)->post(*path + parameters, "{}");
-  if (!done) return complain(in_words(done.error(), s));
-  return tell_done({*done}, s.where.format);
+  const auto cluster = unwrap(open_inspector(s));
+  auto path = path_of(*cluster, s, verb);
+  auto done = response_of(cluster->post(path + parameters, "{}"), s);
+  return tell_done({done}, s.where.format);
 }
 
 /// What is done to one process or all.
 int order_nodes(const inspect_settings& s, const std::string& what, std::chrono::seconds patience = usual_patience) {
-  auto cluster = open_inspector(s, patience);
-  if (!cluster) return complain(cluster.error());
+  const auto cluster = unwrap(open_inspector(s, patience));
   auto path = "/troupe/v1/inspect/" + what;
   if (!s.node.empty()) path += "&node=" + net::http::percent_encode(s.node);
-  auto done = (*cluster)->post(path, "{}");
-  if (!done) return complain(in_words(done.error(), s));
+  auto done = response_of(cluster->post(path, "{}"), s);
   json::array nodes;
-  if (auto* all = api::array_at(*done, {"nodes"}))
+  if (auto* all = api::array_at(done, {"nodes"}))
     for (auto& each : *all) // Workers have no store: that is no failure.
       if (!s.node.empty() || api::string_at(each, {"error"}) != policies::inspection::no_store) nodes.push_back(each);
   return tell_done(nodes, s.where.format);
 }
 
+constexpr std::chrono::milliseconds taken_every{20}; ///< a node keeps two thousand messages between
+
+struct file_closer {
+  void operator()(std::FILE* f) const { std::fclose(f); }
+};
+using file = std::unique_ptr<std::FILE, file_closer>;
+
+/// A new file, for its owner alone: keys of objects may say much.
+file make(const std::string& name) {
+  auto fd = ::open(name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  return file(fd < 0 ? nullptr : ::fdopen(fd, "w"));
+}
+
 } // namespace
 
 int show_actor(const inspect_settings& s) {
-  auto cluster = open_inspector(s);
-  if (!cluster) return complain(cluster.error());
-  auto path = path_of(**cluster, s, "");
-  if (!path) return complain(in_words(path.error(), s));
-  auto found = (*cluster)->get(*path);
-  if (!found) return complain(in_words(found.error(), s));
-  print_document(*found, s.where.format == "table" ? "yaml" : s.where.format);
+  const auto cluster = unwrap(open_inspector(s));
+  auto path = path_of(*cluster, s, "");
+  auto found = response_of(cluster->get(path), s);
+  print_document(found, s.where.format == "table" ? "yaml" : s.where.format);
   return 0;
 }
 
@@ -84,6 +97,39 @@ int set_log_level(const inspect_settings& s) {
 int take_snapshot(const inspect_settings& s) {
   constexpr std::chrono::seconds for_disks{60};
   return order_nodes(s, fmt::format("snapshot?shard={}", s.shard), for_disks);
+}
+
+int drain_actor(const inspect_settings& s) {
+  const auto cluster = unwrap(open_inspector(s));
+  auto path = path_of(*cluster, s, "/drain");
+  auto out = make(s.out);
+  if (!out) return complain(fmt::format("cannot create {}: {}", s.out, std::strerror(errno)));
+  std::uint64_t lines = 0;
+  while (true) {
+    auto told = cluster->post(path, "{}");
+    if (!told) return complain(fmt::format("{} ({} messages are in {})", told.error().message, lines, s.out));
+    for (auto& m : harvest_of({{"nodes", json::array{*told}}}, std::chrono::system_clock::now()).messages) {
+      fmt::print(out.get(), "{}\n", json::serialize(m));
+      ++lines;
+    }
+    bool over = api::bool_at(*told, {"over"}), full = lines >= s.messages_max;
+    if (std::fflush(out.get()) != 0) {
+      auto why = std::strerror(errno);
+      (void)cluster->post(path + "&end=true", "{}");
+      return complain(fmt::format("cannot write {}: {}; the actor processes the remaining messages", s.out, why));
+    }
+    if (over || full) {
+      if (!over) (void)cluster->post(path + "&end=true", "{}");
+      json::object row{{"node", api::string_at(*told, {"name"})}, {"messages", lines}, {"file", s.out}, {"over", over}};
+      if (s.where.format == "table")
+        fmt::print("{} messages are in {}; {}. The actor is unaware of the removed messages: restart it if it has a "
+                   "supervisor.\n",
+                   lines, s.out, over ? "the mailbox is now empty" : "the actor processes the rest");
+      else print_document(row, s.where.format);
+      return 0;
+    }
+    std::this_thread::sleep_for(taken_every);
+  }
 }
 
 } // namespace troupe::tools::inspect

@@ -51,22 +51,24 @@ tl::expected<endpoint, std::string> named(const std::string& where) {
   return out;
 }
 
-/// The node that was named, or the only one: an id says enough there.
-api_result<std::string> node_of(api_client& cluster, const inspect_settings& s) {
+/// Without --node, the cluster must have only one node.
+std::string node_of(api_client& cluster, const inspect_settings& s) {
   if (!s.node.empty()) return s.node;
-  auto all = cluster.get("/troupe/v1/inspect/store");
-  if (!all) return tl::make_unexpected(all.error());
-  auto nodes = policies::inspection::read_nodes(*all);
-  if (nodes.size() == 1) return nodes[0].name;
-  return tl::make_unexpected(api_error{400, "actor IDs are unique only within a node: select one with --node"});
+  const auto nodes = policies::inspection::read_nodes(response_of(cluster.get("/troupe/v1/inspect/store"), s));
+  if (nodes.size() != 1) throw command_error("actor IDs are unique only within a node: select one with --node");
+  return nodes[0].name;
 }
 
 } // namespace
 
-api_result<std::string> path_of(api_client& cluster, const inspect_settings& s, std::string_view verb) {
-  auto node = node_of(cluster, s);
-  if (!node) return tl::make_unexpected(node.error());
-  return fmt::format("/troupe/v1/inspect/actors/{}{}?node={}", s.actor, verb, net::http::percent_encode(*node));
+api::json::object response_of(api_result<api::json::object> result, const inspect_settings& s) {
+  if (!result) throw command_error(in_words(result.error(), s));
+  return std::move(*result);
+}
+
+std::string path_of(api_client& cluster, const inspect_settings& s, std::string_view verb) {
+  const auto node = net::http::percent_encode(node_of(cluster, s));
+  return fmt::format("/troupe/v1/inspect/actors/{}{}?node={}", s.actor, verb, node);
 }
 
 tl::expected<std::optional<endpoint>, std::string> direct_endpoint(const inspect_settings& s) {

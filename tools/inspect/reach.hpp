@@ -21,8 +21,10 @@ open_api(const inspect_settings& s, std::chrono::milliseconds patience = usual_p
 /// What the user is told. Where nobody has answered: how to ask a node without an API server.
 [[nodiscard]] std::string in_words(const api_error& why, const inspect_settings& s);
 
-/// Path of the user's actor, with what is done to it: "/restart". The error says which node has to be named.
-[[nodiscard]] api_result<std::string> path_of(api_client& cluster, const inspect_settings& s,
-                                                     std::string_view verb);
+/// Returns the response, or throws a `command_error` with the text of `in_words`.
+api::json::object response_of(api_result<api::json::object> result, const inspect_settings& s);
+
+/// Returns the path of the selected actor, followed by a verb such as "/restart". Throws a `command_error`.
+[[nodiscard]] std::string path_of(api_client& cluster, const inspect_settings& s, std::string_view verb);
 
 } // namespace troupe::tools::inspect

@@ -30,7 +30,7 @@ struct inspect_settings {
 };
 using settings_ptr = std::shared_ptr<inspect_settings>;
 
-// Each runs its subcommand and gives the exit status.
+// Each runs its subcommand and returns the exit status, or throws a `command_error`.
 [[nodiscard]] int show_tree(const inspect_settings& s);
 [[nodiscard]] int show_top(const inspect_settings& s);
 [[nodiscard]] int show_actor(const inspect_settings& s);

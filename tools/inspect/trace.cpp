@@ -1,9 +1,9 @@
 #include "net/http/target.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/harvest.hpp"
-#include "tools/inspect/output.hpp"
 #include "tools/inspect/reach.hpp"
 #include "tools/inspect/settings.hpp"
+#include "tools/options/output.hpp"
 #include "tools/troupe/run.hpp"
 #include <algorithm>
 #include <chrono>
@@ -75,8 +75,7 @@ int show_trace(const inspect_settings& s) {
   using clock = std::chrono::steady_clock;
   if ((s.where.format == "json" || s.where.format == "yaml") && s.for_seconds == 0)
     return complain("this output format requires a duration: add --for, or use -o jsonl");
-  auto cluster = open_inspector(s);
-  if (!cluster) return complain(cluster.error());
+  const auto cluster = unwrap(open_inspector(s));
   std::random_device chance;
   auto path = path_of(s, fmt::format("{:08x}{:08x}", chance(), chance()));
   auto end = clock::now() + std::chrono::duration_cast<clock::duration>(std::chrono::duration<double>(s.for_seconds));
@@ -84,21 +83,20 @@ int show_trace(const inspect_settings& s) {
   std::vector<json::object> whole;
   std::int64_t dropped = 0, unseen = 0;
   while (true) {
-    auto told = (*cluster)->post(path, "{}");
-    if (!told) return complain(in_words(told.error(), s));
+    auto told = response_of(cluster->post(path, "{}"), s);
     if (first)
-      if (auto* nodes = api::array_at(*told, {"nodes"}))
+      if (auto* nodes = api::array_at(told, {"nodes"}))
         for (auto& node : *nodes)
           if (auto error = api::string_at(node, {"error"}); !error.empty()) {
             fmt::print(stderr, "node {}: {}\n", api::string_at(node, {"name"}), error);
             failed = true;
           }
-    if (auto why = first ? nobody(s, *told) : std::string(); !why.empty()) {
-      (void)(*cluster)->post(path + "&end=true", "{}");
+    if (auto why = first ? nobody(s, told) : std::string(); !why.empty()) {
+      (void)cluster->post(path + "&end=true", "{}");
       return complain(why);
     }
     first = false;
-    auto found = harvest_of(*told, std::chrono::system_clock::now());
+    auto found = harvest_of(told, std::chrono::system_clock::now());
     dropped += found.dropped;
     unseen += found.unseen;
     if (s.where.format == "table") std::for_each(found.messages.begin(), found.messages.end(), print_row);
@@ -111,7 +109,7 @@ int show_trace(const inspect_settings& s) {
     std::this_thread::sleep_for(asked_every);
     last = s.for_seconds > 0 && clock::now() >= end;
   }
-  (void)(*cluster)->post(path + "&end=true", "{}");
+  (void)cluster->post(path + "&end=true", "{}");
   if (s.where.format == "json" || s.where.format == "yaml") print_documents(whole, s.where.format);
   if (s.where.format != "table" && dropped + unseen > 0)
     fmt::print(stderr, "{} messages dropped over the limit, {} not examined\n", dropped, unseen);

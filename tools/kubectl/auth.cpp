@@ -1,4 +1,4 @@
-#include "tools/kubectl/describe/describe.hpp"
+#include "tools/kubectl/describe/page.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 namespace troupe::tools::kubectl {

@@ -1,5 +1,6 @@
 #include "policies/api/cli/yaml_output.hpp"
 #include "tools/kubectl/verbs.hpp"
+#include "tools/troupe/version.hpp"
 #include <algorithm>
 
 // What a server is and has.
@@ -7,7 +8,8 @@ namespace troupe::tools::kubectl {
 
 namespace {
 
-void print_version(session& s, const json::value& own) {
+void print_version(session& s) {
+  const auto own = parse_json(version_document());
   const auto format = s.flags.text("output");
   if (!contains({"", "json", "yaml"}, format)) fail("--output must be 'yaml' or 'json'");
   json::value both = json::object{{"clientVersion", own}};
@@ -72,9 +74,9 @@ void cluster_info(session& s) {
 
 } // namespace
 
-void add_cluster(commands& to, std::function<json::value()> version) {
+void add_cluster(commands& to) {
   to.push_back({"version", "", "Print the client and server versions", "--client\n-o json", "client output#plain",
-                [version = std::move(version)](session& s) { print_version(s, version()); }});
+                print_version});
   to.push_back({"api-resources", "", "List the resource types that the server supports",
                 "-o wide\n--namespaced=false --sort-by=name -o name",
                 "api-group categories namespaced no-headers output#plain sort-by verbs", api_resources});

@@ -63,16 +63,16 @@ int tell_failures(const std::vector<failure>& all) {
 
 } // namespace
 
-commands standard_commands(std::function<json::value()> version) {
+commands standard_commands() {
   commands out;
   for (const auto add : {add_get,     add_create,  add_generators,   add_access_generators,
                          add_apply,   add_delete,  add_edit,         add_change,
                          add_set,     add_rollout, add_wait,         add_logs,
                          add_exec,    add_copy,    add_port_forward, add_run,
                          add_debug,   add_nodes,   add_top,          add_events,
-                         add_explain, add_auth,    add_config,       add_completion})
+                         add_explain, add_auth,    add_config,       add_completion,
+                         add_cluster})
     add(out);
-  add_cluster(out, std::move(version));
   out.push_back({"options", "", "List the flags that apply to all commands", " ", "",
                  [](session&) { write_out(flag_help(flags_named("@global"))); }});
   return out;

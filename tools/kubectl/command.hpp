@@ -9,14 +9,18 @@ struct command {
   std::string_view summary;
   std::string_view examples;           ///< lines, without "kubectl" and the name
   std::string_view flags;              ///< keys of `flag_table.cpp`, or of its groups, with spaces between them
-  std::function<void(session&)> run{}; ///< none: it only has commands below it
+  void (*run)(session&) = nullptr; ///< null: it only has commands below it
 
   [[nodiscard]] std::string full_name() const { return cut(name, "|").first; }
 };
 using commands = std::vector<command>;
 
-/// The verbs of kubectl. `version`: of this program, as a server tells its own.
-[[nodiscard]] commands standard_commands(std::function<json::value()> version);
+/// The verbs of kubectl.
+[[nodiscard]] commands standard_commands();
+namespace importing {
+/// `troupe import`: brings manifests, or the objects of another cluster, into this one.
+[[nodiscard]] command import_command();
+} // namespace importing
 
 /// Runs a command line, without the name of the program, and gives the exit status. `last_resort`: the kubeconfig
 /// for users who have none. `program` is how the help calls the client.

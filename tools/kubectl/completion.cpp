@@ -46,18 +46,13 @@ words flag_values(session& s, std::string_view name) {
   if (name == "namespace") return object_names(s, "namespaces");
   if (name == "output") return split("json yaml name wide jsonpath= go-template= custom-columns=", ' ');
   if (name == "dry-run") return split("none client server", ' ');
-  words out;
   if (name == "context" || name == "cluster" || name == "user") {
     const auto config = merge_configs(read_configs(s.flags, s.last_resort), false);
-    for (const auto each : view(config)[std::string(name) + "s"].items())
-      out.push_back(each["name"].text());
+    return texts_at(view(config)[std::string(name) + "s"], "name");
   }
-  if (name == "container" && !s.flags.operands.empty()) {
-    const auto what = one_item(s, s.flags.operands[0]);
-    for (const auto each : what[pod_spec_path(what)]["containers"].items())
-      out.push_back(each["name"].text());
-  }
-  return out;
+  if (name != "container" || s.flags.operands.empty()) return {};
+  const auto what = one_item(s, s.flags.operands[0]);
+  return texts_at(what[pod_spec_path(what)]["containers"], "name");
 }
 
 /// By how the command's help names its operands.

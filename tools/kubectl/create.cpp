@@ -116,6 +116,10 @@ item create_generated(session& s, json::value object, std::string_view manager, 
   return made;
 }
 
+json::value number_or_name(const std::string& text) {
+  return parse_integer(text) ? json::value(*parse_integer(text)) : json::value(text);
+}
+
 json::object map_of(const words& pairs, std::string_view what) {
   json::object out;
   for (const auto& pair : pairs) {

@@ -4,12 +4,14 @@
 #include "net/websocket/handshake.hpp"
 #include "net/websocket/session.hpp"
 #include "tools/kubectl/verbs.hpp"
+#include <algorithm>
 #include <csignal>
 #include <cstring>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <termios.h>
+#include <thread>
 
 namespace troupe::tools::kubectl {
 
@@ -134,6 +136,18 @@ void run_attach(session& s) {
   attach_to(s, pod, container_of(s, pod));
 }
 
+/// Smaller is better: on a node, running, ready for long, often restarted, old.
+auto usefulness(const item& pod) {
+  const auto ready = pod["status.conditions"].item_with("type", "Ready");
+  const bool is_ready = ready["status"] == "True";
+  std::int64_t restarts = 0;
+  for (const auto each : pod["status.containerStatuses"].items())
+    restarts = std::max(restarts, each["restartCount"].number());
+  return std::tuple(static_cast<bool>(pod["metadata.deletionTimestamp"]), pod["spec.nodeName"] == "",
+                    pod["status.phase"] != "Running", !is_ready, is_ready ? ready["lastTransitionTime"].text() : "",
+                    -restarts, pod["metadata.creationTimestamp"].text());
+}
+
 } // namespace
 
 void run_remote(session& s, const item& pod, const remote_process& what) {
@@ -212,6 +226,40 @@ void add_exec(commands& to) {
                 "web-1 -- date\n-it deploy/web -c main -- sh", "@terminal container", run_exec});
   to.push_back({"attach", "POD | TYPE/NAME", "Attach to a running container", "web-1\n-it web-1 -c shell",
                 "@terminal container", run_attach});
+}
+
+std::vector<item> pods_of(session& s, const item& what) {
+  if (what.type.kind == "Pod") return {what};
+  const auto selector = selector_query(what["spec.selector"]);
+  if (selector.empty()) fail("cannot find the pods of {}: it has no selector", what.title());
+  const auto until = in(s.flags.duration("pod-running-timeout", s.command == "logs" ? 20s : 60s));
+  for (;; std::this_thread::sleep_for(200ms)) {
+    auto out = select_items(s, builtin("v1", "Pod"), what.ns, selector);
+    std::stable_sort(out.begin(), out.end(), [](auto& a, auto& b) { return usefulness(a) < usefulness(b); });
+    if (!out.empty()) return out;
+    if (std::chrono::steady_clock::now() >= until) fail("timed out waiting for the condition");
+  }
+}
+
+view find_container(view pod, const std::string& name, bool status) {
+  for (const std::string kind : {"container", "initContainer", "ephemeralContainer"})
+    if (const auto found = pod[status ? "status." + kind + "Statuses" : "spec." + kind + "s"].item_with("name", name))
+      return found;
+  return {};
+}
+
+std::string container_of(session& s, const item& pod) {
+  if (auto named = s.flags.text("container"); !named.empty()) return named;
+  auto usual = pod["metadata.annotations"].member("kubectl.kubernetes.io/default-container").text();
+  if (!usual.empty() && find_container(pod.object, usual)) return usual;
+  auto all = texts_at(pod["spec.containers"], "name");
+  for (const auto each : pod["spec.ephemeralContainers"].items())
+    all.push_back(each["name"].text() + " (ephem)");
+  for (const auto each : pod["spec.initContainers"].items())
+    all.push_back(each["name"].text() + " (init)");
+  if (all.size() > 1 && !s.flags.on("quiet"))
+    remark("Defaulted container {} out of: {}\n", quote(all[0]), join(all, ", "));
+  return all.at(0);
 }
 
 } // namespace troupe::tools::kubectl

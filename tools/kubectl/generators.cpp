@@ -14,10 +14,6 @@ std::string required(session& s, std::string_view name) {
 
 std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-json::value number_or_name(const std::string& text) {
-  return parse_integer(text) ? json::value(*parse_integer(text)) : json::value(text);
-}
-
 entries data_of_flags(session& s, std::string_view kind) {
   entries out;
   const auto add = [&](const std::string& key, std::string value) {

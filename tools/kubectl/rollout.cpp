@@ -1,6 +1,6 @@
 #include "policies/api/cli/tab_writer.hpp"
 #include "policies/api/cli/three_way.hpp"
-#include "tools/kubectl/describe/describe.hpp"
+#include "tools/kubectl/describe/page.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 namespace troupe::tools::kubectl {

@@ -5,16 +5,12 @@ namespace troupe::tools::kubectl {
 
 namespace {
 
-json::value port_or_name(const std::string& text) {
-  return parse_integer(text) ? json::value(*parse_integer(text)) : json::value(text);
-}
-
 json::value container_to_run(session& s) {
   const auto& line = s.flags;
   json::value out = json::object{{"name", line.operands[0]}, {"image", line.text("image")}};
   if (!line.after_dash.empty()) place(out, line.on("command") ? "command" : "args") = array_of(line.after_dash);
   if (line.given("port"))
-    array_place(out, "ports").push_back(json::object{{"containerPort", port_or_name(line.text("port"))}});
+    array_place(out, "ports").push_back(json::object{{"containerPort", number_or_name(line.text("port"))}});
   for (const auto& each : line.all("env")) {
     if (!has(each, "=") || each[0] == '=') fail("invalid env: {}", each);
     array_place(out, "env").push_back(json::object{{"name", cut(each, "=").first}, {"value", cut(each, "=").second}});
@@ -78,7 +74,7 @@ void run_pod(session& s) {
   out.struct_order = true;
   if (s.flags.on("expose")) {
     auto service = new_object(s, "v1", "Service");
-    const auto port = port_or_name(s.flags.text("port"));
+    const auto port = number_or_name(s.flags.text("port"));
     if (s.flags.given("labels")) place(service, "metadata.labels") = labels;
     array_place(service, "spec.ports")
         .push_back(json::object{{"protocol", "TCP"}, {"port", port}, {"targetPort", port}});
@@ -119,8 +115,8 @@ json::array ports_to_expose(session& s, const item& what) {
     json::object entry;
     if (found.size() > 1) entry["name"] = fmt::format("port-{}", out.size() + 1);
     entry["protocol"] = s.flags.text("protocol", protocol);
-    entry["port"] = port_or_name(port);
-    entry["targetPort"] = port_or_name(s.flags.text("target-port", port));
+    entry["port"] = number_or_name(port);
+    entry["targetPort"] = number_or_name(s.flags.text("target-port", port));
     out.push_back(std::move(entry));
   }
   return out;

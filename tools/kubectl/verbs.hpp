@@ -27,13 +27,15 @@ void add_events(commands& to);
 void add_explain(commands& to);
 void add_auth(commands& to);
 void add_config(commands& to);
-void add_cluster(commands& to, std::function<json::value()> version);
+void add_cluster(commands& to);
 void add_completion(commands& to);
 
 /// An object with the name that is the command's only operand.
 [[nodiscard]] json::value new_object(session& s, std::string_view api_version, std::string_view kind);
 /// Creates and prints an object that a command has made, and gives what the server has made of it.
 item create_generated(session& s, json::value object, std::string_view manager = "kubectl-create", bool quiet = false);
+/// Returns an integer if the text is one, as a port or a count can be.
+[[nodiscard]] json::value number_or_name(const std::string& text);
 /// A map of "key=value" words; `what` is for the message about another word.
 [[nodiscard]] json::object map_of(const words& pairs, std::string_view what);
 /// The object with --overrides.

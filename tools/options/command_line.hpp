@@ -22,4 +22,12 @@ void parse_command_line(CLI::App& program, std::vector<std::string> arguments);
 /// Validates and stores `values` as if they were on the command line. Throws CLI::ParseError.
 void set_option(CLI::Option& option, const std::vector<std::string>& values);
 
+/// The option --log-level, the same in all commands: trace, debug, info, warning (or warn), error or off. `level` is
+/// the default, and after parsing what spdlog calls it.
+CLI::Option* declare_log_level(CLI::App& command, std::string& level);
+
+/// After a parse of `program` that failed: what to say if a word stands where a subcommand belongs, and there is none
+/// of that name. Empty: that was not it.
+[[nodiscard]] std::string unknown_command(const CLI::App& program);
+
 } // namespace troupe::tools

@@ -39,4 +39,19 @@ struct described_command {
 /// Every command that people are shown, each before those below it.
 [[nodiscard]] std::vector<described_command> described_commands(const CLI::App& program);
 
+/// Makes `--help` wrap descriptions and state limits and defaults in words. Call it before adding subcommands, which
+/// inherit the format when they are created.
+void use_readable_help(CLI::App& program);
+
+/// The manual page troupe(1) for man(7), from what `--help` shows.
+[[nodiscard]] std::string manual_page(const std::vector<described_command>& commands, const std::string& version);
+
+/// The same content as a Markdown page.
+[[nodiscard]] std::string markdown_reference(const std::vector<described_command>& commands);
+
+/// Shell scripts that complete commands, flags and their values.
+[[nodiscard]] std::string bash_completion(const std::vector<described_command>& commands);
+[[nodiscard]] std::string zsh_completion(const std::vector<described_command>& commands);
+[[nodiscard]] std::string fish_completion(const std::vector<described_command>& commands);
+
 } // namespace troupe::tools

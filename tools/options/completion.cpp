@@ -1,4 +1,4 @@
-#include "tools/options/completion.hpp"
+#include "tools/options/commands.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-#include "tools/options/manual.hpp"
+#include "tools/options/commands.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sstream>

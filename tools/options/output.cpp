@@ -36,4 +36,14 @@ std::string document_text(const api::json::value& v, const std::string& format) 
   return policies::documents::write_yaml(v);
 }
 
+void print_document(const api::json::value& document, const std::string& format) {
+  fmt::print("{}", document_text(document, format));
+}
+
+void print_documents(const std::vector<api::json::object>& documents, const std::string& format) {
+  if (format != "jsonl") return print_document(api::json::array(documents.begin(), documents.end()), format);
+  for (const auto& document : documents)
+    print_document(document, format);
+}
+
 } // namespace troupe::tools

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include <string>
+#include <vector>
 
 namespace CLI {
 class App;
@@ -23,5 +24,8 @@ CLI::Option* declare_output(CLI::App& command, std::string& format, output_forms
 [[nodiscard]] bool is_document(const std::string& format) noexcept;
 /// A document with a line end: "json" in one line, "yaml" in block style.
 [[nodiscard]] std::string document_text(const api::json::value& v, const std::string& format);
+void print_document(const api::json::value& document, const std::string& format);
+/// Prints one list, or one line for each document if the format is "jsonl".
+void print_documents(const std::vector<api::json::object>& documents, const std::string& format);
 
 } // namespace troupe::tools

@@ -1,6 +1,10 @@
 #pragma once
 #include "actors/apiserver/pool.hpp"
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include "actors/kubelet/port.hpp"
 #include "net/http/server.hpp"
 #include "tools/troupe/pki.hpp"
 #include <memory>
@@ -20,5 +24,17 @@ serve_api(const actors::cluster::cluster_config& config, const pki& keys,
 
 /// The page of `/metrics`: the HTTP server and the actors of this process.
 [[nodiscard]] std::string metrics_text(const net::http::server& server);
+
+/// Serves the kubelet's endpoints on port 10250, or on a free port if that is taken, and fills `config.kubelet_port`.
+/// Returns null if the node runs no containers or cannot listen.
+[[nodiscard]] std::unique_ptr<net::http::server>
+serve_kubelet(actors::cluster::cluster_config& config, const pki& keys,
+              const std::shared_ptr<actors::kubelet_port::entrance>& entry);
+
+/// The actor that handles those requests.
+[[nodiscard]] actors::supervisor::child_spec kubelet_port(const actors::cluster::cluster_config& config,
+                                                          const actors::environment_ptr& env,
+                                                          const actors::directory::directory_actor& directory,
+                                                          const std::shared_ptr<actors::kubelet_port::entrance>& entry);
 
 } // namespace troupe::tools

@@ -1,10 +1,10 @@
-#include "tools/troupe/dashboard.hpp"
 #include "net/certificates/random.hpp"
 #include "net/http/server.hpp"
 #include "tools/bench/interrupt.hpp"
 #include "tools/client/api_client.hpp"
 #include "tools/troupe/dashboard_proxy.hpp"
 #include "tools/troupe/master.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <array>
 #include <chrono>
@@ -66,7 +66,7 @@ tl::expected<void, std::string> serve_browser(const dashboard_settings& s) {
 
 } // namespace
 
-std::function<std::optional<int>()> declare_dashboard(CLI::App& app) {
+command_runner declare_dashboard(CLI::App& app) {
   auto s = std::make_shared<dashboard_settings>();
   auto* command = app.add_subcommand("dashboard", "Open the dashboard in a browser");
   declare_kubeconfig(*command, s->where.kubeconfig, s->where.context);

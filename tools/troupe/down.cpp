@@ -72,7 +72,7 @@ void print_down_result(const down_settings& s, const std::string& folder, bool w
                           {"wasRunning", was_running},
                           {"removed", s.deletes == deletion::everything},
                           {"leftovers", json::array(left.begin(), left.end())}};
-    fmt::print("{}", document_text(document, s.format));
+    print_document(document, s.format);
   } else if (s.deletes == deletion::membership) {
     fmt::print("The node was reset. Its volumes and images were kept.\n"
                "Join a cluster with: {}\n", rejoin);
@@ -163,7 +163,7 @@ int run_status(const std::string& data_dir, const std::string& format) {
       document["removed"] = true;
       document["removalNoted"] = *removed;
     }
-    fmt::print("{}", document_text(document, format));
+    print_document(document, format);
   } else if (pid) {
     fmt::print("running in {} (process {})\n", folder, *pid);
   } else {

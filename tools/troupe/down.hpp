@@ -1,19 +1,9 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
-#include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
-namespace CLI {
-class App;
-}
-
 namespace troupe::tools {
-
-/// Declares `down` and `status` on the program and `reset` on `troupe node`. After parsing, the result runs the
-/// selected command and returns its exit status, or nothing if another command was selected.
-[[nodiscard]] std::function<std::optional<int>()> declare_down(CLI::App& program, CLI::App& node);
 
 /// What `run_down` deletes from the data directory after it has stopped the node.
 enum class deletion { nothing, membership, everything };

@@ -3,6 +3,7 @@
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <memory>
 
 namespace troupe::tools {
@@ -32,7 +33,7 @@ void declare_stop_flags(CLI::App& command, down_settings& settings) {
 
 } // namespace
 
-std::function<std::optional<int>()> declare_down(CLI::App& program, CLI::App& node) {
+command_runner declare_down(CLI::App& program, CLI::App& node) {
   auto flags = std::make_shared<down_flags>();
 
   auto* down = program.add_subcommand("down", "Stop the node and its pods on this machine");

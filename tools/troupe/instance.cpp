@@ -7,7 +7,6 @@
 #include "tools/troupe/data_removal.hpp"
 #include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/machine.hpp"
-#include "tools/troupe/saved_options.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>

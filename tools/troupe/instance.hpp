@@ -54,4 +54,13 @@ private:
 /// Takes over the runtime as users and files write it: "embedded", "hollow", or an endpoint.
 void set_runtime(actors::cluster::cluster_config& config, std::string_view text);
 
+/// Encodes the node options that cluster.json keeps between starts. Unset options are omitted.
+[[nodiscard]] api::json::object encode_options(const actors::cluster::node_options& options);
+[[nodiscard]] actors::cluster::node_options decode_options(const api::json::object& document);
+
+/// Overrides the saved options of an existing node with those in `given`. Fails if `given` changes the cluster's
+/// network or the node's taints, which a restart cannot apply.
+[[nodiscard]] tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
+                                                             const actors::cluster::cluster_config& given);
+
 } // namespace troupe::tools

@@ -41,6 +41,16 @@ api_client::opened open_cluster(const cluster_choice& c, std::chrono::millisecon
   return find_cluster(c).and_then([&](const endpoint& to) { return api_client::connect(to, timeout); });
 }
 
+std::unique_ptr<api_client> connect_cluster(const cluster_choice& c) { return unwrap(open_cluster(c)); }
+
+std::vector<json::object> objects_at(const json::object& document, std::string_view name) {
+  std::vector<json::object> out;
+  if (const auto* items = api::array_at(document, {name}))
+    for (const auto& item : *items)
+      if (item.is_object()) out.push_back(item.get_object());
+  return out;
+}
+
 std::string table_of(const std::vector<std::vector<std::string>>& rows) {
   std::vector<std::size_t> widths;
   for (auto& row : rows) {
@@ -69,6 +79,16 @@ std::string cell(const json::object& row, std::string_view name, std::string_vie
     out += fmt::format("{}{}", out.empty() ? "" : ",",
                        each.is_string() ? std::string(each.get_string()) : json::serialize(each));
   return out.empty() ? std::string(otherwise) : out;
+}
+
+void print_objects(const std::vector<json::object>& objects, std::initializer_list<table_column> columns) {
+  std::vector<std::vector<std::string>> rows(objects.size() + 1);
+  for (const auto& column : columns) {
+    rows[0].emplace_back(column.title);
+    for (std::size_t i = 0; i < objects.size(); ++i)
+      rows[i + 1].push_back(cell(objects[i], column.member, column.otherwise));
+  }
+  fmt::print("{}", table_of(rows));
 }
 
 } // namespace troupe::tools

@@ -1,11 +1,13 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "tools/client/api_client.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/options/output.hpp"
 #include <chrono>
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 namespace CLI {
 class App;
@@ -33,9 +35,21 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
 [[nodiscard]] api_client::opened open_cluster(const cluster_choice& c,
                                               std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
+/// Like `open_cluster`, but throws a `command_error`.
+[[nodiscard]] std::unique_ptr<api_client> connect_cluster(const cluster_choice& c);
+
+/// Returns the objects in the list `name`, which may be missing.
+[[nodiscard]] std::vector<api::json::object> objects_at(const api::json::object& document, std::string_view name);
+
 /// A table with two spaces between its columns; the first row is the head.
 [[nodiscard]] std::string table_of(const std::vector<std::vector<std::string>>& rows);
 /// A member as text: strings without quotes, lists with commas, `otherwise` for null.
 [[nodiscard]] std::string cell(const api::json::object& row, std::string_view name, std::string_view otherwise = "");
+
+struct table_column {
+  std::string_view title, member, otherwise = "";
+};
+/// Prints a table with one row for each object.
+void print_objects(const std::vector<api::json::object>& objects, std::initializer_list<table_column> columns);
 
 } // namespace troupe::tools

@@ -1,4 +1,4 @@
-#include "tools/troupe/node.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
@@ -8,7 +8,6 @@
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
-#include "tools/troupe/saved_options.hpp"
 #include <filesystem>
 #include <fmt/format.h>
 #include <sstream>
@@ -32,49 +31,41 @@ tl::expected<policies::joining::roles, std::string> roles_in(const std::string& 
   return out;
 }
 
-/// The string that the user gave, or that of the cluster that is found on this network.
-tl::expected<std::string, std::string> join_string_of(const start_settings& s) {
-  if (s.join == "-") return read_secret_input("--join -");
+/// Returns the join token from the flags, or else searches the LAN for the cluster.
+std::string join_string_of(const start_settings& s) {
+  if (s.join == "-") return unwrap(read_secret_input("--join -"));
   if (!s.join.empty()) return s.join;
-  if (!s.join_file.empty()) return read_secret_file("--join-file", s.join_file, "use it to join the cluster");
+  if (!s.join_file.empty()) return unwrap(read_secret_file("--join-file", s.join_file, "use it to join the cluster"));
   if (!s.discover)
-    return tl::make_unexpected(fmt::format("the node in {} has not joined a cluster; run 'troupe token create' on a "
-                                           "control-plane node and pass the token with --join", s.cluster.data_dir));
-  auto keys = discovery_keys(s);
-  if (!keys) return tl::make_unexpected(keys.error());
-  if (!*keys)
-    return tl::make_unexpected("--discover needs the cluster's discovery secret; create one with 'troupe token "
-                               "discovery-secret', and pass it to a control-plane node and to this node with "
-                               "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
+    throw command_error(fmt::format("the node in {} has not joined a cluster; run 'troupe token create' on a "
+                                    "control-plane node and pass the token with --join", s.cluster.data_dir));
+  const auto keys = unwrap(discovery_keys(s));
+  if (!keys)
+    throw command_error("--discover needs the cluster's discovery secret; create one with 'troupe token "
+                        "discovery-secret', and pass it to a control-plane node and to this node with "
+                        "--discovery-secret-file or TROUPE_DISCOVERY_SECRET");
   fmt::print(stderr, "troupe: searching the LAN for the cluster for up to {} s\n", s.discover_s);
-  net::discovery::search_config how;
-  how.limit = std::chrono::seconds(s.discover_s);
-  auto found = discover(**keys, how);
-  if (!found) return tl::make_unexpected(found.error());
-  fmt::print(stderr, "troupe: {}\n", found->where);
-  return found->join;
+  net::discovery::search_config search;
+  search.limit = std::chrono::seconds(s.discover_s);
+  const auto found = unwrap(discover(*keys, search));
+  fmt::print(stderr, "troupe: {}\n", found.where);
+  return found.join;
 }
 
-tl::expected<cluster_config, std::string> join_now(const start_settings& s) {
-  auto roles = roles_in(s.roles);
-  if (!roles) return tl::make_unexpected(roles.error());
+tl::expected<cluster_config, std::string> join_now(const start_settings& s) try {
+  const auto roles = unwrap(roles_in(s.roles));
   auto wanted = s.cluster;
-  wanted.control_plane = roles->control_plane;
-  if (auto why = etcd_refusal(wanted); !why.empty()) return tl::make_unexpected(why);
-  auto prepared = prepare_node(s.cluster);
-  if (!prepared) return prepared;
+  wanted.control_plane = roles.control_plane;
+  if (auto error = etcd_refusal(wanted); !error.empty()) return tl::make_unexpected(error);
+  auto prepared = unwrap(prepare_node(s.cluster));
   // A node whose certificate has expired joins again and keeps its saved options.
-  if (auto known = load_instance(prepared->data_dir)) {
-    if (auto updated = update_options(*known, s.cluster); !updated) return tl::make_unexpected(updated.error());
-    prepared->options = known->options;
+  if (auto known = load_instance(prepared.data_dir)) {
+    unwrap(update_options(*known, s.cluster));
+    prepared.options = known->options;
   }
-  auto join = join_string_of(s);
-  if (!join) return tl::make_unexpected(join.error());
-  join_options o;
-  o.join = *join;
-  o.roles = *roles;
-  o.link_port = s.link_port;
-  return join_cluster(std::move(*prepared), o);
+  return join_cluster(std::move(prepared), {.join = join_string_of(s), .roles = roles, .link_port = s.link_port});
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
@@ -117,6 +108,21 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   }
   if (s.detach) return detach(config->data_dir, arguments);
   set_up_logging(s);
+  return run_member(s, *config, began);
+}
+
+int run_up(start_settings s, const std::vector<std::string>& arguments) {
+  auto began = std::chrono::steady_clock::now();
+  set_runtime(s.cluster, s.runtime);
+  if (auto why = start_error(s); !why.empty()) return fail(s, why);
+  auto config = complete(s.cluster, s.link_port);
+  if (!config) return fail(s, config.error());
+  if (s.ready_fd < 0) warn_about_overlaps(*config);
+  if (s.detach) return detach(config->data_dir, arguments);
+  set_up_logging(s);
+  // The others learn where it is now, and it learns whether it still belongs to them.
+  if (std::filesystem::exists(config->data_dir + "/roster.json"))
+    if (auto ok = check_in(*config); !ok) return turned_away(s, ok.error());
   return run_member(s, *config, began);
 }
 

@@ -3,6 +3,7 @@
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
@@ -29,27 +30,24 @@ constexpr auto connect_limit = std::chrono::seconds(5), answer_limit = std::chro
 constexpr auto pause_between = std::chrono::milliseconds(500);
 constexpr std::int64_t skew_shown = 60;
 
-tl::unexpected<std::string> no(std::string why) { return tl::make_unexpected(std::move(why)); }
-
 std::int64_t seconds_now() {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count();
 }
 
-tl::expected<void, std::string> enough_space(const cluster_config& c) {
+void require_disk_space(const cluster_config& c) {
   struct statvfs facts {};
   if (statvfs(c.data_dir.c_str(), &facts) != 0)
-    return no(fmt::format("cannot read the free space of {}: {}", c.data_dir, std::strerror(errno)));
+    throw command_error(fmt::format("cannot read the free space of {}: {}", c.data_dir, std::strerror(errno)));
   auto free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
   auto least = c.control_plane ? control_plane_space_min : worker_space_min;
-  if (free >= least) return {};
-  return no(fmt::format("not enough disk space: {} has {} MiB free, and this node needs {} MiB; free some space or "
-                        "choose another --data-dir",
-                        c.data_dir, free / mib, least / mib));
+  if (free >= least) return;
+  throw command_error(fmt::format("not enough disk space: {} has {} MiB free, and this node needs {} MiB; free some "
+                                  "space or choose another --data-dir", c.data_dir, free / mib, least / mib));
 }
 
 /// Ports are the node's address in the cluster: they are known before it joins.
-tl::expected<std::uint16_t, std::string> settle_port(const cluster_config& c, const std::string& address,
-                                                     std::uint16_t wanted, std::string_view flag) {
+std::uint16_t settle_port(const cluster_config& c, const std::string& address, std::uint16_t wanted,
+                          std::string_view flag) {
   if (wanted == 0) {
     // The range that the kernel does not hand out to clients by itself. Each node of a host begins elsewhere in it, so
     // that none takes the port of another that is down.
@@ -59,24 +57,23 @@ tl::expected<std::uint16_t, std::string> settle_port(const cluster_config& c, co
       if (auto port = static_cast<std::uint16_t>(first + (begin + i) % count);
           port != c.link_port && port_is_free(address, port))
         return port;
-    return no(fmt::format("no port is free; choose one with {}", flag));
+    throw command_error(fmt::format("no port is free; choose one with {}", flag));
   }
   if (port_is_free(address, wanted)) return wanted;
-  return no(fmt::format("port {} is in use on this host: stop the process that uses it, or choose another with {}",
-                        wanted, flag));
+  throw command_error(fmt::format(
+      "port {} is in use on this host: stop the process that uses it, or choose another with {}", wanted, flag));
 }
 
 /// The key comes before the request and stays: whoever asks again with it is the same node.
-tl::expected<certificates::key, std::string> own_key(const fs::path& file) {
+certificates::key own_key(const fs::path& file) {
   std::error_code error;
   fs::create_directories(file.parent_path(), error);
   if (fs::exists(file, error))
     if (auto text = certificates::load(file))
       if (auto there = certificates::key::from_pem(*text); there && there->is_private()) return std::move(*there);
-  auto made = certificates::key::make_ec();
-  if (!made) return no(made.error().message);
-  if (auto ok = certificates::save_private(file, made->private_pem()); !ok) return no(ok.error().message);
-  return std::move(*made);
+  auto created = unwrap(certificates::key::make_ec());
+  unwrap(certificates::save_private(file, created.private_pem()));
+  return created;
 }
 
 std::string skew_hint(std::int64_t theirs) {
@@ -123,8 +120,8 @@ tl::expected<joining::join_reply, refusal> try_join(const joining::address& at, 
   return std::move(*reply);
 }
 
-tl::expected<joining::join_reply, std::string>
-find_and_join(const joining::join_string& s, const joining::join_request& request, std::chrono::seconds limit) {
+joining::join_reply find_and_join(const joining::join_string& s, const joining::join_request& request,
+                                  std::chrono::seconds limit) {
   auto end = clock::now() + limit;
   std::vector<std::string> why(s.addresses.size());
   for (;;) {
@@ -133,33 +130,26 @@ find_and_join(const joining::join_string& s, const joining::join_request& reques
       if (left <= std::chrono::milliseconds(0)) break;
       auto reply = try_join(s.addresses[i], s, request, left);
       if (reply) return std::move(*reply);
-      if (reply.error().final) return no(reply.error().message);
+      if (reply.error().final) throw command_error(reply.error().message);
       why[i] = reply.error().message;
     }
     if (clock::now() + pause_between >= end) break;
     std::this_thread::sleep_for(pause_between);
   }
   std::erase(why, "");
-  return no(
+  throw command_error(
       fmt::format("cannot join through any control-plane node ({}); check that the cluster is running and that no "
                   "firewall blocks these addresses; if they have changed, run 'troupe token create' again",
                   fmt::join(why, "; ")));
 }
 
-tl::expected<void, std::string> keep(const fs::path& data_dir, const joining::join_reply& r,
-                                     const certificates::key& own) {
-  auto pki = data_dir / "pki";
-  auto put = [](certificates::result<void> done) -> tl::expected<void, std::string> {
-    if (done) return {};
-    return no(done.error().message);
-  };
-  if (auto ok = put(certificates::save_public(pki / "ca.crt", r.authority)); !ok) return ok;
-  if (!r.authority_key.empty())
-    if (auto ok = put(certificates::save_private(pki / "ca.key", r.authority_key)); !ok) return ok;
-  if (!r.service_account_key.empty())
-    if (auto ok = put(certificates::save_private(pki / "sa.key", r.service_account_key)); !ok) return ok;
-  if (auto ok = put(certificates::replace({r.certificate, own}, pki, "node")); !ok) return ok;
-  return put(certificates::save_public(data_dir / "roster.json", policies::cluster::encode(r.nodes)));
+void save_credentials(const fs::path& data_dir, const joining::join_reply& r, const certificates::key& own) {
+  const auto directory = data_dir / "pki";
+  unwrap(certificates::save_public(directory / "ca.crt", r.authority));
+  if (!r.authority_key.empty()) unwrap(certificates::save_private(directory / "ca.key", r.authority_key));
+  if (!r.service_account_key.empty()) unwrap(certificates::save_private(directory / "sa.key", r.service_account_key));
+  unwrap(certificates::replace({r.certificate, own}, directory, "node"));
+  unwrap(certificates::save_public(data_dir / "roster.json", policies::cluster::encode(r.nodes)));
 }
 
 void apply(cluster_config& c, const joining::join_reply& r) {
@@ -178,27 +168,17 @@ void apply(cluster_config& c, const joining::join_reply& r) {
 
 } // namespace
 
-tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const join_options& o) {
-  auto s = joining::parse_join_string(o.join);
-  if (!s) return no(s.error());
+tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const join_options& o) try {
+  const auto token = unwrap(joining::parse_join_string(o.join));
   c.control_plane = o.roles.control_plane;
   c.worker = o.roles.worker;
-  if (auto ok = enough_space(c); !ok) return no(ok.error());
-  auto link = settle_port(c, c.link_address, o.link_port.value_or(c.link_port), "--link-port");
-  if (!link) return no(link.error());
-  c.link_port = *link;
-  if (c.control_plane) {
-    auto port = settle_port(c, c.api_address, c.api_port, "--api-port");
-    if (!port) return no(port.error());
-    c.api_port = *port;
-  }
-  auto key = own_key(fs::path(c.data_dir) / "pki/node.key");
-  if (!key) return no(key.error());
-  auto request = certificates::make_signing_request(*key, "troupe node");
-  if (!request) return no(request.error().message);
+  require_disk_space(c);
+  c.link_port = settle_port(c, c.link_address, o.link_port.value_or(c.link_port), "--link-port");
+  if (c.control_plane) c.api_port = settle_port(c, c.api_address, c.api_port, "--api-port");
+  const auto key = own_key(fs::path(c.data_dir) / "pki/node.key");
   joining::join_request r;
-  r.token_id = s->id;
-  r.secret = s->secret;
+  r.token_id = token.id;
+  r.secret = token.secret;
   r.program = program_version();
   r.name = c.node_name;
   r.control_plane = c.control_plane;
@@ -206,16 +186,18 @@ tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const j
   r.address = c.node_ip;
   r.link_port = c.link_port;
   r.api_port = c.control_plane ? c.api_port : std::uint16_t{0};
-  r.signing_request = std::move(*request);
+  r.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
   r.expected = requested_settings(c);
-  auto reply = find_and_join(*s, r, o.limit);
-  if (!reply) return no(reply.error());
-  if (auto ok = keep(c.data_dir, *reply, *key); !ok) return no(ok.error());
-  apply(c, *reply);
-  if (auto ok = save_instance(c); !ok) return no(ok.error());
+  const auto reply = find_and_join(token, r, o.limit);
+  save_credentials(c.data_dir, reply, key);
+  apply(c, reply);
+  unwrap(save_instance(c));
   // A control-plane node of an older release ignores the expected settings.
-  if (auto conflict = joining::network_conflict(r.expected, reply->settings); !conflict.empty()) return no(conflict);
+  if (auto conflict = joining::network_conflict(r.expected, reply.settings); !conflict.empty())
+    return tl::make_unexpected(conflict);
   return c;
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 } // namespace troupe::tools

@@ -3,6 +3,7 @@
 #include "actors/cluster/join/renewal.hpp"
 #include "actors/cluster/join/standing.hpp"
 #include "policies/cluster/join/token.hpp"
+#include "tools/troupe/pki.hpp"
 #include <chrono>
 #include <optional>
 #include <string>
@@ -43,5 +44,11 @@ join_cluster(actors::cluster::cluster_config wanted, const join_options& options
 /// `use` and `removed`.
 [[nodiscard]] tl::expected<actors::join::renewal_config, std::string>
 renewal_of(const actors::cluster::cluster_config& config);
+
+/// How a control-plane node renews the certificate that its API server shows: it signs it itself, with the CA that all
+/// of them have, for the names and addresses of `config`, and keeps the pair in `<data-dir>/pki`. What is done with it
+/// (`use`) is for the caller to say.
+[[nodiscard]] actors::join::renewal_config server_renewal(const actors::cluster::cluster_config& config,
+                                                          const pki& keys);
 
 } // namespace troupe::tools

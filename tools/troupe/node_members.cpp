@@ -1,6 +1,6 @@
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/members.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 #include <map>
@@ -11,18 +11,15 @@ namespace {
 
 namespace json = api::json;
 
-struct member_settings {
-  std::shared_ptr<cluster_choice> where = std::make_shared<cluster_choice>();
+struct member_settings : cluster_choice {
   std::vector<std::string> names;
 };
 
 /// When the kubelets of workers were last heard, by node; those of others have none.
 std::map<std::string, std::string> last_signs(api_client& cluster) {
   std::map<std::string, std::string> out;
-  auto leases = cluster.get("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
-  if (!leases) return out;
-  if (auto* items = api::array_at(*leases, {"items"}))
-    for (auto& item : *items)
+  if (const auto leases = cluster.get("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"))
+    for (const auto& item : objects_at(*leases, "items"))
       out.emplace(api::string_at(item, {"metadata", "name"}), api::string_at(item, {"spec", "renewTime"}));
   return out;
 }
@@ -59,24 +56,18 @@ std::string status_of(const json::object& node) {
   return fmt::format("silent since {}Z", since.substr(0, since.find_first_of(".Z")));
 }
 
-int list(const member_settings& s) {
-  auto cluster = open_cluster(*s.where);
-  if (!cluster) return complain(cluster.error());
-  auto found = (*cluster)->get("/troupe/v1/nodes");
-  if (!found) return complain(found.error().message);
-  add_signs(**cluster, *found);
-  if (s.where->json()) {
-    fmt::print("{}", s.where->text_of(*found));
+int list_nodes(const member_settings& s) {
+  const auto cluster = connect_cluster(s);
+  auto found = unwrap(cluster->get("/troupe/v1/nodes"));
+  add_signs(*cluster, found);
+  if (s.json()) {
+    print_document(found, s.format);
     return 0;
   }
-  std::vector<std::vector<std::string>> rows{
-    {"ID", "NAME", "ROLES", "ADDRESS", "POD-CIDR", "VERSION", "JOINED", "STATUS"}};
-  if (auto* items = api::array_at(*found, {"items"}))
-    for (auto& item : *items)
-      if (auto* o = item.if_object())
-        rows.push_back({cell(*o, "id"), cell(*o, "name"), cell(*o, "roles"), cell(*o, "address"), cell(*o, "podCIDR"),
-                        cell(*o, "program"), cell(*o, "joined"), status_of(*o)});
-  fmt::print("{}", table_of(rows));
+  auto nodes = objects_at(found, "items");
+  for (auto& node : nodes) node["status"] = status_of(node);
+  print_objects(nodes, {{"ID", "id"}, {"NAME", "name"}, {"ROLES", "roles"}, {"ADDRESS", "address"},
+                        {"POD-CIDR", "podCIDR"}, {"VERSION", "program"}, {"JOINED", "joined"}, {"STATUS", "status"}});
   return 0;
 }
 
@@ -86,41 +77,39 @@ bool is_name(const std::string& text) {
          text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string::npos;
 }
 
-int remove(const member_settings& s) {
-  auto cluster = open_cluster(*s.where);
-  if (!cluster) return complain(cluster.error());
-  json::array gone;
+int remove_nodes(const member_settings& s) {
+  const auto cluster = connect_cluster(s);
+  json::array removed;
   for (auto& name : s.names) {
     if (!is_name(name)) return complain(fmt::format("\"{}\" is not a valid node name; see 'troupe node list'", name));
-    auto done = (*cluster)->remove("/troupe/v1/nodes/" + name);
-    if (!done) return complain(done.error().message);
-    if (!s.where->json()) fmt::print("node {} removed\n", name);
-    gone.emplace_back(name);
+    unwrap(cluster->remove("/troupe/v1/nodes/" + name));
+    if (!s.json()) fmt::print("node {} removed\n", name);
+    removed.emplace_back(name);
   }
-  if (s.where->json()) fmt::print("{}", s.where->text_of(json::object{{"removed", std::move(gone)}}));
+  if (s.json()) print_document(json::object{{"removed", std::move(removed)}}, s.format);
   return 0;
 }
 
 } // namespace
 
-std::function<std::optional<int>()> declare_node_members(CLI::App& node) {
+command_runner declare_node_members(CLI::App& node) {
   auto s = std::make_shared<member_settings>();
   node.require_subcommand(0, 1);
   auto* listing = node.add_subcommand("list", "List the nodes of the cluster");
-  declare_choice(*listing, s->where);
+  declare_choice(*listing, s);
   listing->footer(
       "STATUS shows whether a node responds now. For an unresponsive worker, it shows the last heartbeat.\n\n"
       "Examples:\n  troupe node list\n  troupe node list -o json");
   auto* removing = node.add_subcommand("remove", "Remove nodes from the cluster permanently");
   removing->add_option("name", s->names, "Names of the nodes, as shown by 'troupe node list'")->required();
-  declare_choice(*removing, s->where);
+  declare_choice(*removing, s);
   removing->footer(
       "The node loses its vote in the store, its certificate and its API objects, and its pods are recreated on other\n"
       "nodes. 'kubectl delete node' has the same effect. To join the machine again, run 'troupe node reset' on it and\n"
       "then 'troupe node --join TOKEN'.\n\nExamples:\n  troupe node remove host3");
   return [=]() -> std::optional<int> {
-    if (*listing) return list(*s);
-    if (*removing) return remove(*s);
+    if (*listing) return list_nodes(*s);
+    if (*removing) return remove_nodes(*s);
     return std::nullopt;
   };
 }

@@ -1,4 +1,5 @@
 #include "net/certificates/files.hpp"
+#include "net/certificates/signing_request.hpp"
 #include "policies/api/time.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/framework/identity.hpp"
@@ -18,6 +19,8 @@ namespace certificates = net::certificates;
 namespace fs = std::filesystem;
 namespace joining = policies::joining;
 using actors::cluster::cluster_config;
+using actors::join::renewal_failure;
+using actors::join::renewed;
 using clock = std::chrono::steady_clock;
 
 constexpr auto ask_limit = std::chrono::milliseconds(1500), renewal_limit = std::chrono::milliseconds(10'000);
@@ -58,7 +61,6 @@ bool says_removed(const cluster_answer& a) { return a.code == 401 && a.message()
 
 tl::expected<actors::join::renewed, actors::join::renewal_failure> ask_renewal(const cluster_config& c,
                                                                                const std::string& signing_request) {
-  using actors::join::renewal_failure;
   auto how = trust_of(c);
   if (!how) return tl::make_unexpected(renewal_failure{how.error()});
   auto request = request_of(c);
@@ -84,6 +86,15 @@ tl::expected<actors::join::renewed, actors::join::renewal_failure> ask_renewal(c
     return actors::join::renewed{std::move(reply->certificate)};
   }
   return tl::make_unexpected(renewal_failure{std::move(why)});
+}
+
+/// Returns the function that saves a renewed certificate and its key as `<data-dir>/pki/<name>`.
+auto credential_saver(const cluster_config& config, const std::string& name) {
+  const auto directory = fs::path(config.data_dir) / "pki";
+  return [directory, name](const certificates::credential& fresh) -> tl::expected<void, std::string> {
+    if (auto ok = certificates::replace(fresh, directory, name); !ok) return tl::make_unexpected(ok.error().message);
+    return {};
+  };
 }
 
 } // namespace
@@ -151,11 +162,23 @@ tl::expected<actors::join::renewal_config, std::string> renewal_of(const cluster
   actors::join::renewal_config out{.current = std::move(*how->own)};
   out.common_name = "troupe node";
   out.ask = [c](const std::string& signing_request) { return ask_renewal(c, signing_request); };
-  out.keep = [folder = fs::path(c.data_dir) /
-                       "pki"](const certificates::credential& fresh) -> tl::expected<void, std::string> {
-    if (auto ok = certificates::replace(fresh, folder, "node"); !ok) return tl::make_unexpected(ok.error().message);
-    return {};
+  out.keep = credential_saver(c, "node");
+  return out;
+}
+
+actors::join::renewal_config server_renewal(const actors::cluster::cluster_config& config, const pki& keys) {
+  const auto wanted = server_request(config);
+  actors::join::renewal_config out{.current = keys.server, .common_name = wanted.common_name};
+  out.ask = [authority = keys.authority, wanted](const std::string& text) -> tl::expected<renewed, renewal_failure> {
+    auto holder = certificates::verify_signing_request(text);
+    if (!holder) return tl::make_unexpected(renewal_failure{holder.error().message});
+    auto made = certificates::issue_for(authority, *holder, wanted, {std::chrono::system_clock::now(), leaf_life},
+                                        certificates::system_random());
+    if (!made) return tl::make_unexpected(renewal_failure{made.error().message});
+    return renewed{std::move(*made)};
   };
+  out.keep = credential_saver(config, "apiserver");
+  out.removed = [] {}; // Nobody says so here.
   return out;
 }
 

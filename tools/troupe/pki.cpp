@@ -6,6 +6,7 @@
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <filesystem>
@@ -23,9 +24,9 @@ using std::chrono::hours;
 constexpr auto authority_life = hours(24 * 365 * 10);
 constexpr auto renew_before = hours(24 * 30);
 
-template <class T> tl::expected<T, std::string> readable(certificates::result<T> r, std::string_view what) {
-  if (r) return std::move(*r);
-  return tl::make_unexpected(fmt::format("{}: {}", what, r.error().message));
+template <class T> T loaded(certificates::result<T> result, std::string_view name) {
+  if (!result) throw command_error(fmt::format("read {}: {}", name, result.error().message));
+  return std::move(*result);
 }
 
 std::vector<std::string> server_names(const cluster_config& c) {
@@ -70,61 +71,32 @@ bool still_good(const certificates::credential& c, const std::string& authority_
   return has_all(facts->dns_names, wanted.dns_names) && has_all(facts->ip_addresses, wanted.ip_addresses);
 }
 
-tl::expected<certificates::credential, std::string> leaf(const fs::path& folder, const std::string& stem,
-                                                         const certificates::credential& authority,
-                                                         const certificates::certificate_request& wanted,
-                                                         certificates::time_point now) {
-  if (fs::exists(folder / (stem + ".key")))
-    if (auto there = certificates::load_credential(folder, stem);
-        there && still_good(*there, authority.certificate_pem, wanted, now))
-      return std::move(*there);
-  auto made = certificates::issue(authority, wanted, {now, leaf_life}, certificates::system_random());
-  if (!made) return tl::make_unexpected(made.error().message);
-  if (auto ok = certificates::save(*made, folder, stem); !ok) return tl::make_unexpected(ok.error().message);
-  return std::move(*made);
+certificates::credential open_leaf(const fs::path& directory, const std::string& stem,
+                                   const certificates::credential& authority,
+                                   const certificates::certificate_request& wanted, certificates::time_point now) {
+  if (fs::exists(directory / (stem + ".key")))
+    if (auto existing = certificates::load_credential(directory, stem);
+        existing && still_good(*existing, authority.certificate_pem, wanted, now))
+      return std::move(*existing);
+  auto issued = unwrap(certificates::issue(authority, wanted, {now, leaf_life}, certificates::system_random()));
+  unwrap(certificates::save(issued, directory, stem));
+  return issued;
 }
 
-tl::expected<certificates::credential, std::string> authority_in(const fs::path& folder, bool founder,
-                                                                 certificates::time_point now) {
-  if (fs::exists(folder / "ca.key") || !founder)
-    return readable(certificates::load_credential(folder, "ca"), "read the cluster's CA");
-  auto made = certificates::make_authority("troupe-ca", {now, authority_life}, certificates::system_random());
-  if (!made) return tl::make_unexpected(made.error().message);
-  if (auto ok = certificates::save(*made, folder, "ca"); !ok) return tl::make_unexpected(ok.error().message);
-  return std::move(*made);
+certificates::credential open_authority(const fs::path& directory, bool founder, certificates::time_point now) {
+  if (fs::exists(directory / "ca.key") || !founder)
+    return loaded(certificates::load_credential(directory, "ca"), "the cluster's CA");
+  auto ca = unwrap(certificates::make_authority("troupe-ca", {now, authority_life}, certificates::system_random()));
+  unwrap(certificates::save(ca, directory, "ca"));
+  return ca;
 }
 
-/// What the node shows to others. Those who joined have it from the cluster.
-tl::expected<certificates::credential, std::string>
-node_pair(const fs::path& folder, const cluster_config& config, const certificates::credential& authority,
-          certificates::time_point now) {
-  auto subject = policies::cluster::subject_of({config.node_id, config.node_name, config.control_plane});
-  return leaf(folder, "node", authority,
-              {subject.common_name, subject.organizations, subject.dns_names, {}, true, true}, now);
-}
-
-tl::expected<pki, std::string> worker_pki(const fs::path& folder) {
-  pki out;
-  auto authority = readable(certificates::load(folder / "ca.crt"), "read the cluster's CA");
-  if (!authority) return tl::make_unexpected(authority.error());
-  out.authority_pem = std::move(*authority);
-  auto node = readable(certificates::load_credential(folder, "node"), "read the node's certificate");
-  if (!node) return tl::make_unexpected(node.error());
-  out.node = std::move(*node);
-  return out;
-}
-
-tl::expected<certificates::key, std::string> signing_key(const fs::path& file, bool founder) {
-  if (fs::exists(file) || !founder) {
-    auto text = certificates::load(file);
-    if (!text) return tl::make_unexpected(text.error().message);
-    return readable(certificates::key::from_pem(*text), "read " + file.string());
-  }
-  auto made = certificates::key::make_ec();
-  if (!made) return tl::make_unexpected(made.error().message);
-  if (auto ok = certificates::save_private(file, made->private_pem()); !ok)
-    return tl::make_unexpected(ok.error().message);
-  return std::move(*made);
+certificates::key open_signing_key(const fs::path& file, bool founder) {
+  if (fs::exists(file) || !founder)
+    return loaded(certificates::key::from_pem(unwrap(certificates::load(file))), file.string());
+  auto created = unwrap(certificates::key::make_ec());
+  unwrap(certificates::save_private(file, created.private_pem()));
+  return created;
 }
 
 } // namespace
@@ -136,28 +108,31 @@ certificates::certificate_request server_request(const cluster_config& config) {
           .server = true};
 }
 
-tl::expected<pki, std::string> open_pki(const cluster_config& config) {
+tl::expected<pki, std::string> open_pki(const cluster_config& config) try {
   fs::path folder = fs::path(config.data_dir) / "pki";
   std::error_code error;
   fs::create_directories(folder, error);
   if (error) return tl::make_unexpected(fmt::format("cannot create {}: {}", folder.string(), error.message()));
   (void)net::owned::directory(folder).set_mode(0755); // Other users need the certificates; the keys are private.
-  if (!config.control_plane) return worker_pki(folder);
-  auto now = std::chrono::system_clock::now();
-  auto authority = authority_in(folder, config.founder, now);
-  if (!authority) return tl::make_unexpected(authority.error());
-  certificates::certificate_request admin{"kubernetes-admin", {"system:masters"}, {}, {}, false, true};
-  auto server_pair = leaf(folder, "apiserver", *authority, server_request(config), now);
-  if (!server_pair) return tl::make_unexpected(server_pair.error());
-  auto admin_pair = leaf(folder, "admin", *authority, admin, now);
-  if (!admin_pair) return tl::make_unexpected(admin_pair.error());
-  auto node = node_pair(folder, config, *authority, now);
-  if (!node) return tl::make_unexpected(node.error());
-  auto signer = signing_key(folder / "sa.key", config.founder);
-  if (!signer) return tl::make_unexpected(signer.error());
-  auto authority_pem = authority->certificate_pem;
-  return pki{std::move(authority_pem), std::move(*node),       std::move(*authority), std::move(*server_pair),
-             std::move(*admin_pair),   std::move(*signer)};
+  pki out;
+  if (!config.control_plane) {
+    out.authority_pem = loaded(certificates::load(folder / "ca.crt"), "the cluster's CA");
+    out.node = loaded(certificates::load_credential(folder, "node"), "the node's certificate");
+    return out;
+  }
+  const auto now = std::chrono::system_clock::now();
+  const certificates::certificate_request admin{"kubernetes-admin", {"system:masters"}, {}, {}, false, true};
+  const auto node = policies::cluster::subject_of({config.node_id, config.node_name, config.control_plane});
+  out.authority = open_authority(folder, config.founder, now);
+  out.authority_pem = out.authority.certificate_pem;
+  out.server = open_leaf(folder, "apiserver", out.authority, server_request(config), now);
+  out.admin = open_leaf(folder, "admin", out.authority, admin, now);
+  out.node = open_leaf(folder, "node", out.authority,
+                       {node.common_name, node.organizations, node.dns_names, {}, true, true}, now);
+  out.service_account = open_signing_key(folder / "sa.key", config.founder);
+  return out;
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 storage::encryption::cipher_ptr cipher_of(const pki& keys) {

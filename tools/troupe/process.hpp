@@ -2,7 +2,7 @@
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/diagnostics/chaos/means.hpp"
 #include "net/discovery/secret.hpp"
-#include "tools/troupe/node_readiness.hpp"
+#include "tools/troupe/actor_queries.hpp"
 #include "tools/troupe/pki.hpp"
 #include <functional>
 #include <memory>

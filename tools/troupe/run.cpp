@@ -1,5 +1,7 @@
 #include "tools/troupe/run.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "net/process/process.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/options/shell_word.hpp"
@@ -7,7 +9,6 @@
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/discovery.hpp"
 #include "tools/troupe/etcd_api.hpp"
-#include "tools/troupe/host_end.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/late_network.hpp"
 #include "tools/troupe/machine.hpp"
@@ -29,6 +30,12 @@ namespace troupe::tools {
 namespace {
 
 using actors::cluster::cluster_config;
+
+bool host_is_stopping() {
+  std::error_code error;
+  if (!std::filesystem::exists("/run/systemd/system", error)) return false;
+  return net::process::run({.argv = {"systemctl", "is-system-running"}}).out.starts_with("stopping");
+}
 
 std::string local_api_url(const cluster_config& c) {
   const auto host = local_address(c.api_address);
@@ -97,9 +104,14 @@ void refresh_reserve(storage::engine::disk_reserve& reserve, storage::engine::di
 bool is_stop_signal(int number) { return number == SIGINT || number == SIGTERM || number == SIGHUP; }
 
 int stop_on_signal(cluster_process& cluster) {
-  if (host_is_stopping()) return end_with_host(cluster);
-  fmt::print(stderr, "troupe: stopping; containers keep running until you run 'troupe down'\n");
+  const bool with_host = host_is_stopping();
+  fmt::print(stderr, "troupe: {}\n",
+             with_host ? "the host is shutting down; stopping containers too"
+                       : "stopping; containers keep running until you run 'troupe down'");
+  const auto config = cluster.config();
   cluster.stop();
+  // Otherwise systemd would wait 90 seconds for containers that ignore their stop signal.
+  if (with_host && actors::cluster::runs_containers(config)) actors::cluster::end_containers(config);
   return 0;
 }
 

@@ -23,4 +23,11 @@ void set_up_logging(const start_settings& settings);
 [[nodiscard]] int run_member(start_settings settings, const actors::cluster::cluster_config& config,
                              std::chrono::steady_clock::time_point began);
 
+/// `troupe up`: starts the cluster's first node and runs until a signal ends it; the exit status. `arguments` are those
+/// of the program, to start it again in the background.
+[[nodiscard]] int run_up(start_settings settings, const std::vector<std::string>& arguments);
+
+/// `troupe node`: joins a cluster if the data directory belongs to none yet, and runs this node until a signal ends it.
+int run_node(start_settings settings, const std::vector<std::string>& arguments);
+
 } // namespace troupe::tools

@@ -1,6 +1,6 @@
-#include "tools/troupe/saved_options.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/kubelet/node/node_options.hpp"
+#include "tools/troupe/instance.hpp"
 #include "tools/troupe/pki.hpp"
 #include <fmt/format.h>
 

@@ -2,9 +2,7 @@
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
 #include "tools/troupe/instance.hpp"
-#include "tools/troupe/node.hpp"
 #include "tools/troupe/run.hpp"
-#include "tools/troupe/up.hpp"
 #include <csignal>
 #include <filesystem>
 #include <fmt/format.h>

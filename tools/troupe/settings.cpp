@@ -8,7 +8,7 @@
 #include "policies/kubelet/pod/sysctl.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
 #include "policies/text/formats.hpp"
-#include "tools/options/log_level.hpp"
+#include "tools/options/command_line.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include <filesystem>
 #include <fmt/format.h>

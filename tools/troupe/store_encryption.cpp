@@ -1,6 +1,5 @@
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/members.hpp"
-#include "tools/troupe/run.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <fmt/format.h>
@@ -12,7 +11,7 @@ namespace troupe::tools {
 namespace {
 
 namespace json = api::json;
-constexpr const char* path = "/troupe/v1/store/encryption";
+constexpr const char* encryption_path = "/troupe/v1/store/encryption";
 
 /// Whoever writes objects has heard of a change by then.
 constexpr std::chrono::seconds settled{2};
@@ -26,21 +25,20 @@ struct counts {
   std::int64_t seen = 0, stale = 0;
 };
 
-/// Goes through all values of a type; with `write` those that are not as they should be are written anew.
-tl::expected<counts, std::string> pass(api_client& cluster, const std::string& type, bool write,
-                                       const std::function<void(std::int64_t)>& tell = {}) {
+/// Scans all values of a type. With `write`, it rewrites those that do not have the current encryption.
+counts scan_type(api_client& cluster, const std::string& type, bool write, bool show_progress = false) {
   counts out;
-  json::value after = "";
-  while (!after.is_null()) {
-    auto found = cluster.post(std::string(path) + "/step",
+  for (json::value after = ""; !after.is_null();) {
+    auto found = cluster.post(std::string(encryption_path) + "/step",
                               json::serialize(json::object{{"type", type}, {"after", after}, {"write", write}}));
-    if (!found) return tl::make_unexpected(found.error().message);
-    out.seen += api::int_at(*found, {"seen"});
-    out.stale += api::int_at(*found, {"stale"});
-    if (tell) tell(out.seen);
-    auto* next = found->if_contains("next");
-    after = next ? *next : json::value();
+    if (!found && show_progress) fmt::print(stderr, "\n");
+    auto step = unwrap(std::move(found));
+    out.seen += api::int_at(step, {"seen"});
+    out.stale += api::int_at(step, {"stale"});
+    if (show_progress) fmt::print(stderr, "\r{}: {} read", type, out.seen);
+    after = step["next"];
   }
+  if (show_progress) fmt::print(stderr, "\n");
   return out;
 }
 
@@ -52,62 +50,48 @@ std::vector<std::string> types_in(const json::object& found) {
   return out;
 }
 
-int show(api_client& cluster, const encryption_settings& s, json::object found) {
+int show_encryption(api_client& cluster, const encryption_settings& s, const json::object& found) {
   json::array types;
   std::vector<std::vector<std::string>> rows{{"TYPE", "OBJECTS", "TO-REWRITE", "KEY"}};
   auto key = std::string(api::string_at(found, {"key"}));
   for (auto& type : types_in(found)) {
-    auto n = pass(cluster, type, false);
-    if (!n) return complain(n.error());
-    types.push_back(json::object{{"type", type}, {"objects", n->seen}, {"toRewrite", n->stale}});
-    rows.push_back({type, std::to_string(n->seen), std::to_string(n->stale), key.empty() ? "<none>" : key});
+    const auto n = scan_type(cluster, type, false);
+    types.push_back(json::object{{"type", type}, {"objects", n.seen}, {"toRewrite", n.stale}});
+    rows.push_back({type, std::to_string(n.seen), std::to_string(n.stale), key.empty() ? "<none>" : key});
   }
-  if (s.format != "table") {
-    json::object out{{"enabled", !key.empty()}, {"key", key}, {"types", std::move(types)}};
-    fmt::print("{}", document_text(out, s.format));
-  } else if (rows.size() == 1) {
+  if (s.json())
+    print_document(json::object{{"enabled", !key.empty()}, {"key", key}, {"types", std::move(types)}}, s.format);
+  else if (rows.size() == 1)
     fmt::print("No resource type is encrypted. To encrypt Secrets, run 'troupe store encryption enable'.\n");
-  } else {
+  else
     fmt::print("{}", table_of(rows));
-  }
   return 0;
 }
 
-/// Until a whole pass, begun when everybody knew of the change, finds nothing to do.
-tl::expected<void, std::string> rewrite(api_client& cluster, const std::string& type, bool tell) {
-  const auto begun = std::chrono::steady_clock::now();
+/// Repeats until a scan finds nothing to rewrite. That scan must start after all writers have seen the change.
+void rewrite_type(api_client& cluster, const std::string& type, bool show_progress) {
+  const auto start = std::chrono::steady_clock::now();
   for (int i = 0; i < passes_max; ++i) {
-    const bool known = std::chrono::steady_clock::now() - begun > settled;
-    auto done = pass(cluster, type, true, [&](std::int64_t seen) {
-      if (tell && i == 0) fmt::print(stderr, "\r{}: {} read", type, seen);
-    });
-    if (tell && i == 0) fmt::print(stderr, "\n");
-    if (!done) return tl::make_unexpected(done.error());
-    if (done->stale == 0 && known) return {};
-    if (!known) std::this_thread::sleep_until(begun + settled + std::chrono::milliseconds(1));
+    const bool propagated = std::chrono::steady_clock::now() - start > settled;
+    if (scan_type(cluster, type, true, show_progress && i == 0).stale == 0 && propagated) return;
+    if (!propagated) std::this_thread::sleep_until(start + settled + std::chrono::milliseconds(1));
   }
-  return tl::make_unexpected(fmt::format("some {} could not be rewritten: run the command again", type));
+  throw command_error(fmt::format("some {} could not be rewritten: run the command again", type));
 }
 
-int change(const encryption_settings& s, const std::string& what) {
-  auto cluster = open_cluster(s);
-  if (!cluster) return complain(cluster.error());
-  if (what.empty()) {
-    auto found = (*cluster)->get(path);
-    return found ? show(**cluster, s, std::move(*found)) : complain(found.error().message);
-  }
-  json::object question{{"do", what}, {"types", json::array(s.types.begin(), s.types.end())}};
-  auto found = (*cluster)->post(path, json::serialize(question));
-  if (!found) return complain(found.error().message);
-  for (auto& type : types_in(*found))
-    if (auto ok = rewrite(**cluster, type, s.format == "table"); !ok) return complain(ok.error());
-  if (what == "disable") found = (*cluster)->post(path, R"({"do":"end"})");
-  return found ? show(**cluster, s, std::move(*found)) : complain(found.error().message);
+int run_encryption(const encryption_settings& s, const std::string& action) {
+  const auto cluster = connect_cluster(s);
+  if (action.empty()) return show_encryption(*cluster, s, unwrap(cluster->get(encryption_path)));
+  const json::object request{{"do", action}, {"types", json::array(s.types.begin(), s.types.end())}};
+  auto found = unwrap(cluster->post(encryption_path, json::serialize(request)));
+  for (auto& type : types_in(found)) rewrite_type(*cluster, type, !s.json());
+  if (action == "disable") found = unwrap(cluster->post(encryption_path, R"({"do":"end"})"));
+  return show_encryption(*cluster, s, found);
 }
 
 } // namespace
 
-std::function<std::optional<int>()> declare_store_encryption(CLI::App& store) {
+command_runner declare_store_encryption(CLI::App& store) {
   auto s = std::make_shared<encryption_settings>();
   auto* all = store.add_subcommand("encryption", "Manage encryption at rest");
   declare_choice(*all, s);
@@ -136,7 +120,7 @@ std::function<std::optional<int>()> declare_store_encryption(CLI::App& store) {
   disabling->footer("Examples:\n  troupe store encryption disable");
   return [=]() -> std::optional<int> {
     if (!*all) return std::nullopt;
-    return change(*s, *enabling ? "enable" : *rotating ? "rotate" : *disabling ? "disable" : "");
+    return run_encryption(*s, *enabling ? "enable" : *rotating ? "rotate" : *disabling ? "disable" : "");
   };
 }
 

@@ -1,6 +1,6 @@
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/members.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <fmt/format.h>
@@ -11,7 +11,7 @@ namespace troupe::tools {
 namespace {
 
 namespace json = api::json;
-constexpr std::string_view path = "/troupe/v1/store/shards";
+constexpr const char* shards_path = "/troupe/v1/store/shards";
 
 struct shard_settings : cluster_choice {
   std::string type, layout;
@@ -19,65 +19,46 @@ struct shard_settings : cluster_choice {
   bool wait = true, in_memory = false, allow_loss = false;
 };
 
-void print_table(const json::object& found) {
-  std::vector<std::vector<std::string>> rows{{"ID", "LEADER", "VOTERS", "REVISION", "VOLATILE", "TYPES"}};
-  if (auto* all = api::array_at(found, {"shards"}))
-    for (auto& s : *all)
-      if (auto* o = s.if_object())
-        rows.push_back({cell(*o, "id"), cell(*o, "leader", "<none>"), cell(*o, "voters", "<none>"),
-                        cell(*o, "revision", "-"), cell(*o, "volatile"), cell(*o, "types")});
-  fmt::print("{}", table_of(rows));
-  auto* moves = api::array_at(found, {"moves"});
-  if (!moves || moves->empty()) return;
-  std::vector<std::vector<std::string>> under_way{{"MOVES", "FROM", "TO", "PHASE"}};
-  for (auto& m : *moves)
-    if (auto* o = m.if_object())
-      under_way.push_back({cell(*o, "type"), cell(*o, "from"), cell(*o, "to"), cell(*o, "phase")});
-  fmt::print("\n{}", table_of(under_way));
-}
-
-int show(const shard_settings& s, const json::object& found) {
-  if (s.format == "table") print_table(found);
-  else fmt::print("{}", document_text(found, s.format));
+int show_shards(const shard_settings& s, const json::object& found) {
+  if (s.json()) {
+    print_document(found, s.format);
+    return 0;
+  }
+  print_objects(objects_at(found, "shards"),
+                {{"ID", "id"}, {"LEADER", "leader", "<none>"}, {"VOTERS", "voters", "<none>"},
+                 {"REVISION", "revision", "-"}, {"VOLATILE", "volatile"}, {"TYPES", "types"}});
+  if (const auto moves = objects_at(found, "moves"); !moves.empty()) {
+    fmt::print("\n");
+    print_objects(moves, {{"MOVES", "type"}, {"FROM", "from"}, {"TO", "to"}, {"PHASE", "phase"}});
+  }
   return 0;
 }
 
-/// Tells of each phase until the types are in their new shards. What is left then nobody waits for.
-int follow(api_client& cluster, const shard_settings& s, json::object found) {
-  std::string told;
-  for (;;) {
-    bool open = false;
-    std::string now;
-    if (auto* moves = api::array_at(found, {"moves"}))
-      for (auto& m : *moves) {
-        auto* o = m.if_object();
-        if (!o) continue;
-        open = open || api::string_at(*o, {"phase"}) != "placed";
-        now += fmt::format("{} {} -> {}: {}\n", cell(*o, "type"), cell(*o, "from"), cell(*o, "to"), cell(*o, "phase"));
-      }
-    if (s.format == "table" && now != told) fmt::print(stderr, "{}", now);
-    told = now;
-    if (!open) return show(s, found);
+/// Starts moves. With --wait, it reports each phase until the types are in their new shards, but not the cleanup.
+int move_types(const shard_settings& s, const std::string& subpath, const json::object& request) {
+  const auto cluster = connect_cluster(s);
+  auto found = unwrap(cluster->post(shards_path + subpath, json::serialize(request)));
+  for (std::string reported; s.wait;) {
+    bool moving = false;
+    std::string phases;
+    for (const auto& m : objects_at(found, "moves")) {
+      moving = moving || api::string_at(m, {"phase"}) != "placed";
+      phases += fmt::format("{} {} -> {}: {}\n", cell(m, "type"), cell(m, "from"), cell(m, "to"), cell(m, "phase"));
+    }
+    if (!s.json() && phases != reported) fmt::print(stderr, "{}", phases);
+    reported = phases;
+    if (!moving) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    auto next = cluster.get(std::string(path));
+    auto next = cluster->get(shards_path);
     if (next) found = std::move(*next);
     else if (next.error().code != 0 && next.error().code != 503) return complain(next.error().message);
   }
-}
-
-int run(const shard_settings& s, const std::string& where, std::optional<json::object> body) {
-  auto cluster = open_cluster(s);
-  if (!cluster) return complain(cluster.error());
-  auto found = body ? (*cluster)->post(std::string(path) + where, json::serialize(*body))
-                    : (*cluster)->get(std::string(path));
-  if (!found) return complain(found.error().message);
-  bool moves = where == "/moves" || where == "/layout";
-  return moves && s.wait ? follow(**cluster, s, std::move(*found)) : show(s, *found);
+  return show_shards(s, found);
 }
 
 } // namespace
 
-std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
+command_runner declare_store_shards(CLI::App& store) {
   auto s = std::make_shared<shard_settings>();
   auto* shards = store.add_subcommand("shards", "List, add and arrange the store's shards");
   declare_choice(*shards, s);
@@ -117,11 +98,13 @@ std::function<std::optional<int>()> declare_store_shards(CLI::App& store) {
                  "  troupe store move pods --to 1\n"
                  "  troupe store move pods --to 0");
   return [=]() -> std::optional<int> {
-    if (*moving) return run(*s, "/moves", json::object{{"type", s->type}, {"to", s->to}, {"allowLoss", s->allow_loss}});
+    if (*moving)
+      return move_types(*s, "/moves", json::object{{"type", s->type}, {"to", s->to}, {"allowLoss", s->allow_loss}});
     if (!*shards) return std::nullopt;
-    if (*adding) return run(*s, "", json::object{{"volatile", s->in_memory}});
-    if (*laying) return run(*s, "/layout", json::object{{"name", s->layout}});
-    return run(*s, "", std::nullopt);
+    if (*laying) return move_types(*s, "/layout", json::object{{"name", s->layout}});
+    const auto cluster = connect_cluster(*s);
+    const auto new_shard = json::serialize(json::object{{"volatile", s->in_memory}});
+    return show_shards(*s, unwrap(*adding ? cluster->post(shards_path, new_shard) : cluster->get(shards_path)));
   };
 }
 

@@ -2,8 +2,8 @@
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "tools/troupe/master.hpp"
-#include "tools/troupe/members.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
 #include <filesystem>
 #include <fmt/format.h>
@@ -15,68 +15,47 @@ namespace {
 namespace json = api::json;
 namespace joining = policies::joining;
 
-struct token_settings {
-  std::shared_ptr<cluster_choice> where = std::make_shared<cluster_choice>();
+struct token_settings : cluster_choice {
   std::string roles = "worker", ttl = "24h", description;
   std::int64_t uses = 0;
   std::vector<std::string> ids;
   std::string out; ///< file for a discovery secret; empty: it is printed
 };
 
-int create(const token_settings& s) {
-  joining::token_wish wish;
-  auto roles = joining::parse_roles(s.roles);
-  if (!roles) return complain(roles.error());
-  auto ttl = joining::parse_ttl(s.ttl);
-  if (!ttl) return complain(ttl.error());
-  wish.control_plane = roles->control_plane;
-  wish.worker = roles->worker;
-  wish.ttl_seconds = *ttl;
-  wish.uses = s.uses;
-  wish.description = s.description;
-  auto cluster = open_cluster(*s.where);
-  if (!cluster) return complain(cluster.error());
-  auto made = (*cluster)->post("/troupe/v1/tokens", joining::encode(wish));
-  if (!made) return complain(made.error().message);
-  if (s.where->json())
-    fmt::print("{}", s.where->text_of(*made));
+int create_token(const token_settings& s) {
+  const auto roles = unwrap(joining::parse_roles(s.roles));
+  joining::token_wish request;
+  request.control_plane = roles.control_plane;
+  request.worker = roles.worker;
+  request.ttl_seconds = unwrap(joining::parse_ttl(s.ttl));
+  request.uses = s.uses;
+  request.description = s.description;
+  const auto created = unwrap(connect_cluster(s)->post("/troupe/v1/tokens", joining::encode(request)));
+  if (s.json()) print_document(created, s.format);
+  else fmt::print("{}\n", api::string_at(created, {"joinString"}));
+  return 0;
+}
+
+int list_tokens(const token_settings& s) {
+  const auto found = unwrap(connect_cluster(s)->get("/troupe/v1/tokens"));
+  if (s.json())
+    print_document(found, s.format);
   else
-    fmt::print("{}\n", api::string_at(*made, {"joinString"}));
+    print_objects(objects_at(found, "items"), {{"ID", "id"}, {"ROLES", "roles"}, {"USES-LEFT", "usesLeft", "any"},
+                                               {"EXPIRES", "expires", "never"}, {"DESCRIPTION", "description"}});
   return 0;
 }
 
-int list(const token_settings& s) {
-  auto cluster = open_cluster(*s.where);
-  if (!cluster) return complain(cluster.error());
-  auto found = (*cluster)->get("/troupe/v1/tokens");
-  if (!found) return complain(found.error().message);
-  if (s.where->json()) {
-    fmt::print("{}", s.where->text_of(*found));
-    return 0;
-  }
-  std::vector<std::vector<std::string>> rows{{"ID", "ROLES", "USES-LEFT", "EXPIRES", "DESCRIPTION"}};
-  if (auto* items = api::array_at(*found, {"items"}))
-    for (auto& item : *items)
-      if (auto* o = item.if_object())
-        rows.push_back({cell(*o, "id"), cell(*o, "roles"), cell(*o, "usesLeft", "any"), cell(*o, "expires", "never"),
-                        cell(*o, "description")});
-  fmt::print("{}", table_of(rows));
-  return 0;
-}
-
-int remove(const token_settings& s) {
-  auto cluster = open_cluster(*s.where);
-  if (!cluster) return complain(cluster.error());
-  json::array gone;
+int delete_tokens(const token_settings& s) {
+  const auto cluster = connect_cluster(s);
+  json::array deleted;
   for (auto& id : s.ids) {
     if (!joining::is_token_id(id))
       return complain(fmt::format("\"{}\" is not a token ID; 'troupe token list' shows the IDs", id));
-    auto done = (*cluster)->remove("/troupe/v1/tokens/" + id);
-    if (!done) return complain(done.error().message);
-    if (!s.where->json()) fmt::print("token {} deleted\n", id);
-    gone.emplace_back(std::move(*done));
+    deleted.emplace_back(unwrap(cluster->remove("/troupe/v1/tokens/" + id)));
+    if (!s.json()) fmt::print("token {} deleted\n", id);
   }
-  if (s.where->json()) fmt::print("{}", s.where->text_of(json::object{{"deleted", std::move(gone)}}));
+  if (s.json()) print_document(json::object{{"deleted", std::move(deleted)}}, s.format);
   return 0;
 }
 
@@ -91,7 +70,7 @@ int make_discovery_secret(const token_settings& s) {
   if (std::filesystem::exists(std::filesystem::symlink_status(s.out, error)))
     return complain(
         fmt::format("{} already exists, and nodes may depend on its secret: choose another file, or delete it", s.out));
-  if (auto ok = net::certificates::save_private(s.out, text + "\n"); !ok) return complain(ok.error().message);
+  unwrap(net::certificates::save_private(s.out, text + "\n"));
   return 0;
 }
 
@@ -111,7 +90,7 @@ CLI::App* declare_discovery_secret(CLI::App& token, token_settings& s) {
 
 } // namespace
 
-std::function<std::optional<int>()> declare_token(CLI::App& app) {
+command_runner declare_token(CLI::App& app) {
   auto s = std::make_shared<token_settings>();
   auto* command = app.add_subcommand("token", "Manage the tokens that let nodes join the cluster");
   command->require_subcommand(1);
@@ -120,7 +99,7 @@ std::function<std::optional<int>()> declare_token(CLI::App& app) {
       "  troupe token discovery-secret --out /etc/troupe/discovery.secret");
 
   auto* making = command->add_subcommand("create", "Create a join token and print its join string");
-  declare_choice(*making, s->where);
+  declare_choice(*making, s);
   making
       ->add_option("--roles", s->roles,
                    "Roles that the token allows: worker, control-plane, or both separated by a comma")
@@ -141,20 +120,20 @@ std::function<std::optional<int>()> declare_token(CLI::App& app) {
                  "  troupe token create | ssh host2 troupe node --detach --join -");
 
   auto* listing = command->add_subcommand("list", "List valid join tokens");
-  declare_choice(*listing, s->where);
+  declare_choice(*listing, s);
   listing->footer("Examples:\n  troupe token list\n  troupe token list -o json");
 
   auto* deleting =
       command->add_subcommand("delete", "Delete join tokens. Nodes that have already joined are not affected");
   deleting->add_option("id", s->ids, "Token IDs, as shown by 'troupe token list'")->required();
-  declare_choice(*deleting, s->where);
+  declare_choice(*deleting, s);
   deleting->footer("Examples:\n  troupe token delete bcd246xz");
   auto* secret = declare_discovery_secret(*command, *s);
   return [=]() -> std::optional<int> {
     if (*secret) return make_discovery_secret(*s);
-    if (*making) return create(*s);
-    if (*listing) return list(*s);
-    if (*deleting) return remove(*s);
+    if (*making) return create_token(*s);
+    if (*listing) return list_tokens(*s);
+    if (*deleting) return delete_tokens(*s);
     return std::nullopt;
   };
 }

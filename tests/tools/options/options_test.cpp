@@ -1,6 +1,5 @@
-#include "tools/options/log_level.hpp"
+#include "tools/options/command_line.hpp"
 #include "tools/options/output.hpp"
-#include "tools/options/unknown_command.hpp"
 #include <CLI/CLI.hpp>
 #include <gtest/gtest.h>
 

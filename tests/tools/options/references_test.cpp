@@ -1,6 +1,4 @@
-#include "tools/options/completion.hpp"
-#include "tools/options/help.hpp"
-#include "tools/options/manual.hpp"
+#include "tools/options/commands.hpp"
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <filesystem>

@@ -1,6 +1,6 @@
-#include "tools/troupe/server_renewal.hpp"
 #include "tests/tools/troupe/server.hpp"
 #include "tools/troupe/api_server.hpp"
+#include "tools/troupe/node_join.hpp"
 #include <algorithm>
 
 namespace troupe::tools {

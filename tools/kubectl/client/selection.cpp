@@ -80,6 +80,13 @@ std::string item::path(std::string_view subresource) const {
   return subresource.empty() ? out : out.append("/").append(subresource);
 }
 
+words texts_at(view list, std::string_view path) {
+  words out;
+  for (const auto each : list.items())
+    out.push_back(each[path].text());
+  return out;
+}
+
 resource_type builtin(std::string_view api_version, std::string_view kind, bool namespaced) {
   const auto [first, second] = cut(api_version, "/");
   const auto singular = lower(std::string(kind));

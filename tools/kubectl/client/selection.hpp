@@ -17,6 +17,9 @@ struct item {
   [[nodiscard]] std::string title() const { return type.kind_name() + "/" + name; }
 };
 
+/// Returns the text of the field at `path` in each item of a list.
+[[nodiscard]] words texts_at(view list, std::string_view path);
+
 /// Of a type that every server has, without discovery: `builtin("apps/v1", "ReplicaSet")`.
 [[nodiscard]] resource_type builtin(std::string_view api_version, std::string_view kind, bool namespaced = true);
 

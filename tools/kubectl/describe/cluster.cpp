@@ -1,6 +1,5 @@
 #include "policies/api/cli/table_output.hpp"
 #include "policies/api/quantity.hpp"
-#include "tools/kubectl/describe/describe.hpp"
 #include "tools/kubectl/describe/page.hpp"
 #include <algorithm>
 
@@ -228,19 +227,13 @@ void describe_priority_class(page& to, session&, const item& what) {
 void describe_service_account(page& to, session& s, const item& what) {
   to.names(what.object);
   to.marks(0, what["metadata"]);
-  const auto names_in = [&](const char* member) {
-    words out;
-    for (const auto each : what[member].items())
-      out.push_back(each["name"].text());
-    return out;
-  };
   words tokens;
   for (const auto& secret :
        related(s, builtin("v1", "Secret"), what.ns, "", "type=kubernetes.io/service-account-token"))
     if (secret["metadata.annotations"].member("kubernetes.io/service-account.name") == what.name)
       tokens.push_back(secret.name);
-  to.list(0, "Image pull secrets", names_in("imagePullSecrets"));
-  to.list(0, "Mountable secrets", names_in("secrets"));
+  to.list(0, "Image pull secrets", texts_at(what["imagePullSecrets"], "name"));
+  to.list(0, "Mountable secrets", texts_at(what["secrets"], "name"));
   to.list(0, "Tokens", tokens);
 }
 

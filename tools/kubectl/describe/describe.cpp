@@ -1,4 +1,3 @@
-#include "tools/kubectl/describe/describe.hpp"
 #include "policies/api/cli/table_output.hpp"
 #include "policies/api/patch/go_text.hpp"
 #include "tools/kubectl/describe/page.hpp"

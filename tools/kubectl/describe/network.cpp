@@ -126,12 +126,8 @@ void describe_endpoints(page& to, session&, const item& what) {
   to.line(0, "Subsets:");
   for (const auto subset : what["subsets"].items()) {
     for (const auto& [title, member] :
-         {std::pair("Addresses", "addresses"), {"NotReadyAddresses", "notReadyAddresses"}}) {
-      words addresses;
-      for (const auto each : subset[member].items())
-        addresses.push_back(each["ip"].text());
-      to.field(1, title, or_else(join(addresses, ","), "<none>"));
-    }
+         {std::pair("Addresses", "addresses"), {"NotReadyAddresses", "notReadyAddresses"}})
+      to.field(1, title, or_else(join(texts_at(subset[member], "ip"), ","), "<none>"));
     if (subset["ports"].size() != 0) write_ports(to, 1, subset["ports"]);
     to.line(0, "");
   }

@@ -180,10 +180,7 @@ void describe_cron_job(page& to, session&, const item& what) {
   write_template(to, job["template"]);
   to.field(0, "Last Schedule Time",
            what["status.lastScheduleTime"] ? long_time(what["status.lastScheduleTime"]) : "<unset>");
-  words active;
-  for (const auto each : what["status.active"].items())
-    active.push_back(each["name"].text());
-  to.field(0, "Active Jobs", or_else(join(active, ", "), "<none>"));
+  to.field(0, "Active Jobs", or_else(join(texts_at(what["status.active"], "name"), ", "), "<none>"));
 }
 
 void describe_autoscaler(page& to, session&, const item& what) {

@@ -1,9 +1,8 @@
 #include "tools/kubectl/program/program.hpp"
-#include "tools/import/import.hpp"
 #include "tools/inspect/settings.hpp"
 #include "tools/kubectl/command.hpp"
+#include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
-#include "tools/troupe/version.hpp"
 
 namespace troupe::tools::kubectl {
 
@@ -16,7 +15,11 @@ void inspect_object(session& s, int (*show)(const inspect::inspect_settings&)) {
   asked.where.format = s.flags.text("output", "table");
   if (!contains({"table", "json", "jsonl", "yaml"}, asked.where.format)) fail("--output must be json, jsonl or yaml");
   asked.server = s.server().to();
-  if (const int code = show(asked); code != 0) throw failure::verbatim("", code);
+  try {
+    if (const int code = show(asked); code != 0) throw failure::verbatim("", code);
+  } catch (const command_error& error) {
+    throw failure::verbatim("", complain(error.what()));
+  }
 }
 
 } // namespace
@@ -30,7 +33,7 @@ std::optional<int> run_if_called(const std::vector<std::string>& program_and_arg
   if (!by_name) line.erase(line.begin());
   const auto own_config = local_data_dir() + "/kubeconfig";
   if (name == "import") return run_command({}, importing::import_command(), line, own_config, "troupe");
-  auto known = standard_commands([] { return parse_json(version_document()); });
+  auto known = standard_commands();
   known.push_back({"why", "TYPE/NAME", "Explain why a pod is pending, a deletion is stuck or a rollout does not finish",
                    "pod/web-1\ndeploy web -o json", "output#plain",
                    [](session& s) { inspect_object(s, inspect::show_why); }});

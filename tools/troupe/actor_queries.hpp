@@ -1,10 +1,12 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/link/messages.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include <caf/actor_system.hpp>
 #include <string>
 #include <vector>
 
+/// Blocking calls from the main thread to the actors of this process.
 namespace troupe::tools {
 
 struct node_readiness {
@@ -18,5 +20,16 @@ struct node_readiness {
 [[nodiscard]] node_readiness check_node_readiness(caf::actor_system& system,
                                                   const actors::directory::directory_actor& directory,
                                                   const actors::cluster::cluster_config& config);
+
+/// Describes the other nodes that this node waits for before it can be ready. Blocks for a moment.
+[[nodiscard]] std::string awaited_by(caf::actor_system& system, const actors::directory::directory_actor& directory,
+                                     const actors::link::links_actor& links,
+                                     const actors::cluster::cluster_config& config);
+
+/// Transfers the leadership of every shard that this process leads, so that no write waits for an election.
+void hand_over(caf::actor_system& system, const actors::directory::directory_actor& directory);
+
+/// Waits until all actors of this process have exited. If some hang, logs them and exits the process with status 1.
+void await_actor_exits();
 
 } // namespace troupe::tools

@@ -1,0 +1,156 @@
+#include "tools/troupe/actor_queries.hpp"
+#include "actors/cluster/assembly/runtime.hpp"
+#include "actors/cluster/link/transport.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/probe.hpp"
+#include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/stores.hpp"
+#include "policies/api/views/core_v1.hpp"
+#include "policies/cluster/awaited.hpp"
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/scoped_actor.hpp>
+#include <cstdlib>
+#include <fmt/format.h>
+#include <optional>
+#include <spdlog/spdlog.h>
+#include <thread>
+
+namespace troupe::tools {
+
+namespace {
+
+/// Sends blocking requests from a thread that is not an actor.
+class blocking_client {
+public:
+  blocking_client(caf::actor_system& system, actors::directory::directory_actor directory,
+                  std::chrono::milliseconds timeout)
+      : self_(system), directory_(std::move(directory)), timeout_(timeout) {}
+
+  /// Returns nothing if `receiver` is null or the request fails.
+  template <class Response, class Handle, class... Message>
+  std::optional<Response> request(const Handle& receiver, Message... message) {
+    std::optional<Response> out;
+    if (!receiver) return out;
+    self_->request(receiver, timeout_, std::move(message)...)
+        .receive([&](const Response& response) { out = response; }, [&](caf::error& error) { last_error = error; });
+    return out;
+  }
+
+  caf::actor look_up(const std::string& role) {
+    const auto found = request<caf::strong_actor_ptr>(directory_, actors::lookup_atom::value, role);
+    return found ? caf::actor_cast<caf::actor>(*found) : caf::actor();
+  }
+
+  std::optional<actors::store::store_status> status_of(const caf::actor& member) {
+    return request<actors::store::store_status>(member, actors::status_atom::value);
+  }
+
+  caf::error last_error;
+
+private:
+  caf::scoped_actor self_;
+  actors::directory::directory_actor directory_;
+  std::chrono::milliseconds timeout_;
+};
+
+void hand_over_shard(blocking_client& client, std::uint32_t shard) {
+  const auto member = client.look_up(actors::shards::store_role(shard));
+  const auto status = client.status_of(member);
+  if (!status || !status->leading) return;
+  if (std::ranges::count_if(status->members, [](const auto& each) { return each.voter; }) <= 1) return;
+  const auto transfer = actors::share(actors::store::command_request(actors::store::leadership_transfer{}));
+  if (!client.request<actors::shared<actors::store::command_response>>(member, actors::call_atom::value, transfer))
+    spdlog::warn("troupe: leadership_not_handed_over shard={} why=\"{}\"", shard, actors::text_of(client.last_error));
+}
+
+node_readiness readiness_from_status(corev1::node_status status) {
+  node_readiness out{"the kubelet has not reported its status", true};
+  for (const auto condition : status.conditions()) {
+    const bool is_true = condition.status() == "True";
+    if (condition.type() != "Ready") {
+      if (is_true) out.warnings.push_back(fmt::format("{}: {}", condition.type(), condition.message()));
+    } else if (is_true) {
+      out.problem.clear();
+    } else if (!condition.message().empty()) {
+      out.problem = condition.message();
+    }
+  }
+  return out;
+}
+
+} // namespace
+
+node_readiness check_node_readiness(caf::actor_system& system, const actors::directory::directory_actor& directory,
+                                    const actors::cluster::cluster_config& config) {
+  namespace apiserver = actors::apiserver;
+  if (!config.worker) return {};
+  if (auto problem = actors::cluster::runtime_problem(config); !problem.empty()) return {std::move(problem)};
+  blocking_client client(system, directory, std::chrono::seconds(2));
+  // After a restart the Node still has the status of the previous process, so the object alone proves nothing.
+  if (!client.look_up("kubelet/" + config.node_name)) return {"the kubelet has not started", true};
+  const auto server = caf::actor_cast<apiserver::apiserver_actor>(client.look_up("apiserver"));
+  apiserver::call call =
+      *apiserver::get(apiserver::node(config.node_name), {"", "v1", "nodes"}, {"", config.node_name});
+  call.query["resourceVersion"] = "0";
+  const auto response =
+      client.request<actors::shared<apiserver::reply>>(server, actors::call_atom::value, actors::share(std::move(call)));
+  if (!response) return {"the API server does not respond", true};
+  const auto& reply = *response;
+  if (reply->ok() && reply->object) return readiness_from_status(reply->object->status());
+  return {reply->code == 404 ? std::string("the node is not registered") : std::string(reply->message()), true};
+}
+
+std::string awaited_by(caf::actor_system& system, const actors::directory::directory_actor& directory,
+                       const actors::link::links_actor& links, const actors::cluster::cluster_config& config) {
+  using link_views = std::vector<actors::link::link_view>;
+  blocking_client client(system, directory, std::chrono::milliseconds(500));
+  std::vector<std::uint64_t> voters;
+  if (config.control_plane) {
+    // Readiness depends on shard 0, whose member does not respond while it loads its data.
+    const auto status = client.status_of(client.look_up(actors::shards::store_role(0)));
+    if (!status) return {};
+    for (const auto& member : status->members)
+      if (member.voter) voters.push_back(member.id);
+  }
+  std::vector<policies::cluster::seen_peer> peers;
+  const auto known = actors::link::load_nodes(config.data_dir + "/roster.json").value_or(actors::node_list{});
+  for (const auto& peer : client.request<link_views>(links, actors::status_atom::value).value_or(link_views())) {
+    const bool control_plane =
+        std::any_of(known.begin(), known.end(), [&](auto& node) { return node.id == peer.node && node.control_plane; });
+    peers.push_back({peer.node, peer.name, peer.address, control_plane, peer.up, peer.error});
+  }
+  return policies::cluster::awaited_nodes(config.node_id, voters, peers);
+}
+
+void hand_over(caf::actor_system& system, const actors::directory::directory_actor& directory) {
+  blocking_client client(system, directory, std::chrono::milliseconds(1'200));
+  hand_over_shard(client, 0);
+  const auto all = client.request<actors::shared<actors::shards::shards_status>>(
+      client.look_up(std::string(actors::shards::shards_role)), actors::status_atom::value);
+  if (!all || !*all) return;
+  for (const auto& [shard, status] : (*all)->members)
+    if (shard != 0 && status.leading) hand_over_shard(client, shard);
+}
+
+void await_actor_exits() {
+  auto living = [] { return actors::probe_table::instance().rows(); };
+  auto all_exit_within = [&](std::chrono::seconds timeout) {
+    auto until = std::chrono::steady_clock::now() + timeout;
+    while (!living().empty() && std::chrono::steady_clock::now() < until)
+      std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    return living().empty();
+  };
+  if (all_exit_within(std::chrono::seconds(3))) return;
+  for (auto& a : living())
+    spdlog::warn("troupe: shutdown waits for actor={} id={} mail={}", a.name, a.id, a.mailbox_depth);
+  if (all_exit_within(std::chrono::seconds(20))) return;
+  // systemd cannot restart a process that hangs, and the store is safe without a clean shutdown.
+  spdlog::error("troupe: shutdown timed out");
+  spdlog::shutdown();
+  std::_Exit(1);
+}
+
+} // namespace troupe::tools

@@ -1,0 +1,161 @@
+#include "policies/api/release.hpp"
+#include "tools/bench/bench.hpp"
+#include "tools/chaos/command.hpp"
+#include "tools/kubectl/program/program.hpp"
+#include "tools/options/command_error.hpp"
+#include "tools/options/command_line.hpp"
+#include "tools/options/commands.hpp"
+#include "tools/options/output.hpp"
+#include "tools/troupe/access_providers.hpp"
+#include "tools/troupe/audit_log.hpp"
+#include "tools/troupe/confidential.hpp"
+#include "tools/troupe/machine.hpp"
+#include "tools/troupe/permissions.hpp"
+#include "tools/troupe/run.hpp"
+#include "tools/troupe/service.hpp"
+#include "tools/troupe/settings.hpp"
+#include "tools/troupe/subcommands.hpp"
+#include "tools/troupe/version.hpp"
+#include <CLI/CLI.hpp>
+#include <cstdlib>
+#include <fmt/format.h>
+#include <memory>
+#include <sys/prctl.h>
+
+namespace troupe::tools {
+
+namespace {
+
+std::string manual_text(const CLI::App& app, bool markdown) {
+  auto commands = described_commands(app);
+  // The page shows root's default, no matter which user generates it.
+  for (auto& c : commands)
+    for (auto& o : c.options)
+      if (o.standard == default_data_dir()) o.standard = "/var/lib/troupe";
+  return markdown ? markdown_reference(commands) : manual_page(commands, program_version());
+}
+
+std::string completion_script(const CLI::App& app, const std::string& shell) {
+  const auto commands = described_commands(app);
+  if (shell == "bash") return bash_completion(commands);
+  return shell == "zsh" ? zsh_completion(commands) : fish_completion(commands);
+}
+
+command_runner declare_references(CLI::App& app) {
+  auto shell = std::make_shared<std::string>();
+  auto* completing = app.add_subcommand("completion", "Print a shell completion script");
+  completing->add_option("SHELL", *shell, "Shell to print the script for")
+      ->required()
+      ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+  completing->footer("Examples:\n  source <(troupe completion bash)\n"
+                     "  troupe completion fish > ~/.config/fish/completions/troupe.fish");
+  auto* printing = app.add_subcommand("manual", "Print the manual page for all commands");
+  auto* markdown = printing->add_flag("--markdown")->description("Print Markdown instead of a man page");
+  printing->footer("Examples:\n  troupe manual | man -l -\n  troupe manual --markdown >commands.md");
+  return [&app, shell, completing, printing, markdown]() -> std::optional<int> {
+    if (*printing)
+      fmt::print("{}", manual_text(app, markdown->count() > 0));
+    else if (!*completing)
+      return std::nullopt;
+    else
+      fmt::print("{}", completion_script(app, *shell));
+    return 0;
+  };
+}
+
+/// A command that starts a node.
+struct start_command {
+  start_command(CLI::App& app, const char* name, const char* what, void (*declare)(CLI::App&, start_settings&))
+      : command(app.add_subcommand(name, what)) {
+    declare(*command, settings);
+    declare_audit_log(*command, settings.cluster);
+    declare_access_providers(*command, settings.cluster.access);
+  }
+  [[nodiscard]] bool chosen() const { return *command && command->get_subcommands().empty(); }
+  void read_file() {
+    if (chosen()) read_settings_file(*command, settings);
+    if (settings.ready_fd >= 0) settings.detach = false; // The background process reads the same file.
+  }
+
+  start_settings settings;
+  CLI::App* command;
+};
+
+/// The help lists the commands in this order.
+std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
+  std::vector<command_runner> runners{
+      declare_node_members(node), declare_down(app, node), declare_token(app),    image::declare(app, local_data_dir()),
+      bench::declare(app),        chaos::declare(app),     inspect::declare(app), declare_dashboard(app)};
+  // These two parse their own arguments. They are declared for the help and the manual.
+  app.add_subcommand("kubectl", "Manage cluster objects with the built-in kubectl")
+      ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");
+  app.add_subcommand("import", "Import manifests, or the objects of another cluster")
+      ->footer("Examples:\n  troupe import -f manifests/ --check\n  troupe import --help");
+  runners.push_back(declare_references(app));
+  runners.push_back(store::declare(app));
+  for (const auto declare : {declare_store_members, declare_store_check, declare_store_shards, declare_store_encryption,
+                             backup::declare_snapshot, backup::declare_recover})
+    runners.push_back(declare(*app.get_subcommand("store")));
+  return runners;
+}
+
+} // namespace
+
+int run_troupe(int argc, char** argv) {
+  std::vector<std::string> arguments(argv, argv + argc);
+  hide_secrets(argc, argv);
+  if (auto code = kubectl::run_if_called(arguments)) {
+    std::fflush(nullptr);
+    std::_Exit(*code); // The destructors of libraries that it has not used take as long as its requests.
+  }
+  keep_files_private();
+  prctl(PR_SET_NAME, "troupe"); // Started through /proc/self/exe it would be "exe".
+  CLI::App app{"Troupe: a Kubernetes-compatible cluster in one binary."};
+  use_readable_help(app);
+  app.require_subcommand(1);
+  const auto version_line = fmt::format("troupe {} (Kubernetes API " TROUPE_KUBERNETES_RELEASE ")", program_version());
+  app.set_version_flag("--version", version_line, "Print the version and exit");
+  app.footer("Examples:\n  troupe up --detach          Start a cluster on this machine\n"
+             "  troupe kubectl get nodes    Use the built-in kubectl\n"
+             "  troupe down                 Stop the cluster and keep its data\n"
+             "  troupe help up              Show the help of a command");
+
+  start_command up(app, "up", "Start a cluster on this machine", declare_up);
+  start_command node(app, "node", "Join this machine to a cluster, or manage nodes", declare_node);
+  start_command service(app, "service", "Run this machine's node as a systemd service", declare_service);
+
+  std::string format = "text";
+  bool as_json = false;
+  auto* version_command = app.add_subcommand("version", "Print the version");
+  version_command->add_flag("--json", as_json, "Print the document that the API serves at /version");
+  declare_output(*version_command, format);
+  version_command->footer("Examples:\n  troupe version\n  troupe version -o yaml");
+
+  const auto runners = declare_subcommands(app, *node.command);
+  try {
+    parse_command_line(app, arguments);
+    for (auto* each : {&up, &node, &service}) each->read_file();
+  } catch (const CLI::ParseError& e) {
+    auto unknown = e.get_exit_code() == 0 ? std::string() : unknown_command(app); // 0: help was asked for.
+    if (unknown.empty()) return app.exit(e);
+    fmt::print(stderr, "{}\n", unknown);
+    return e.get_exit_code();
+  }
+  if (up.chosen() || node.chosen() || service.chosen() || app.got_subcommand("store")) raise_open_file_limit();
+  if (up.chosen()) return run_up(std::move(up.settings), arguments);
+  if (service.chosen()) return run_service(std::move(service.settings), arguments);
+  try {
+    for (const auto& runner : runners)
+      if (const auto status = runner()) return *status;
+  } catch (const command_error& error) {
+    return complain(error.what());
+  }
+  if (node.chosen()) return run_node(std::move(node.settings), arguments);
+  if (as_json || is_document(format))
+    print_document(api::json::parse(version_document()), format);
+  else
+    fmt::print("{}\n", version_line);
+  return 0;
+}
+
+} // namespace troupe::tools
