@@ -1,4 +1,5 @@
 #pragma once
+#include "net/process/fd.hpp"
 #include "storage/backup/reader.hpp"
 #include "tools/bench/progress.hpp"
 #include <cstdint>
@@ -13,7 +14,7 @@ class whole_file {
 public:
   /// The error is a sentence, as below.
   [[nodiscard]] static tl::expected<whole_file, std::string> create(const std::string& path);
-  whole_file(whole_file&& other) noexcept;
+  whole_file(whole_file&& other) noexcept = default;
   whole_file& operator=(whole_file&&) = delete;
   ~whole_file();
 
@@ -25,9 +26,9 @@ public:
   [[nodiscard]] std::string part() const { return path_ + ".part"; }
 
 private:
-  whole_file(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
+  explicit whole_file(std::string path) : path_(std::move(path)) {}
   std::string path_;
-  int fd_ = -1;
+  net::process::fd fd_;
 };
 
 /// Reads a file from its start; it stays open as long as the source lives.

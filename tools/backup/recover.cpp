@@ -57,7 +57,8 @@ std::vector<cluster::node_record> nodes_in(mvcc::state& state) {
   auto found = state.range({.keys = mvcc::key_range::prefix(std::string(cluster::node_records_prefix))});
   if (!found) throw command_error(found.error().detail);
   std::vector<cluster::node_record> out;
-  for (auto& kv : found->kvs) out.push_back(unwrap(cluster::decode_node_record(*kv->value)));
+  for (auto& kv : found->kvs)
+    out.push_back(unwrap(cluster::decode_node_record(*kv->value)));
   return out;
 }
 

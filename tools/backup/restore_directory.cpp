@@ -14,8 +14,8 @@ namespace {
 namespace engine = storage::engine;
 namespace fs = std::filesystem;
 
-tl::expected<storage::mvcc::revision, std::string> fill(storage::backup::reader& from, const std::string& target,
-                                                        const storage::backup::restore_config& config) {
+tl::expected<storage::mvcc::revision, std::string> fill_store(storage::backup::reader& from, const std::string& target,
+                                                              const storage::backup::restore_config& config) {
   auto to = new_store::create(target, config);
   if (!to) return tl::unexpected(to.error());
   if (auto head = from.open(); !head) return tl::make_unexpected(head.error().text());
@@ -72,7 +72,7 @@ tl::expected<storage::mvcc::revision, std::string> restore_directory(storage::ba
   bool existed = fs::exists(target, error);
   if (existed && !fs::is_empty(target, error))
     return tl::make_unexpected(fmt::format("{} is not empty: restore the snapshot into a new directory", target));
-  auto done = fill(from, target, config);
+  auto done = fill_store(from, target, config);
   if (done) return done;
   for (auto& entry : fs::directory_iterator(target, error))
     (void)net::owned::directory(target).remove(entry.path().filename().string());

@@ -1,8 +1,10 @@
 #include "tools/backup/stopped_store.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "storage/raft/encoding.hpp"
+#include "tools/options/command_error.hpp"
 #include <filesystem>
 #include <fmt/format.h>
+#include <functional>
 
 namespace troupe::tools::backup {
 
@@ -15,57 +17,47 @@ using failure = tl::unexpected<std::string>;
 
 constexpr std::size_t read_bytes = 4 << 20;
 
-/// Calls `visit` for the entries from `low` on, to the end of the log; its error ends the walk.
-template <class Visit>
-tl::expected<void, std::string> walk(const storage::log::raft_log& log, raft::log_index low, raft::log_index end,
-                                     Visit visit) {
+/// Calls `visit` for the entries from `low` up to, but not including, `end`.
+void read_log(const storage::log::raft_log& log, raft::log_index low, raft::log_index end,
+              const std::function<void(const raft::entry&)>& visit) {
   while (low < end) {
-    auto some = log.read(low, end, read_bytes);
-    if (!some) return failure(fmt::format("entry {} of the log can't be read", low.value));
-    for (auto& e : *some)
-      if (tl::expected<void, std::string> ok = visit(e); !ok) return ok;
-    low = some->back().index + 1;
+    auto entries = log.read(low, end, read_bytes);
+    if (!entries) throw command_error(fmt::format("entry {} of the log can't be read", low.value));
+    for (auto& entry : *entries) visit(entry);
+    low = entries->back().index + 1;
   }
-  return {};
 }
 
-/// The last entry that is known to be committed. The member that decides alone commits by writing; all others, also who
-/// follows such a one, know what their hard state says.
-tl::expected<raft::log_index, std::string> committed(const storage::log::raft_log& log, raft::server_id own) {
+/// Returns the last committed entry. A sole voter commits by writing. Any other member knows only its hard state.
+raft::log_index committed(const storage::log::raft_log& log, raft::server_id own) {
   auto members = log.snapshot().members;
-  auto ok = walk(log, std::max(log.first_index(), log.snapshot().index + 1), log.last_index() + 1,
-                 [&](const raft::entry& e) -> tl::expected<void, std::string> {
-                   if (e.kind != raft::entry_kind::configuration) return {};
-                   auto decoded = raft::decode_configuration(e.view());
-                   if (!decoded) return failure(fmt::format("entry {} does not decode", e.index.value));
-                   members = *decoded;
-                   return {};
-                 });
-  if (!ok) return tl::unexpected(ok.error());
+  read_log(log, std::max(log.first_index(), log.snapshot().index + 1), log.last_index() + 1, [&](const raft::entry& e) {
+    if (e.kind != raft::entry_kind::configuration) return;
+    auto decoded = raft::decode_configuration(e.view());
+    if (!decoded) throw command_error(fmt::format("entry {} does not decode", e.index.value));
+    members = *decoded;
+  });
   bool alone = members.voters == std::vector{own} && !members.joint();
   return alone ? log.last_index() : std::max(log.hard().commit, log.snapshot().index);
 }
 
-tl::expected<void, std::string> apply_rest(actors::store::shard_files& files, std::uint64_t own) {
-  auto upto = committed(*files.log, {own});
-  if (!upto) return tl::unexpected(upto.error());
+tl::expected<void, std::string> apply_rest(actors::store::shard_files& files, std::uint64_t own) try {
+  const auto last = committed(*files.log, {own});
   auto& state = *files.state;
-  auto ok = walk(*files.log, raft::log_index{state.applied_index()} + 1, *upto + 1,
-                 [&](const raft::entry& e) -> tl::expected<void, std::string> {
-                   if (e.kind != raft::entry_kind::command) {
-                     state.skip(e.index.value, e.term.value);
-                     return {};
-                   }
-                   auto command = mvcc::decode_command(e.view());
-                   if (!command) return failure(fmt::format("entry {} does not decode", e.index.value));
-                   auto out = state.apply(e.index.value, e.term.value, *command);
-                   if (!out.answer && out.answer.error().code == mvcc::errc::storage)
-                     return failure(out.answer.error().detail);
-                   return {};
-                 });
-  if (!ok) return ok;
-  if (auto done = state.commit(); !done) return failure(done.error().text());
+  read_log(*files.log, raft::log_index{state.applied_index()} + 1, last + 1, [&](const raft::entry& e) {
+    if (e.kind != raft::entry_kind::command) {
+      state.skip(e.index.value, e.term.value);
+      return;
+    }
+    auto command = mvcc::decode_command(e.view());
+    if (!command) throw command_error(fmt::format("entry {} does not decode", e.index.value));
+    auto out = state.apply(e.index.value, e.term.value, *command);
+    if (!out.answer && out.answer.error().code == mvcc::errc::storage) throw command_error(out.answer.error().detail);
+  });
+  unwrap(state.commit());
   return {};
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 /// The view looks into the files: they stay open until it is gone.

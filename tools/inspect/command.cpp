@@ -1,8 +1,8 @@
 #include "policies/diagnostics/inspector/rates.hpp"
 #include "tools/inspect/settings.hpp"
 #include "tools/options/output.hpp"
+#include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/subcommands.hpp"
-#include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 namespace troupe::tools::inspect {
@@ -36,9 +36,8 @@ void add_node(CLI::App* c, const settings_ptr& s) {
 
 void add_sampling(CLI::App* c, const settings_ptr& s) {
   add_node(c, s);
-  c->add_option("--interval", s->interval_seconds, "Sampling interval for rates, in seconds")
-      ->check(CLI::Range(interval_min, interval_max))
-      ->capture_default_str();
+  add_with_default(*c, "--interval", s->interval_seconds, "Sampling interval for rates, in seconds",
+                   CLI::Range(interval_min, interval_max));
   c->add_flag("--all", s->all, "Include the inspector's own actors");
 }
 
@@ -48,7 +47,7 @@ CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
                 "  troupe inspect top --rounds 1 --rows 5 -o json");
   add_sampling(c, s);
   std::vector<std::string> keys(std::begin(policies::inspection::sort_keys), std::end(policies::inspection::sort_keys));
-  c->add_option("--sort", s->sort, "Column to sort by")->check(CLI::IsMember(keys))->capture_default_str();
+  add_with_default(*c, "--sort", s->sort, "Column to sort by", CLI::IsMember(keys));
   c->add_option("--rows", s->rows, "Maximum number of rows, or 0 for all");
   c->add_option("--rounds", s->rounds, "Number of updates before exiting, or 0 to run until interrupted");
   return c;
@@ -75,9 +74,9 @@ CLI::App* add_trace(CLI::App& to, const settings_ptr& s) {
                 "Show only messages to actors with this role, name or kind, such as scheduler or informer/pods");
   c->add_option("--type", s->type, "Show only messages whose type contains this text");
   c->add_option("--object", s->object, "Show only messages about this object, given as NAMESPACE/NAME or NAME");
-  c->add_option("--limit", s->limit, "Maximum messages per second per node. Further messages are dropped and counted")
-      ->check(CLI::Range(1, 3'000))
-      ->capture_default_str();
+  add_with_default(*c, "--limit", s->limit,
+                   "Maximum messages per second per node. Further messages are dropped and counted",
+                   CLI::Range(1, 3'000));
   c->add_option("--for", s->for_seconds, "Duration in seconds, or 0 to run until interrupted")
       ->check(CLI::Range(0.0, interval_max));
   return c;
@@ -109,18 +108,16 @@ command_runner declare(CLI::App& app) {
   auto* actor = add_order(*inspect, s, "actor", "Show the statistics and state of one actor", " -o json");
   auto* restart = add_order(*inspect, s, "restart", "Restart a supervised actor");
   auto* pause = add_order(*inspect, s, "pause", "Pause an actor's message processing for a limited time");
-  pause->add_option("--seconds", s->pause_seconds, "Maximum duration of the pause, in seconds")
-      ->check(CLI::Range(1, 600))
-      ->capture_default_str();
+  add_with_default(*pause, "--seconds", s->pause_seconds, "Maximum duration of the pause, in seconds",
+                   CLI::Range(1, 600));
   auto* resume = add_order(*inspect, s, "resume", "Resume a paused actor");
   auto* drain = add(*inspect, s, "drain", "Move the messages in an actor's mailbox to a file",
                     "  troupe inspect drain 17 --node host2 --out mailbox.jsonl");
   drain->add_option("id", s->actor, "Actor ID, as shown by 'troupe inspect tree'")->required();
   add_node(drain, s);
   drain->add_option("--out", s->out, "File to create. It gets one line of JSON per message")->required();
-  drain->add_option("--max", s->messages_max, "Maximum number of messages to move. The actor processes the rest")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
+  add_with_default(*drain, "--max", s->messages_max, "Maximum number of messages to move. The actor processes the rest",
+                   CLI::PositiveNumber);
   auto* trace = add_trace(*inspect, s);
   auto* level = add(*inspect, s, "log-level", "Change the log level of running nodes",
                     "  troupe inspect log-level debug --node host2\n  troupe inspect log-level info");
@@ -131,7 +128,7 @@ command_runner declare(CLI::App& app) {
   add_node(store, s);
   auto* snapshot = add(*inspect, s, "snapshot", "Flush the store's state to disk and truncate the Raft log",
                        "  troupe inspect snapshot\n  troupe inspect snapshot --shard 1 --node host2");
-  snapshot->add_option("--shard", s->shard, "Shard number")->capture_default_str();
+  add_with_default(*snapshot, "--shard", s->shard, "Shard number");
   add_node(snapshot, s);
   auto* why =
       add_object(*inspect, s, "why", "Explain why a pod is pending, a deletion is stuck or a rollout does not finish",

@@ -3,18 +3,13 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/ioctl.h>
-#include <termios.h>
 #include <unistd.h>
 
 namespace troupe::tools::inspect {
 
-struct screen::before {
-  termios settings{};
-};
-
-screen::screen() : before_(std::make_unique<before>()) {
-  tcgetattr(STDIN_FILENO, &before_->settings);
-  auto raw = before_->settings;
+screen::screen() {
+  tcgetattr(STDIN_FILENO, &before_);
+  auto raw = before_;
   raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO | ISIG);
   tcsetattr(STDIN_FILENO, TCSANOW, &raw);
   fmt::print("\033[?1049h\033[?25l"); // The other screen, without a cursor.
@@ -23,7 +18,7 @@ screen::screen() : before_(std::make_unique<before>()) {
 screen::~screen() {
   fmt::print("\033[?25h\033[?1049l");
   std::fflush(stdout);
-  tcsetattr(STDIN_FILENO, TCSANOW, &before_->settings);
+  tcsetattr(STDIN_FILENO, TCSANOW, &before_);
 }
 
 std::unique_ptr<screen> screen::open() {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <termios.h>
 
 namespace troupe::tools::inspect {
 
@@ -23,8 +24,7 @@ public:
 
 private:
   screen();
-  struct before;
-  std::unique_ptr<before> before_;
+  termios before_{};
 };
 
 /// Of the terminal that standard output is; 0 if it is none.

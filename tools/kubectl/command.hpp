@@ -7,8 +7,8 @@ struct command {
   std::string_view name;     ///< "create secret generic"; other names of its last word follow behind "|"
   std::string_view operands; ///< as the help shows them; with "-- " if what follows that is not an operand
   std::string_view summary;
-  std::string_view examples;           ///< lines, without "kubectl" and the name
-  std::string_view flags;              ///< keys of `flag_table.cpp`, or of its groups, with spaces between them
+  std::string_view examples;       ///< lines, without "kubectl" and the name
+  std::string_view flags;          ///< keys of `flag_table.cpp`, or of its groups, with spaces between them
   void (*run)(session&) = nullptr; ///< null: it only has commands below it
 
   [[nodiscard]] std::string full_name() const { return cut(name, "|").first; }

@@ -1,4 +1,5 @@
 #include "tools/options/text_file.hpp"
+#include "net/process/fd.hpp"
 #include "policies/api/documents/encoding.hpp"
 #include <cerrno>
 #include <cstring>
@@ -22,16 +23,13 @@ template <class Decode> tl::expected<std::string, std::string> read_as(const std
 
 tl::expected<std::string, std::string> read_bytes(const std::string& path, std::size_t most) {
   auto failed = [&] { return tl::make_unexpected(fmt::format("{}: {}", path, std::strerror(errno))); };
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return failed();
+  const net::process::fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) return failed();
   std::string out;
   char piece[64 << 10];
   ssize_t n = 0;
-  while (out.size() <= most && ((n = ::read(file, piece, sizeof piece)) > 0 || (n < 0 && errno == EINTR)))
+  while (out.size() <= most && ((n = ::read(file.number(), piece, sizeof piece)) > 0 || (n < 0 && errno == EINTR)))
     if (n > 0) out.append(piece, static_cast<std::size_t>(n));
-  const int error = errno;
-  ::close(file);
-  errno = error;
   if (n < 0) return failed();
   if (out.size() > most) return tl::make_unexpected(fmt::format("{}: the file is larger than {} bytes", path, most));
   return out;

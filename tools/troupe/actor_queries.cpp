@@ -95,8 +95,8 @@ node_readiness check_node_readiness(caf::actor_system& system, const actors::dir
   apiserver::call call =
       *apiserver::get(apiserver::node(config.node_name), {"", "v1", "nodes"}, {"", config.node_name});
   call.query["resourceVersion"] = "0";
-  const auto response =
-      client.request<actors::shared<apiserver::reply>>(server, actors::call_atom::value, actors::share(std::move(call)));
+  const auto response = client.request<actors::shared<apiserver::reply>>(server, actors::call_atom::value,
+                                                                         actors::share(std::move(call)));
   if (!response) return {"the API server does not respond", true};
   const auto& reply = *response;
   if (reply->ok() && reply->object) return readiness_from_status(reply->object->status());

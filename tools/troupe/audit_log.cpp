@@ -12,16 +12,13 @@ void declare_audit_log(CLI::App& app, actors::cluster::cluster_config& c) {
   group.add("--audit-policy-file", "FILE", c.audit_policy_file,
             "Audit policy (audit.k8s.io/v1) that selects the requests to log (default: no audit log)");
   group.add("--audit-log-path", "FILE", c.audit_log_path, "File to write audit events to, or - for standard output");
-  group.add("--audit-log-maxsize", "MEGABYTES", c.audit_log_maxsize, "Size at which the log is rotated; 0 means never")
-      ->check(CLI::Range(std::int64_t{0}, most))
-      ->capture_default_str();
-  group.add("--audit-log-maxage", "DAYS", c.audit_log_maxage, "How long to keep rotated logs; 0 means no limit")
-      ->check(CLI::Range(std::int64_t{0}, std::int64_t{36'500}))
-      ->capture_default_str();
-  group
-      .add("--audit-log-maxbackup", "COUNT", c.audit_log_maxbackup, "Number of rotated logs to keep; 0 means no limit")
-      ->check(CLI::Range(std::int64_t{0}, most))
-      ->capture_default_str();
+  group.add_with_default("--audit-log-maxsize", "MEGABYTES", c.audit_log_maxsize,
+                         "Size at which the log is rotated; 0 means never", CLI::Range(std::int64_t{0}, most));
+  group.add_with_default("--audit-log-maxage", "DAYS", c.audit_log_maxage,
+                         "How long to keep rotated logs; 0 means no limit",
+                         CLI::Range(std::int64_t{0}, std::int64_t{36'500}));
+  group.add_with_default("--audit-log-maxbackup", "COUNT", c.audit_log_maxbackup,
+                         "Number of rotated logs to keep; 0 means no limit", CLI::Range(std::int64_t{0}, most));
   group.add_function<std::string>(
            "--audit-log-format", "FORMAT", [](const std::string&) {}, "Format of audit events")
       ->check(CLI::IsMember({"json"}))

@@ -3,6 +3,7 @@
 #include "net/http/target.hpp"
 #include "net/websocket/handshake.hpp"
 #include "net/websocket/session.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/dashboard/site.hpp"
 #include <algorithm>
 #include <array>
@@ -100,15 +101,8 @@ dashboard_proxy::dashboard_proxy(std::shared_ptr<net::http::client> server, std:
 
 bool dashboard_proxy::is_ours(const net::http::request& r) const {
   auto wanted = cookie_of(r, key_);
-  std::string_view rest = r.fields.find("cookie");
-  while (!rest.empty()) {
-    auto end = std::min(rest.find(';'), rest.size());
-    auto each = rest.substr(0, end);
-    while (each.starts_with(' '))
-      each.remove_prefix(1);
-    if (each == wanted) return true;
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
+  for (auto cookie : text::split(r.fields.find("cookie"), ';'))
+    if (cookie.substr(std::min(cookie.find_first_not_of(' '), cookie.size())) == wanted) return true;
   return false;
 }
 

@@ -2,9 +2,18 @@
 #include <CLI/CLI.hpp>
 #include <cctype>
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace troupe::tools {
+
+/// Adds an option whose current value the help shows as the default.
+template <class T>
+CLI::Option* add_with_default(CLI::App& command, const std::string& flag, T& to, const std::string& help,
+                              const std::optional<CLI::Validator>& check = std::nullopt) {
+  auto* option = command.add_option(flag, to, help)->capture_default_str();
+  return check ? option->check(*check) : option;
+}
 
 /// Declares flags under one heading of the help. Each flag gets its variable: --api-port has TROUPE_API_PORT.
 class flag_group {
@@ -15,6 +24,11 @@ public:
   template <class T>
   CLI::Option* add(const std::string& flag, const std::string& value, T& to, const std::string& help) const {
     return finish(command_.add_option(flag, to, help))->type_name(value);
+  }
+  template <class T>
+  CLI::Option* add_with_default(const std::string& flag, const std::string& value, T& to, const std::string& help,
+                                const std::optional<CLI::Validator>& check = std::nullopt) const {
+    return finish(tools::add_with_default(command_, flag, to, help, check))->type_name(value);
   }
   template <class T = std::string>
   CLI::Option* add_function(const std::string& flag, const std::string& value,

@@ -4,7 +4,7 @@
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "tools/options/shell_word.hpp"
-#include "tools/troupe/data_removal.hpp"
+#include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/machine.hpp"
 #include <cstring>
@@ -311,11 +311,11 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   std::error_code error;
   fs::create_directories(data_dir, error);
   auto file = data_dir + "/lock";
-  int fd = open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  net::process::fd lock(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
+  const int fd = lock.number();
   if (fd < 0) return tl::make_unexpected(fmt::format("cannot open {}: {}", file, std::strerror(errno)));
   fchmod(fd, 0644); // `troupe status` of other users asks it.
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-    close(fd);
     auto pid = running_in(data_dir);
     return tl::make_unexpected(
         fmt::format("a cluster is running in {} (process {}); to restart the node and keep its pods running, send "
@@ -324,29 +324,17 @@ tl::expected<data_dir_lock, std::string> data_dir_lock::take(const std::string& 
   }
   auto text = std::to_string(getpid()) + "\n";
   // Overwriting keeps the file's block, which a full disk would not give back.
-  if (pwrite(fd, text.data(), text.size(), 0) < 0 || ftruncate(fd, static_cast<off_t>(text.size())) != 0) {
-    close(fd);
+  if (pwrite(fd, text.data(), text.size(), 0) < 0 || ftruncate(fd, static_cast<off_t>(text.size())) != 0)
     return tl::make_unexpected(fmt::format("cannot write {}: {}", file, std::strerror(errno)));
-  }
-  return data_dir_lock(fd);
-}
-
-data_dir_lock::data_dir_lock(data_dir_lock&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-data_dir_lock::~data_dir_lock() {
-  if (fd_ >= 0) close(fd_);
+  return data_dir_lock(std::move(lock));
 }
 
 std::optional<pid_t> running_in(const std::string& data_dir) {
-  auto file = data_dir + "/lock";
-  int fd = open(file.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return std::nullopt;
-  std::optional<pid_t> out;
-  if (flock(fd, LOCK_SH | LOCK_NB) != 0) {
-    char text[32] = {};
-    if (read(fd, text, sizeof text - 1) > 0) out = static_cast<pid_t>(std::atol(text));
-  }
-  close(fd);
-  return out;
+  const net::process::fd lock(open((data_dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  if (!lock || flock(lock.number(), LOCK_SH | LOCK_NB) == 0) return std::nullopt;
+  char text[32] = {};
+  if (read(lock.number(), text, sizeof text - 1) <= 0) return std::nullopt;
+  return static_cast<pid_t>(std::atol(text));
 }
 
 } // namespace troupe::tools

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/cluster/assembly/config.hpp"
+#include "net/process/fd.hpp"
 #include "policies/api/json.hpp"
 #include <optional>
 #include <string>
@@ -33,13 +34,10 @@ prepare_node(actors::cluster::cluster_config wanted);
 class data_dir_lock {
 public:
   [[nodiscard]] static tl::expected<data_dir_lock, std::string> take(const std::string& data_dir);
-  data_dir_lock(data_dir_lock&& other) noexcept;
-  data_dir_lock& operator=(data_dir_lock&&) = delete;
-  ~data_dir_lock();
 
 private:
-  explicit data_dir_lock(int fd) : fd_(fd) {}
-  int fd_;
+  explicit data_dir_lock(net::process::fd file) : file_(std::move(file)) {}
+  net::process::fd file_;
 };
 
 /// The program that holds the lock of a data directory; empty if none runs.

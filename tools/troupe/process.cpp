@@ -22,14 +22,14 @@
 #include "actors/metrics/load.hpp"
 #include "actors/store/interface/stores.hpp"
 #include "net/certificates/random.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/access_providers.hpp"
 #include "tools/troupe/actor_queries.hpp"
-#include "tools/troupe/api_server.hpp"
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/discovery.hpp"
-#include "tools/troupe/etcd_api.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
+#include "tools/troupe/servers.hpp"
 #include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <atomic>
@@ -87,16 +87,16 @@ struct cluster_process::impl {
   caf::actor root;
   std::atomic<bool> root_ended{false}, removed_from_cluster{false};
 
-  tl::expected<void, std::string> open_store();
+  void open_store();
   [[nodiscard]] actors::store::store_config store_settings() const;
-  tl::expected<void, std::string> open_door(const pki& keys);
+  void open_door(const pki& keys);
   [[nodiscard]] policies::cluster::node_identity identity() const;
   void spawn_links();
   std::function<caf::actor(caf::event_based_actor*)> registrar(const pki& keys);
   actors::supervisor::child_spec backup(const pki& keys);
-  tl::expected<void, std::string> spawn_renewal(const pki& keys);
+  void spawn_renewal(const pki& keys);
   void spawn_server_renewal(const pki& keys);
-  tl::expected<void, std::string> listen(const pki& keys);
+  void listen(const pki& keys);
   apiserver::context_ptr make_context(const pki& keys);
   actors::supervisor::child_spec chaos();
   void spawn(const pki& keys, std::function<void()> ready);
@@ -113,14 +113,12 @@ actors::store::store_config cluster_process::impl::store_settings() const {
   return store;
 }
 
-tl::expected<void, std::string> cluster_process::impl::open_store() {
+void cluster_process::impl::open_store() {
   auto store = store_settings();
   auto opened = actors::store::open_shard(store);
-  if (!opened)
-    return tl::make_unexpected(fmt::format("cannot open the store in {}: {}", store.path, opened.error().text()));
+  if (!opened) throw command_error(fmt::format("cannot open the store in {}: {}", store.path, opened.error().text()));
   files = std::move(*opened);
   if (seams) files->log = storage::log::ailing(std::move(files->log), seams->disk);
-  return {};
 }
 
 /// It blocks on the kernel, and stands still with the process that it pauses.
@@ -133,16 +131,10 @@ actors::supervisor::child_spec cluster_process::impl::chaos() {
           }};
 }
 
-tl::expected<void, std::string> cluster_process::impl::listen(const pki& keys) {
-  auto started = serve_api(config, keys, entry);
-  if (!started) return tl::make_unexpected(started.error());
-  server = std::move(*started);
+void cluster_process::impl::listen(const pki& keys) {
+  server = unwrap(serve_api(config, keys, entry));
   config.api_port = server->port();
-  if (config.etcd_listen.empty()) return {};
-  auto serving = serve_etcd_api(config, keys, etcd_entrance);
-  if (!serving) return tl::make_unexpected(serving.error());
-  etcd = std::move(*serving);
-  return {};
+  if (!config.etcd_listen.empty()) etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
 }
 
 apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
@@ -175,7 +167,7 @@ policies::cluster::node_identity cluster_process::impl::identity() const {
   return {config.node_id, config.node_name, config.control_plane};
 }
 
-tl::expected<void, std::string> cluster_process::impl::open_door(const pki& keys) {
+void cluster_process::impl::open_door(const pki& keys) {
   net::link::endpoint_config e;
   e.address = config.link_address;
   e.port = config.link_port;
@@ -187,10 +179,8 @@ tl::expected<void, std::string> cluster_process::impl::open_door(const pki& keys
   // Another new cluster may have taken the usual port since it was found free.
   if (!opened && config.founder && config.link_port_may_differ && std::exchange(e.port, 0) != 0)
     opened = actors::link::transport::open(std::move(e), on_visitor);
-  if (!opened) return tl::make_unexpected(opened.error());
-  outside = std::move(*opened);
+  outside = unwrap(std::move(opened));
   config.link_port = outside->port();
-  return {};
 }
 
 void cluster_process::impl::spawn_links() {
@@ -233,18 +223,16 @@ actors::supervisor::child_spec cluster_process::impl::backup(const pki& keys) {
           }};
 }
 
-tl::expected<void, std::string> cluster_process::impl::spawn_renewal(const pki& keys) {
-  auto c = renewal_of(config);
-  if (!c) return tl::make_unexpected(c.error());
-  c->use = [this, minder = links, ca = keys.authority_pem](const net::certificates::credential& fresh) {
+void cluster_process::impl::spawn_renewal(const pki& keys) {
+  auto c = unwrap(renewal_of(config));
+  c.use = [this, minder = links, ca = keys.authority_pem](const net::certificates::credential& fresh) {
     if (kubelet_server)
       if (auto context = api_context(fresh, ca)) kubelet_server->use(std::move(*context));
     actors::notify(minder, actors::link::renew_atom::value,
                    net::link::credential{fresh.certificate_pem, fresh.key.private_pem(), ca});
   };
-  c->removed = [this] { removed_from_cluster = true; };
-  services->own(system->spawn(actors::join::renewal, env, std::move(*c)));
-  return {};
+  c.removed = [this] { removed_from_cluster = true; };
+  services->own(system->spawn(actors::join::renewal, env, std::move(c)));
 }
 
 void cluster_process::impl::spawn_server_renewal(const pki& keys) {
@@ -308,7 +296,7 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
 
 tl::expected<std::unique_ptr<cluster_process>, std::string>
 cluster_process::start(cluster_config config, const pki& keys, std::function<void()> ready,
-                       std::optional<net::discovery::keys> discovery, std::shared_ptr<actors::chaos::seams> seams) {
+                       std::optional<net::discovery::keys> discovery, std::shared_ptr<actors::chaos::seams> seams) try {
   auto i = std::make_unique<impl>();
   i->discovery = std::move(discovery);
   i->seams = std::move(seams);
@@ -317,24 +305,22 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   i->env = actors::environment::production();
   if (i->seams) i->env = actors::chaos::with_wrong_clock(i->env, i->seams);
   if (i->config.control_plane) {
-    auto audit = open_audit_log(i->config, i->env);
-    if (!audit) return tl::make_unexpected(audit.error());
-    i->audit = std::move(*audit);
-    auto providers = read_access_providers(i->config.access);
-    if (!providers) return tl::make_unexpected(providers.error());
-    i->providers = std::move(*providers);
-    if (auto ok = i->open_store(); !ok) return tl::make_unexpected(ok.error());
-    if (auto ok = i->listen(keys); !ok) return tl::make_unexpected(ok.error());
+    i->audit = unwrap(open_audit_log(i->config, i->env));
+    i->providers = unwrap(read_access_providers(i->config.access));
+    i->open_store();
+    i->listen(keys);
   }
-  if (auto ok = i->open_door(keys); !ok) return tl::make_unexpected(ok.error());
+  i->open_door(keys);
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);
   i->system = std::make_unique<caf::actor_system>(i->system_settings);
   i->directory = i->system->spawn(actors::directory::directory);
   i->spawn_links();
-  if (auto ok = i->spawn_renewal(keys); !ok) return tl::make_unexpected(ok.error());
+  i->spawn_renewal(keys);
   if (i->config.control_plane) i->spawn_server_renewal(keys);
   i->spawn(keys, std::move(ready));
   return std::unique_ptr<cluster_process>(new cluster_process(std::move(i)));
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
 }
 
 cluster_process::cluster_process(std::unique_ptr<impl> i) : impl_(std::move(i)) {}

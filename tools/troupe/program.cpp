@@ -1,7 +1,6 @@
 #include "policies/api/release.hpp"
 #include "tools/bench/bench.hpp"
 #include "tools/chaos/command.hpp"
-#include "tools/kubectl/program/program.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/options/commands.hpp"
@@ -9,10 +8,9 @@
 #include "tools/troupe/access_providers.hpp"
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/confidential.hpp"
+#include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/machine.hpp"
-#include "tools/troupe/permissions.hpp"
 #include "tools/troupe/run.hpp"
-#include "tools/troupe/service.hpp"
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include "tools/troupe/version.hpp"
@@ -134,7 +132,8 @@ int run_troupe(int argc, char** argv) {
   const auto runners = declare_subcommands(app, *node.command);
   try {
     parse_command_line(app, arguments);
-    for (auto* each : {&up, &node, &service}) each->read_file();
+    for (auto* each : {&up, &node, &service})
+      each->read_file();
   } catch (const CLI::ParseError& e) {
     auto unknown = e.get_exit_code() == 0 ? std::string() : unknown_command(app); // 0: help was asked for.
     if (unknown.empty()) return app.exit(e);

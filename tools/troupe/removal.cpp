@@ -4,7 +4,6 @@
 #include "policies/api/time.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/background.hpp"
-#include "tools/troupe/down.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/run.hpp"

@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 /// What a node does that was taken out of its cluster: it ends, and its pods with it. That it learned so is kept in
 /// `<data-dir>/removed.json`, for `troupe status` and for the next start.
@@ -32,5 +33,9 @@ int turned_away(const start_settings& settings, const std::string& why);
 /// The parts of the actor `standing` that a process needs.
 [[nodiscard]] actors::join::standing_config standing_of(const actors::cluster::cluster_config& config,
                                                         std::function<void()> removed);
+
+/// Kills the pods of a stopped node and removes its mounts, cgroups and network setup; with `purge` also its images and
+/// pod directories. Returns a description of each item that could not be removed.
+[[nodiscard]] std::vector<std::string> clear_machine(const actors::cluster::cluster_config& config, bool purge);
 
 } // namespace troupe::tools

@@ -3,6 +3,7 @@
 #include "tools/troupe/settings.hpp"
 #include <chrono>
 #include <string>
+#include <sys/types.h>
 #include <vector>
 
 /// How a process of a cluster is started and runs until it is told to end: what `troupe up` and `troupe node` share.
@@ -29,5 +30,15 @@ void set_up_logging(const start_settings& settings);
 
 /// `troupe node`: joins a cluster if the data directory belongs to none yet, and runs this node until a signal ends it.
 int run_node(start_settings settings, const std::vector<std::string>& arguments);
+
+/// `troupe service`: starts whatever belongs into the data directory and runs until a signal ends it; the exit status.
+/// A node that was started by hand ends, and its containers run on in this one's care.
+[[nodiscard]] int run_service(start_settings settings, const std::vector<std::string>& arguments);
+
+/// Tells systemd to stop the unit that runs the node of an instance, if one does; waits for its end.
+void stop_unit(const std::string& instance);
+
+/// Stops the process if it still holds the lock of the data directory, with SIGKILL if necessary. False if it remains.
+[[nodiscard]] bool stop_process(pid_t pid, const std::string& data_dir);
 
 } // namespace troupe::tools

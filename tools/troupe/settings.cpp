@@ -85,8 +85,7 @@ void declare_common_flags(CLI::App& app, start_settings& s) {
   const flag_group group(app, "Options");
   s.cluster.data_dir = default_data_dir();
   app.add_flag("--detach", s.detach, "Run in the background and return when the node is ready");
-  group.add("--data-dir", "DIR", s.cluster.data_dir, "Directory for the node's state, images and volumes")
-      ->capture_default_str();
+  group.add_with_default("--data-dir", "DIR", s.cluster.data_dir, "Directory for the node's state, images and volumes");
   group.add("--config", "FILE", s.config_file, "YAML file that maps flag names to values");
   group.add("--kubeconfig", "FILE", s.kubeconfig,
             "Kubeconfig to merge the admin context into, in addition to <data-dir>/kubeconfig");
@@ -111,13 +110,12 @@ void declare_join_flags(CLI::App& app, start_settings& s) {
                          "Join token from 'troupe token create', or - to read it from standard input");
   group.add("--join-file", "FILE", s.join_file, "File that contains the join token; it must not be world-readable")
       ->excludes(join);
-  group.add("--roles", "ROLES", s.roles, "Roles of the node: worker, control-plane, or control-plane,worker")
-      ->capture_default_str();
+  group.add_with_default("--roles", "ROLES", s.roles,
+                         "Roles of the node: worker, control-plane, or control-plane,worker");
   group.add_switch("--discover", s.discover,
                    "Find the cluster on the LAN with the discovery secret and join as a worker");
-  group.add("--discover-seconds", "SECONDS", s.discover_s, "How long to search for the cluster")
-      ->check(CLI::Range(1, 86'400))
-      ->capture_default_str();
+  group.add_with_default("--discover-seconds", "SECONDS", s.discover_s, "How long to search for the cluster",
+                         CLI::Range(1, 86'400));
 }
 
 void declare_network_flags(CLI::App& app, actors::cluster::requested_network& c) {
@@ -157,15 +155,12 @@ void declare_listener_flags(CLI::App& app, start_settings& s) {
   group.add("--api-port", "PORT", c.api_port, "Port of the Kubernetes API; 0 picks a free port")->capture_default_str();
   group.add("--api-address", "IP", c.api_address, "Address that the Kubernetes API listens on")->capture_default_str();
   group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
-  group
-      .add("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
-           "Timeout for a connection to an unresponsive node; increase it on lossy networks")
-      ->check(CLI::Range(1'500, 60'000))
-      ->capture_default_str();
-  group.add("--ingress-http-port", "PORT", c.ingress_http_port, "HTTP port for Ingresses; 0 disables it")
-      ->capture_default_str();
-  group.add("--ingress-https-port", "PORT", c.ingress_https_port, "HTTPS port for Ingresses; 0 disables it")
-      ->capture_default_str();
+  group.add_with_default("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
+                         "Timeout for a connection to an unresponsive node; increase it on lossy networks",
+                         CLI::Range(1'500, 60'000));
+  group.add_with_default("--ingress-http-port", "PORT", c.ingress_http_port, "HTTP port for Ingresses; 0 disables it");
+  group.add_with_default("--ingress-https-port", "PORT", c.ingress_https_port,
+                         "HTTPS port for Ingresses; 0 disables it");
   group.add("--etcd-listen", "ADDRESS", c.etcd_listen, "HOST:PORT to serve the etcd API on (default: disabled)");
   group.add("--discovery-secret-file", "FILE", s.discovery_secret_file,
             "File with the output of 'troupe token discovery-secret', which enables discovery on the LAN. "
@@ -199,18 +194,13 @@ void declare_pod_flags(CLI::App& app, cluster_config& c) {
 
 void declare_image_flags(CLI::App& app, cluster_config& c) {
   const flag_group group(app, "Images");
-  group
-      .add("--image-gc-high-threshold", "PERCENT", c.image_gc_high,
-           "Disk usage above which unused images are deleted; 100 disables image garbage collection")
-      ->check(CLI::Range(0, 100))
-      ->capture_default_str();
-  group
-      .add("--image-gc-low-threshold", "PERCENT", c.image_gc_low, "Disk usage at which image garbage collection stops")
-      ->check(CLI::Range(0, 100))
-      ->capture_default_str();
-  group.add("--max-parallel-image-pulls", "COUNT", c.image_pulls_max, "Maximum number of concurrent image pulls")
-      ->check(CLI::Range(1, 100))
-      ->capture_default_str();
+  group.add_with_default("--image-gc-high-threshold", "PERCENT", c.image_gc_high,
+                         "Disk usage above which unused images are deleted; 100 disables image garbage collection",
+                         CLI::Range(0, 100));
+  group.add_with_default("--image-gc-low-threshold", "PERCENT", c.image_gc_low,
+                         "Disk usage at which image garbage collection stops", CLI::Range(0, 100));
+  group.add_with_default("--max-parallel-image-pulls", "COUNT", c.image_pulls_max,
+                         "Maximum number of concurrent image pulls", CLI::Range(1, 100));
   group
       .add("--image-credential-provider-config", "FILE", c.credential_providers_file,
            "CredentialProviderConfig file that lists registry credential plugins")
@@ -226,25 +216,16 @@ void declare_node_failure_flags(CLI::App& app, actors::cluster::node_loss_config
                "How long a node may be unresponsive before it is marked NotReady; use at least 20s");
   add_duration(group, "--node-startup-grace-period", c.startup_grace_ms, false,
                "How long a new node may be unresponsive before it is marked NotReady");
-  group
-      .add("--node-eviction-rate", "RATE", c.eviction_rate,
-           "Rate of pod eviction from failed nodes, in nodes per second per zone; 0 disables eviction")
-      ->check(CLI::NonNegativeNumber)
-      ->capture_default_str();
-  group
-      .add("--secondary-node-eviction-rate", "RATE", c.secondary_eviction_rate,
-           "Eviction rate in a large, unhealthy zone")
-      ->check(CLI::NonNegativeNumber)
-      ->capture_default_str();
-  group
-      .add("--unhealthy-zone-threshold", "FRACTION", c.unhealthy_zone_threshold,
-           "Fraction of NotReady nodes at which a zone is unhealthy; at least 3 nodes must be NotReady")
-      ->check(CLI::Range(0.0, 1.0))
-      ->capture_default_str();
-  group
-      .add("--large-cluster-size-threshold", "COUNT", c.large_cluster_size_threshold,
-           "Number of nodes above which a zone is large; eviction stops in smaller unhealthy zones")
-      ->capture_default_str();
+  group.add_with_default("--node-eviction-rate", "RATE", c.eviction_rate,
+                         "Rate of pod eviction from failed nodes, in nodes per second per zone; 0 disables eviction",
+                         CLI::NonNegativeNumber);
+  group.add_with_default("--secondary-node-eviction-rate", "RATE", c.secondary_eviction_rate,
+                         "Eviction rate in a large, unhealthy zone", CLI::NonNegativeNumber);
+  group.add_with_default("--unhealthy-zone-threshold", "FRACTION", c.unhealthy_zone_threshold,
+                         "Fraction of NotReady nodes at which a zone is unhealthy; at least 3 nodes must be NotReady",
+                         CLI::Range(0.0, 1.0));
+  group.add_with_default("--large-cluster-size-threshold", "COUNT", c.large_cluster_size_threshold,
+                         "Number of nodes above which a zone is large; eviction stops in smaller unhealthy zones");
 }
 
 void declare_cloud_flags(CLI::App& app, actors::cluster::cloud_config& c) {

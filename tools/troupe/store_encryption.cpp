@@ -84,7 +84,8 @@ int run_encryption(const encryption_settings& s, const std::string& action) {
   if (action.empty()) return show_encryption(*cluster, s, unwrap(cluster->get(encryption_path)));
   const json::object request{{"do", action}, {"types", json::array(s.types.begin(), s.types.end())}};
   auto found = unwrap(cluster->post(encryption_path, json::serialize(request)));
-  for (auto& type : types_in(found)) rewrite_type(*cluster, type, !s.json());
+  for (auto& type : types_in(found))
+    rewrite_type(*cluster, type, !s.json());
   if (action == "disable") found = unwrap(cluster->post(encryption_path, R"({"do":"end"})"));
   return show_encryption(*cluster, s, found);
 }

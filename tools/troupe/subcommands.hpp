@@ -2,6 +2,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace CLI {
 class App;
@@ -43,6 +44,12 @@ namespace backup {
 [[nodiscard]] command_runner declare_snapshot(CLI::App& store);
 [[nodiscard]] command_runner declare_recover(CLI::App& store);
 } // namespace backup
+
+namespace kubectl {
+/// Runs the client if the program is called `kubectl`, or its command is `kubectl` or `import`, and gives the exit
+/// status. It needs nothing that the rest of the program sets up.
+[[nodiscard]] std::optional<int> run_if_called(const std::vector<std::string>& program_and_arguments);
+} // namespace kubectl
 
 /// Parses the command line and runs the command. It is outside of main.cpp so that CLI11 is compiled less often.
 [[nodiscard]] int run_troupe(int argc, char** argv);

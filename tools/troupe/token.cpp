@@ -1,10 +1,10 @@
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
 #include "policies/cluster/join/token.hpp"
+#include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/master.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
-#include <CLI/CLI.hpp>
 #include <filesystem>
 #include <fmt/format.h>
 
@@ -100,17 +100,12 @@ command_runner declare_token(CLI::App& app) {
 
   auto* making = command->add_subcommand("create", "Create a join token and print its join string");
   declare_choice(*making, s);
-  making
-      ->add_option("--roles", s->roles,
-                   "Roles that the token allows: worker, control-plane, or both separated by a comma")
-      ->capture_default_str();
-  making
-      ->add_option("--ttl", s->ttl,
-                   "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires")
-      ->capture_default_str();
-  making->add_option("--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit")
-      ->check(CLI::Range(0, 1'000'000))
-      ->capture_default_str();
+  add_with_default(*making, "--roles", s->roles,
+                   "Roles that the token allows: worker, control-plane, or both separated by a comma");
+  add_with_default(*making, "--ttl", s->ttl,
+                   "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
+  add_with_default(*making, "--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit",
+                   CLI::Range(0, 1'000'000));
   making->add_option("--description", s->description, "Description to show in the token list");
   making->footer("The join string is a secret. It is shown once and stored as a hash. A host with the string can join\n"
                  "the cluster. A host that joins the control plane also receives the cluster's keys.\n\n"

@@ -1,4 +1,4 @@
-#include "tools/troupe/permissions.hpp"
+#include "tools/troupe/data_directory.hpp"
 #include <filesystem>
 #include <fstream>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 #include "tests/tools/troupe/server.hpp"
-#include "tools/troupe/api_server.hpp"
 #include "tools/troupe/node_join.hpp"
+#include "tools/troupe/servers.hpp"
 #include <algorithm>
 
 namespace troupe::tools {

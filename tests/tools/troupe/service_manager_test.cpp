@@ -1,4 +1,4 @@
-#include "tools/troupe/service_manager.hpp"
+#include "tools/troupe/background.hpp"
 #include <cstdlib>
 #include <cstring>
 #include <gtest/gtest.h>

@@ -1,16 +1,21 @@
+#include "net/owned/process.hpp"
+#include "net/process/process.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/discovery.hpp"
-#include "tools/troupe/etcd_api.hpp"
 #include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
+#include "tools/troupe/servers.hpp"
+#include <csignal>
 #include <filesystem>
 #include <fmt/format.h>
+#include <fstream>
 #include <sstream>
+#include <unistd.h>
 
 namespace troupe::tools {
 
@@ -89,6 +94,29 @@ void warn_about_ignored_roles(const start_settings& s, const cluster_config& con
                      "run 'troupe node remove {}' and 'troupe node reset', and join again\n", config.node_name);
 }
 
+constexpr int process_limit_ms = 20'000;
+constexpr auto unit_limit = std::chrono::minutes(2); // More than systemd gives it.
+
+/// Gone with a reboot, as the process.
+std::filesystem::path unit_file(const std::string& instance) { return "/run/troupe/" + instance + ".unit"; }
+
+void note_unit(const std::string& instance, const std::string& unit) {
+  auto file = unit_file(instance);
+  std::error_code error;
+  if (unit.empty()) {
+    std::filesystem::remove(file, error);
+    return;
+  }
+  std::filesystem::create_directories(file.parent_path(), error);
+  std::ofstream(file) << unit << "\n";
+}
+
+/// Whether the directory belongs to a node that joined a cluster, or is to.
+bool is_joined_node(const start_settings& s) {
+  auto known = load_instance(s.cluster.data_dir);
+  return known ? !known->founder : s.joins();
+}
+
 } // namespace
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
@@ -124,6 +152,36 @@ int run_up(start_settings s, const std::vector<std::string>& arguments) {
   if (std::filesystem::exists(config->data_dir + "/roster.json"))
     if (auto ok = check_in(*config); !ok) return turned_away(s, ok.error());
   return run_member(s, *config, began);
+}
+
+bool stop_process(pid_t pid, const std::string& data_dir) {
+  const auto node = net::owned::process::verified(pid, [&] { return running_in(data_dir) == pid; });
+  if (!node) return !running_in(data_dir);
+  for (int number : {SIGTERM, SIGKILL}) {
+    node->signal(number);
+    if (node->wait(std::chrono::milliseconds(process_limit_ms))) return true;
+  }
+  return false;
+}
+
+void stop_unit(const std::string& instance) {
+  std::string unit;
+  if (!(std::ifstream(unit_file(instance)) >> unit)) return;
+  auto done = net::process::run({.argv = {"systemctl", "stop", unit}, .limit = unit_limit});
+  // The process is ended all the same.
+  if (!done.ok()) fmt::print(stderr, "troupe: systemctl stop {}: {}\n", unit, done.err);
+  note_unit(instance, "");
+}
+
+int run_service(start_settings s, const std::vector<std::string>& arguments) {
+  auto place = prepare_node(s.cluster);
+  if (!place) return complain(place.error());
+  if (auto other = running_in(place->data_dir)) {
+    fmt::print(stderr, "troupe: taking over from process {}; containers keep running\n", *other);
+    if (!stop_process(*other, place->data_dir)) return complain(fmt::format("process {} did not exit", *other));
+  }
+  note_unit(place->instance, s.unit);
+  return is_joined_node(s) ? run_node(std::move(s), arguments) : run_up(std::move(s), arguments);
 }
 
 } // namespace troupe::tools

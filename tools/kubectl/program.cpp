@@ -1,8 +1,8 @@
-#include "tools/kubectl/program/program.hpp"
 #include "tools/inspect/settings.hpp"
 #include "tools/kubectl/command.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/settings.hpp"
+#include "tools/troupe/subcommands.hpp"
 
 namespace troupe::tools::kubectl {
 

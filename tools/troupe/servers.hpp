@@ -5,12 +5,15 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/kubelet/port.hpp"
+#include "actors/store/etcd/entrance.hpp"
+#include "net/etcd/server.hpp"
 #include "net/http/server.hpp"
 #include "tools/troupe/pki.hpp"
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>
 
+/// The servers of a node: the Kubernetes API, the kubelet's endpoints and the etcd API.
 namespace troupe::tools {
 
 /// Listens for the API as `config` says and hands requests to `entry`. The error is a sentence.
@@ -36,5 +39,20 @@ serve_kubelet(actors::cluster::cluster_config& config, const pki& keys,
                                                           const actors::environment_ptr& env,
                                                           const actors::directory::directory_actor& directory,
                                                           const std::shared_ptr<actors::kubelet_port::entrance>& entry);
+
+/// Returns the reason why this node cannot apply --etcd-listen, or an empty string.
+[[nodiscard]] std::string etcd_refusal(const actors::cluster::cluster_config& config);
+
+/// Listens as `config.etcd_listen` says, with TLS, and hands calls of the cluster's administrators to `entry`. Fills
+/// `config.etcd_url`. The error is a sentence.
+[[nodiscard]] tl::expected<std::unique_ptr<net::etcd::server>, std::string>
+serve_etcd_api(actors::cluster::cluster_config& config, const pki& keys,
+               const std::shared_ptr<actors::etcd::entrance>& entry);
+
+/// The actors that handle the calls of the etcd API.
+[[nodiscard]] actors::supervisor::child_spec etcd_pool(const actors::cluster::cluster_config& config,
+                                                       const actors::environment_ptr& env,
+                                                       const actors::directory::directory_actor& directory,
+                                                       const std::shared_ptr<actors::etcd::entrance>& entry);
 
 } // namespace troupe::tools

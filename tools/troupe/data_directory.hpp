@@ -4,7 +4,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
-/// Deletes all or part of a data directory whose node is stopped.
+/// The entries of a data directory: their permissions, and their deletion while the node is stopped.
 namespace troupe::tools {
 
 /// `troupe node reset` leaves this file in place of cluster.json. It holds the node name, because local
@@ -27,5 +27,15 @@ inline constexpr const char* reset_marker = "reset-node-name";
 
 /// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
 [[nodiscard]] tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config);
+
+/// For the start of every command: files that this process makes are the owner's alone, unless the code that makes them
+/// says otherwise.
+void keep_files_private() noexcept;
+
+/// Closes a node's directories to other users: what pods hold in Secret volumes and write to their logs, the store, and
+/// the state of the runtime. Versions that did not care left them open. Containers do not walk these paths: they see
+/// what is mounted. Only the files that tell others of the node stay readable: cluster.json, lock, and certificates.
+/// Goes on after a file that cannot be closed, and answers the first of these.
+[[nodiscard]] tl::expected<void, std::string> close_directories(const actors::cluster::cluster_config& config);
 
 } // namespace troupe::tools
