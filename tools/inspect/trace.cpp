@@ -125,9 +125,6 @@ int show_trace(const inspect_settings& s) {
   return failed ? 1 : 0;
 }
 
-namespace json = api::json;
-
-
 harvest harvest_of(const json::object& answer, wall::time_point now) {
   harvest out;
   auto* nodes = api::array_at(answer, {"nodes"});

@@ -1,5 +1,4 @@
 #include "tools/store/etcd_service.hpp"
-#include "actors/store/etcd/gateway.hpp"
 #include "net/certificates/certificate.hpp"
 #include <algorithm>
 #include <caf/actor_system.hpp>
@@ -7,38 +6,24 @@
 
 namespace troupe::tools::store {
 
-namespace {
-constexpr auto stop_grace = std::chrono::seconds(2);
-} // namespace
-
-struct etcd_service::impl {
-  std::vector<actors::etcd::worker_actor> workers;
-  std::unique_ptr<actors::etcd::gateway> gateway;
-  std::unique_ptr<net::etcd::server> server;
-
-  ~impl() {
-    if (server) server->stop(stop_grace);
-    for (auto& f : workers)
-      caf::anon_send_exit(f, caf::exit_reason::user_shutdown);
-  }
-};
-
-etcd_service::etcd_service(std::unique_ptr<impl> i) : impl_(std::move(i)) {}
-etcd_service::~etcd_service() = default;
-std::uint16_t etcd_service::port() const noexcept { return impl_->server->port(); }
+etcd_service::~etcd_service() {
+  if (server_) server_->stop(std::chrono::seconds(2));
+  for (auto& worker : workers_)
+    caf::anon_send_exit(worker, caf::exit_reason::user_shutdown);
+}
 
 tl::expected<std::unique_ptr<etcd_service>, std::string>
 etcd_service::start(caf::actor_system& system, const actors::store::local_store_actor& store,
                     const actors::environment_ptr& environment, const actors::etcd::worker_config& worker,
                     const net::etcd::server_config& server, unsigned workers) {
-  auto i = std::make_unique<impl>();
+  auto out = std::make_unique<etcd_service>();
   for (unsigned n = 0; n < std::max(1u, workers); ++n)
-    i->workers.push_back(system.spawn(actors::etcd::etcd_worker, store, environment, worker));
-  i->gateway = std::make_unique<actors::etcd::gateway>(i->workers);
-  auto started = net::etcd::server::start(server, *i->gateway);
+    out->workers_.push_back(system.spawn(actors::etcd::etcd_worker, store, environment, worker));
+  out->gateway_ = std::make_unique<actors::etcd::gateway>(out->workers_);
+  auto started = net::etcd::server::start(server, *out->gateway_);
   if (!started) return tl::make_unexpected(started.error());
-  i->server = std::move(*started);
-  return std::unique_ptr<etcd_service>(new etcd_service(std::move(i)));
+  out->server_ = std::move(*started);
+  return out;
 }
 
 bool is_master(const std::string& certificate_pem) {

@@ -1,9 +1,11 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
+#include "actors/store/etcd/gateway.hpp"
 #include "actors/store/etcd/worker.hpp"
 #include "net/etcd/server.hpp"
 #include <caf/fwd.hpp>
 #include <memory>
+#include <vector>
 
 namespace troupe::tools::store {
 
@@ -18,12 +20,12 @@ public:
         const net::etcd::server_config& server, unsigned workers);
   /// Lets calls under way end for a moment.
   ~etcd_service();
-  [[nodiscard]] std::uint16_t port() const noexcept;
+  [[nodiscard]] std::uint16_t port() const noexcept { return server_->port(); }
 
 private:
-  struct impl;
-  explicit etcd_service(std::unique_ptr<impl> i);
-  std::unique_ptr<impl> impl_;
+  std::vector<actors::etcd::worker_actor> workers_;
+  std::unique_ptr<actors::etcd::gateway> gateway_;
+  std::unique_ptr<net::etcd::server> server_;
 };
 
 /// For `server_config::admits` where the clients of a cluster's CA are not all equal: only members of `system:masters`,

@@ -3,10 +3,11 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/kubelet/node/node_options.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_directory.hpp"
-#include "tools/troupe/host_networks.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/pki.hpp"
 #include <cstring>
 #include <fcntl.h>
 #include <filesystem>
@@ -105,6 +106,15 @@ tl::expected<void, std::string> choose_cluster_network(cluster_config& c) {
   if (!c.requested.domain.empty()) c.domain = c.requested.domain;
   return {};
 }
+
+using actors::cluster::node_options;
+
+constexpr std::pair<std::string_view, std::optional<std::string> node_options::*> saved_lists[] = {
+    {"tlsSANs", &node_options::tls_sans},
+    {"labels", &node_options::labels},
+    {"taints", &node_options::taints},
+    {"systemReserved", &node_options::system_reserved},
+    {"kubeReserved", &node_options::kube_reserved}};
 
 } // namespace
 
@@ -335,6 +345,39 @@ std::optional<pid_t> running_in(const std::string& data_dir) {
   char text[32] = {};
   if (read(lock.number(), text, sizeof text - 1) <= 0) return std::nullopt;
   return static_cast<pid_t>(std::atol(text));
+}
+
+api::json::object encode_options(const node_options& options) {
+  api::json::object out;
+  for (const auto& [key, member] : saved_lists)
+    if (const auto& list = options.*member; list && !list->empty()) out[key] = *list;
+  if (options.max_pods) out["maxPods"] = *options.max_pods;
+  return out;
+}
+
+node_options decode_options(const api::json::object& document) {
+  node_options out;
+  for (const auto& [key, member] : saved_lists)
+    if (document.contains(key)) out.*member = std::string(api::string_at(document, {key}));
+  if (document.contains("maxPods")) out.max_pods = api::int_at(document, {"maxPods"});
+  return out;
+}
+
+tl::expected<void, std::string> update_options(actors::cluster::cluster_config& saved,
+                                               const actors::cluster::cluster_config& given) {
+  using policies::node::parse_node_taints;
+  if (auto conflict = policies::joining::network_conflict(requested_settings(given), settings_of(saved));
+      !conflict.empty())
+    return tl::make_unexpected(std::move(conflict));
+  const auto registered = saved.options.taints.value_or("");
+  if (given.options.taints && parse_node_taints(*given.options.taints) != parse_node_taints(registered))
+    return tl::make_unexpected(fmt::format("--node-taint applies only at a node's first start, when it was \"{}\"; "
+                                           "remove the flag and use 'kubectl taint node {}' instead",
+                                           registered, saved.node_name));
+  for (const auto& [key, member] : saved_lists)
+    if (given.options.*member) saved.options.*member = given.options.*member;
+  if (given.options.max_pods) saved.options.max_pods = given.options.max_pods;
+  return {};
 }
 
 } // namespace troupe::tools

@@ -1,6 +1,9 @@
 #pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "policies/proxy/network/cluster_cidrs.hpp"
 #include <cstdint>
 #include <string>
+#include <vector>
 
 /// What this machine says of itself.
 namespace troupe::tools {
@@ -17,5 +20,11 @@ inline constexpr const char* no_address = "127.0.0.1";
 [[nodiscard]] bool port_is_free(const std::string& address, std::uint16_t port);
 /// Raises the soft limit of open files to the hard limit, but not above the limit of the systemd unit.
 void raise_open_file_limit() noexcept;
+
+/// The routes and addresses of this host, without default routes and without those that Troupe created.
+[[nodiscard]] std::vector<policies::network::used_network> host_networks();
+
+/// Prints a warning for each of the cluster's CIDRs that overlaps a network of this host.
+void warn_about_overlaps(const actors::cluster::cluster_config& config);
 
 } // namespace troupe::tools

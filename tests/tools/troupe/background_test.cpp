@@ -16,7 +16,7 @@ struct listener {
   [[nodiscard]] std::string heard() const {
     std::string out;
     char buffer[512];
-    for (ssize_t n; (n = read(fds[0], buffer, sizeof buffer)) > 0;)
+    for (ssize_t n; (n = ::read(fds[0], buffer, sizeof buffer)) > 0;)
       out.append(buffer, static_cast<std::size_t>(n));
     return out;
   }
