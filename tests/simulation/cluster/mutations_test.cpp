@@ -96,13 +96,17 @@ std::vector<known_bug> known_bugs() {
       {"forgotten_finalizer", bug::forgotten_finalizer,
        with(stormy(crash), [](scenario& s) { s.load.guards.every_ms = 3'000; }), 1, "finalizer"},
       {"double_binding", bug::double_binding,
-       with(stormy({{fault_kind::reset, 3}, {fault_kind::isolate, 1}}, 700, 1'500),
+       // Pods queue up at the scheduler. Their bindings then time out at the API server, and are sent again.
+       with(stormy(crash),
             [](scenario& s) {
               s.cluster.workers = 3;
+              s.load.registers = {};
               s.load.rollouts = {.deployments = 3, .replicas = 6, .every_ms = 1'500};
-              s.schedule.push_back(on(0, s.run_ms, fault_kind::slow, 1, 2, 200));
-              for (std::uint64_t node : {1, 2, 3})
-                s.schedule.push_back(on(0, s.run_ms, fault_kind::slow_actor, node, 0, 300, "informer"));
+              s.random = {};
+              for (std::uint64_t node : {1, 2, 3}) {
+                s.schedule.push_back(on(1'000, 4'000, fault_kind::slow_actor, node, 0, 4'000, "scheduler"));
+                s.schedule.push_back(on(4'900, 7'000, fault_kind::slow_actor, node, 0, 7'000, "apiserver"));
+              }
             }),
        1, "was bound to"},
       {"lost_update", bug::lost_update,
