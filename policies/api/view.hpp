@@ -2,6 +2,7 @@
 #include "policies/api/object.hpp"
 #include "policies/api/quantity.hpp"
 #include "policies/api/time.hpp"
+#include <concepts>
 #include <cstddef>
 #include <iterator>
 #include <optional>
@@ -82,7 +83,8 @@ public:
   view() = default;
   view(const json::object& document) noexcept : document_(&document) {}
   view(const json::object* document) noexcept : document_(document) {}
-  view(const json::value& document) noexcept : document_(document.if_object()) {}
+  /// A template, so that `{{"key", value}}` does not compile: it would become an array, and the view would be empty.
+  template <std::same_as<json::value> Value> view(const Value& document) noexcept : document_(document.if_object()) {}
   view(const json::value* document) noexcept : document_(document ? document->if_object() : nullptr) {}
 
   explicit operator bool() const noexcept { return document_ != nullptr; }

@@ -39,7 +39,7 @@ TEST(expansion, variables_that_double_are_rejected) {
   api::json::array env;
   env.push_back({{"name", "V"}, {"value", "12345678"}});
   env.resize(60, {{"name", "V"}, {"value", "$(V)$(V)"}});
-  const auto result = environment_of(*make_pod(), {{"env", env}}, {}, {});
+  const auto result = environment_of(*make_pod(), api::json::object{{"env", env}}, {}, {});
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error(), R"(the environment is larger than the limit of 6291456 bytes at variable "V")");
 }
@@ -49,8 +49,10 @@ TEST(expansion, imports_count_against_the_limit) {
   const object_source source{.config_map = [&](std::string_view) { return large; }};
   for (auto [list, entry] : {std::pair{"envFrom", R"({"configMapRef":{"name":"c"}})"},
                              {"env", R"({"name":"V","valueFrom":{"configMapKeyRef":{"name":"c","key":"key"}}})"}}) {
-    EXPECT_TRUE(environment_of(*make_pod(), {{list, api::json::array(2, parse_object(entry))}}, source, {}));
-    EXPECT_FALSE(environment_of(*make_pod(), {{list, api::json::array(7, parse_object(entry))}}, source, {}));
+    const api::json::object small{{list, api::json::array(2, parse_object(entry))}};
+    const api::json::object too_large{{list, api::json::array(7, parse_object(entry))}};
+    EXPECT_TRUE(environment_of(*make_pod(), small, source, {}));
+    EXPECT_FALSE(environment_of(*make_pod(), too_large, source, {}));
   }
 }
 
