@@ -21,33 +21,36 @@ include(Generated)
 # A library contains every .cpp file below its SOURCES, so a new file needs no change here. Every build runs
 # tools/cmake/boundaries.py, which checks what each layer and component includes.
 
+# The "hot" libraries have the code that stands out in profiles of `troupe bench api` and `troupe bench hollow`.
+
 troupe_library(text SOURCES policies/text LINKS troupe_abseil)
 
-set(cold_policies
-  policies/api/cli policies/cloud_controller policies/cluster policies/diagnostics policies/runtime
-  policies/apiserver/audit policies/apiserver/authentication policies/apiserver/coverage)
-troupe_library(policies SOURCES policies EXCEPT policies/text ${cold_policies} SEPARATE ${embedding_sources}
-  LINKS cold_policies text Boost::json OpenSSL::Crypto re2 PkgConfig::YAML)
-troupe_library(cold_policies COLD SOURCES ${cold_policies} LINKS policies)
+set(hot_policies policies/api policies/apiserver/managed_fields policies/apiserver/routing)
+set(cold_api policies/api/cel policies/api/cli policies/api/devices policies/api/documents policies/api/storage)
+troupe_library(hot_policies SOURCES ${hot_policies} EXCEPT ${cold_api} SEPARATE policies/api/schema/embedded_tables.cpp
+  LINKS policies)
+troupe_library(policies COLD SOURCES policies ${cold_api} EXCEPT policies/text ${hot_policies}
+  SEPARATE policies/apiserver/authorization/default_roles.cpp
+  LINKS hot_policies text Boost::json OpenSSL::Crypto re2 PkgConfig::YAML)
 
 troupe_library(storage SOURCES storage LINKS text troupe_rocksdb OpenSSL::Crypto)
 
+set(hot_net net/asio net/dns net/http net/link net/tls)
 set(grpc_clients net/cri net/csi net/devices net/etcd)
 set(net_adapters net/cni net/haproxy net/policy_table net/registry)
-troupe_library(net SOURCES net EXCEPT ${grpc_clients} ${net_adapters}
-  SEPARATE net/asio/asio.cpp net/netlink/namespace.cpp net/nftables/conntrack.cpp
-  LINKS text Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
+troupe_library(hot_net SOURCES ${hot_net} SEPARATE net/asio/asio.cpp LINKS net)
+troupe_library(net COLD SOURCES net EXCEPT ${hot_net} ${grpc_clients} ${net_adapters}
+  SEPARATE net/netlink/namespace.cpp net/nftables/conntrack.cpp
+  LINKS hot_net text Boost::system OpenSSL::SSL PkgConfig::CURL PkgConfig::NGHTTP2 PkgConfig::SYSTEMD ZLIB::ZLIB mnl
         netfilter_conntrack)
 # These use policies, which the thread sanitizer's tests then need not build.
 troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
 troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)
 
-# The actors that every request or pod passes through.
-set(hot_actors
-  actors/apiserver actors/dns actors/scheduler actors/store/etcd actors/store/interface actors/store/member
-  actors/framework/api_client actors/framework/base actors/framework/directory actors/framework/informer
-  actors/framework/metrics)
-set(cold_apiserver actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/types)
+set(hot_actors actors/apiserver actors/framework/base actors/store/interface actors/store/member)
+set(cold_apiserver
+  actors/apiserver/audit actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/sessions
+  actors/apiserver/types)
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
   SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp
@@ -55,14 +58,14 @@ troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_
 
 # The commands that need no actors, so that their tests can run under sanitizers.
 set(plain_tools tools/bench tools/chaos/report tools/client tools/options)
-troupe_library(plain_tools SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net policies)
+troupe_library(plain_tools COLD SOURCES ${plain_tools} SEPARATE tools/bench/machine.cpp LINKS net policies)
 troupe_library(tools ACTORS COLD SOURCES tools EXCEPT ${plain_tools} tools/troupe/main.cpp
   SEPARATE tools/troupe/version.cpp ${dashboard_files} LINKS plain_tools actors)
 
 add_executable(troupe tools/troupe/main.cpp)
 troupe_compile_as(troupe actor_cold)
 # The linker keeps the first copy of an inline function, so the fully optimized libraries come first.
-target_link_libraries(troupe PRIVATE hot_actors policies storage net text tools troupe_allocator)
+target_link_libraries(troupe PRIVATE hot_actors hot_policies storage hot_net text tools troupe_allocator)
 set_target_properties(troupe PROPERTIES TROUPE_TAKES_ARCHIVES ON)
 
 add_subdirectory(tools/package)

@@ -14,7 +14,6 @@ function(_troupe_embed source definition)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
   set_source_files_properties(${source} PROPERTIES
     COMPILE_DEFINITIONS "${definition};TROUPE_EMBEDDED_SUM=\"${sums}\"" OBJECT_DEPENDS "${ARGN}" SKIP_PRECOMPILE_HEADERS ON)
-  set(embedding_sources ${embedding_sources} ${source} PARENT_SCOPE)
 endfunction()
 set(tables ${CMAKE_SOURCE_DIR}/policies/api/schema/tables)
 file(GLOB table_files CONFIGURE_DEPENDS ${tables}/*.json)
