@@ -43,7 +43,7 @@ def scan(path: pathlib.Path) -> tuple[set[Name], list[pathlib.Path]]:
     text = path.read_text("utf-8")
     names: set[Name] = set()
     scopes: list[str] = []
-    for line in re.findall(r"^[A-Za-z\[}].*", text, re.M):
+    for line in re.findall(r"^[A-Za-z\[}].*", re.sub(r",\n +", ", ", text), re.M):  # A comma continues the line.
         if opened := OPEN_NAMESPACE.match(line):
             scopes.append(opened[1])
         elif line.startswith("} // namespace"):

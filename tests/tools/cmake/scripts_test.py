@@ -68,7 +68,7 @@ class BuildScripts(unittest.TestCase):
 
         files = {
             "net/x/a.cpp": file("x", "std::map<int, std::vector<int>> table(int n) {\n}"),
-            "net/x/b.cpp": file("x", "constexpr int rows = 1, table = 2;"),
+            "net/x/b.cpp": file("x", "constexpr int rows = 1,\n  table = 2;"),
             "net/x/c.cpp": file("y", "struct table {\n};"),
         }
         self.assertEqual(self.units(files), [["a", "c"], ["b"]])
