@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t first_index = 1, first_term = 1; // Of the entry that the state stands for.
 constexpr std::size_t batch_entries = 256;
 
-failure fail(const engine::error& e) { return failure(error{errc::io, e.text()}); }
+failure io_failure(const engine::error& e) { return failure(error{errc::io, e.text()}); }
 
 bool is_empty(const engine::engine& e) {
   auto mark = e.find(mvcc::meta_family, mvcc::mark_key);
@@ -64,7 +64,7 @@ result<void> restorer::write() {
   waiting_ = 0;
   auto ok = state_->write(changes_, engine::durability::deferred);
   changes_.clear();
-  if (!ok) return fail(ok.error());
+  if (!ok) return io_failure(ok.error());
   return {};
 }
 
@@ -73,7 +73,7 @@ result<mvcc::revision> restorer::finish() {
   mvcc::mark m{first_index, first_term, newest, newest, {newest, 0}};
   changes_.put(mvcc::meta_family, mvcc::mark_key, encode(m));
   if (auto ok = write(); !ok) return tl::unexpected(ok.error());
-  if (auto ok = state_->flush(true); !ok) return fail(ok.error());
+  if (auto ok = state_->flush(true); !ok) return io_failure(ok.error());
   // Last: a log without its state would be refused as damaged, a state without its log as well.
   if (auto ok = found_group(); !ok) return tl::unexpected(ok.error());
   return newest;
@@ -85,7 +85,7 @@ result<void> restorer::found_group() {
   r.snapshot->members.voters = {{config_.member}};
   r.hard = raft::hard_state{{first_term}, {}, {first_index}};
   r.must_sync = true;
-  if (auto ok = log_->write({&r, 1}); !ok) return fail(ok.error());
+  if (auto ok = log_->write({&r, 1}); !ok) return io_failure(ok.error());
   return {};
 }
 

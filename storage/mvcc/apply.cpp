@@ -6,7 +6,7 @@ namespace troupe::storage::mvcc {
 
 namespace {
 
-failure storage_error(const engine::error& e) { return failure(error{errc::storage, e.text()}); }
+failure engine_failure(const engine::error& e) { return failure(error{errc::storage, e.text()}); }
 
 /// Walks over ranges read the engine beside the uncommitted changes of this transaction only.
 bool walks(const txn_request& txn) {
@@ -40,7 +40,7 @@ outcome state::apply(std::uint64_t index, std::uint64_t term, const command& c, 
 result<reply> state::apply(const txn_request& txn, txn_context& in) {
   if (auto ok = check(txn, config_.operations_max); !ok) return tl::unexpected(ok.error());
   if (walks(txn) && !pending_.empty())
-    if (auto ok = commit(); !ok) return storage_error(ok.error());
+    if (auto ok = commit(); !ok) return engine_failure(ok.error());
   path taken;
   if (auto ok = choose(txn, taken); !ok) return tl::unexpected(ok.error());
   if (auto ok = check_branch(txn, taken); !ok) return tl::unexpected(ok.error());

@@ -118,7 +118,7 @@ private:
   std::vector<std::unique_ptr<lane>> lanes_; ///< last, so that they end before their calls
 };
 
-using measured = tl::expected<section, std::string>;
+using etcd_result = tl::expected<section, std::string>;
 
 class etcd_session {
 public:
@@ -166,7 +166,7 @@ private:
     return run_closed_loop(to_, request(path, body), {wire::h2, spread(1, 1, wire::h2, 1, 1), {.count = 1}}, {});
   }
 
-  measured loop(std::string_view name, const request_pattern& what) {
+  etcd_result loop(std::string_view name, const request_pattern& what) {
     const auto plan = options_.plan(wire::h2, options_.keys);
     const server_processes server(options_.pids);
     const auto got = run_closed_loop(to_, what, plan, show_rate(progress_, name));
@@ -179,7 +179,7 @@ private:
     return out;
   }
 
-  measured get() {
+  etcd_result get() {
     auto fill = options_.plan(wire::h2, options_.keys);
     fill.limit = {options_.keys, {}};
     const auto got = run_closed_loop(to_, put_request(), fill, show_rate(progress_, "keys to read"));
@@ -189,7 +189,7 @@ private:
     return loop("get", request(etcd::range_path, etcd::get(key_, options_.serializable)));
   }
 
-  measured watch() {
+  etcd_result watch() {
     const auto cold = read_memory(options_.pids);
     auto got = opener(to_, prefix_, options_.watchers, options_.connections)(options_.pids, [&](std::uint64_t n) {
       progress_.say(fmt::format("{} of {} watches are open", n, options_.watchers));

@@ -6,10 +6,10 @@ namespace troupe::policies::schema {
 
 namespace {
 
-constexpr std::string_view meta = "io.k8s.apimachinery.pkg.apis.meta.v1.";
+constexpr std::string_view meta_prefix = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 
 /// Full names of the types that are no structs in the tables.
-std::string_view scalar_name(const value_info& v) {
+std::string_view scalar_definition(const value_info& v) {
   switch (v.kind) {
   case value_kind::time:
     return "io.k8s.apimachinery.pkg.apis.meta.v1.Time";
@@ -32,7 +32,7 @@ std::string_view scalar_name(const value_info& v) {
 }
 
 std::string_view reference_of(const value_info& v) {
-  return v.kind == value_kind::object ? v.type->name : scalar_name(v);
+  return v.kind == value_kind::object ? v.type->name : scalar_definition(v);
 }
 
 json::object plain(std::string_view type, std::string_view format = {}) {
@@ -105,7 +105,8 @@ void add_kinds(json::object& out, const type_info& type, const group_versions& v
   json::array kinds;
   if (!type.kind.empty()) {
     kinds.push_back(kind_entry(type.group, type.version, type.kind));
-  } else if (type.name.starts_with(meta) && (type.short_name == "DeleteOptions" || type.short_name == "WatchEvent")) {
+  } else if (type.name.starts_with(meta_prefix) &&
+             (type.short_name == "DeleteOptions" || type.short_name == "WatchEvent")) {
     for (auto& v : versions)
       kinds.push_back(kind_entry(v.first, v.second, type.short_name));
   }
