@@ -16,7 +16,9 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   } else {
     std::string text;
     if (auto err = f(text)) return err;
-    if (auto map = decode_shard_map(text)) x = std::move(*map);
+    auto map = decode_shard_map(text);
+    if (!map) return caf::make_error(caf::sec::invalid_argument); // The default map would misdirect writes.
+    x = std::move(*map);
     return {};
   }
 }

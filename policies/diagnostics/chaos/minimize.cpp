@@ -91,6 +91,10 @@ json::object document_of(const scenario& s) {
     work["watches"] = {{"clients", load.watches.clients}, {"every", duration(load.watches.every_ms)}};
   if (load.guards.every_ms > 0) work["guards"] = {{"every", duration(load.guards.every_ms)}};
   if (load.strangers.pods > 0) work["strangers"] = {{"pods", load.strangers.pods}};
+  if (load.owner.every_ms > 0) work["owner"] = {{"every", duration(load.owner.every_ms)}, {"most", load.owner.most}};
+  if (load.handwritten.sets > 0) work["handwritten"] = {{"sets", load.handwritten.sets}};
+  if (load.steady.deployments > 0)
+    work["steady"] = {{"deployments", load.steady.deployments}, {"replicas", load.steady.replicas}};
   if (!s.schedule.empty()) {
     json::array all;
     for (auto& f : s.schedule) all.emplace_back(document_of(f, s.cluster));

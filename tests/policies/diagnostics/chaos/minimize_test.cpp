@@ -57,5 +57,17 @@ TEST(document_of, is_read_back_as_it_was) {
   EXPECT_EQ(document_of(*read), document_of(s));
 }
 
+TEST(document_of, keeps_every_part_of_the_workload) {
+  auto document = document_of(stormy());
+  auto& parts = document["workload"].emplace_object();
+  for (const auto* name : {"autoscalers", "daemonSets", "guards", "handwritten", "jobs", "namespaces", "owner",
+                           "registers", "rollouts", "statefulSets", "steady", "strangers", "types", "watches"})
+    parts[name].emplace_object();
+  const auto read = read_scenario(document);
+  ASSERT_TRUE(read) << read.error();
+  const auto written = document_of(*read);
+  for (const auto& part : parts) EXPECT_NE(api::find(written, {"workload", part.key()}), nullptr) << part.key();
+}
+
 } // namespace
 } // namespace troupe::policies::chaos
