@@ -30,7 +30,7 @@ class wire_types : public ::testing::Test {
 protected:
   static bool decodes(caf::actor_system& receiver, const std::vector<char>& bytes, caf::message& message) {
     caf::binary_deserializer source(receiver, bytes);
-    return !source(message);
+    return !message.load(source); // `source(message)` hides the error and leaves the message empty.
   }
 
   /// Also checks that a link rejects the message, and that the decoder rejects a truncated one.
