@@ -48,9 +48,7 @@ troupe_library(net_adapters COLD SOURCES ${net_adapters} LINKS net policies)
 troupe_library(net_grpc COLD SOURCES ${grpc_clients} LINKS net grpc_messages grpc_stubs)
 
 set(hot_actors actors/apiserver actors/framework/base actors/store/interface actors/store/member)
-set(cold_apiserver
-  actors/apiserver/audit actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/sessions
-  actors/apiserver/types)
+set(cold_apiserver actors/apiserver/audit actors/apiserver/node_api actors/apiserver/outbound actors/apiserver/types)
 troupe_library(hot_actors ACTORS SOURCES ${hot_actors} EXCEPT ${cold_apiserver} LINKS actors)
 troupe_library(actors ACTORS COLD SOURCES actors ${cold_apiserver} EXCEPT ${hot_actors}
   SEPARATE actors/runtime/embedded/pause.cpp actors/kubelet/volumes/project_quota.cpp
