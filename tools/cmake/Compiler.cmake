@@ -29,7 +29,13 @@ target_compile_definitions(troupe_flags INTERFACE
   BOOST_ALL_NO_LIB BOOST_ASIO_SEPARATE_COMPILATION
   $<$<NOT:$<CONFIG:Release>>:TROUPE_MUTATIONS>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers -Werror)
+  target_compile_options(troupe_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wno-missing-field-initializers)
+  # Warnings are errors only with the compiler that CI uses, so that a newer one cannot break a user's build.
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+    target_compile_options(troupe_flags INTERFACE -Werror)
+  else()
+    target_compile_options(troupe_flags INTERFACE -Wno-dangling-reference) # It reports every loop over a view.
+  endif()
   # GCC reports false errors in inlined standard strings and optionals (its bugs 105329 and 105562).
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR TROUPE_SANITIZE)
     target_compile_options(troupe_flags INTERFACE
