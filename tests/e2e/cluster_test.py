@@ -168,6 +168,10 @@ def test_without_root(k):
         done = run_command([*nobody, str(copy), "up", "--detach", "--data-dir", f"{folder}/d", "--api-port", "0", "--runtime", "hollow"])
         expect_equal((done.returncode, done.stderr), (0, ""))
         try:
+            other_user = ["setpriv", "--reuid=65533", "--regid=65533", "--clear-groups"]
+            refused = run_command([*other_user, str(copy), "down", "--data-dir", f"{folder}/d"])
+            expect_equal(refused.returncode, 1)
+            expect_in("belongs to another user", refused.stderr)
             env = dict(k.env, KUBECONFIG=f"{folder}/d/kubeconfig")
             run_command([k.binary, "create", "deployment", "free", "--image=x:1"], env=env)
             rolled = run_command([k.binary, "rollout", "status", "deploy/free", "--timeout=90s"], env=env)

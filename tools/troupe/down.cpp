@@ -115,6 +115,8 @@ int run_down(const down_settings& s) {
   const auto folder = folder_of(s.data_dir);
   const auto config = load_instance(folder);
   const auto pid = running_in(folder);
+  if (pid && ::access((folder + "/lock").c_str(), W_OK) != 0 && errno == EACCES)
+    return complain(fmt::format("the node in {} belongs to another user: run this command with sudo", folder));
   if (s.deletes != deletion::nothing && !is_data_dir(folder))
     return complain(fmt::format("{} is not a cluster's data directory; nothing was deleted", folder));
   if (!deletion_confirmed(s, folder, config && config->control_plane)) return complain("canceled; nothing was changed");
