@@ -13,14 +13,19 @@ namespace troupe::actors::apiserver {
 
 namespace {
 thread_local std::unique_ptr<burst> together; ///< of an I/O thread; what is left in it goes on its way with the thread
+
+/// Services and IPAddresses compete for the same addresses, so one worker handles both.
+bool allocates_addresses(std::string_view group, std::string_view resource) {
+  return writes_in_one_order(group, resource) || (resource == "ipaddresses" && group == "networking.k8s.io");
 }
+} // namespace
 
 bool writes_in_one_order(std::string_view group, std::string_view resource) noexcept {
   return resource == "services" && group.empty();
 }
 
 std::size_t worker_of(const api::group_resource& type, std::string_view ns, std::string_view name, std::size_t count) {
-  if (writes_in_one_order(type.group, type.resource)) return 0;
+  if (allocates_addresses(type.group, type.resource)) return 0;
   auto h = std::hash<std::string_view>{};
   return (h(type.resource) * 31 + h(ns) * 17 + h(name)) % count;
 }
@@ -48,7 +53,7 @@ void entrance::accept(http_exchange_ptr x) const {
   // A create has its name in the body, and a read needs no order: both take whoever is next.
   bool keyed =
       path && path->is_resource &&
-      (writes_in_one_order(path->group, path->resource) || (!path->name.empty() && x->request.method != "GET"));
+      (allocates_addresses(path->group, path->resource) || (!path->name.empty() && x->request.method != "GET"));
   if (keyed)
     index = worker_of({path->group, path->resource}, path->ns, path->name, workers->size());
   else
@@ -111,7 +116,7 @@ apiserver_actor::behavior_type pool(pool_state::self_pointer self, context_ptr c
     [=](call_atom a, const shared<call>& c) {
       auto& state = self->state;
       auto index = worker_of(c->type(), c->ns, c->name, state.workers.size());
-      if (c->name.empty() && !writes_in_one_order(c->group, c->resource)) index = state.next++ % state.workers.size();
+      if (c->name.empty() && !allocates_addresses(c->group, c->resource)) index = state.next++ % state.workers.size();
       return self->delegate(state.workers[index], a, c);
     },
   };

@@ -3,6 +3,7 @@
 #include "actors/store/interface/error.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/interface/custom_definition.hpp"
+#include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/framework/mutations.hpp"
 #include <caf/actor_clock.hpp>
 
@@ -118,6 +119,11 @@ void committer::on_side_conflict(const operation_ptr& op) {
   addresses_.invalidate(op->type->storage);
   auto& side = op->also.front();
   if (++op->collisions >= collisions_max) return op->fail(api::conflict(side.type, side.key.name));
+  // A new IPAddress would lose every race against a stream of Services, so it takes a turn in their queue.
+  if (op->type->storage == policies::strategy::addresses_type && op->order_key.empty()) {
+    op->order_key = api::group_resource{"", "services"}.text();
+    return op->queue->enqueue(op);
+  }
   if (!op->holds_quota) return op->queue->start(op);
   auto& cache = caches_[quota_type.text()];
   if (!cache) return op->fail(cache_not_ready(quota_type.text()));

@@ -69,5 +69,18 @@ TEST_F(services_test, an_address_belongs_to_a_service_or_to_an_ip_address_whiche
   EXPECT_EQ(make("second", R"("clusterIP":"10.96.0.8","ports":[{"port":80}])").code, 422);
 }
 
+TEST_F(services_test, an_ip_address_is_created_while_many_services_are) {
+  start_api();
+  constexpr int count = 254; // The whole Service CIDR.
+  for (int i = 0; i < count; ++i)
+    self->send(api, call_atom::value, create(admin(), services, object(text("s" + std::to_string(i)))));
+  auto address = object(R"({"metadata":{"name":"192.0.2.1"},"spec":{"parentRef":{"resource":"gates","name":"g"}}})");
+  self->send(api, call_atom::value, create(admin(), {"networking.k8s.io", "v1", "ipaddresses"}, std::move(address)));
+  pass(std::chrono::seconds(2));
+  for (int i = 0; i <= count; ++i)
+    self->receive([](shared<reply>& r) { EXPECT_EQ(r->code, 201) << r->message(); },
+                  caf::after(std::chrono::milliseconds(0)) >> [] { FAIL() << "no response"; });
+}
+
 } // namespace
 } // namespace troupe::actors::apiserver
