@@ -5,6 +5,9 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h> // RocksDB 8 moved the definition of Cache here.
+#endif
 
 namespace troupe::storage::engine {
 
