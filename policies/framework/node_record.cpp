@@ -1,6 +1,7 @@
 #include "policies/framework/node_record.hpp"
 #include "policies/api/json.hpp"
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::policies::cluster {
 
@@ -26,6 +27,11 @@ json::object document_of(const node_record& r) {
           {"encryption", r.encryption},
           {"etcdURL", r.etcd_url}};
   if (r.leaving != 0) out["leaving"] = r.leaving;
+  if (r.placed) {
+    out["components"] = to_text(r.placed->components);
+    out["disabled"] = to_text(r.placed->disabled);
+    out["generation"] = r.placed->generation;
+  }
   return out;
 }
 
@@ -56,6 +62,9 @@ tl::expected<node_record, std::string> read(const json::value& value) {
   r.encryption = api::bool_at(*o, {"encryption"});
   r.etcd_url = text("etcdURL");
   r.leaving = api::int_at(*o, {"leaving"});
+  if (o->contains("components"))
+    r.placed = placement{known_components(text("components")), known_components(text("disabled")),
+                         static_cast<std::uint64_t>(api::int_at(*o, {"generation"}))};
   return r;
 }
 
@@ -67,6 +76,37 @@ tl::expected<json::value, std::string> parse(std::string_view text) {
 }
 
 } // namespace
+
+void node_record::place(component_set assigned) {
+  placed = placed ? placement{assigned, placed->disabled, placed->generation + 1} : placement{assigned};
+  control_plane = assigned.has_any(trusted_components);
+  worker = assigned.has(component::kubelet);
+  if (!assigned.has(component::apiserver)) api_port = 0;
+}
+
+component_set disabled_in(const std::vector<node_record>& nodes) {
+  component_set out;
+  for (const auto& node : nodes)
+    if (node.control_plane && !node.removed && node.placed) out = out | node.placed->disabled;
+  return out;
+}
+
+std::vector<node_record> with_newest_placements(std::vector<node_record> received,
+                                                const std::vector<node_record>& known) {
+  std::map<std::uint64_t, const node_record*> placed;
+  for (const auto& node : known)
+    if (node.placed) placed.emplace(node.id, &node);
+  for (auto& node : received) {
+    const auto found = placed.find(node.id);
+    if (found == placed.end()) continue;
+    const auto& before = *found->second;
+    if (!before.placed || (node.placed && node.placed->generation >= before.placed->generation)) continue;
+    node.placed = before.placed;
+    node.control_plane = before.control_plane;
+    node.worker = before.worker;
+  }
+  return received;
+}
 
 std::string node_record_key(std::uint64_t id) { return fmt::format("{}{:020}", node_records_prefix, id); }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/framework/components.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -8,12 +9,22 @@
 
 namespace troupe::policies::cluster {
 
+/// The components that the cluster has assigned to a node.
+struct placement {
+  component_set components;
+  /// The node's --disable flag. That of a control-plane node applies to the whole cluster.
+  component_set disabled{};
+  std::uint64_t generation = 1; ///< Increases with each change
+  bool operator==(const placement&) const = default;
+};
+
 /// What the cluster knows of a node, kept in the store beside the API's objects: how to reach it, and what it is
 /// allowed to be. Kept after the removal, so that an id is never given twice.
 struct node_record {
   std::uint64_t id = 0;
   std::string name;
-  bool control_plane = false, worker = true;
+  bool control_plane = false;     ///< It has one of the `trusted_components`.
+  bool worker = true;             ///< It has the kubelet.
   std::string address;            ///< IPv4 address by which other nodes reach it
   std::uint16_t link_port = 0;    ///< of its actors
   std::uint16_t api_port = 0;     ///< of its API server; 0 on workers
@@ -24,8 +35,26 @@ struct node_record {
   bool encryption = false;        ///< its program can read encrypted values of the store
   std::string etcd_url;           ///< where it serves the etcd API; empty: nowhere
   std::int64_t leaving = 0;       ///< Unix seconds when its removal began: it gives its vote away; 0: it stays
+  /// Unset while the node runs a release without placement. It then has the components of its roles.
+  std::optional<placement> placed{};
+
+  [[nodiscard]] component_set components() const {
+    return placed ? placed->components : components_of_roles(control_plane, worker);
+  }
+  /// Whether the node is a member and is assigned the component.
+  [[nodiscard]] bool has(component c) const { return !removed && components().has(c); }
+  /// Assigns the components, and updates the roles and the generation.
+  void place(component_set assigned);
   bool operator==(const node_record&) const = default;
 };
+
+/// Returns what the control-plane nodes have disabled for the whole cluster.
+[[nodiscard]] component_set disabled_in(const std::vector<node_record>& nodes);
+
+/// Returns `received`, but with the placement of `known` for each node of which that is newer. A lagging node may send
+/// an outdated list, and an older release sends no placements.
+[[nodiscard]] std::vector<node_record> with_newest_placements(std::vector<node_record> received,
+                                                              const std::vector<node_record>& known);
 
 /// All records, and the one of a node. Keys sort by id.
 inline constexpr std::string_view node_records_prefix = "/troupe/nodes/";

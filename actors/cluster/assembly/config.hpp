@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/framework/components.hpp"
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -6,6 +7,9 @@
 #include <vector>
 
 namespace troupe::actors::cluster {
+
+using policies::cluster::component;
+using policies::cluster::component_set;
 
 /// `cri`: one of the host's own, behind a socket.
 enum class runtime_kind { embedded, hollow, cri };
@@ -64,8 +68,12 @@ struct cluster_config {
   std::uint64_t node_id = 1;                 ///< given by the cluster and never again to another
   bool founder = true;                       ///< the cluster began here, or began anew here from a backup
   std::string cluster_id;                    ///< a UUID, the same on all nodes
-  bool control_plane = true;                 ///< store, API server and what goes with them
-  bool worker = true;                        ///< runs pods
+  bool control_plane = true;                 ///< It has the store or the API server.
+  bool worker = true;                        ///< It has the kubelet.
+  std::optional<component_set> assigned;     ///< If unset, the node has the components of its roles.
+  std::uint64_t generation = 0;              ///< Of the node record's placement that `assigned` comes from
+  component_set disabled;                    ///< By this node's --disable flag
+  component_set disabled_in_cluster;         ///< By the control-plane nodes, as last known
   std::string data_dir;
   std::string run_dir;                       ///< state that a reboot may take
   std::string instance;                      ///< at most 9 of [a-z0-9-]: part of names in the kernel
@@ -113,6 +121,20 @@ struct cluster_config {
   access_config access{};
   std::uint32_t workers = 2;                 ///< API server workers
   bool sync = true;                          ///< false: the store stays in memory, for tests
+
+  [[nodiscard]] component_set components() const {
+    return assigned.value_or(policies::cluster::components_of_roles(control_plane, worker));
+  }
+  [[nodiscard]] bool disables(component c) const { return (disabled | disabled_in_cluster).has(c); }
+  /// Returns the assigned components that are not disabled.
+  [[nodiscard]] component_set running() const { return components() - disabled - disabled_in_cluster; }
+  [[nodiscard]] bool runs(component c) const { return running().has(c); }
+  /// Assigns the components and updates the roles.
+  void place(component_set components) {
+    assigned = components;
+    control_plane = components.has_any(policies::cluster::trusted_components);
+    worker = components.has(component::kubelet);
+  }
 };
 
 } // namespace troupe::actors::cluster

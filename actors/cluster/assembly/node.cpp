@@ -2,7 +2,7 @@
 #include "actors/cluster/assembly/cloud_parts.hpp"
 #include "actors/cluster/assembly/machine_shutdown.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
-#include "actors/dns/dns.hpp"
+#include "actors/cluster/assembly/traffic.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/kubelet/csi/drivers.hpp"
@@ -12,16 +12,13 @@
 #include "actors/kubelet/machine.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "actors/kubelet/volumes/volume_plugins.hpp"
-#include "actors/proxy/ingress/driver.hpp"
-#include "actors/proxy/ingress/router.hpp"
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/network/routes.hpp"
 #include "actors/proxy/network_policy/enforcer.hpp"
 #include "actors/proxy/network_policy/kernel.hpp"
-#include "actors/proxy/services/proxy.hpp"
 #include "actors/runtime/hollow/hollow.hpp"
 #include "policies/api/release.hpp"
-#include "policies/cloud_controller/protocol.hpp"
+#include "policies/api/services/reserved_addresses.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"
@@ -132,13 +129,6 @@ child_spec hollow_node(const cluster_config& c, const node_parts& p, const std::
 
 std::string pods_dir_of(const cluster_config& c) { return c.data_dir + "/pods"; }
 std::string logs_dir_of(const cluster_config& c) { return c.data_dir + "/logs/pods"; }
-
-/// The TCP ports on which this process listens; 0 stands for none.
-std::vector<std::uint16_t> own_tcp_ports(const cluster_config& c) {
-  const auto etcd = policies::cloud::parse_provider_url(c.etcd_url);
-  return {c.control_plane ? c.api_port : std::uint16_t{0}, c.link_port, c.kubelet_port,
-          etcd ? etcd->port : std::uint16_t{0}};
-}
 
 kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p) {
   kubelet::kubelet_config k;
@@ -258,7 +248,7 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
   r.pod_cidr = c.pod_cidr;
   r.cluster_cidr = c.cluster_cidr;
   r.service_cidr = c.service_cidr;
-  if (c.control_plane) r.api_port = c.api_port;
+  if (c.runs(component::apiserver)) r.api_port = c.api_port;
   return {.name = "routes", .make = [p, r](caf::event_based_actor* parent) {
             return network::spawn_routes(*parent, p.env, p.directory, r);
           }};
@@ -274,14 +264,6 @@ child_spec network_policies_of(const cluster_config& c, const node_parts& p) {
 child_spec node_conditions_of(const cluster_config& c, const node_parts& p) {
   return {.name = events::node_conditions_role, .make = [name = c.node_name, p](caf::event_based_actor* parent) {
             return events::spawn_node_conditions(*parent, p.directory, name, [env = p.env] { return env->now(); });
-          }};
-}
-
-child_spec ingress_of(const cluster_config& c, const node_parts& p) {
-  return {.name = "ingress", .make = [c, p](caf::event_based_actor* parent) {
-            auto driver = ingress::haproxy_driver(p.env, c.run_dir, c.ingress_http_port, c.ingress_https_port);
-            return ingress::spawn_router(*parent, p.directory,
-                                         {c.node_name, c.ingress_http_port, c.ingress_https_port, driver});
           }};
 }
 
@@ -328,25 +310,6 @@ std::vector<child_spec> nodes(const cluster_config& c, const node_parts& p) {
     out.push_back(network_policies_of(c, p));
     out.push_back(real_node(c, p));
     out.push_back(node_conditions_of(c, p));
-    out.push_back(ingress_of(c, p));
-    out.push_back({.name = "proxy", .make = [c, p](caf::event_based_actor* parent) {
-                     return proxy::spawn_proxy(*parent, p.env, p.directory,
-                                               {.instance = c.instance,
-                                                .node_name = c.node_name,
-                                                .service_cidr = c.service_cidr,
-                                                .cluster_cidr = c.cluster_cidr,
-                                                .pod_cidr = c.pod_cidr,
-                                                .dns_address = c.dns_address,
-                                                .node_ip = c.node_ip,
-                                                .own_ports = own_tcp_ports(c),
-                                                .answers_health_checks = true});
-                   }});
-    out.push_back(address_speaker(c, p.directory));
-    out.push_back({.name = "dns", .make = [c, p](caf::event_based_actor* parent) {
-                     dns::dns_config d{.domain = c.domain, .address = c.dns_address};
-                     d.resolv_conf = [] { return kubelet::host_resolv_conf(); };
-                     return dns::spawn_dns(*parent, p.env, p.directory, d);
-                   }});
   }
   if (c.worker && c.runtime == runtime_kind::hollow) out.push_back(hollow_node(c, p, c.node_name, c.pod_cidr));
   // Simulated pods have addresses of the shared range of RFC 6598, which no real node of a cluster uses.
