@@ -125,6 +125,9 @@ struct registrar_state {
   // departures.cpp
   using node_entry = registry::entry<policies::cluster::node_record>;
   void remove_node(const job_ptr& j, const std::string& node);
+  /// Waits until the node has no vote in any shard, and calls `then` with a fresh registry. `then` must commit the
+  /// node's record with `leaving = 0`. If the store cannot do without the node, this fails the job instead.
+  void release_store(const job_ptr& j, const node_entry& node, decision then);
   void look_at_votes(std::function<void(std::vector<policies::joining::shard_votes>)> then);
   void await_vote(const job_ptr& j, const node_entry& node);
   void take_lead(const job_ptr& j);

@@ -15,6 +15,8 @@ namespace troupe::actors::shards {
 struct shards_config {
   /// Of shard 0; that of shard n has its directory beside it, "<path>-<n>".
   store::store_config store;
+  /// False on a host without the store: it follows the map and opens no member.
+  bool has_store = true;
   caf::timespan timeout{std::chrono::seconds(5)};
   caf::timespan retry_delay{std::chrono::milliseconds(200)};
   caf::timespan reopen_delay{std::chrono::seconds(2)}; ///< after a member that failed
