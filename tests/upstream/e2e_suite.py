@@ -53,7 +53,11 @@ class E2eSuite(Suite):
 
     def inputs(self) -> dict[str, str]:
         files = (source / "index.json" if source.is_dir() else source for source in images.sources_in(self.options.images))
-        return {"e2e.test": digest(self.options.e2e_test), "set of images": " ".join(map(digest, files))}
+        return {
+            "e2e.test": digest(self.options.e2e_test),
+            "set of images": " ".join(map(digest, files)),
+            "placement": self.options.placement,
+        }
 
     def is_default(self, name: str) -> bool:
         return "[Conformance]" in name
@@ -64,7 +68,8 @@ class E2eSuite(Suite):
     @contextlib.contextmanager
     def start(self) -> Iterator[RunTest]:
         sources = images.sources_in(self.options.images)
-        with self.three_hosts("embedded") as fleet:
+        cluster = self.spread_hosts if self.options.placement == "spread" else self.three_hosts
+        with cluster("embedded") as fleet:
             progress("Loading images")
             loaded = images.load(fleet, sources)
             images.serve_mirror(fleet, sources, loaded)

@@ -188,8 +188,9 @@ def sources_in(directory: pathlib.Path) -> list[pathlib.Path]:
 
 
 def load(fleet: Fleet, sources: list[pathlib.Path]) -> list[str]:
-    """Loads the images on every host, and returns their names."""
-    for process in [host.start(fleet.bench.troupe, "image", "load", "--data-dir", host.data, *sources) for host in fleet.hosts]:
+    """Loads the images on every host that runs pods, and returns their names."""
+    hosts = [host for host in fleet.hosts if host in fleet.processes]
+    for process in [host.start(fleet.bench.troupe, "image", "load", "--data-dir", host.data, *sources) for host in hosts]:
         if process.wait(900):
             raise Failure(f"cannot load the images on {process.host.name}: {process.tail()}")
     listed = json.loads(fleet.of(fleet.hosts[0], "image", "ls", "-o", "json"))

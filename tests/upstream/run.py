@@ -38,6 +38,8 @@ EXAMPLES = {
   %(prog)s --e2e-test k8s/e2e.test --kubectl k8s/kubectl --images build/images
   # Run only the DNS specs, including those outside the conformance set
   %(prog)s --e2e-test k8s/e2e.test --images build/images --set all --focus 'sig-network. DNS'
+  # Run the conformance specs with every component in its own process
+  %(prog)s --e2e-test k8s/e2e.test --images build/images --placement spread --results build/upstream/spread
 """,
     "cmd": """\
   # Run the functions of test/cmd that concern kubectl apply
@@ -146,9 +148,15 @@ def parse_arguments() -> argparse.Namespace:
     sub.add_argument("--source", required=True, **source)
     sub.add_argument("--images", type=new_path, required=True, metavar="DIR", help="Directory to create, as an OCI layout")
 
-    sub = command("e2e", "Run Kubernetes' e2e suite on three hosts")
+    sub = command("e2e", "Run Kubernetes' e2e suite on several hosts")
     add_binary(sub, "--e2e-test", "Kubernetes' e2e.test binary", required=True)
     sub.add_argument("--images", type=directory, required=True, metavar="DIR", help="OCI layout, or directory of *.tar archives")
+    sub.add_argument(
+        "--placement",
+        choices=("roles", "spread"),
+        default="roles",
+        help="Cluster to test: two control-plane nodes and a worker, or one process for each component (default: %(default)s)",
+    )
     add_run_flags(sub, "e2e", jobs=8, timeout=900)
     sub.set_defaults(suite=e2e_suite.E2eSuite)
 

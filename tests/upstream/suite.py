@@ -17,6 +17,7 @@ import time
 import types
 from collections.abc import Callable, Iterator, Sequence
 
+import spread
 from fleet import Fleet
 from harness import Failure
 from hosts import Host, Hosts
@@ -73,6 +74,16 @@ class Suite(abc.ABC):
             fleet.up(hosts[0], *up_flags)
             fleet.join(hosts[1])
             fleet.join(hosts[2], roles="worker")
+            yield fleet
+
+    @contextlib.contextmanager
+    def spread_hosts(self, runtime: str) -> Iterator[Fleet]:
+        """Every component alone in its own process."""
+        os.environ["TROUPE_KEEP_LOGS"] = str(self.options.results / "hosts")
+        progress(f"Starting {len(spread.LAYOUT)} processes on {spread.HOSTS} hosts")
+        with Hosts(spread.HOSTS) as hosts:
+            fleet = self.fleet(hosts, runtime)
+            spread.start(fleet)
             yield fleet
 
 
