@@ -41,18 +41,18 @@ struct shard_move {
 };
 
 /// Where a type is that has moved at least once.
-struct placement {
+struct type_location {
   std::uint32_t shard = 0;
   std::int64_t since = 0; ///< revision of `shard` after which its changes of the type count
   std::int64_t until = 0; ///< revision of the shard before, up to which that one's changes count
   std::int64_t moves = 0; ///< so often it has moved
-  bool operator==(const placement&) const = default;
+  bool operator==(const type_location&) const = default;
 };
 
 struct shard_map {
   std::int64_t changes = 0; ///< counts every change of the map
   std::vector<shard> shards{shard{}}; ///< by id; the first is shard 0
-  std::map<std::string, placement> types; ///< all others are in shard 0
+  std::map<std::string, type_location> types; ///< all others are in shard 0
   std::vector<shard_move> moves;          ///< one a type, carried out one after another
   std::optional<encryption> encrypted = std::nullopt; ///< none: no value is encrypted
   bool operator==(const shard_map&) const = default;
@@ -64,7 +64,7 @@ struct shard_map {
 /// What readers and writers of a type need to know.
 struct whereabouts {
   std::uint32_t shard = 0;
-  std::int64_t since = 0, until = 0, moves = 0; ///< as in `placement`
+  std::int64_t since = 0, until = 0, moves = 0; ///< as in `type_location`
   std::optional<std::int64_t> fence; ///< the type is leaving: `shard` has no change of it after this revision
   bool operator==(const whereabouts&) const = default;
 };

@@ -143,7 +143,7 @@ std::string read_types(const json::value& from, shard_map& to) {
   if (!all) return "shard map: no types";
   for (auto& [type, v] : *all) {
     strict in(v, "a type");
-    placement p{in.id("shard"), in.number("since", 1), in.number("until", 1), in.number("moves", 1)};
+    type_location p{in.id("shard"), in.number("since", 1), in.number("until", 1), in.number("moves", 1)};
     if (type.empty() || !to.find(p.shard)) in.fail("is in a shard that does not exist");
     if (auto error = in.error(); !error.empty()) return error;
     to.types.emplace(std::string(type), p);
