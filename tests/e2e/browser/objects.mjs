@@ -82,6 +82,7 @@ export async function shop(at) {
     timeline: [`${web}?tab=way`, "scheduler"],
     yaml: [`${web}?tab=yaml`, "Save"],
     create: ["/create", "Environment variables"],
+    components: ["/components", "scheduler active"],
     actors: ["/actors", "scheduler"],
     store: ["/store", "Shard 0"],
     faults: ["/faults", "No active faults"],

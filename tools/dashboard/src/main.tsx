@@ -6,6 +6,7 @@ import { discover, kindNamed, pathOf } from "./api/kinds";
 import { isAllowed, pods } from "./api/rights";
 import { user, whoAmI } from "./api/user";
 import { Actors } from "./pages/actors";
+import { Components } from "./pages/components";
 import { Create } from "./pages/create";
 import { Faults } from "./pages/faults";
 import { Frame } from "./pages/frame";
@@ -74,6 +75,8 @@ function Page() {
       return <ObjectPage parts={rest} />;
     case "load":
       return <Load />;
+    case "components":
+      return <Components />;
     case "actors":
       return <Actors />;
     case "store":

@@ -105,7 +105,7 @@ function Menu() {
           </Group>
         ))}
         <Group name="inside" open>
-          {(["actors", "store", "faults"] as const).map((each) => (
+          {(["components", "actors", "store", "faults"] as const).map((each) => (
             <Entry key={each} to={[each]} here={page === each}>
               {t(each)}
             </Entry>

@@ -10,6 +10,8 @@ interface Station {
   object: string;
   component: string;
   node: string;
+  /** The other node whose message caused the step. */
+  from?: string;
   what: string;
 }
 
@@ -26,6 +28,10 @@ function gapBetween(before: Station | undefined, after: Station): string {
   const to = exactly(after.time);
   if (from === undefined || to === undefined) return "";
   return `+${to - from >= 60 ? duration(to - from) : latency(Math.max(0, to - from))}`;
+}
+
+function placeOf({ from, node }: Station): string {
+  return from ? `${from} → ${node}` : node;
 }
 
 /** What each component has done about an object and what it owns. */
@@ -48,7 +54,7 @@ export function Timeline({ place, thing }: { place: Place; thing: Thing }) {
               {new Date(s.time).toTimeString().slice(0, 8)} <small>{gapBetween(stations[i - 1], s)}</small>
             </time>
             <p>
-              <b>{s.component}</b> {s.what} <small>{[s.object, s.node].filter(Boolean).join(" · ")}</small>
+              <b>{s.component}</b> {s.what} <small>{[s.object, placeOf(s)].filter(Boolean).join(" · ")}</small>
             </p>
           </li>
         ))}
