@@ -45,10 +45,12 @@ def node_of(component: str, host: Any) -> Any:
     return host if component == "kubelet" else Node(host, f"{host.name}-{component}", f"{host.data}-{component}")
 
 
-def start(fleet: Any, *up_flags: str) -> dict[str, Any]:
+def start(fleet: Any, *up_flags: str, pod_hosts: int = POD_HOSTS) -> dict[str, Any]:
     """Starts the cluster with the runtime of a `Fleet`, and returns its nodes by name when all are ready."""
     nodes = {}
     for number, (component, index) in enumerate(LAYOUT):
+        if component in ("kubelet", "proxy") and index >= pod_hosts:
+            continue
         node = node_of(component, fleet.hosts[index])
         flags = ("--node-name", node.name, "--link-port", str(FIRST_LINK_PORT + number))
         if component == "store":
@@ -62,6 +64,6 @@ def start(fleet: Any, *up_flags: str) -> dict[str, Any]:
             fleet.first = node
             shutil.copy(f"{node.data}/kubeconfig", fleet.kubeconfig)
         nodes[node.name] = node
-    for host in fleet.hosts[:POD_HOSTS]:
+    for host in fleet.hosts[:pod_hosts]:
         fleet.ready(host)
     return nodes
