@@ -2,6 +2,7 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
+import spread
 from fleet import Fleet
 from harness import expect, expect_equal, expect_in, expect_not_in, pod, wait_for
 from hosts import Hosts
@@ -114,6 +115,37 @@ def test_why_and_follow_tell_what_components_say(c):
         k.run("patch", "configmap", "held", "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
         done = host.call(c.troupe, "inspect", "why", "pod/nobody", "--data-dir", host.data)
         expect(done.returncode != 0 and 'pods "nobody" not found' in done.stderr, done.stderr)
+
+
+def test_placement_and_hops_of_a_spread_cluster(c):
+    with Hosts(spread.HOSTS) as hosts:
+        fleet = Fleet(c, hosts)
+        nodes = spread.start(fleet, pod_hosts=1)
+        api, store, scheduler, controllers = "host1-apiserver", "host4-store", "host2-scheduler", "host3-controller-manager"
+        k = fleet.kubectl(nodes[api])
+        k.run("create", "deployment", "web", "--image=i:1")
+        k.run("rollout", "status", "deployment/web", "--timeout=90s")
+
+        rows = {row["node"]: row for row in wait_for("all nodes", lambda: inspect(fleet, nodes[api], "components"))}
+        expect_equal({name: row["components"] for name, row in rows.items()},
+                     {name: [name.partition("-")[2] or "kubelet"] for name in nodes})
+        expect_equal([rows[name]["leading"] for name in (scheduler, controllers, api)],
+                     [["scheduler"], ["controller-manager"], []])
+        expect_equal([row["node"] for row in inspect(fleet, nodes[scheduler], "components")], [scheduler])
+        expect_equal([(m["node"], m["role"]) for m in inspect(fleet, nodes[api], "store")], [(store, "leader")])
+        expect_equal(fleet.of(nodes[api], "inspect", "snapshot").split(":")[0], store)
+
+        hops = {(s["from"], s["node"]) for s in inspect(fleet, nodes[api], "follow", "deploy/web") if s["from"]}
+        others = (store, scheduler, controllers, "host1")
+        expect_equal(hops, {(api, other) for other in others} | {(other, api) for other in others})
+        expect_in("no problem found", fleet.of(nodes[api], "inspect", "why", "deploy/web"))
+
+        for name in (scheduler, controllers):
+            fleet.processes[nodes[name]].kill()
+        k.apply(pod("late"))
+        k.run("scale", "deployment/web", "--replicas=2")
+        for what, name in (("pod/late", scheduler), ("deploy/web", controllers)):
+            expect_in(f"runs only on unreachable nodes: {name}", fleet.of(nodes[api], "inspect", "why", what))
 
 
 def test_who_is_no_administrator_sees_nothing(c):

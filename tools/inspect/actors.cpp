@@ -1,4 +1,5 @@
 #include "net/http/target.hpp"
+#include "policies/diagnostics/inspector/placement.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "policies/diagnostics/inspector/table.hpp"
 #include "tools/inspect/reach.hpp"
@@ -58,10 +59,11 @@ std::string summary(const samples& all, const std::vector<inspection::actor_row>
       busy += r.busy;
     }
     if (n.error.empty())
-      out += fmt::format("{}: {} actors, {:.0f} messages/s, {} queued, {:.0f}% of a core in handlers, {} resident\n",
+      out += fmt::format("{}: {} actors, {:.0f} messages/s, {} queued, {:.0f}% of a core in handlers, {} resident",
                          n.name, actors, rate, mail, busy * 100, inspection::short_bytes(n.memory_bytes));
     else
-      out += fmt::format("{}: {}\n", n.name, n.error);
+      out += fmt::format("{}: {}", n.name, n.error);
+    out += n.components ? fmt::format(" ({})\n", inspection::components_text(n)) : "\n";
   }
   return out;
 }
@@ -134,6 +136,19 @@ int show_top(const inspect_settings& s) {
     before = std::move(after);
   }
   return 0;
+}
+
+int show_components(const inspect_settings& s) {
+  const auto cluster = unwrap(open_inspector(s));
+  const auto nodes = sample(*cluster, s);
+  if (s.where.format == "table") {
+    fmt::print("{}", inspection::rendered(inspection::components_table(nodes)));
+  } else {
+    std::vector<json::object> rows;
+    for (const auto& node : nodes) rows.push_back(inspection::components_document(node));
+    print_documents(rows, s.where.format);
+  }
+  return tell_missing(nodes) ? 0 : 1;
 }
 
 int show_store(const inspect_settings& s) {

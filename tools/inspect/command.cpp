@@ -53,6 +53,13 @@ CLI::App* add_top(CLI::App& to, const settings_ptr& s) {
   return c;
 }
 
+CLI::App* add_components(CLI::App& to, const settings_ptr& s) {
+  auto* c = add(to, s, "components", "Show each node's components; * marks the active holder of an elected one",
+                "  troupe inspect components\n  troupe inspect components --direct host2 -o json");
+  add_node(c, s);
+  return c;
+}
+
 CLI::App* add_order(CLI::App& to, const settings_ptr& s, const std::string& name, const std::string& what,
                     const std::string& example_flags = "") {
   auto* c = add(to, s, name, what,
@@ -101,6 +108,7 @@ command_runner declare(CLI::App& app) {
                   "  troupe inspect tree\n"
                   "  troupe inspect top\n"
                   "  troupe inspect store");
+  auto* components = add_components(*inspect, s);
   auto* tree = add(*inspect, s, "tree", "Show the actors of every node as a supervision tree",
                    "  troupe inspect tree\n  troupe inspect tree --node host2\n  troupe inspect tree -o jsonl");
   add_sampling(tree, s);
@@ -137,6 +145,7 @@ command_runner declare(CLI::App& app) {
   auto* follow = add_object(*inspect, s, "follow", "Show a timeline of an object's path through the components",
                             "  troupe inspect follow pod/web-1\n  troupe inspect follow deploy/web -o jsonl");
   return [=]() -> std::optional<int> {
+    if (*components) return show_components(*s);
     if (*tree) return show_tree(*s);
     if (*top) return show_top(*s);
     if (*actor) return show_actor(*s);

@@ -1,4 +1,5 @@
 #include "net/http/target.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/diagnostics/inspector/sample.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include "tools/inspect/harvest.hpp"
@@ -52,11 +53,15 @@ int order_nodes(const inspect_settings& s, const std::string& what, std::chrono:
   auto path = "/troupe/v1/inspect/" + what;
   if (!s.node.empty()) path += "&node=" + net::http::percent_encode(s.node);
   auto done = response_of(cluster->post(path, "{}"), s);
-  json::array nodes;
-  if (auto* all = api::array_at(done, {"nodes"}))
-    for (auto& each : *all) // Workers have no store: that is no failure.
-      if (!s.node.empty() || api::string_at(each, {"error"}) != policies::inspection::no_store) nodes.push_back(each);
-  return tell_done(nodes, s.where.format);
+  const auto& all = api::list_at(done, {"nodes"});
+  json::array concerned;
+  for (auto& each : all) {
+    // A node without the store or the shard is a failure only if no other node has it.
+    const auto error = api::string_at(each, {"error"});
+    if (error != policies::inspection::no_store && !error.starts_with(policies::inspection::not_a_member))
+      concerned.push_back(each);
+  }
+  return tell_done(concerned.empty() ? all : concerned, s.where.format);
 }
 
 constexpr std::chrono::milliseconds taken_every{20}; ///< a node keeps two thousand messages between

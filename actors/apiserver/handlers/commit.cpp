@@ -87,8 +87,9 @@ bool held(const mvcc::txn_response& done, std::size_t condition, std::int64_t ex
   return (!found || found->kvs.empty() ? 0 : found->kvs.front()->mod_revision) == expected;
 }
 
-/// Records the write in the object's timeline.
-void note_commit(environment& env, const operation& op, const write_intent& intent, std::int64_t revision) {
+/// Records the write in the object's timeline. `remote` is the store member if it is on another node.
+void note_commit(environment& env, const operation& op, const write_intent& intent, std::int64_t revision,
+                 const caf::actor_control_block* remote) {
   using policies::inspection::stage;
   auto key = api::storage_key(op.type->storage, intent.key);
   auto detail = op.what->who.name;
@@ -96,7 +97,9 @@ void note_commit(environment& env, const operation& op, const write_intent& inte
   if (written == stage::written) detail = (op.sub ? op.sub->name : std::string("change")) + " for " + detail;
   env.steps().note(key, op.sent, written, revision, "apiserver", detail);
   bool binds = intent.body && op.sub && op.sub->name == "binding";
-  env.steps().note(key, env.now(), binds ? stage::bound : stage::committed, revision, "store",
+  using policies::inspection::remote_store_prefix;
+  const auto who = remote ? std::string(remote_store_prefix) + to_string(remote->node()) : "store";
+  env.steps().note(key, env.now(), binds ? stage::bound : stage::committed, revision, who,
                    binds ? api::string_at(*intent.body, {"spec", "nodeName"}) : std::string_view());
 }
 
@@ -231,7 +234,9 @@ void committer::write_other_shard(const commitment_ptr& c, std::size_t side) {
 }
 
 void committer::on_success(const commitment_ptr& c, std::int64_t revision) {
-  note_commit(*env_.config().env, *c->op, c->intent, revision);
+  const auto* member = env_.self()->current_sender().get();
+  const bool remote = member && member->node() != env_.self()->node();
+  note_commit(*env_.config().env, *c->op, c->intent, revision, remote ? member : nullptr);
   addresses_.on_commit(*c->op, c->intent, revision);
   for (auto& side : c->op->also)
     cache_side_write(side, revision);

@@ -70,10 +70,12 @@ void refuse(const apiserver::http_exchange& x, const api::status& s) { respond(x
 
 struct inspector_state::gathering {
   std::map<std::uint64_t, json::object> answers; ///< by node
+  std::map<std::uint64_t, policies::inspection::node_sample> placements; ///< To add to the responses
   std::size_t missing = 0;
   std::function<void(json::array)> then;
 
   void arrived(std::uint64_t node, json::object answer) {
+    if (const auto placed = placements.find(node); placed != placements.end()) add_components(placed->second, answer);
     answers[node] = std::move(answer);
     if (--missing > 0) return;
     json::array all;
@@ -86,6 +88,7 @@ void inspector_state::gather(const json::object& question, std::string_view node
                              std::function<void(json::array)> then) {
   auto g = std::make_shared<gathering>();
   g->then = std::move(then);
+  if (api::string_at(question, {"what"}) == "actors") g->placements = placements;
   std::vector<std::pair<std::uint64_t, std::string>> asked;
   for (auto& [id, its_name] : nodes)
     if (node.empty() || node == its_name) asked.emplace_back(id, its_name);

@@ -17,9 +17,14 @@ void inspector_state::nodes_changed(const node_list& all) {
   std::map<std::uint64_t, std::string> fresh;
   masters.clear();
   addresses.clear();
+  placements.clear();
+  const auto disabled_in_cluster = policies::cluster::disabled_in(all);
   for (auto& n : all) {
-    if (n.removed) continue;
+    // Only control-plane nodes can reach the inspectors of other nodes.
+    if (n.removed || (!config.control_plane && n.id != config.node_id)) continue;
     fresh.emplace(n.id, n.name);
+    const auto disabled = n.placed ? n.placed->disabled | disabled_in_cluster : disabled_in_cluster;
+    placements[n.id] = {.components = n.components() - disabled, .disabled = n.components() & disabled};
     auto& of = addresses[n.name];
     for (auto& a : {n.address, n.pod_cidr})
       if (!a.empty()) of.push_back(a);
@@ -29,10 +34,23 @@ void inspector_state::nodes_changed(const node_list& all) {
   for (auto& [id, called] : fresh)
     if (id != config.node_id && !nodes.contains(id))
       dependencies(self, directory).watch(role_of(id), [this, node = id](const caf::strong_actor_ptr& provider) {
-        if (nodes.contains(node)) peers[node] = caf::actor_cast<inspector_actor>(provider);
+        peer_changed(node, provider);
       });
   std::erase_if(peers, [&](auto& p) { return !fresh.contains(p.first); });
   nodes = std::move(fresh);
+}
+
+void inspector_state::peer_changed(std::uint64_t node, const caf::strong_actor_ptr& provider) {
+  if (!nodes.contains(node)) return;
+  peers[node] = caf::actor_cast<inspector_actor>(provider);
+  if (provider && masters.contains(node)) store_processes[to_string(provider->node())] = nodes[node];
+}
+
+bool inspector_state::has_api_server() const {
+  // A node with only the store reaches another node's API server, which does not let it act for users.
+  const auto own = placements.find(config.node_id);
+  if (own == placements.end() || !own->second.components) return bool(api);
+  return api && own->second.components->has(policies::cluster::component::apiserver);
 }
 
 inspector_actor::behavior_type inspector(inspector_state::self_pointer self, directory::directory_actor directory,
@@ -43,7 +61,6 @@ inspector_actor::behavior_type inspector(inspector_state::self_pointer self, dir
   s.nodes.emplace(s.config.node_id, s.config.node_name);
   auto me = caf::actor_cast<caf::actor>(self);
   const dependencies needs(self, directory);
-  needs.bind("store/0", s.store);
   needs.bind("shards", s.shards);
   needs.subscribe("membership");
   needs.bind(chaos::chaos_role, s.chaos);

@@ -52,6 +52,8 @@ struct inspector_state {
   void answer(const api::json::object& question, on_answer then);
   void describe_actor(std::uint64_t id, on_answer then);
   void describe_store(on_answer then);
+  /// Returns this node's own member of the shard, or null. The directory may resolve the role to another node's.
+  [[nodiscard]] caf::actor own_member(std::uint32_t shard) const;
   /// What has happened to these objects lately, as far as this process took part.
   [[nodiscard]] api::json::array steps_of(const api::json::object& question) const;
   /// Takes a reading, and sets the timer for the next.
@@ -107,6 +109,8 @@ struct inspector_state {
 
   // inspector.cpp
   void nodes_changed(const node_list& all);
+  void peer_changed(std::uint64_t node, const caf::strong_actor_ptr& provider);
+  [[nodiscard]] bool has_api_server() const;
 
   self_pointer self;
   directory::directory_actor directory;
@@ -114,6 +118,8 @@ struct inspector_state {
   std::map<std::uint64_t, std::string> nodes;             ///< of the membership, without those that were removed
   std::set<std::uint64_t> masters;                        ///< those of them that are of the control plane
   std::map<std::uint64_t, inspector_actor> peers;         ///< of other nodes, as far as they are reached
+  std::map<std::uint64_t, policies::inspection::node_sample> placements; ///< Only their components are set.
+  std::map<std::string, std::string> store_processes;     ///< Names of control-plane nodes by past CAF IDs
   std::map<std::string, caf::actor_id> roles;             ///< that this process plays
   struct open_trace {
     std::uint32_t number = 0;
@@ -124,7 +130,7 @@ struct inspector_state {
   policies::metrics::load_history history;
   apiserver::apiserver_actor api;                         ///< null on workers, and while there is none
   caf::actor chaos;                                       ///< null where it is not allowed
-  caf::actor store, shards;                               ///< null on workers, and while there is none
+  caf::actor shards;                                      ///< null on workers, and while there is none
 };
 
 /// `inspector(self, directory, config)`. One in each process.

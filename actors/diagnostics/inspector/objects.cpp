@@ -63,8 +63,8 @@ void inspector_state::go_on(const std::shared_ptr<inquiry>& i) {
   i->found = inspection::gather(i->of, i->ns, i->notes);
   auto gaps = i->notes.take_gaps();
   if (gaps.empty()) return i->way ? tell_way(i) : tell_reasons(*i);
-  if (!api)
-    return refuse(*i->x, api::service_unavailable("there is no API server in this process: use a control-plane node"));
+  if (!has_api_server())
+    return refuse(*i->x, api::service_unavailable("there is no API server in this process: use a node that has one"));
   i->missing = gaps.reads.size() + (gaps.actors ? 1 : 0);
   auto arrived = [=, this] {
     if (--i->missing == 0) go_on(i);

@@ -3,6 +3,7 @@
 #include "actors/framework/base/insight.hpp"
 #include "actors/framework/base/trace.hpp"
 #include "actors/framework/base/vitals.hpp"
+#include "actors/store/interface/stores.hpp"
 #include "policies/diagnostics/inspector/store.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
@@ -173,6 +174,11 @@ json::array inspector_state::steps_of(const json::object& question) const {
   std::istringstream objects{std::string(api::string_at(question, {"objects"}))};
   for (std::string object; config.env && std::getline(objects, object, ',');)
     for (auto& s : config.env->steps().of("/registry/" + object)) {
+      if (s.who.starts_with(inspection::remote_store_prefix)) {
+        const auto known = store_processes.find(s.who.substr(inspection::remote_store_prefix.size()));
+        s.node = known == store_processes.end() ? "<unknown>" : known->second;
+        s.who = "store";
+      }
       auto shown = document(s);
       shown["object"] = object;
       out.push_back(std::move(shown));
@@ -180,7 +186,13 @@ json::array inspector_state::steps_of(const json::object& question) const {
   return out;
 }
 
+caf::actor inspector_state::own_member(std::uint32_t shard) const {
+  const auto own = roles.find(shards::store_role(shard));
+  return own == roles.end() ? caf::actor() : living_actor(self, own->second);
+}
+
 void inspector_state::describe_store(on_answer then) {
+  const auto store = own_member(0);
   if (!store) return then(response("error", policies::inspection::no_store));
   auto add_syncs = [then, syncs = config.syncs](json::object out) {
     if (auto* all = api::array_at(out, {"shards"}); all && syncs)

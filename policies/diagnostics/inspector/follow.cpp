@@ -1,4 +1,5 @@
 #include "policies/diagnostics/inspector/follow.hpp"
+#include "policies/diagnostics/inspector/hops.hpp"
 #include "policies/diagnostics/inspector/why.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -131,7 +132,10 @@ std::vector<station> follow(const std::vector<json::object>& objects, const std:
   for (auto& o : objects) g.object(o);
   for (auto& e : events) g.event(e);
   for (auto& [object, steps] : ways)
-    for (auto& s : steps) g.out.push_back({s.at, object, s.who, text_of(s), false, s.node});
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      const auto& s = steps[i];
+      g.out.push_back({s.at, object, s.who, text_of(s), false, s.node, origin_of(steps, i)});
+    }
   // Within a second whose parts are not known, the order is that in which objects own each other and tell things.
   std::stable_sort(g.out.begin(), g.out.end(), [](auto& a, auto& b) { return a.at < b.at; });
   return std::move(g.out);
@@ -142,6 +146,7 @@ json::object document(const station& s) {
           {"object", s.object},
           {"component", s.who},
           {"node", s.node},
+          {"from", s.from},
           {"what", s.what}};
 }
 
@@ -150,8 +155,9 @@ std::vector<std::vector<std::string>> follow_table(const std::vector<station>& a
   const station* before = nullptr;
   for (auto& s : all) {
     auto since = before ? after(*before, s) : std::string("-");
+    const auto where = (s.from.empty() ? "" : s.from + "→") + (s.node.empty() ? "-" : s.node);
     out.push_back({s.coarse ? api::format_time(s.at) : api::format_micro_time(s.at), since, s.object,
-                   s.who.empty() ? "-" : s.who, s.node.empty() ? "-" : s.node, s.what});
+                   s.who.empty() ? "-" : s.who, where, s.what});
     before = &s;
   }
   return out;

@@ -13,7 +13,8 @@ struct station {
   std::string who;    ///< the component, as far as it is known
   std::string what;
   bool coarse = false; ///< known to the second only
-  std::string node;    ///< whose clock it was; empty: not known
+  std::string node;    ///< Where it happened; empty if that is unknown
+  std::string from{};  ///< The other node whose message caused it, as `origin_of` returns it
   bool operator==(const station&) const = default;
 };
 

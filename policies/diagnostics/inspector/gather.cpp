@@ -2,7 +2,7 @@
 #include "policies/api/devices/claim.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/views/admissionregistration_v1.hpp"
-#include "policies/diagnostics/inspector/why.hpp"
+#include "policies/diagnostics/inspector/placement.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -145,6 +145,7 @@ struct reader {
       if (auto node = home_of(e.children.front()); !node.empty())
         e.node = object("nodes", {}, node).value_or(json::object());
     if (auto controller = controller_of(kind); !controller.empty()) e.controlled = notes.runs(controller);
+    e.outage = notes.outage(o);
     if (auto failed = failed_webhook(o, e.events); !failed.empty()) e.webhook = webhook(failed);
     if (kind == "Pod" && waits_for_taints(o)) e.tainted = tainted_nodes(o);
     if (kind != "Namespace" && depth < depth_max)
@@ -181,13 +182,8 @@ void notebook::learn(const reading& r, read_answer a) {
 }
 
 void notebook::learn(std::optional<std::vector<node_sample>> nodes) {
-  labels_.emplace();
-  all_nodes_told_ = nodes.has_value();
-  if (!nodes) return;
-  for (auto& node : *nodes) {
-    all_nodes_told_ = all_nodes_told_ && node.error.empty();
-    for (auto& a : node.actors) labels_->push_back(a.label);
-  }
+  actors_requested_ = true;
+  nodes_ = std::move(nodes);
 }
 
 const read_answer* notebook::find(const reading& r) {
@@ -198,9 +194,22 @@ const read_answer* notebook::find(const reading& r) {
 }
 
 std::optional<bool> notebook::runs(const std::string& label) {
-  if (!labels_) gaps_.actors = true;
-  else if (std::find(labels_->begin(), labels_->end(), label) != labels_->end()) return true;
-  return labels_ && all_nodes_told_ ? std::optional(false) : std::nullopt;
+  if (!actors_requested_) gaps_.actors = true;
+  if (!nodes_) return std::nullopt;
+  std::optional<bool> out = false;
+  for (const auto& node : *nodes_) {
+    if (std::ranges::find(node.actors, label, &actor_sample::label) != node.actors.end()) return true;
+    const bool may_run = !node.components || node.components->has(cluster::component::controller_manager);
+    if (may_run && !node.error.empty()) out.reset();
+  }
+  return out;
+}
+
+std::optional<reason> notebook::outage(const json::object& object) {
+  const auto awaited = awaited_component(object);
+  if (!awaited) return std::nullopt;
+  if (!actors_requested_) gaps_.actors = true;
+  return nodes_ ? outage_of(*awaited, object, *nodes_) : std::nullopt;
 }
 
 tl::expected<evidence, read_error> gather(const target& of, const std::string& ns, notebook& notes) {

@@ -51,13 +51,16 @@ public:
 
   /// Null if it is not known yet.
   [[nodiscard]] const read_answer* find(const reading& r);
-  /// Whether a supervisor has a child of that name. Nothing if it is not known, or some node did not answer.
+  /// Whether a supervisor has a controller of that name. Nothing if that is unknown, for example because a node that
+  /// may run controllers did not respond.
   [[nodiscard]] std::optional<bool> runs(const std::string& label);
+  /// Explains why no node runs the component that the object waits for.
+  [[nodiscard]] std::optional<reason> outage(const api::json::object& object);
 
 private:
   std::map<reading, read_answer> answers_;
-  std::optional<std::vector<std::string>> labels_; ///< of the actors
-  bool all_nodes_told_ = false;
+  bool actors_requested_ = false;
+  std::optional<std::vector<node_sample>> nodes_;
   gaps gaps_;
 };
 

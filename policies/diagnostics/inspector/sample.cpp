@@ -1,5 +1,7 @@
 #include "policies/diagnostics/inspector/sample.hpp"
+#include "policies/api/list_at.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <set>
 
@@ -47,10 +49,27 @@ actor_sample read_actor(const json::value& v) {
   return a;
 }
 
+cluster::component_set components_at(const json::value& v, std::string_view name) {
+  return cluster::known_components(text::join(api::strings_at(v, {name}), ","));
+}
+
 } // namespace
+
+json::array names_of(cluster::component_set components) {
+  json::array out;
+  for (const auto& info : cluster::component_table())
+    if (components.has(info.id)) out.emplace_back(info.name);
+  return out;
+}
+
+void add_components(const node_sample& s, json::object& to) {
+  if (s.components) to["components"] = names_of(*s.components);
+  if (!s.disabled.empty()) to["disabled"] = names_of(s.disabled);
+}
 
 json::object document(const node_sample& s) {
   json::object out{{"node", s.node}, {"name", s.name}};
+  add_components(s, out);
   if (!s.error.empty()) {
     out["error"] = s.error;
     return out;
@@ -70,6 +89,8 @@ node_sample read_node(const json::value& v) {
   s.error = api::string_at(v, {"error"});
   s.at_ns = api::int_at(v, {"atNs"});
   s.memory_bytes = count_at(v, "memoryBytes");
+  if (api::array_at(v, {"components"})) s.components = components_at(v, "components");
+  s.disabled = components_at(v, "disabled");
   if (auto* actors = api::array_at(v, {"actors"}))
     for (auto& a : *actors) s.actors.push_back(read_actor(a));
   return s;

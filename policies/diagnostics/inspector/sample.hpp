@@ -1,6 +1,8 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/framework/components.hpp"
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,8 +34,15 @@ struct node_sample {
   std::uint64_t memory_bytes = 0; ///< of the whole process
   std::string error;              ///< why there is nothing below
   std::vector<actor_sample> actors;
+  /// From the node's record, so it is known even if there is an error. Unset if an older release responded.
+  std::optional<cluster::component_set> components{};
+  cluster::component_set disabled{}; ///< Assigned to the node, but disabled and not in `components`
   bool operator==(const node_sample&) const = default;
 };
+
+[[nodiscard]] api::json::array names_of(cluster::component_set components);
+/// Writes the sample's components to a node's document, if they are known.
+void add_components(const node_sample& s, api::json::object& to);
 
 [[nodiscard]] api::json::object document(const node_sample& s);
 /// What is missing or of another type is left at its default.

@@ -5,6 +5,8 @@ namespace troupe::policies::inspection {
 
 /// What a node without a store says.
 inline constexpr std::string_view no_store = "it has no store";
+/// A node with a store responds with this and the number of a shard that is placed elsewhere.
+inline constexpr std::string_view not_a_member = "the node is not a member of shard";
 
 /// A node's member of a shard of the store.
 struct shard_member {

@@ -216,7 +216,7 @@ void job(witness& w) {
 /// Uses string paths, because custom resources follow the same conventions.
 void workload(witness& w) {
   auto& o = w.e.object;
-  if (w.e.controlled == false)
+  if (w.e.controlled == false && !w.e.outage)
     w.say("NoController", fmt::format("no controller for the kind {} is running in this cluster",
                                       api::string_at(o, {"kind"})));
   if (is(o, "Job")) return job(w);
@@ -296,12 +296,13 @@ void add(const evidence& e, std::vector<reason>& out) {
   if (api::object_view(o).deleting()) deletion(w);
   else if (is(o, "Service")) service(w);
   else if (api::array_at(o, {"webhooks"})) w.say_warning();
-  else if (settled(o) && !(is(o, "CronJob") && w.e.controlled == false)) return;
+  else if (settled(o) && !(is(o, "CronJob") && (e.controlled == false || e.outage))) return;
   else if (is(o, "Pod")) pod(w);
   else if (is(o, "PersistentVolumeClaim")) claim(w);
   else if (is(o, "ResourceClaim")) resource_claim(w);
   else if (is(o, "Node")) node(w);
   else workload(w);
+  if (e.outage) w.say(e.outage->code, e.outage->text);
   for (auto& each : e.tainted) {
     for (auto& taint : taints_against(o, each.object))
       witness{each, out}.say("Tainted", fmt::format("it accepts only pods that tolerate {}", taint));

@@ -13,6 +13,14 @@ struct webhook_evidence {
   api::json::object service;       ///< empty: it has a URL, or the Service is gone
 };
 
+/// One thing that an object waits for.
+struct reason {
+  std::string object; ///< "pod/web-1": who says it
+  std::string code;   ///< a component's own word: "Unschedulable", "ImagePullBackOff", "Finalizer"
+  std::string text;   ///< a sentence, the component's own where there is one
+  bool operator==(const reason&) const = default;
+};
+
 /// An object with what is needed to tell what holds it up.
 struct evidence {
   api::json::object object;
@@ -24,14 +32,7 @@ struct evidence {
   std::optional<bool> controlled = {};     ///< whether a controller for its kind runs; nothing if that is not known
   std::optional<webhook_evidence> webhook = {}; ///< that stands in the way of its pods
   std::vector<evidence> tainted = {};           ///< of a pod that waits: some nodes whose taints keep it away
-};
-
-/// One thing that an object waits for.
-struct reason {
-  std::string object; ///< "pod/web-1": who says it
-  std::string code;   ///< a component's own word: "Unschedulable", "ImagePullBackOff", "Finalizer"
-  std::string text;   ///< a sentence, the component's own where there is one
-  bool operator==(const reason&) const = default;
+  std::optional<reason> outage = {};            ///< Set if no node runs the component that it waits for
 };
 
 /// What blocks the object, the nearest cause last: first what it asks for and nobody does

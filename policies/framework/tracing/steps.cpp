@@ -70,6 +70,7 @@ json::object document(const noted_step& s) {
                    {"component", s.who}};
   if (s.revision != 0) out["revision"] = s.revision;
   if (!s.detail.empty()) out["detail"] = s.detail;
+  if (!s.node.empty()) out["node"] = s.node;
   return out;
 }
 
@@ -82,7 +83,8 @@ std::vector<noted_step> read_steps(const json::object& answers, std::string_view
       out.push_back({api::time_point(api::duration(api::int_at(s, {"atUs"}))),
                      static_cast<stage>(what - stage_names.begin()), api::int_at(s, {"revision"}),
                      std::string(api::string_at(s, {"component"})), std::string(api::string_at(s, {"detail"})),
-                     std::string(api::string_at(node, {"name"}))});
+                     std::string(api::find(s, {"node"}) ? api::string_at(s, {"node"})
+                                                        : api::string_at(node, {"name"}))});
     }
   }
   return out;

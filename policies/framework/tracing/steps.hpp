@@ -29,9 +29,12 @@ struct noted_step {
   std::int64_t revision = 0; ///< of the store, that the step is about; 0: of none
   std::string who;           ///< component
   std::string detail;
-  std::string node;          ///< whose clock it was
+  std::string node;          ///< Where it happened
   bool operator==(const noted_step&) const = default;
 };
+
+/// An API server notes a commit by another node's store member with this prefix and the ID of that process as `who`.
+inline constexpr std::string_view remote_store_prefix = "store@";
 
 [[nodiscard]] api::json::object document(const noted_step& s);
 /// The steps of an object that is called `object` in the answers of all nodes, `{"nodes": [{"name", "steps": […]}]}`.

@@ -155,6 +155,14 @@ TEST_F(inspector_test, the_store_is_told_with_its_term_and_indexes) {
   EXPECT_GT(api::int_at((*shards)[0], {"appliedIndex"}), 0);
 }
 
+TEST_F(inspector_test, a_store_member_of_another_node_is_not_shown_as_its_own) {
+  const auto remote = own(sys.spawn(silent));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(remote),
+                 std::uint64_t{2});
+  for (auto* what : {"store", "snapshot"})
+    EXPECT_EQ(api::string_at(ask({{"what", what}}), {"error"}), "it has no store");
+}
+
 TEST_F(inspector_test, a_snapshot_of_a_shard_is_taken_and_shown) {
   EXPECT_EQ(api::string_at(ask({{"what", "snapshot"}}), {"error"}), "it has no store");
   start_store();
@@ -189,13 +197,13 @@ TEST_F(inspector_test, a_question_that_is_not_understood_is_answered_with_an_err
 }
 
 struct gathering_test : inspector_test {
-  json::array gather(std::string_view node = {}, caf::timespan wait = 0s) {
+  json::array gather(std::string_view node = {}, caf::timespan wait = 0s, const char* what = "store") {
     json::array out;
     bool done = false;
     auto* asker = caf::actor_cast<inspector_state::self_pointer>(one);
     caf::scoped_execution_unit here(&sys); // As if it ran.
     asker->context(&here);
-    asker->state.gather({{"what", "store"}}, node, [&](json::array all) {
+    asker->state.gather({{"what", what}}, node, [&](json::array all) {
       out = std::move(all);
       done = true;
     });
@@ -237,6 +245,45 @@ TEST_F(gathering_test, all_nodes_answer_in_their_order_and_who_is_not_reached_is
   EXPECT_EQ(gather("nobody").size(), 0U);
   nodes({{1, "host1"}});
   EXPECT_EQ(gather().size(), 1U) << "who was removed is not asked";
+}
+
+TEST_F(gathering_test, samples_have_the_components_of_the_node_records) {
+  using policies::cluster::component;
+  node_list all{{.id = 1, .name = "host1"}, {.id = 2, .name = "host2"}};
+  all[0].place({component::apiserver});
+  all[0].placed->disabled = {component::dns};
+  all[1].place({component::scheduler, component::dns});
+  self->send(one, nodes_atom::value, share(std::move(all)));
+  run();
+  const auto samples = policies::inspection::read_nodes({{"nodes", gather({}, 0s, "actors")}});
+  ASSERT_EQ(samples.size(), 2U);
+  EXPECT_EQ(to_text(samples[0].components.value()), "apiserver");
+  EXPECT_EQ(samples[1].error, "the node is not connected");
+  EXPECT_EQ(to_text(samples[1].components.value()), "scheduler");
+  EXPECT_EQ(to_text(samples[1].disabled), "dns");
+}
+
+TEST_F(gathering_test, a_restricted_node_inspects_only_itself) {
+  one = own(sys.spawn(inspector, dir, inspector_config{2, "host2", false}));
+  nodes({{1, "host1"}, {2, "host2"}});
+  const auto all = gather();
+  ASSERT_EQ(all.size(), 1U);
+  EXPECT_EQ(api::string_at(all[0], {"name"}), "host2");
+}
+
+TEST_F(gathering_test, a_commit_by_a_remote_store_member_names_its_node) {
+  one = own(sys.spawn(inspector, dir, inspector_config{.node_id = 1, .node_name = "host1", .env = env}));
+  const auto far = stranger(sys, own(sys.spawn(silent)));
+  self->send(one, nodes_atom::value, share(node_list{{.id = 2, .name = "host2", .control_plane = true}}));
+  run();
+  self->send(caf::actor_cast<caf::actor>(one), peer_atom::value, std::string("inspector/2"),
+             caf::actor_cast<caf::strong_actor_ptr>(far));
+  env->note({"", "pods"}, {"shop", "a"}, policies::inspection::stage::committed, "store@" + to_string(far.node()));
+  const auto response = ask({{"what", "steps"}, {"objects", "pods/shop/a"}});
+  const auto steps = policies::inspection::read_steps({{"nodes", json::array{response}}}, "pods/shop/a");
+  ASSERT_EQ(steps.size(), 1U);
+  EXPECT_EQ(steps[0].who, "store");
+  EXPECT_EQ(steps[0].node, "host2");
 }
 
 TEST_F(gathering_test, a_node_that_is_silent_does_not_hold_up_the_others_for_long) {

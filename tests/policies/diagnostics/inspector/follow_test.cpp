@@ -81,6 +81,17 @@ TEST(follow, what_components_have_noted_takes_the_place_of_what_objects_tell_in_
   EXPECT_THAT(told, testing::Not(testing::Contains("written")));
 }
 
+TEST(follow, a_hop_between_nodes_is_shown_with_both) {
+  const auto way = follow({}, {},
+                          {{"pod/a",
+                            {{{}, stage::created, 7, "apiserver", "jane", "host1"},
+                             {{}, stage::committed, 7, "store", "", "host2"}}}});
+  const auto table = follow_table(way);
+  EXPECT_EQ(table[1][4], "host1");
+  EXPECT_EQ(table[2][4], "host1→host2");
+  EXPECT_EQ(api::string_at(document(way[1]), {"from"}), "host1");
+}
+
 TEST(follow, what_has_no_time_is_no_station) {
   EXPECT_TRUE(follow({{}, parsed(R"({"metadata": {"creationTimestamp": "soon"}, "status": {"conditions": [1, {}]}})")},
                      {{}})

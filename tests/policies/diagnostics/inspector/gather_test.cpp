@@ -98,6 +98,22 @@ TEST(gather, knows_whether_a_controller_runs_only_if_all_nodes_have_told) {
   }
 }
 
+TEST(gather, why_reports_a_missing_component_once_and_ignores_unreachable_nodes_without_it) {
+  auto api = web();
+  api.has[apps + "deployments/web"] = {object(R"({"metadata": {"name": "web"}, "spec": {"replicas": 1}})")};
+  api.has[shop + "pods/new"] = {object(R"({"metadata": {"name": "new"}})")};
+  api.actors = {{.name = "a", .components = cluster::component_set{cluster::component::apiserver}},
+                {.name = "b", .error = "not connected", .components = cluster::worker_components}};
+  const auto codes = [&](const char* of) {
+    std::vector<std::string> out;
+    for (const auto& r : why(*api.gather(of))) out.push_back(r.code);
+    return out;
+  };
+  EXPECT_EQ(api.gather("deploy/web")->controlled, false);
+  EXPECT_THAT(codes("deploy/web"), ElementsAre("NotReady", "NoController"));
+  EXPECT_THAT(codes("pod/new"), ElementsAre("NotScheduled", "NoScheduler"));
+}
+
 TEST(gather, a_service_leads_to_its_pods_and_a_dying_namespace_to_its_content) {
   small_api api;
   api.has[shop + "services/web"] = {object(R"({"metadata": {"name": "web"}, "spec": {"selector": {"app": "web", "v": "1"}}})")};
