@@ -122,7 +122,6 @@ export function Components() {
             <ByNode placement={placement} />
             <ByComponent placement={placement} />
           </div>
-          {placement.disabled.length > 0 && <Note>{t("disabledInCluster", placement.disabled.join(", "))}</Note>}
           <Note>{t("moveHint")}</Note>
           <Command text="troupe component move scheduler --to NODE" />
         </>

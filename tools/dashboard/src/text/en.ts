@@ -227,7 +227,6 @@ export const en = {
   placed_unreachable: "unreachable",
   placed_disabled: "disabled",
   unreachableNodes: "Unreachable nodes: {0}",
-  disabledInCluster: "Disabled in this cluster: {0}",
   moveHint: "To move a component while the cluster runs:",
   actorsHint: "Every component is an actor with a mailbox. Click one to see its state.",
   actorsOfNode: "{0} actors · {1}",

@@ -226,7 +226,6 @@ export const zh: Record<Key, string> = {
   placed_unreachable: "无法连接",
   placed_disabled: "已禁用",
   unreachableNodes: "无法连接的节点：{0}",
-  disabledInCluster: "此集群中已禁用：{0}",
   moveHint: "在集群运行时移动组件：",
   actorsHint: "每个组件都是一个带邮箱的 Actor。点击可查看其状态。",
   actorsOfNode: "{0} 个 Actor · {1}",
