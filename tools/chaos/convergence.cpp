@@ -45,8 +45,9 @@ std::vector<const json::object*> simulated_run::objects(const std::string& type)
 void simulated_run::nodes_waiting(std::vector<std::string>& out) const {
   std::map<std::string_view, bool> found;
   for (const corev1::node node : objects("nodes")) found[node.name()] = api::is_node_ready(node);
-  for (std::uint64_t id = 1; id <= world_.size(); ++id) {
-    if (world_.control_plane(id)) continue;
+  for (const auto& record : records()) {
+    if (!record.worker) continue;
+    const auto id = record.id;
     auto at = found.find(world_.name(id));
     if (at == found.end()) out.push_back(fmt::format("node {} has not registered itself", world_.name(id)));
     else if (!at->second) out.push_back(fmt::format("node {} is not Ready", world_.name(id)));
@@ -137,15 +138,17 @@ std::set<std::uint32_t> simulated_run::addresses_of(std::uint32_t deployment) co
 void simulated_run::networks_waiting(std::vector<std::string>& out) const {
   auto services = objects("services");
   for (std::uint64_t id = 1; id <= world_.size(); ++id) {
-    auto* h = world_.control_plane(id) ? nullptr : world_.at(id);
+    auto* h = world_.at(id);
     if (!h) continue;
+    const auto running = h->applied().components;
     auto& known = h->services();
     std::size_t named = 0;
     if (known.names)
       for (auto& [space, all] : known.names->services) named += all.size();
-    if (named != services.size())
+    if (running.has(policies::cluster::component::dns) && named != services.size())
       out.push_back(
           fmt::format("the DNS server of {} has records for {} of {} Services", h->name(), named, services.size()));
+    if (!running.has(policies::cluster::component::proxy)) continue;
     for (std::uint32_t n = 0; n < scenario_.load.rollouts.deployments; ++n) {
       auto* web = stored("deployments.apps", app_name(n));
       if (!web) continue;
@@ -189,6 +192,7 @@ std::string simulated_run::waiting() const {
   if (insisting_ > 0) all.push_back(fmt::format("{} client requests have no response", insisting_));
   for (auto& c : clients_)
     if (c.busy) all.push_back("a client is waiting for a response");
+  if (all.empty()) placements_waiting(all);
   if (all.empty()) networks_waiting(all);
   return summary(std::move(all));
 }

@@ -29,14 +29,18 @@ bool ends_once(fault_kind k) {
 }
 } // namespace
 
+void simulated_run::expect_trouble(std::uint64_t for_ms) {
+  steady_ms_ = std::max(steady_ms_, now_ms() + for_ms + recovery_ms);
+  sizes_.steady_since(steady_ms_);
+}
+
 void simulated_run::set_fault(const fault& f, bool on) {
   spdlog::info("chaos: {} ms={} fault=\"{}\"", on ? "begins" : "ends", now_ms(),
                policies::chaos::describe(f, scenario_.cluster));
   auto& active = under_way_[{group_of(f.what), f.node}];
   if (on) {
-    if (f.what == fault_kind::slow || f.what == fault_kind::split || f.node <= scenario_.cluster.control_plane)
-      steady_ms_ = std::max(steady_ms_, now_ms() + f.for_ms + recovery_ms);
-    sizes_.steady_since(steady_ms_);
+    const bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
+    if (everywhere || placed_freely_ || f.node <= scenario_.cluster.control_plane) expect_trouble(f.for_ms);
     ++active;
   } else if (--active > 0 && ends_once(f.what)) {
     return; // Another fault of the same group is still active.
@@ -88,6 +92,9 @@ void simulated_run::set_fault(const fault& f, bool on) {
     case fault_kind::bit_rot: return world_.ail(f.node, on ? ailment::bit_rot : ailment::none);
     case fault_kind::slow_actor: return world_.slow(f.node, f.actor, amount);
     case fault_kind::container_kill: return; // Simulated containers have no process; `run` reports this.
+    case fault_kind::add_component:
+    case fault_kind::remove_component:
+    case fault_kind::move_component: return change_placement(f);
   }
 }
 

@@ -1,4 +1,5 @@
 #include "tools/chaos/simulated_run.hpp"
+#include "policies/diagnostics/chaos/placement.hpp"
 #include <chrono>
 #include <fmt/format.h>
 #include <limits>
@@ -13,12 +14,16 @@ namespace simulation = actors::simulation;
 /// Members tell their state ten times a second; what is at rest has told it by then.
 constexpr std::uint64_t settle_ms = 500;
 constexpr std::uint64_t late_ms = 30'000;
+/// How long hosts may keep what they no longer need, once the cluster has converged.
+constexpr std::uint64_t cleanup_ms = 5'000;
 
 simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, simulation::mutation wrong)
     : scenario_run(what, seed, "default"),
+      placed_freely_(what.cluster.random_placement || chaos::changes_placement(what)),
       world_({.seed = seed, .shape = {what.cluster.control_plane, what.cluster.workers}, .wrong = wrong,
               .pods = [this](auto node, auto* pod, bool started) { runs(node, pod, started); },
-              .registrar = what.load.owner.every_ms > 0}) {
+              .registrar = what.load.owner.every_ms > 0 || placed_freely_,
+              .placement = chaos::initial_layout(what.cluster, seed)}) {
   // A request that nobody waits for any more may still be carried out.
   if (scenario_.random.every_ms > 0 || !scenario_.schedule.empty()) surges_.late(late_ms);
   world_.each_step([this] { step(); }, [this] { return due(); });
@@ -93,6 +98,9 @@ report simulated_run::run() {
   if (!go_on([this] { return waiting().empty(); }, scenario_.ready_ms) && !interrupted())
     violated("the cluster did not become ready: " + waiting());
   begin_ms_ = report_.begin_ms = last_write_ms_ = now_ms();
+  if (scenario_.cluster.random_placement)
+    for (const auto& node : records())
+      report_.placement.push_back(fmt::format("{} starts with {}", node.name, to_text(node.components())));
   prepare_workload();
   prepare_side_load();
   for (auto& f : chaos::plan_faults(scenario_, report_.seed)) {
@@ -103,7 +111,7 @@ report simulated_run::run() {
     report_.timeline.push_back(chaos::describe(f, scenario_.cluster));
     report_.faults.push_back({begin_ms_ + f.at_ms, begin_ms_ + f.at_ms + f.for_ms, report_.timeline.back()});
     at(begin_ms_ + f.at_ms, [this, f] { set_fault(f, true); });
-    at(begin_ms_ + f.at_ms + f.for_ms, [this, f] { set_fault(f, false); });
+    if (!chaos::changes_placement(f.what)) at(begin_ms_ + f.at_ms + f.for_ms, [this, f] { set_fault(f, false); });
   }
   go_on([this] { return now_ms() >= begin_ms_ + scenario_.run_ms; }, scenario_.run_ms + 1'000);
   heal();
@@ -112,6 +120,8 @@ report simulated_run::run() {
   sweep();
   if (!go_on([this] { return waiting().empty(); }, scenario_.converge_ms) && !interrupted())
     hold("convergence", "the cluster did not converge after the last fault: " + waiting());
+  if (chaos::checks(scenario_, "placement") && !go_on([this] { return misplaced().empty(); }, cleanup_ms))
+    hold("placement", misplaced());
   for (std::size_t n = 0; n < watchers_.size(); ++n) follow(n); // Their servers may have ended.
   go_on([] { return false; }, settle_ms);
   if (interrupted()) report_.unproven.push_back(fmt::format("the run was interrupted at {} ms", now_ms()));

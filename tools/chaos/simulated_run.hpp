@@ -96,7 +96,17 @@ private:
   void note_voters(std::uint64_t leader);
   [[nodiscard]] std::string voters_waiting() const;
 
+  // placement.cpp: components that move
+  void change_placement(const policies::chaos::fault& f);
+  void finish_move(const policies::chaos::fault& f, std::int64_t generation, std::uint64_t deadline_ms);
+  /// Returns the records in the store of the nodes that are members and have not been purged.
+  [[nodiscard]] actors::node_list records() const;
+  void placements_waiting(std::vector<std::string>& out) const;
+  /// Describes where hosts run or reach something other than their records say.
+  [[nodiscard]] std::string misplaced() const;
+
   // disturb.cpp: what breaks, and what heals
+  void expect_trouble(std::uint64_t for_ms);
   void set_fault(const policies::chaos::fault& f, bool on);
   void heal();
 
@@ -139,6 +149,7 @@ private:
   mutable std::pair<std::size_t, std::string> objects_waited_{0, ""}; ///< what was found at that length of the history
   std::map<std::uint64_t, std::uint64_t> attended_; ///< the life of each node that has its observer
   std::uint64_t begin_ms_ = 0;
+  bool placed_freely_ = false; ///< Any node may run a part of the control plane.
   struct {
     std::set<std::uint64_t> lost;         ///< nodes that the cluster was not told of yet
     std::uint64_t keys = 0, leader = 0, settled_ms = 0;

@@ -23,7 +23,7 @@ json::object service(const std::string& name, std::uint32_t number) {
 /// Clients do not know who is well: any server whose process is there.
 actors::simulation::host* simulated_run::server() {
   std::vector<actors::simulation::host*> up;
-  for (auto id : world_.masters())
+  for (auto id : world_.nodes_with(policies::cluster::component::apiserver))
     if (auto* h = world_.at(id)) up.push_back(h);
   return up.empty() ? nullptr : up[chance_.below(up.size())];
 }

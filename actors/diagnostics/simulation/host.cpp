@@ -1,6 +1,5 @@
 #include "actors/diagnostics/simulation/host.hpp"
-#include "actors/apiserver/node_api/node_api.hpp"
-#include "actors/cluster/assembly/worker.hpp"
+#include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/cluster/link/middleman.hpp"
 #include "actors/diagnostics/simulation/registry.hpp"
@@ -119,45 +118,59 @@ host::host(network& wires, host_config config) : config_(std::move(config)), net
 }
 
 void host::spawn_links() {
-  link::links_config c;
-  c.self = port_->who;
-  if (control_plane())
-    c.make_node_api = [this](const policies::cluster::node_identity& who) {
-      return node_api::make_node_api(*system_, directory_, who.name);
-    };
-  auto links =
-      system_->spawn(link::links, env_, directory_, std::shared_ptr<link::transport>(transport_), std::move(c));
-  actors::notify(links, nodes_atom::value, share(node_list(config_.nodes)));
+  auto links = system_->spawn(link::links, env_, directory_, std::shared_ptr<link::transport>(transport_),
+                              cluster::links_of(config_.cluster, directory_));
+  actors::notify(links, nodes_atom::value, share(node_list(*config_.roster)));
 }
 
 void host::spawn_cluster() {
-  supervisor::supervisor_config top{"cluster", {}};
-  std::shared_ptr<events::recorder_actor> recorder;
-  auto ready = [this] { ready_ = true; };
-  if (control_plane()) {
-    cluster::control_plane_parts parts{env_, directory_, config_.files, config_.store,
-                                       context_of(env_, config_.cluster), entrance_, ready, "simulated", {}};
-    if (config_.registrar) parts.make_registrar = registrar_of(config_.cluster, env_, directory_);
-    top.children = cluster::control_plane(config_.cluster, parts);
-    recorder = parts.recorder;
-  } else {
-    cluster::worker_parts parts{env_, directory_, ready};
-    top.children = cluster::worker(parts);
-    recorder = parts.recorder;
+  cluster::host_parts parts;
+  parts.node.env = env_;
+  parts.node.directory = directory_;
+  parts.node.hollow_pods = config_.pods;
+  parts.node.hollow_volumes = config_.volumes;
+  parts.store = {config_.files, config_.store};
+  if (config_.cluster.runs(cluster::component::apiserver)) {
+    parts.api.context = context_of(env_, config_.cluster);
+    parts.api.entry = entrance_;
+    if (config_.registrar) parts.api.make_registrar = registrar_of(config_.cluster, env_, directory_);
   }
-  cluster::node_parts node_parts;
-  node_parts.env = env_;
-  node_parts.directory = directory_;
-  node_parts.recorder = recorder;
-  node_parts.hollow_pods = config_.pods;
-  node_parts.hollow_volumes = config_.volumes;
-  for (auto& node : cluster::nodes(config_.cluster, node_parts))
-    top.children.push_back(std::move(node));
-  if (!control_plane())
-    for (auto& part : node_network(env_, directory_, config_.cluster, services_))
-      top.children.push_back(std::move(part));
+  parts.api.authority_pem = "simulated";
+  parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
+  parts.ready = [this] { ready_ = true; };
+  parts.restart = [this](const node_list& nodes) { restart(nodes); };
+  supervisor::supervisor_config top{"cluster", cluster::assemble(config_.cluster, std::move(parts))};
   root_ = system_->spawn(supervisor::supervisor, std::move(top));
   root_->attach_functor([this] { ended_ = true; });
+  keep_roster(*system_, directory_, id(), config_.roster, [this](const auto& report) { applied_ = report; });
+}
+
+void host::restart(const node_list& nodes) {
+  remember(*config_.roster, nodes);
+  if (std::exchange(restarts_, true) || !root_) return;
+  const auto stop = [this] {
+    if (root_) actors::notify(root_, stop_atom::value);
+  };
+  if (config_.files) hand_over(*system_, directory_, id(), stop);
+  else stop();
+}
+
+std::set<std::string, std::less<>> host::actor_names() const {
+  std::set<std::string, std::less<>> out;
+  probe_table::instance().for_each(*system_, [&](const probe& p) { out.emplace(p.self->name()); });
+  return out;
+}
+
+std::vector<std::pair<std::string, bool>> host::roles() const {
+  // No actor runs during this call, so the directory's state can be read in place.
+  using actor_type = std::remove_pointer_t<directory::directory_state::self_pointer>;
+  const auto& state = dynamic_cast<const actor_type&>(*caf::actor_cast<caf::abstract_actor*>(directory_)).state;
+  std::vector<std::pair<std::string, bool>> out;
+  for (const auto& [role, entry] : state.roles) {
+    if (entry.own) out.emplace_back(role, false);
+    if (!entry.others.empty()) out.emplace_back(role, true);
+  }
+  return out;
 }
 
 network::moment host::free_at(caf::resumable* job) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/cluster/assembly/control_plane.hpp"
 #include "actors/cluster/assembly/node.hpp"
+#include "actors/diagnostics/simulation/lifecycle.hpp"
 #include "actors/diagnostics/simulation/network.hpp"
 #include "actors/diagnostics/simulation/node_network.hpp"
 #include "actors/framework/api_client/interface.hpp"
@@ -14,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 namespace troupe::actors::simulation {
@@ -21,12 +23,12 @@ namespace troupe::actors::simulation {
 /// What one simulated process is told.
 struct host_config {
   cluster::cluster_config cluster;     ///< `runtime` is hollow; `data_dir` is not used
-  node_list nodes;                     ///< known from the start, as a restarted node finds them in its file
+  roster_file roster;                  ///< The nodes that it knows; it keeps them up to date.
   std::uint64_t seed = 0;
   std::uint32_t process_number = 0;    ///< another for each process of a simulation, restarted ones too
   api::time_point start;               ///< of virtual time
   network::moment now{0}, skew{0};     ///< since then; and what the wall clock is wrong by
-  std::shared_ptr<store::shard_files> files; ///< of a control-plane node; outlives the process
+  std::shared_ptr<store::shard_files> files; ///< of a node with the store; outlives the process
   store::store_config store;
   runtime::pod_listener pods = nullptr; ///< told by the runtime of a worker
   kubelet::volume_names volumes = nullptr; ///< what a worker has made for claims; outlives the process
@@ -47,11 +49,20 @@ public:
   [[nodiscard]] std::uint64_t id() const noexcept { return config_.cluster.node_id; }
   [[nodiscard]] const std::string& name() const noexcept { return config_.cluster.node_name; }
   [[nodiscard]] bool control_plane() const noexcept { return config_.cluster.control_plane; }
+  [[nodiscard]] const cluster::cluster_config& started_with() const noexcept { return config_.cluster; }
+  /// Returns the last report of the host's placement actor. Its generation is 0 before the first.
+  [[nodiscard]] const policies::cluster::placement& applied() const noexcept { return applied_; }
+  /// Returns the names of the actors that are alive.
+  [[nodiscard]] std::set<std::string, std::less<>> actor_names() const;
+  /// Returns the roles that have a provider in the directory, each with whether the provider is remote.
+  [[nodiscard]] std::vector<std::pair<std::string, bool>> roles() const;
   /// The cluster's own objects were found or made here.
   [[nodiscard]] bool ready() const noexcept { return ready_; }
 
   /// The cluster's part of it has given up; a real process ends then.
   [[nodiscard]] bool ended() const noexcept { return ended_; }
+  /// Whether the process is stopping, or has stopped, in order to start with another placement.
+  [[nodiscard]] bool restarts() const noexcept { return restarts_; }
 
   /// Some actor has something to do, and is not held back by being slow.
   [[nodiscard]] bool busy();
@@ -84,6 +95,7 @@ private:
   };
   void spawn_links();
   void spawn_cluster();
+  void restart(const node_list& nodes);
   void kill_all();
 
   host_config config_;
@@ -109,7 +121,8 @@ private:
   [[nodiscard]] bool held_back(caf::resumable* job) { return free_at(job) > now_; }
   std::map<std::string, slowness, std::less<>> slow_; ///< by name
   network::moment now_{0};
-  bool ready_ = false, ended_ = false;
+  bool ready_ = false, ended_ = false, restarts_ = false;
+  policies::cluster::placement applied_{.components = {}, .generation = 0};
 };
 
 } // namespace troupe::actors::simulation

@@ -65,6 +65,7 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
   d.domain = c.domain;
   d.address = c.dns_address;
   auto start = [view]() -> tl::expected<dns::running_server, std::string> {
+    view->names = nullptr;
     return dns::running_server{
         [view](std::shared_ptr<const policies::services::dns_index> x) { view->names = std::move(x); }};
   };
@@ -74,22 +75,23 @@ std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
   ingress::router_config r{.node_name = c.node_name, .make_driver = [view](caf::local_actor& parent) {
     return caf::actor_cast<ingress::driver_actor>(parent.spawn(http_proxy, view));
   }};
-  return {{.name = "proxy", .make = [=](caf::event_based_actor* parent) {
-             auto k = parent->spawn(kernel, view);
-             return caf::actor(parent->spawn(proxy::proxy, env, directory, p, k));
-           }},
-          {.name = "dns", .make = [=](caf::event_based_actor* parent) {
-             return caf::actor(parent->spawn(dns::dns, directory, d, start));
-           }},
-          {.name = "network_policy", .make = [=](caf::event_based_actor* parent) {
-             return network_policy::spawn_enforcer(*parent, directory, e);
-           }},
-          {.name = "ingress", .make = [=](caf::event_based_actor* parent) {
-             return ingress::spawn_router(*parent, directory, r);
-           }},
-          {.name = events::node_conditions_role, .make = [=, name = c.node_name](caf::event_based_actor* parent) {
-             return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });
-           }}};
+  std::vector<supervisor::child_spec> out;
+  const auto add = [&](bool wanted, std::string name, std::function<caf::actor(caf::event_based_actor*)> make) {
+    if (wanted) out.push_back({.name = std::move(name), .make = std::move(make)});
+  };
+  add(c.runs(cluster::component::proxy), "proxy", [=](caf::event_based_actor* parent) {
+    return caf::actor(parent->spawn(proxy::proxy, env, directory, p, parent->spawn(kernel, view)));
+  });
+  add(c.runs(cluster::component::dns), "dns",
+      [=](caf::event_based_actor* parent) { return caf::actor(parent->spawn(dns::dns, directory, d, start)); });
+  add(c.worker && !c.disables(cluster::component::network), "network_policy",
+      [=](caf::event_based_actor* parent) { return network_policy::spawn_enforcer(*parent, directory, e); });
+  add(c.runs(cluster::component::ingress), "ingress",
+      [=](caf::event_based_actor* parent) { return ingress::spawn_router(*parent, directory, r); });
+  add(c.worker, events::node_conditions_role, [=, name = c.node_name](caf::event_based_actor* parent) {
+    return events::spawn_node_conditions(*parent, directory, name, [env] { return env->now(); });
+  });
+  return out;
 }
 
 } // namespace troupe::actors::simulation

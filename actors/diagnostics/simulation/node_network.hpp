@@ -22,7 +22,7 @@ struct network_view {
   std::shared_ptr<const policies::http_routes::routing_table> http_routes; ///< null: no proxy runs
 };
 
-/// Proxy, DNS, network policies and ingress of a simulated node: the real actors, which write to the view.
+/// Returns those of the proxy, DNS, network policies and ingress that the node runs. The real actors write to the view.
 [[nodiscard]] std::vector<supervisor::child_spec> node_network(const environment_ptr& env,
                                                                const directory::directory_actor& directory,
                                                                const cluster::cluster_config& config,

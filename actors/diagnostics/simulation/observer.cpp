@@ -3,6 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/store/interface/transport.hpp"
 #include "storage/raft/messages.hpp"
 #include <caf/actor_cast.hpp>
 
@@ -73,12 +74,12 @@ struct observer_state {
   credit_portions taken{credit / 2};
 };
 
-caf::behavior observer(observer_state::self_pointer self, directory::directory_actor directory,
+caf::behavior observer(observer_state::self_pointer self, directory::directory_actor directory, std::uint64_t node,
                        store::mvcc::revision from, std::shared_ptr<const observer_listener> listener) {
   auto& s = self->state;
   s.next = from;
   s.listener = std::move(listener);
-  dependencies(self, directory).bind("store/0", s.member, [&s] {
+  dependencies(self, directory).bind(store::member_role(0, node), s.member, [&s] {
     ++s.watch;
     if (s.member) s.follow();
   });
@@ -90,7 +91,7 @@ caf::behavior observer(observer_state::self_pointer self, directory::directory_a
 } // namespace
 
 void observe(host& where, store::mvcc::revision from, std::shared_ptr<const observer_listener> listener) {
-  where.system().spawn(observer, where.directory(), from, std::move(listener));
+  where.system().spawn(observer, where.directory(), where.id(), from, std::move(listener));
 }
 
 } // namespace troupe::actors::simulation

@@ -1,4 +1,5 @@
 #include "actors/diagnostics/simulation/world.hpp"
+#include "actors/cluster/assembly/host.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/store/interface/interface.hpp"
 #include <caf/actor_cast.hpp>
@@ -14,6 +15,7 @@ namespace {
 constexpr auto step = moment{milliseconds(1)};
 constexpr auto admission_interval = moment{milliseconds(100)};
 constexpr auto restart_delay = moment{seconds(5)}; ///< what a service manager leaves between two starts
+constexpr auto exec_delay = moment{milliseconds(200)}; ///< until a process that restarts itself has checked in
 const auto begin_of_time = *api::parse_time("2026-01-01T00:00:00Z");
 
 /// Writes the records of all nodes, as the registrar does when they join.
@@ -46,33 +48,33 @@ caf::behavior admission(stateful<admission_state>* self, directory::directory_ac
   return {[](tick_atom) {}};
 }
 
-policies::cluster::node_record record_of(std::uint64_t id, bool control_plane) {
-  return {.id = id,
-          .name = fmt::format("{}{}", control_plane ? "master" : "worker", id),
-          .control_plane = control_plane,
-          .worker = !control_plane,
-          .address = fmt::format("192.0.2.{}", id),
-          .link_port = 6440,
-          .api_port = control_plane ? std::uint16_t{6443} : std::uint16_t{0},
-          .pod_cidr = fmt::format("10.244.{}.0/24", id),
-          .version = "simulated",
-          .joined = 1'767'225'600};
+policies::cluster::node_record record_of(std::uint64_t id, bool control_plane, cluster::component_set components) {
+  policies::cluster::node_record out{.id = id,
+                                     .name = fmt::format("{}{}", control_plane ? "master" : "worker", id),
+                                     .address = fmt::format("192.0.2.{}", id),
+                                     .link_port = 6440,
+                                     .api_port = 6443,
+                                     .pod_cidr = fmt::format("10.244.{}.0/24", id),
+                                     .version = "simulated",
+                                     .joined = 1'767'225'600};
+  out.place(components);
+  return out;
 }
 
 } // namespace
 
 world::world(const settings& how)
     : shape_(how.shape), pods_(how.pods), seed_(how.seed),
-      turns_max_(how.turns_max), chance_(how.seed), network_(chance_.next()), registrar_(how.registrar) {
+      turns_max_(how.turns_max), chance_(how.seed), network_(chance_.next()), registrar_(how.registrar),
+      skips_syncs_(how.wrong == mutation::skips_syncs) {
   network_.quality(how.quality);
   network_.spoil(how.wrong == mutation::loses_packets ? 5 : 0, how.wrong == mutation::swaps_packets ? 50 : 0);
   for (std::uint64_t id = 1; id <= shape_.control_plane + shape_.workers; ++id) {
-    auto& n = nodes_[id];
-    n.record = record_of(id, id <= shape_.control_plane);
-    records_.push_back(n.record);
-    if (control_plane(id))
-      n.disk = std::make_unique<member_disk>(store_of(id), how.wrong == mutation::skips_syncs);
+    const bool master = id <= shape_.control_plane;
+    const auto by_role = policies::cluster::components_of_roles(master, !master);
+    records_.push_back(record_of(id, master, how.placement.empty() ? by_role : how.placement.at(id - 1)));
   }
+  for (const auto& record : records_) install(record);
   for (auto& [id, n] : nodes_) start(id);
 }
 
@@ -83,7 +85,7 @@ world::~world() {
 store::store_config world::store_of(std::uint64_t id) const {
   store::store_config c;
   c.self = id;
-  c.join = id != 1;
+  c.join = !nodes_.at(id).config.founder;
   c.patience = seconds(2);
   // Small bounds, so that runs of minutes meet what others meet in days.
   c.page_events_max = 16;
@@ -97,22 +99,37 @@ store::store_config world::store_of(std::uint64_t id) const {
 
 host* world::any_control_plane() const {
   for (auto& [id, n] : nodes_)
-    if (control_plane(id) && n.process && !n.process->port()->paused) return n.process.get();
+    if (n.config.runs(cluster::component::apiserver) && n.process && !n.process->port()->paused)
+      return n.process.get();
   return nullptr;
 }
 
-std::vector<std::uint64_t> world::masters() const {
+std::vector<std::uint64_t> world::nodes_with(cluster::component c) const {
   std::vector<std::uint64_t> out;
   for (auto& [id, n] : nodes_)
-    if (n.disk) out.push_back(id);
+    if (!n.gone && n.config.runs(c)) out.push_back(id);
   return out;
 }
 
-void world::add(const policies::cluster::node_record& record) {
+/// Writes what a node keeps in its data directory after it has joined.
+void world::install(const policies::cluster::node_record& record) {
   auto& n = nodes_[record.id];
-  n.record = record;
+  n.roster = std::make_shared<node_list>(records_);
+  n.config.node_id = record.id;
+  n.config.founder = record.id == 1;
+  n.config.cluster_id = "simulated";
+  n.config.place(record.components());
+  n.config.node_name = record.name;
+  n.config.node_ip = record.address;
+  n.config.pod_cidr = record.pod_cidr;
+  n.config.version = record.version;
+  n.config.runtime = cluster::runtime_kind::hollow;
+  n.config.hollow_delay_ms = shape_.hollow_delay_ms;
+}
+
+void world::add(const policies::cluster::node_record& record) {
   records_.push_back(record);
-  if (record.control_plane) n.disk = std::make_unique<member_disk>(store_of(record.id), false);
+  install(record);
   start(record.id);
 }
 
@@ -131,18 +148,17 @@ void world::start(std::uint64_t id) {
     n.restart = now_ + restart_delay;
     return;
   }
+  n.config = cluster::with_placement(n.config, *n.roster);
+  if (!n.config.runs(cluster::component::store)) {
+    // If the node gets the store again, it joins with an empty member.
+    n.disk = nullptr;
+    n.config.founder = false;
+  } else if (!n.disk) {
+    n.disk = std::make_unique<member_disk>(store_of(id), skips_syncs_);
+  }
   host_config c;
-  c.cluster.node_id = id;
-  c.cluster.cluster_id = "simulated";
-  c.cluster.control_plane = n.record.control_plane;
-  c.cluster.worker = n.record.worker;
-  c.cluster.node_name = n.record.name;
-  c.cluster.node_ip = n.record.address;
-  c.cluster.pod_cidr = n.record.pod_cidr;
-  c.cluster.version = n.record.version;
-  c.cluster.runtime = cluster::runtime_kind::hollow;
-  c.cluster.hollow_delay_ms = shape_.hollow_delay_ms;
-  c.nodes = records_;
+  c.cluster = n.config;
+  c.roster = n.roster;
   c.seed = policies::chaos::chance(seed_ * 1'000'003 + id * 1'009 + ++n.life).next();
   c.process_number = ++processes_;
   c.start = begin_of_time;
@@ -177,8 +193,9 @@ void world::hurry(std::uint64_t id) {
 void world::restart_ended() {
   for (auto& [id, n] : nodes_) {
     if (n.process && n.process->ended()) {
+      const auto delay = n.process->restarts() ? exec_delay : restart_delay;
       crash(id, false);
-      n.restart = now_ + restart_delay;
+      n.restart = now_ + delay;
     }
     if (n.restart && *n.restart <= now_) start(id);
   }

@@ -32,6 +32,8 @@ struct settings {
   std::function<void(std::uint64_t node, const runtime::sandbox_config* pod, bool started)> pods = nullptr;
   std::uint64_t turns_max = 2'000'000; ///< messages in one millisecond; more are an endless loop
   bool registrar = false;              ///< on each control-plane node: nodes may join and be taken out
+  /// The components of each node of the shape. If empty, the nodes have those of their roles.
+  std::vector<cluster::component_set> placement{};
 };
 
 class world {
@@ -55,17 +57,19 @@ public:
 
   /// Nodes are 1 to n, at the beginning those of the control plane first.
   [[nodiscard]] std::uint64_t size() const noexcept { return nodes_.size(); }
-  [[nodiscard]] bool control_plane(std::uint64_t node) const { return nodes_.at(node).record.control_plane; }
-  /// The nodes of the control plane that still have a disk.
-  [[nodiscard]] std::vector<std::uint64_t> masters() const;
+  [[nodiscard]] bool control_plane(std::uint64_t node) const { return nodes_.at(node).config.control_plane; }
+  /// Returns the nodes that last started with the store, the API server or the kubelet, unless they were purged.
+  [[nodiscard]] std::vector<std::uint64_t> nodes_with(cluster::component c) const;
+  /// The nodes that have a member of the store.
+  [[nodiscard]] std::vector<std::uint64_t> masters() const { return nodes_with(cluster::component::store); }
   /// Starts a node that the registrar has let in, whose id follows the last one.
   void add(const policies::cluster::node_record& record);
   /// Ends a node for ever, with all that it had.
   void purge(std::uint64_t node, bool silent);
-  [[nodiscard]] const std::string& name(std::uint64_t node) const { return nodes_.at(node).record.name; }
+  [[nodiscard]] const std::string& name(std::uint64_t node) const { return nodes_.at(node).config.node_name; }
   /// Null while the node is down.
   [[nodiscard]] host* at(std::uint64_t node) const { return nodes_.at(node).process.get(); }
-  /// The first control-plane node that is up and not paused; null if there is none.
+  /// The first node with an API server that is up and not paused; null if there is none.
   [[nodiscard]] host* any_control_plane() const;
   /// Counts the starts of a node: what was asked of an earlier life is never answered.
   [[nodiscard]] std::uint64_t life(std::uint64_t node) const { return nodes_.at(node).life; }
@@ -79,7 +83,7 @@ public:
   void crash(std::uint64_t node, bool silent);
   void start(std::uint64_t node);
   void pause(std::uint64_t node, bool stands);
-  /// Of a control-plane node. A process whose disk fails ends, and is started again every five seconds; with a disk
+  /// Of a node with the store. A process whose disk fails ends, and is started again every five seconds; with a disk
   /// that can't be read, it does not even start.
   void ail(std::uint64_t node, ailment a);
   /// Actors of that name need so long for each message; 0: no longer.
@@ -98,8 +102,9 @@ public:
 
 private:
   struct machine {
-    policies::cluster::node_record record;
-    std::unique_ptr<member_disk> disk;         ///< of a control-plane node
+    cluster::cluster_config config;            ///< of its last start
+    roster_file roster;
+    std::unique_ptr<member_disk> disk;         ///< of a node with the store
     kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
     std::unique_ptr<host> process;             ///< null: down
     std::uint64_t life = 0;
@@ -108,6 +113,7 @@ private:
     std::optional<moment> restart;             ///< of a process that has ended by itself
     std::map<std::string, moment> slow;        ///< what one message takes, by the actor's name
   };
+  void install(const policies::cluster::node_record& record);
   void restart_ended();
   void settle();
   void admit();
@@ -126,7 +132,7 @@ private:
   std::function<void()> each_step_;
   std::function<moment()> due_; ///< null if `each_step_` is
   moment now_{0};
-  bool admitted_ = false, admitting_ = false, registrar_ = false;
+  bool admitted_ = false, admitting_ = false, registrar_ = false, skips_syncs_ = false;
   std::uint32_t processes_ = 0;
   std::uint64_t deliveries_ = 0, trace_ = 14695981039346656037u;
   std::string stuck_;

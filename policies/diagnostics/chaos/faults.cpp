@@ -1,5 +1,6 @@
 #include "policies/diagnostics/chaos/faults.hpp"
 #include "policies/diagnostics/chaos/chance.hpp"
+#include "policies/diagnostics/chaos/placement.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -77,6 +78,13 @@ std::vector<fault> plan_faults(const scenario& s, std::uint64_t seed) {
     }
   for (auto& f : out) f.for_ms = f.at_ms >= s.run_ms ? 0 : std::min(f.for_ms, s.run_ms - f.at_ms);
   std::stable_sort(out.begin(), out.end(), [](auto& a, auto& b) { return a.at_ms < b.at_ms; });
+  auto expected = initial_layout(s.cluster, seed);
+  for (auto& f : out) {
+    if (!changes_placement(f.what)) continue;
+    if (!f.component) choose_change(f, expected, c);
+    f.for_ms = 0;
+    apply_change(f, expected);
+  }
   return out;
 }
 
@@ -89,6 +97,11 @@ std::string describe(const fault& f, const shape& nodes) {
 }
 
 std::string describe(const fault& f, const std::function<std::string(std::uint64_t)>& name) {
+  if (f.component) {
+    const auto source = f.what == fault_kind::move_component ? " from " + name(f.other) + " to" : std::string(" on");
+    return fmt::format("at {} ms: {} {}{} {}", f.at_ms, text(f.what), cluster::info_of(*f.component).name, source,
+                       name(f.node));
+  }
   auto out = fmt::format("at {} ms for {} ms: {}", f.at_ms, f.for_ms, text(f.what));
   switch (f.what) {
     case fault_kind::cut:

@@ -11,7 +11,7 @@ std::string duration(std::uint64_t ms) { return fmt::format("{}ms", ms); }
 
 json::object document_of(const fault& f, const shape& nodes) {
   json::object out{{"at", duration(f.at_ms)}, {"for", duration(f.for_ms)}, {"fault", text(f.what)}};
-  bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way ||
+  bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way || f.what == fault_kind::move_component ||
               (f.what == fault_kind::loss && f.other > 0);
   if (f.what == fault_kind::split) {
     json::array side;
@@ -22,6 +22,7 @@ json::object document_of(const fault& f, const shape& nodes) {
   }
   if (pair) out["other"] = node_name(f.other, nodes);
   if (!f.actor.empty()) out["actor"] = f.actor;
+  if (f.component) out["component"] = cluster::info_of(*f.component).name;
   if (f.percent > 0) out["by"] = fmt::format("{}%", f.percent);
   if (f.amount_ms != 0)
     out["by"] = (f.amount_ms < 0 ? "-" : "") + duration(static_cast<std::uint64_t>(std::abs(f.amount_ms)));
@@ -111,6 +112,7 @@ json::object document_of(const scenario& s) {
   }
   json::object nodes{{"controlPlane", s.cluster.control_plane}, {"workers", s.cluster.workers}};
   if (s.cluster.pods != pod_kind::hollow) nodes["runtime"] = text(s.cluster.pods);
+  if (s.cluster.random_placement) nodes["placement"] = "random";
   json::object out{{"name", s.name},
                    {"description", s.description},
                    {"cluster", std::move(nodes)},

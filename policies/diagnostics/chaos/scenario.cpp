@@ -3,6 +3,7 @@
 #include "policies/api/documents/words.hpp"
 #include "policies/api/json.hpp"
 #include "policies/diagnostics/chaos/faults.hpp"
+#include "policies/diagnostics/chaos/placement.hpp"
 #include "policies/diagnostics/inspector/actor_names.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -21,7 +22,9 @@ constexpr std::pair<fault_kind, std::string_view> names[] = {
   {fault_kind::split, "split"},     {fault_kind::slow, "slow"},       {fault_kind::reset, "reset"},
   {fault_kind::skew, "skew"},       {fault_kind::slow_disk, "slowDisk"}, {fault_kind::full_disk, "fullDisk"},
   {fault_kind::failing_sync, "failingSync"}, {fault_kind::bit_rot, "bitRot"}, {fault_kind::slow_actor, "slowActor"},
-  {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"}};
+  {fault_kind::container_kill, "containerKill"}, {fault_kind::loss, "loss"},
+  {fault_kind::add_component, "addComponent"}, {fault_kind::remove_component, "removeComponent"},
+  {fault_kind::move_component, "moveComponent"}};
 
 constexpr std::uint64_t number_max = 10'000;
 
@@ -117,6 +120,19 @@ reader::field node_field(reader& r, std::uint64_t& to, const shape& nodes) {
   };
 }
 
+reader::field component_field(reader& r, std::optional<cluster::component>& to) {
+  return [&](const std::string& path, const json::value& v) {
+    const auto name = v.is_string() ? std::string_view(v.get_string()) : std::string_view{};
+    std::vector<std::string> known;
+    for (const auto& row : cluster::component_table()) {
+      if (!cluster::placeable_components.has(row.id)) continue;
+      known.emplace_back(row.name);
+      if (row.name == name) to = row.id;
+    }
+    if (!to) r.fail(path, "is not a component", documents::advice_for(name, known));
+  };
+}
+
 void read_fault(reader& r, const std::string& path, const json::value& item, scenario& out) {
   fault f;
   auto by = [&](const std::string& at, const json::value& v) {
@@ -131,6 +147,7 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
             {"for", r.duration(f.for_ms)},
             {"by", by},
             {"actor", r.text(f.actor)},
+            {"component", component_field(r, f.component)},
             {"node", node_field(r, f.node, out.cluster)},
             {"other", node_field(r, f.other, out.cluster)},
             {"side",
@@ -153,7 +170,7 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
              }}});
   f.actor = inspection::current_name(f.actor);
   bool everywhere = f.what == fault_kind::slow || f.what == fault_kind::split;
-  bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way;
+  bool pair = f.what == fault_kind::cut || f.what == fault_kind::one_way || f.what == fault_kind::move_component;
   if (!everywhere && f.node == 0) r.fail(path, "has a fault without a node");
   if (of_disk(f.what) && f.node > out.cluster.control_plane) r.fail(path, "has a disk fault on a node without a store");
   if (f.what == fault_kind::slow_actor && f.actor.empty()) r.fail(path, "has a slow actor without the actor's name");
@@ -161,6 +178,8 @@ void read_fault(reader& r, const std::string& path, const json::value& item, sce
   if (f.what != fault_kind::loss && f.percent > 0) r.fail(path, "has a percentage on a fault that is not a loss");
   if (pair && f.other == 0) r.fail(path, "has a fault between two nodes without the second node");
   if (f.what == fault_kind::split && f.side.empty()) r.fail(path, "has a split without a side");
+  if (changes_placement(f.what) && !f.component) r.fail(path, "has a change of placement without a component");
+  if (!changes_placement(f.what) && f.component) r.fail(path, "has a component on a fault that does not take one");
   out.schedule.push_back(std::move(f));
 }
 
@@ -253,7 +272,7 @@ bool of_disk(fault_kind k) noexcept {
 const std::set<std::string>& known_checks() {
   static const std::set<std::string> all{"writes",     "watches", "leaders", "members", "bindings",
                                          "identities", "finalizers", "owners", "surge", "leaks", "convergence",
-                                         "autoscaling"};
+                                         "autoscaling", "placement"};
   return all;
 }
 
@@ -266,6 +285,10 @@ scenario read_all(reader& r, const json::object& document) {
     r.object("cluster", *c,
              {{"controlPlane", r.number(out.cluster.control_plane, 1)},
               {"workers", r.number(out.cluster.workers)},
+              {"placement", [&](const std::string& at, const json::value& v) {
+                 out.cluster.random_placement = v == "random";
+                 if (v != "random" && v != "roles") r.fail(at, "is neither roles nor random");
+               }},
               {"runtime", [&](const std::string& at, const json::value& v) {
                  auto kind = v.is_string() ? read_pod_kind(v.get_string()) : std::nullopt;
                  if (kind) out.cluster.pods = *kind;
@@ -300,6 +323,8 @@ scenario read_all(reader& r, const json::object& document) {
                }
              }}});
   if (out.name.empty()) r.fail("name", "is missing");
+  if (out.load.owner.every_ms > 0 && (out.cluster.random_placement || changes_placement(out)))
+    r.fail("workload.owner", "needs the placement by roles", "remove it, or remove what changes the placement");
   return out;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/json.hpp"
 #include "policies/diagnostics/chaos/owner.hpp"
+#include "policies/framework/components.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -22,6 +23,7 @@ enum class pod_kind : std::uint8_t { hollow, embedded };
 struct shape {
   std::uint32_t control_plane = 3, workers = 5;
   pod_kind pods = pod_kind::hollow;
+  bool random_placement = false; ///< The seed chooses the components of each node.
 };
 /// "hollow" and "embedded", as `troupe up --runtime` has them.
 [[nodiscard]] std::string_view text(pod_kind k) noexcept;
@@ -125,6 +127,9 @@ enum class fault_kind : std::uint8_t {
   slow_actor,  ///< actors of one kind need a while for each message
   container_kill, ///< a container's process is killed
   loss,    ///< a share of the packets of a node, or between two, is lost
+  add_component,    ///< `node` starts a component
+  remove_component, ///< `node` stops a component
+  move_component,   ///< a component moves from `other` to `node`
 };
 [[nodiscard]] std::string_view text(fault_kind k) noexcept;
 [[nodiscard]] std::optional<fault_kind> read_fault_kind(std::string_view name) noexcept;
@@ -138,6 +143,7 @@ struct fault {
   std::int64_t amount_ms = 0;        ///< of what is slow the delay, of `skew` the error
   std::string actor;                 ///< of `slow_actor`: the name of the kind
   std::uint32_t percent = 0;         ///< of `loss`: the share; without `other` it is that of all ways of the node
+  std::optional<cluster::component> component; ///< of a fault that changes the placement
 };
 
 /// Faults that chance picks.
@@ -161,7 +167,7 @@ struct scenario {
 };
 
 /// "writes", "watches", "leaders", "members", "bindings", "identities", "finalizers", "owners", "surge",
-/// "autoscaling", "leaks", "convergence".
+/// "autoscaling", "leaks", "convergence", "placement".
 [[nodiscard]] const std::set<std::string>& known_checks();
 [[nodiscard]] inline bool checks(const scenario& s, const std::string& name) {
   return s.checks.empty() || s.checks.contains(name);

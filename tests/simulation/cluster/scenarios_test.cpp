@@ -1,4 +1,5 @@
 #include "actors/framework/base/probe.hpp"
+#include "policies/diagnostics/chaos/placement.hpp"
 #include "tools/chaos/scenario_file.hpp"
 #include "tools/chaos/simulated_run.hpp"
 #include <cstdlib>
@@ -37,6 +38,7 @@ class shipped_scenario : public testing::TestWithParam<std::string> {};
 
 /// Of each scenario; together more than 200.
 constexpr std::uint64_t usual_seeds = 7, usual_run_ms = 20'000;
+constexpr std::uint64_t placement_seeds = 2;
 
 /// TROUPE_SEED=n replays one seed, TROUPE_SEEDS=n sets how many are tried, both in full length; TROUPE_LOG shows what
 /// components log.
@@ -45,17 +47,23 @@ TEST_P(shipped_scenario, holds) {
   auto what = load(GetParam());
   auto first = number_from_environment("TROUPE_SEED", 1);
   const bool one = std::getenv("TROUPE_SEED"), many = std::getenv("TROUPE_SEEDS");
-  auto seeds = number_from_environment("TROUPE_SEEDS", one ? 1 : usual_seeds);
+  const auto usual = what.cluster.random_placement ? placement_seeds : usual_seeds;
+  auto seeds = number_from_environment("TROUPE_SEEDS", one ? 1 : usual);
   if (!one && !many) what.run_ms = std::min(what.run_ms, usual_run_ms);
+  std::uint64_t placement_changes = 0;
   for (auto seed = first; seed < first + seeds; ++seed) {
     auto r = simulated_run(what, seed).run();
     EXPECT_EQ(r.violation, "") << text_of(r, GetParam()) << "troupe chaos run tools/chaos/scenarios/" << GetParam()
                                << ".yaml --seed " << seed << " --time " << what.run_ms << "ms";
+    placement_changes += r.placement_changes;
     // A simulation in which nothing happens proves nothing.
     EXPECT_GT(r.revisions, 50u);
     if (what.load.registers.clients > 0) {
       EXPECT_GT(r.acknowledged, 10u);
     }
+  }
+  if (policies::chaos::changes_placement(what)) {
+    EXPECT_GT(placement_changes, 0u);
   }
   for (auto& row : actors::probe_table::instance().rows()) ADD_FAILURE() << "alive: " << row.name << " " << row.id;
 }
@@ -89,10 +97,10 @@ TEST(simulated_run, seeds_that_found_bugs_hold) {
 
 TEST(simulated_run, a_seed_is_the_same_story_each_time) {
   quiet q;
-  auto what = load("mixed");
-  what.run_ms = 6'000;
   auto seeds = number_from_environment("TROUPE_TWICE", 20);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    auto what = load(seed % 10 == 0 ? "placement" : "mixed");
+    what.run_ms = 6'000;
     auto first = simulated_run(what, seed).run(), second = simulated_run(what, seed).run();
     EXPECT_EQ(first.trace, second.trace) << "seed " << seed;
     EXPECT_EQ(first.messages, second.messages) << "seed " << seed;

@@ -80,6 +80,9 @@ tl::expected<std::vector<node_order>, std::string> orders_of(const policies::cha
     case fault_kind::reset:
     case fault_kind::full_disk:
     case fault_kind::bit_rot: break;
+    case fault_kind::add_component:
+    case fault_kind::remove_component:
+    case fault_kind::move_component: return failure("only the simulation changes the placement; use --engine sim");
   }
   return failure("a node cannot inject this fault into itself");
 }

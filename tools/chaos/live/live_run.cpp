@@ -109,6 +109,8 @@ done live_run::add_server(std::uint64_t node) {
 }
 
 done live_run::start_cluster() {
+  if (scenario_.cluster.random_placement)
+    return failure("the live engine cannot start a random placement: use --engine sim, or remove cluster.placement");
   if (containers() && options_.image.empty())
     return failure("containers need an image: pass it with --image, or create one with tools/sample/make-image");
   if (!options_.kubeconfig.empty()) return find_cluster();

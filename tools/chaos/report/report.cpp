@@ -44,8 +44,10 @@ std::string text_of(const report& r, const std::string& scenario) {
       scenario, r.seed, verdict_of(r), static_cast<double>(r.virtual_ms) / 1'000,
       r.real_seconds, r.trace, r.acknowledged, r.refused, r.unknown, r.reads, r.rollouts, r.watched, r.pods_bound,
       r.timeline.size(), r.terms, r.revisions, r.connections, r.messages);
+  if (r.placement_changes > 0) out += fmt::format("  {} changes of placement accepted\n", r.placement_changes);
   out += left_open(r);
   if (r.violation.empty()) return out;
+  for (auto& line : r.placement) out += "  " + line + "\n";
   for (auto& line : r.timeline) out += "  " + line + "\n";
   return out + "  " + r.violation + "\n";
 }
@@ -73,6 +75,7 @@ api::json::object document_of(const report& r) {
           {"trace", fmt::format("{:016x}", r.trace)},
           {"virtualMilliseconds", r.virtual_ms},
           {"realSeconds", r.real_seconds},
+          {"placement", list(r.placement)},
           {"timeline", list(r.timeline)},
           {"skipped", list(r.skipped)},
           {"restMilliseconds", r.rest_ms},
@@ -88,6 +91,7 @@ api::json::object document_of(const report& r) {
             {"rollouts", r.rollouts},
             {"watched", r.watched},
             {"podsBound", r.pods_bound},
+            {"placementChanges", r.placement_changes},
             {"terms", r.terms},
             {"revisions", r.revisions},
             {"connections", r.connections},

@@ -62,6 +62,7 @@ struct report {
   std::uint64_t virtual_ms = 0, messages = 0;
   double real_seconds = 0;            ///< differs from run to run
   std::uint64_t begin_ms = 0, end_ms = 0; ///< of workload and faults
+  std::vector<std::string> placement; ///< of each node at the start, if the seed chose it
   std::vector<std::string> timeline;  ///< faults, in their order
   std::vector<mark> faults;
   std::vector<second> seconds;        ///< since the start of the simulation
@@ -70,7 +71,7 @@ struct report {
   std::vector<operation> operations;  ///< of the clients of registers, in the order in which they were asked for
   // What happened, so that people can tell whether a run was worth its time.
   std::uint64_t acknowledged = 0, refused = 0, unknown = 0, reads = 0, rollouts = 0, pods_bound = 0, terms = 0,
-                revisions = 0, connections = 0, watched = 0;
+                revisions = 0, connections = 0, watched = 0, placement_changes = 0;
 };
 
 /// Shorter times without an acknowledged write are the usual distance between two.
