@@ -163,7 +163,9 @@ verdict basp_filter::judged_message(const bytes& head) const {
   if (types == link_types || types.find("@exit") != std::string_view::npos) return verdict::close;
   if (head[flags_at] & named_receiver) return verdict::drop; // CAF asks for "SpawnServ" after each handshake.
   auto to = big_endian(&head[destination_at], 8);
-  if (wrote_.contains(to) || wrote_before_.contains(to)) return verdict::pass;
+  // No response has this type, but the directory's notifications do. A forged one would redirect an actor's calls.
+  const bool names_provider = types.ends_with("@strong_actor_ptr");
+  if (!names_provider && (wrote_.contains(to) || wrote_before_.contains(to))) return verdict::pass;
   return judge_({frame::kind::message, big_endian(&head[source_at], 8), to, {}});
 }
 
