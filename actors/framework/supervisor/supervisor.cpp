@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <caf/actor_clock.hpp>
+#include <map>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::supervisor {
@@ -24,13 +25,18 @@ supervision::exit_kind kind_of(const caf::error& reason) {
   return supervision::exit_kind::failure;
 }
 
+/// Takes the place of a child that is gone, because restart timers refer to children by position.
+supervisor_state::child vacancy() {
+  return {.spec = {}, .now = supervisor_state::phase::away, .handle = {}, .history = {}, .last_error = {}};
+}
+
 /// Whether the child was created on demand and would not be created now.
 bool is_obsolete(const supervisor_state& s, std::size_t index) {
-  return index >= s.config.children.size() && !s.config.on_demand(s.children[index].spec.name);
+  return s.config.on_demand && index >= s.config.children.size() && !s.config.on_demand(s.children[index].spec.name);
 }
 
 std::string describe(const supervisor_state& s) {
-  constexpr std::array<std::string_view, 5> phases{"away", "running", "ending", "waiting", "due"};
+  constexpr std::array<std::string_view, 6> phases{"away", "running", "ending", "waiting", "due", "retiring"};
   api::json::array children;
   for (auto& c : s.children) {
     if (c.spec.name.empty()) continue;
@@ -48,8 +54,7 @@ std::string describe(const supervisor_state& s) {
 void supervisor_state::start(std::size_t index) {
   auto& c = children[index];
   if (is_obsolete(*this, index)) {
-    // The place stays, empty, because restart timers refer to children by position.
-    c = {.spec = {}, .now = phase::away, .handle = {}, .history = {}, .last_error = {}};
+    c = vacancy();
     return;
   }
   c.now = phase::running;
@@ -65,23 +70,48 @@ void supervisor_state::start(std::size_t index) {
 }
 
 void supervisor_state::start_due() {
-  if (stopping) return;
+  if (stopping || std::ranges::any_of(children, [](auto& c) { return c.now == phase::retiring; })) return;
   bool alone = config.scope == restart_scope::one;
   if (!alone && std::any_of(children.begin(), children.end(), [](auto& c) { return c.now == phase::ending; })) return;
   for (std::size_t i = 0; i < children.size(); ++i) {
     if (children[i].now == phase::due) start(i);
     if (!alone && children[i].now == phase::waiting) return; // What follows needs its handle.
   }
+  for (const auto& promise : std::exchange(replacing, {})) promise.deliver();
 }
 
 void supervisor_state::demand(const std::string& role) {
   if (stopping || std::ranges::any_of(children, [&](auto& c) { return c.spec.name == role; })) return;
   auto spec = config.on_demand ? config.on_demand(role) : std::nullopt;
   if (!spec) return;
+  add(std::move(*spec));
+  start_due();
+}
+
+void supervisor_state::add(child_spec spec) {
   auto place = std::ranges::find_if(children, [](auto& c) { return c.spec.name.empty(); });
   if (place == children.end()) place = children.emplace(place);
-  *place = {.spec = std::move(*spec), .handle = {}, .history = {}, .last_error = {}};
-  start(static_cast<std::size_t>(place - children.begin()));
+  *place = {.spec = std::move(spec), .handle = {}, .history = {}, .last_error = {}};
+}
+
+void supervisor_state::replace(const std::vector<child_spec>& wanted) {
+  if (stopping) return;
+  std::map<std::pair<std::string_view, std::string_view>, const child_spec*> missing;
+  for (const auto& spec : wanted) missing.try_emplace({spec.name, spec.variant}, &spec);
+  for (auto& c : children) {
+    if (c.now == phase::retiring) continue;
+    if (const auto kept = missing.extract({c.spec.name, c.spec.variant})) {
+      c.spec = *kept.mapped(); // For its next restart
+    } else if (c.handle) {
+      end(c);
+      c.now = phase::retiring;
+    } else {
+      c = vacancy();
+    }
+  }
+  for (const auto& spec : wanted)
+    if (missing.erase({spec.name, spec.variant}) > 0) add(spec);
+  start_due();
 }
 
 void supervisor_state::end(child& c) {
@@ -110,6 +140,10 @@ void supervisor_state::down(const caf::down_msg& msg) {
   if (found == children.end()) return;
   found->handle = nullptr;
   if (stopping) return stop_next();
+  if (found->now == phase::retiring) {
+    *found = vacancy();
+    return start_due();
+  }
   if (found->now == phase::ending) {
     found->now = phase::due;
     return start_due();
@@ -161,6 +195,11 @@ caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config 
       auto& state = self->state;
       for (std::size_t i = 0; i < state.children.size() && !state.stopping; ++i)
         if (state.children[i].handle && is_obsolete(state, i)) state.end(state.children[i]);
+    },
+    [=](changed_atom, const shared<std::vector<child_spec>>& wanted) -> caf::result<void> {
+      const auto promise = self->state.replacing.emplace_back(self->make_promise<void>());
+      self->state.replace(*wanted);
+      return promise;
     },
     [=](inspect_atom) { return describe(self->state); },
     [=](restart_atom, std::uint64_t index) {

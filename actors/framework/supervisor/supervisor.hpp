@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/atoms.hpp"
 #include "actors/framework/base/environment.hpp"
+#include "actors/framework/base/message.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "policies/framework/supervision/restart.hpp"
 #include <caf/actor.hpp>
@@ -19,6 +20,8 @@ struct child_spec {
   /// directory it offers itself. A null handle: what it needs is not there yet, which counts as a failure.
   std::function<caf::actor(caf::event_based_actor* parent)> make;
   policies::supervision::restart_config restart{.rule = policies::supervision::restart_rule::always};
+  /// When the list of children is replaced, a child keeps running if its name and this value stay the same.
+  std::string variant{};
 };
 
 /// Returns a child that is spawned as `function(self, arguments...)`.
@@ -56,6 +59,7 @@ struct supervisor_state {
     ending,  ///< it has to make room for the restart of one before it
     waiting, ///< for its delay
     due,     ///< to be started as soon as all before it are there
+    retiring, ///< It is no longer listed, and is stopping.
   };
   struct child {
     child_spec spec;
@@ -67,6 +71,8 @@ struct supervisor_state {
   void start(std::size_t index);
   void start_due();
   void demand(const std::string& role);
+  void add(child_spec spec);
+  void replace(const std::vector<child_spec>& wanted);
   void end(child& c);
   void end_rest(std::size_t index);
   void down(const caf::down_msg& msg);
@@ -78,6 +84,7 @@ struct supervisor_state {
   self_pointer self;
   supervisor_config config;
   std::vector<child> children;
+  std::vector<response_promise<void>> replacing; ///< Delivered when the new children have started
   bool stopping = false;
   caf::error outcome;           ///< with which it ends: why it gave up
   std::uint64_t stop_round = 0; ///< dates the grace timer
@@ -87,7 +94,10 @@ struct supervisor_state {
 /// exit request or giving one up, it ends them in reverse order, one by one: exit, grace, kill; and quits when all are
 /// gone. Supervisors may be children of supervisors: one with the scope `rest` holds what belongs together.
 /// `(restart_atom, id of a child, why)` makes a child anew, without counting it as a failure, and is answered with
-/// whether it was there.
+/// whether it was there. `(changed_atom, shared<std::vector<child_spec>>)` replaces the list of children: it stops
+/// those that are not in the new list, then starts the new ones, and then responds.
 caf::behavior supervisor(supervisor_state::self_pointer self, supervisor_config config);
 
 } // namespace troupe::actors::supervisor
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::shared<std::vector<troupe::actors::supervisor::child_spec>>)
