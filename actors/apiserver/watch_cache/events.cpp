@@ -33,7 +33,8 @@ std::shared_ptr<const std::string> cached_event::frame(event_type seen_as) const
 std::vector<wire_event> to_wire(const event_batch& batch) {
   std::vector<wire_event> out;
   out.reserve(batch.events.size());
-  for (auto& e : batch.events) out.push_back({e->type, e->before, e->after, e->revision});
+  // The receiver is an informer, which has the previous state.
+  for (auto& e : batch.events) out.push_back({e->type, {}, e->after, e->revision});
   return out;
 }
 

@@ -35,7 +35,13 @@ void informer_state::cache_changed(const caf::strong_actor_ptr& player) {
   cache = caf::actor_cast<watch_cache::watch_cache_actor>(player);
   failures = 0;
   fail_readers(make_error(errc::unavailable, "the watch cache of " + config.type.text()));
-  if (cache) list();
+  if (cache) reconnect();
+}
+
+void informer_state::reconnect() {
+  if (!resumable) return list();
+  next_watch();
+  follow();
 }
 
 void informer_state::retry() {
@@ -45,18 +51,37 @@ void informer_state::retry() {
 }
 
 void informer_state::list() {
+  resumable = false;
   auto asked = next_watch();
+  if (config.paged) return list_page(asked, std::make_shared<watch_cache::list_result>());
   self->request(cache, config.timeout, list_atom::value, share(watch_cache::list_query{}))
       .then(
           [=, this](const shared<watch_cache::list_result>& fresh) {
             if (asked == watch) replace(*fresh);
           },
-          [=, this](caf::error& e) {
+          [=, this](caf::error& e) { list_failed(asked, e); });
+}
+
+void informer_state::list_page(std::uint64_t asked, const std::shared_ptr<watch_cache::list_result>& so_far) {
+  const std::uint64_t position = so_far->items.size();
+  self->request(caf::actor_cast<watch_cache::paged_cache_actor>(cache), config.timeout, list_atom::value, position)
+      .then(
+          [=, this](const shared<watch_cache::list_result>& page) {
             if (asked != watch) return;
-            if (failures == 0)
-              spdlog::warn("informer: list_failed type={} error=\"{}\"", config.type.text(), text_of(e));
-            retry();
-          });
+            if (position > 0 && page->revision != so_far->revision) return retry(); // Another list has replaced it.
+            so_far->revision = page->revision;
+            if (page->items.empty()) return replace(*so_far);
+            so_far->items.insert(so_far->items.end(), page->items.begin(), page->items.end());
+            list_page(asked, so_far);
+          },
+          [=, this](caf::error& e) { list_failed(asked, e); });
+}
+
+void informer_state::list_failed(std::uint64_t asked, const caf::error& e) {
+  if (asked != watch) return;
+  // A cache that was just created needs a moment to load.
+  if (failures == 1) spdlog::warn("informer: list_failed type={} error=\"{}\"", config.type.text(), text_of(e));
+  retry();
 }
 
 void informer_state::replace(const watch_cache::list_result& fresh) {
@@ -74,6 +99,7 @@ void informer_state::replace(const watch_cache::list_result& fresh) {
   bool first = !synced;
   failures = 0;
   synced = true;
+  resumable = config.resumes;
   revision = fresh.revision;
   objects = std::move(next);
   if (first) {
@@ -100,8 +126,10 @@ void informer_state::follow() {
   auto asked = watch;
   self->request(cache, config.timeout, watch_atom::value, share(std::move(query)), caf::actor_cast<caf::actor>(self))
       .then([](std::int64_t) {},
-            [=, this](caf::error&) {
-              if (asked == watch) retry();
+            [=, this](caf::error& e) {
+              if (asked != watch) return;
+              if (code_of(e) == errc::compacted || code_of(e) == errc::future_revision) resumable = false;
+              retry();
             });
 }
 
@@ -244,7 +272,10 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
   self->state.config = std::move(config);
   auto type = self->state.config.type.text();
   self->set_down_handler([=](caf::down_msg& down) { self->state.down(down.source); });
-  dependencies(self, directory).watch("watch_cache/" + type, [self](const caf::strong_actor_ptr& provider) {
+  const auto& settings = self->state.config;
+  if (settings.resumes) self->delayed_send(self, settings.bookmark_interval, tick_atom::value);
+  const auto role = settings.cache_role.empty() ? "watch_cache/" + type : settings.cache_role;
+  dependencies(self, directory).watch(role, [self](const caf::strong_actor_ptr& provider) {
     self->state.cache_changed(provider);
   });
   self->send(directory, offer_atom::value, "informer/" + type, caf::actor_cast<caf::strong_actor_ptr>(self));
@@ -256,7 +287,13 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       [=](event_atom, const shared<watch_cache::event_batch>& batch) { self->state.events(*batch); },
       [=](read_atom, std::int64_t at_least) { return self->state.read(at_least); },
       [=](retry_atom, std::uint64_t of) {
-        if (of == self->state.watch && self->state.cache) self->state.list();
+        if (of == self->state.watch && self->state.cache) self->state.reconnect();
+      },
+      [=](tick_atom) {
+        auto& s = self->state;
+        if (s.cache && s.resumable)
+          self->send(s.cache, credit_atom::value, s.watch, caf::actor_cast<caf::actor>(self), std::uint32_t{0});
+        self->delayed_send(self, s.config.bookmark_interval, tick_atom::value);
       },
   };
 }

@@ -8,6 +8,8 @@ using dated_informer_actor = informer_actor::extend<
     /// Answers the informer's revision once that is not older than the one asked for; -1: than anything acknowledged
     /// before the question. All updates up to it have been sent before the answer. Fails with `unavailable` while the
     /// watch cache is away. A revision that does not exist yet is waited for without end.
-    caf::replies_to<read_atom, std::int64_t>::with<std::int64_t>>;
+    caf::replies_to<read_atom, std::int64_t>::with<std::int64_t>,
+    /// Its own timer: asks for a bookmark.
+    caf::reacts_to<tick_atom>>;
 
 } // namespace troupe::actors::informer

@@ -16,6 +16,12 @@ struct informer_config {
   caf::timespan timeout{std::chrono::seconds(5)};
   caf::timespan retry_delay{std::chrono::milliseconds(200)}; ///< doubled at each failure in a row
   caf::timespan retry_max{std::chrono::seconds(1)};
+  std::string cache_role{}; ///< If empty, "watch_cache/" and the type
+  bool paged = false;       ///< The cache is a `paged_cache_actor`.
+  /// All providers of the cache use the store's revisions, so the watch resumes on the next one without a list.
+  bool resumes = false;
+  /// How often a resuming informer asks for the current revision. That of a quiet type would leave the history.
+  caf::timespan bookmark_interval{std::chrono::minutes(1)};
 };
 
 struct informer_state {
@@ -25,6 +31,10 @@ struct informer_state {
 
   void cache_changed(const caf::strong_actor_ptr& player);
   void list();
+  void list_page(std::uint64_t asked, const std::shared_ptr<watch_cache::list_result>& so_far);
+  void list_failed(std::uint64_t asked, const caf::error& e);
+  /// Resumes the watch if that is possible, and lists otherwise.
+  void reconnect();
   void replace(const watch_cache::list_result& fresh);
   void follow();
   void events(const watch_cache::event_batch& batch);
@@ -52,6 +62,7 @@ struct informer_state {
   credit_portions taken{16};
   std::uint64_t watch = 0;             ///< number of the current watch; batches of older ones are dropped
   bool synced = false;                 ///< `objects` shows the state at `revision`
+  bool resumable = false;              ///< A watch can begin at `revision`.
   std::uint32_t failures = 0;          ///< of lists and watches, since the last list that came
   std::vector<caf::actor> subscribers; ///< see everything
   std::map<std::string, std::vector<caf::actor>> by_node; ///< see the pods of one node
@@ -59,8 +70,8 @@ struct informer_state {
 };
 
 /// `informer(self, config, directory)`. Offers itself to the directory at once; subscribers get their first update when
-/// the first list is in. The cache may be on another host and another one later: the informer lists again, and its
-/// subscribers see what is different.
+/// the first list is in. The cache may be on another host and another one later: the informer resumes its watch
+/// or lists again, and its subscribers see what is different.
 dated_informer_actor::behavior_type informer(informer_state::self_pointer self, informer_config config,
                                              directory::directory_actor directory);
 

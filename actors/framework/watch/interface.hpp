@@ -93,6 +93,12 @@ using watch_cache_actor = caf::typed_actor<
   /// Its own timer: ends reads that waited too long.
   caf::reacts_to<tick_atom>>;
 
+/// A cache on another host, whose list may be too large for one message.
+using paged_cache_actor = watch_cache_actor::extend<
+  /// Returns the next part of a consistent list of all objects, starting at that position. Position 0 begins a new
+  /// list, and an empty page ends it.
+  caf::replies_to<list_atom, std::uint64_t>::with<shared<list_result>>>;
+
 /// One event as it travels between hosts.
 struct wire_event {
   event_type type = event_type::added;
