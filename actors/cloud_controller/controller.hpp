@@ -85,7 +85,7 @@ struct controller_state {
   environment_ptr env;
   controller_config config;
   directory::directory_actor directory;
-  const apiserver::user who = apiserver::component("system:kube-controller-manager");
+  const apiserver::user who = apiserver::component("system:cloud-controller");
   apiserver::apiserver_actor api;
   events::recorder_actor recorder;
   provider_actor provider;

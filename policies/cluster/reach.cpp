@@ -24,8 +24,18 @@ bool may_reach(const node_identity& self, const node_identity& peer, std::string
   return shared_role(role);
 }
 
+bool is_needed_by(component_set peer, std::string_view role) {
+  if (!peer.has(component::apiserver)) return false;
+  const bool is_shard = role.starts_with("store/") && role.rfind('/') == role.find('/');
+  return is_shard || role == "metrics" || role.starts_with("placement/");
+}
+
+std::optional<component> component_providing(std::string_view role) {
+  return role == "metrics" ? std::optional(component::metrics) : std::nullopt;
+}
+
 bool may_offer(const node_identity& peer, std::string_view role) {
-  if (!peer.control_plane) return own_role(peer, role);
+  if (!peer.control_plane) return own_role(peer, role) || role == "placement/" + std::to_string(peer.id);
   return true;
 }
 

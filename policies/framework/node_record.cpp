@@ -1,5 +1,6 @@
 #include "policies/framework/node_record.hpp"
 #include "policies/api/json.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <map>
 
@@ -89,6 +90,13 @@ component_set disabled_in(const std::vector<node_record>& nodes) {
   for (const auto& node : nodes)
     if (node.control_plane && !node.removed && node.placed) out = out | node.placed->disabled;
   return out;
+}
+
+component lease_owner(component elected, const std::vector<node_record>& nodes) {
+  const bool follows = elected == component::cloud_controller && std::ranges::all_of(nodes, [](const auto& node) {
+                         return node.has(component::cloud_controller) == node.has(component::controller_manager);
+                       });
+  return follows ? component::controller_manager : elected;
 }
 
 std::vector<node_record> with_newest_placements(std::vector<node_record> received,

@@ -51,6 +51,10 @@ struct node_record {
 /// Returns what the control-plane nodes have disabled for the whole cluster.
 [[nodiscard]] component_set disabled_in(const std::vector<node_record>& nodes);
 
+/// Returns the elected component whose Lease decides where `elected` is active. That is the component itself, except
+/// that the cloud controller follows the controller manager while both are on the same hosts.
+[[nodiscard]] component lease_owner(component elected, const std::vector<node_record>& nodes);
+
 /// Returns `received`, but with the placement of `known` for each node of which that is newer. A lagging node may send
 /// an outdated list, and an older release sends no placements.
 [[nodiscard]] std::vector<node_record> with_newest_placements(std::vector<node_record> received,

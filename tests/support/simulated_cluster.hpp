@@ -1,6 +1,5 @@
 #pragma once
-#include "actors/cluster/assembly/control_plane.hpp"
-#include "actors/cluster/assembly/node.hpp"
+#include "actors/cluster/assembly/host.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/send.hpp"
 #include "tests/support/actor_fixture.hpp"
@@ -25,23 +24,19 @@ struct simulated_cluster : actor_fixture {
     config.runtime = runtime_kind::hollow;
     config.hollow_nodes = nodes_wanted - 1;
     config.hollow_delay_ms = 500;
-    control_plane_parts parts;
-    parts.env = env;
-    parts.directory = dir;
-    parts.files = *store::open_shard({});
-    parts.entry = entry;
-    parts.bootstrapped = [this] { ready = true; };
+    host_parts parts{.node = {env, dir, nullptr}};
+    parts.store.files = *store::open_shard({});
+    parts.ready = [this] { ready = true; };
+    parts.api.entry = entry;
     parts.authority_pem = "test";
-    parts.context = std::make_shared<const apiserver::server_context>(
+    parts.api.context = std::make_shared<const apiserver::server_context>(
         apiserver::server_context{.env = env,
                                   .description = std::make_shared<policies::schema::description>("test"),
                                   .services = *policies::strategy::service_network::parse(config.service_cidr),
                                   .tokens = nullptr,
                                   .version_document = "{}",
                                   .metrics = nullptr});
-    supervisor::supervisor_config top{"cluster", control_plane(config, parts)};
-    for (auto& n : nodes(config, {env, dir, parts.recorder}))
-      top.children.push_back(std::move(n));
+    supervisor::supervisor_config top{"cluster", assemble(config, parts)};
     root = own(sys.spawn(supervisor::supervisor, std::move(top)));
     for (int i = 0; i < 200 && !ready; ++i)
       pass(50ms);

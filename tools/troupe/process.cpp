@@ -1,9 +1,7 @@
 #include "tools/troupe/process.hpp"
 #include "actors/apiserver/auth/service_tokens.hpp"
-#include "actors/apiserver/node_api/node_api.hpp"
-#include "actors/cluster/assembly/control_plane.hpp"
-#include "actors/cluster/assembly/node.hpp"
-#include "actors/cluster/assembly/worker.hpp"
+#include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/assembly/traffic.hpp"
 #include "actors/cluster/backup/backup.hpp"
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/join/renewal.hpp"
@@ -46,6 +44,7 @@ namespace troupe::tools {
 namespace {
 
 using actors::cluster::cluster_config;
+using actors::cluster::component;
 namespace apiserver = actors::apiserver;
 using policies::inspection::sync_metrics;
 
@@ -65,10 +64,10 @@ struct cluster_process::impl {
   system_config system_settings;
   std::unique_ptr<caf::actor_system> system;
   actors::environment_ptr env;
-  std::shared_ptr<actors::store::shard_files> files;       ///< of a control-plane node
+  std::shared_ptr<actors::store::shard_files> files;       ///< null without the store
   std::shared_ptr<actors::store::sync_board> syncs = std::make_shared<actors::store::sync_board>();
   std::shared_ptr<apiserver::entrance> entry = std::make_shared<apiserver::entrance>();
-  std::unique_ptr<net::http::server> server;               ///< of a control-plane node
+  std::unique_ptr<net::http::server> server;               ///< null without the API server
   std::shared_ptr<actors::kubelet_port::entrance> kubelet_entrance = std::make_shared<actors::kubelet_port::entrance>();
   std::unique_ptr<net::http::server> kubelet_server;       ///< null: this node runs nothing
   std::shared_ptr<actors::etcd::entrance> etcd_entrance = std::make_shared<actors::etcd::entrance>();
@@ -85,7 +84,7 @@ struct cluster_process::impl {
   actors::directory::directory_actor directory;
   std::shared_ptr<actors::cluster::node_services> services = std::make_shared<actors::cluster::node_services>();
   caf::actor root;
-  std::atomic<bool> root_ended{false}, removed_from_cluster{false};
+  std::atomic<bool> root_ended{false}, removed_from_cluster{false}, must_restart{false};
 
   void open_store();
   [[nodiscard]] actors::store::store_config store_settings() const;
@@ -99,6 +98,7 @@ struct cluster_process::impl {
   void listen(const pki& keys);
   apiserver::context_ptr make_context(const pki& keys);
   actors::supervisor::child_spec chaos();
+  actors::cluster::api_server_parts api_parts(const pki& keys);
   void spawn(const pki& keys, std::function<void()> ready);
 };
 
@@ -134,7 +134,7 @@ actors::supervisor::child_spec cluster_process::impl::chaos() {
 void cluster_process::impl::listen(const pki& keys) {
   server = unwrap(serve_api(config, keys, entry));
   config.api_port = server->port();
-  if (!config.etcd_listen.empty()) etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
+  if (!config.etcd_listen.empty() && files) etcd = unwrap(serve_etcd_api(config, keys, etcd_entrance));
 }
 
 apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
@@ -184,15 +184,9 @@ void cluster_process::impl::open_door(const pki& keys) {
 }
 
 void cluster_process::impl::spawn_links() {
-  actors::link::links_config c;
-  c.self = identity();
+  auto c = actors::cluster::links_of(config, directory);
   c.nodes_file = config.data_dir + "/roster.json";
-  if (config.control_plane) {
-    c.channels = channels;
-    c.make_node_api = [this](const policies::cluster::node_identity& who) {
-      return actors::node_api::make_node_api(*system, directory, who.name);
-    };
-  }
+  if (config.control_plane) c.channels = channels;
   auto watch = system->spawn(actors::join::watch_standing, env,
                              standing_of(config, [this] { removed_from_cluster = true; }));
   services->own(watch);
@@ -248,31 +242,28 @@ void cluster_process::impl::spawn_server_renewal(const pki& keys) {
   services->own(system->spawn(actors::join::renewal, env, std::move(c)));
 }
 
+actors::cluster::api_server_parts cluster_process::impl::api_parts(const pki& keys) {
+  actors::cluster::api_server_parts parts{make_context(keys), entry,
+                                          actors::controller::certificates_of(keys.authority, env), registrar(keys)};
+  if (auto proxy = front_proxy_of(keys))
+    parts.front_proxy = {proxy->authority_pem, proxy->client.certificate_pem, proxy->client.key.private_pem()};
+  else
+    spdlog::error("apiserver: no_front_proxy error=\"{}\"", proxy.error());
+  return parts;
+}
+
 void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) {
-  actors::supervisor::supervisor_config top{"cluster", {}};
-  std::shared_ptr<actors::events::recorder_actor> recorder;
-  if (config.control_plane) {
-    actors::cluster::control_plane_parts parts{env,   directory,        files, {}, make_context(keys),
-                                               entry, std::move(ready), {}};
-    parts.store = store_settings();
-    parts.authority_pem = keys.authority_pem;
-    parts.certificates = actors::controller::certificates_of(keys.authority, env);
-    parts.make_registrar = registrar(keys);
-    if (auto proxy = front_proxy_of(keys))
-      parts.front_proxy = {proxy->authority_pem, proxy->client.certificate_pem, proxy->client.key.private_pem()};
-    else
-      spdlog::error("apiserver: no_front_proxy error=\"{}\"", proxy.error());
-    top.children = actors::cluster::control_plane(config, parts);
-    // In front, so that it ends last.
-    if (audit.journal) top.children.insert(top.children.begin(), audit_writer(audit, env));
-    recorder = parts.recorder;
-  } else {
-    actors::cluster::worker_parts parts{env, directory, std::move(ready)};
-    top.children = actors::cluster::worker(parts);
-    recorder = parts.recorder;
-  }
-  for (auto& node : actors::cluster::nodes(config, {env, directory, recorder}))
-    top.children.push_back(std::move(node));
+  const auto recorder = std::make_shared<actors::events::recorder_actor>();
+  actors::cluster::host_parts parts{{env, directory, recorder}, keys.authority_pem, {files, store_settings()}};
+  if (server) parts.api = api_parts(keys);
+  parts.traffic = [env = env, directory = directory](const cluster_config& now) {
+    return actors::cluster::traffic_children(now, env, directory);
+  };
+  parts.ready = std::move(ready);
+  parts.restart = [this](const actors::node_list&) { must_restart = true; }; // The links actor has saved the records.
+  actors::supervisor::supervisor_config top{"cluster", actors::cluster::assemble(config, std::move(parts))};
+  // In front, so that it ends last.
+  if (audit.journal) top.children.insert(top.children.begin(), audit_writer(audit, env));
   top.children.push_back({.name = "inspector", .make = [this, recorder](caf::event_based_actor* parent) {
                             actors::inspector::inspector_config c{config.node_id, config.node_name,
                                                                   config.control_plane};
@@ -285,10 +276,10 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
                               parent->spawn(actors::inspector::inspector, directory, c));
                           }});
   if (kubelet_server) top.children.push_back(kubelet_port(config, env, directory, kubelet_entrance));
-  if (config.control_plane) top.children.push_back(backup(keys));
+  if (server) top.children.push_back(backup(keys));
   if (seams) top.children.push_back(chaos());
   if (etcd) top.children.push_back(etcd_pool(config, env, directory, etcd_entrance));
-  if (config.control_plane && discovery)
+  if (server && discovery)
     top.children.push_back(beacon_of(config, env, directory, *discovery, keys.authority_pem));
   root = system->spawn(actors::supervisor::supervisor, std::move(top));
   root->attach_functor([this](const caf::error&) { root_ended = true; });
@@ -304,19 +295,20 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   i->config.version = program_version();
   i->env = actors::environment::production();
   if (i->seams) i->env = actors::chaos::with_wrong_clock(i->env, i->seams);
-  if (i->config.control_plane) {
+  const bool has_api_server = i->config.runs(component::apiserver);
+  if (has_api_server) {
     i->audit = unwrap(open_audit_log(i->config, i->env));
     i->providers = unwrap(read_access_providers(i->config.access));
-    i->open_store();
-    i->listen(keys);
   }
+  if (i->config.runs(component::store)) i->open_store();
+  if (has_api_server) i->listen(keys);
   i->open_door(keys);
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);
   i->system = std::make_unique<caf::actor_system>(i->system_settings);
   i->directory = i->system->spawn(actors::directory::directory);
   i->spawn_links();
   i->spawn_renewal(keys);
-  if (i->config.control_plane) i->spawn_server_renewal(keys);
+  if (has_api_server) i->spawn_server_renewal(keys);
   i->spawn(keys, std::move(ready));
   return std::unique_ptr<cluster_process>(new cluster_process(std::move(i)));
 } catch (const command_error& error) {
@@ -329,6 +321,7 @@ cluster_process::~cluster_process() { stop(); }
 const cluster_config& cluster_process::config() const noexcept { return impl_->config; }
 bool cluster_process::failed() const noexcept { return impl_->root_ended; }
 bool cluster_process::removed() const noexcept { return impl_->removed_from_cluster; }
+bool cluster_process::must_restart() const noexcept { return impl_->must_restart; }
 std::string cluster_process::awaited() const {
   return awaited_by(*impl_->system, impl_->directory, impl_->links, impl_->config);
 }
@@ -340,7 +333,7 @@ constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< for calls; watc
 
 void cluster_process::stop() {
   if (!impl_->system) return;
-  if (impl_->config.control_plane) hand_over(*impl_->system, impl_->directory);
+  if (impl_->files) hand_over(*impl_->system, impl_->directory);
   if (impl_->server) impl_->server->drain(std::chrono::seconds(2));
   if (impl_->etcd) impl_->etcd->stop(etcd_grace);
   actors::notify(impl_->root, actors::stop_atom::value);

@@ -31,6 +31,8 @@ public:
   [[nodiscard]] bool failed() const noexcept;
   /// The cluster has said that this node was taken out of it.
   [[nodiscard]] bool removed() const noexcept;
+  /// The node's placement has changed in a way that only a new process can apply.
+  [[nodiscard]] bool must_restart() const noexcept;
   /// Which other nodes it waits for before it can be ready; empty: for none. Blocks for a moment.
   [[nodiscard]] std::string awaited() const;
   /// Whether this process's node can run pods. Blocks for a moment.

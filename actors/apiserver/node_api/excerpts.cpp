@@ -56,7 +56,12 @@ const std::vector<recipe>& recipes() {
        concerned_ingresses,
        [](const source_tables& from, const api::object& ingress) {
          return policies::ingress::served_copy(ingress, from[1], from[2]);
-       }}};
+       }},
+      {policies::ingress::ports_type,
+       {policies::ingress::served_type},
+       [](const source_tables&) { return true; },
+       [](const source_tables&, std::size_t, const api::object&) { return std::vector<api::object_ptr>{}; },
+       [](const source_tables&, const api::object& served) { return policies::ingress::ports_of(served); }}};
   return all;
 }
 
@@ -134,7 +139,7 @@ void excerpts_state::changed(const informer::update& u) {
   if (u.replace || wanted != was_wanted) {
     for (auto& table : {api::object_table(objects), wanted ? from[0] : api::object_table{}})
       for (auto& each : table)
-        if (!ingress::gateway_copies::is_copy(*each)) remake(each->key(), changes);
+        if (!gateways || !ingress::gateway_copies::is_copy(*each)) remake(each->key(), changes);
   } else if (wanted) {
     for (auto& c : u.changes) {
       auto& any = c.after ? c.after : c.before;
@@ -248,7 +253,7 @@ caf::behavior excerpts(excerpts_state::self_pointer self, directory::directory_a
 
 const std::vector<api::group_resource>& excerpt_types() {
   static const std::vector<api::group_resource> all{policies::network_policy::peers_type,
-                                                    policies::ingress::served_type};
+                                                    policies::ingress::served_type, policies::ingress::ports_type};
   return all;
 }
 

@@ -1,52 +1,188 @@
 #include "actors/apiserver/node_api/node_api.hpp"
 #include "actors/apiserver/node_api/proxies.hpp"
-#include "policies/proxy/interface/peer.hpp"
-#include "policies/proxy/interface/served_ingress.hpp"
-#include <algorithm>
-#include <array>
+#include "actors/apiserver/node_api/relays.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "policies/framework/grants.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+#include <map>
+#include <set>
 
 namespace troupe::actors::node_api {
 
 namespace {
 
-sight sight_of(const api::group_resource& type) {
-  if (!type.group.empty()) return sight::everything;
-  if (type.resource == "pods") return sight::own_pods;
-  constexpr std::string_view used[] = {"secrets", "configmaps", "persistentvolumeclaims", "persistentvolumes"};
-  return std::ranges::find(used, type.resource) == std::end(used) ? sight::everything : sight::by_reference;
+using policies::cluster::cache_view;
+using policies::cluster::component;
+using policies::cluster::component_set;
+
+constexpr component_set elected{component::scheduler, component::controller_manager, component::cloud_controller};
+constexpr component_set kubelet_clients{component::controller_manager, component::metrics};
+
+sight sight_of(const policies::cluster::cache_grant& grant) {
+  if (grant.view != cache_view::own) return sight::everything;
+  return grant.type == "pods" ? sight::own_pods : sight::by_reference;
+}
+
+/// The node never receives a message from this actor, so it cannot address it.
+struct node_api_state {
+  static inline const char* name = "node_api";
+  using self_pointer = stateful<node_api_state>*;
+  explicit node_api_state(self_pointer s) : self(s) {}
+  ~node_api_state() {
+    for (const auto& [role, actor] : offered)
+      caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
+  }
+
+  void assign(component_set components);
+  void grant(component_set components);
+  void offer_caches();
+  void offer_types();
+  void nodes_changed(const informer::update& update);
+  void relay(const std::string& role);
+  void end_relay(const std::string& role);
+  /// Replaces the actor that is offered under the role. A null actor withdraws the offer.
+  void replace(const std::string& role, const caf::actor& actor);
+
+  self_pointer self;
+  directory::directory_actor directory;
+  std::string node;
+  offer_function offer;
+  node_api_config config;
+  policies::schema::registry_ptr types = policies::schema::registry::shared_builtin();
+  component_set assigned;
+  std::shared_ptr<std::atomic<component_set>> granted = std::make_shared<std::atomic<component_set>>();
+  std::uint64_t changes = 0; ///< Identifies the timer of the last assignment
+  std::map<std::string, caf::actor> offered;
+  std::set<std::string> cache_roles, relayed_roles;
+  bool knows_types = false; ///< `types` includes the custom resources.
+  bool follows_types = false, follows_nodes = false, follows_members = false;
+};
+
+void node_api_state::assign(component_set components) {
+  assigned = components;
+  ++changes;
+  if (!assigned.has_all(granted->load())) self->delayed_send(self, config.revoke_delay, tick_atom::value, changes);
+  grant(assigned | granted->load());
+}
+
+void node_api_state::grant(component_set components) {
+  const auto before = granted->exchange(components);
+  if (!offered.contains("apiserver"))
+    replace("apiserver",
+            caf::actor_cast<caf::actor>(self->spawn(api_proxy, node, granted_components(granted), config, directory)));
+  offer_caches();
+  if (components.has(component::controller_manager) != before.has(component::controller_manager)) offer_types();
+  const dependencies needs(self, directory);
+  if (components.has(component::controller_manager) && !std::exchange(follows_types, true))
+    needs.subscribe(actors::types::types_role);
+  // These subscriptions stay, because the relays check the node's current rights.
+  if (components.has_any(kubelet_clients) && !std::exchange(follows_nodes, true)) needs.follow("nodes");
+  if (components.has_any(elected) && !std::exchange(follows_members, true)) needs.subscribe("membership");
+}
+
+void node_api_state::offer_caches() {
+  auto obsolete = std::exchange(cache_roles, {});
+  auto grants = policies::cluster::cache_grants(granted->load(), *types);
+  // The node uses one view of a type. It may switch to a narrower one before the wider one is revoked.
+  for (auto& each : policies::cluster::cache_grants(granted->load() - elected, *types))
+    grants.push_back(std::move(each));
+  for (const auto& each : grants) {
+    const auto role = each.role();
+    cache_roles.insert(role);
+    obsolete.erase(role);
+    if (offered.contains(role)) continue;
+    const filtered_cache_config cache{api::parse_group_resource(each.type), sight_of(each), node, config};
+    replace(role, caf::actor_cast<caf::actor>(self->spawn(cache_proxy, cache, directory)));
+  }
+  for (const auto& role : obsolete)
+    replace(role, nullptr);
+}
+
+void node_api_state::offer_types() {
+  const bool wanted = granted->load().has(component::controller_manager) && knows_types;
+  replace(std::string(type_set_role), wanted ? spawn_type_snapshot(*self, {types}) : nullptr);
+}
+
+void node_api_state::nodes_changed(const informer::update& update) {
+  for (const auto& change : update.changes) {
+    if (!change.after)
+      end_relay("kubelet/" + std::string(change.before->name()));
+    else if (!change.before && change.after->name() != node)
+      relay("kubelet/" + std::string(change.after->name()));
+  }
+}
+
+void node_api_state::relay(const std::string& role) {
+  if (!relayed_roles.insert(role).second) return;
+  dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& target) {
+    if (!target)
+      replace(role, nullptr);
+    else if (role.starts_with("node/"))
+      replace(role, spawn_presence_relay(*self));
+    else
+      replace(role, spawn_kubelet_relay(*self, caf::actor_cast<kubelet::kubelet_actor>(target), granted, config));
+  });
+}
+
+void node_api_state::end_relay(const std::string& role) {
+  if (relayed_roles.erase(role) == 0) return;
+  dependencies(self, directory).forget(role);
+  replace(role, nullptr);
+}
+
+void node_api_state::replace(const std::string& role, const caf::actor& actor) {
+  const auto before = offered.extract(role);
+  if (actor) offered.emplace(role, actor);
+  if (actor || before) offer(role, caf::actor_cast<caf::strong_actor_ptr>(actor));
+  if (before) caf::anon_send_exit(before.mapped(), caf::exit_reason::user_shutdown);
+}
+
+caf::behavior node_api(node_api_state::self_pointer self, const directory::directory_actor& directory,
+                       const std::string& node, const offer_function& offer, const node_api_config& config) {
+  auto& s = self->state;
+  s.directory = directory;
+  s.node = node;
+  s.offer = offer;
+  s.config = config;
+  tell_state(self, [&s] {
+    return api::json::object{{"node", s.node},
+                             {"components", to_text(s.granted->load())},
+                             {"roles", listed(s.offered, [](const auto& each) { return each.first; })}};
+  });
+  return {
+      [&s](changed_atom, const std::string& components) { s.assign(policies::cluster::known_components(components)); },
+      [&s](tick_atom, std::uint64_t change) {
+        if (change == s.changes) s.grant(s.assigned);
+      },
+      [&s](changed_atom, const types::type_set& set) {
+        s.types = set.types;
+        s.knows_types = set.types->complete();
+        s.offer_caches();
+        s.offer_types();
+      },
+      [&s](changed_atom, const shared<informer::update>& update) { s.nodes_changed(*update); },
+      // Candidates for a Lease watch each other's processes, and those that are not trusted have no direct link.
+      [&s](nodes_atom, const shared<node_list>& members) {
+        for (const auto& member : *members) {
+          const auto role = "node/" + std::to_string(member.id);
+          if (member.removed || member.control_plane)
+            s.end_relay(role);
+          else if (member.name != s.node && member.components().has_any(elected))
+            s.relay(role);
+        }
+      },
+  };
 }
 
 } // namespace
 
-const std::vector<api::group_resource>& worker_types() {
-  static const std::vector<api::group_resource> all{{"", "pods"},
-                                                    {"", "secrets"},
-                                                    {"", "configmaps"},
-                                                    {"", "persistentvolumeclaims"},
-                                                    {"", "persistentvolumes"},
-                                                    {"", "services"},
-                                                    {"", "nodes"},
-                                                    {"", "namespaces"},
-                                                    {"discovery.k8s.io", "endpointslices"},
-                                                    policies::network_policy::policies_type,
-                                                    policies::network_policy::peers_type,
-                                                    policies::ingress::served_type};
-  return all;
-}
-
-role_players make_node_api(caf::actor_system& system, const directory::directory_actor& directory,
-                           const std::string& node, const node_api_config& config) {
-  role_players out;
-  auto add = [&](std::string role, const auto& player) {
-    out.emplace_back(std::move(role), caf::actor_cast<caf::strong_actor_ptr>(player));
-  };
-  add("apiserver", system.spawn(api_proxy, node, config, directory));
-  for (auto& type : worker_types())
-    add("watch_cache/" + type.text(),
-        system.spawn(cache_proxy, filtered_cache_config{type, sight_of(type), node, config}, directory));
-  return out;
+caf::actor spawn_node_api(caf::actor_system& system, const directory::directory_actor& directory,
+                          const std::string& node, offer_function offer, const node_api_config& config) {
+  return system.spawn(node_api, directory, node, std::move(offer), config);
 }
 
 } // namespace troupe::actors::node_api

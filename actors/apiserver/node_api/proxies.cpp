@@ -1,8 +1,11 @@
 #include "actors/apiserver/node_api/proxies.hpp"
+#include "actors/apiserver/node_api/excerpts.hpp"
+#include "actors/apiserver/node_api/whole_cache.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "policies/framework/grants.hpp"
 #include <caf/actor_cast.hpp>
 
 namespace troupe::actors::node_api {
@@ -26,6 +29,14 @@ api::json::object describe(const api_proxy_state& s) {
   return {{"node", s.node}, {"apiServer", bool(s.api)}, {"callsUnderWay", s.under_way}};
 }
 
+/// Of the user that the caller claims to be, only the name counts, and only if one of its components has that name.
+apiserver::user identity_of(const std::string& node, policies::cluster::component_set components,
+                            const apiserver::user& claimed) {
+  if (policies::cluster::may_act_as(components, claimed.name)) return apiserver::component(claimed.name);
+  if (components.has(policies::cluster::component::kubelet)) return apiserver::node(node);
+  return {"troupe:host:" + node, "", {"troupe:hosts", "system:authenticated"}, {}};
+}
+
 caf::error refused(const char* what) { return make_error(errc::invalid_argument, what); }
 
 /// Asks the filtered cache and passes the answer on, so that the asking node learns of no actor but the proxy.
@@ -41,10 +52,15 @@ template <class Answer, class... Ts> caf::result<Answer> ask(cache_proxy_state::
 
 caf::result<shared<reply>> api_proxy_state::pass(const shared<call>& given) {
   if (!given) return failed(api::bad_request("the request is empty"));
-  if (under_way >= limits.calls_max) return failed(api::too_many_requests("too many requests, please try again later"));
+  const auto components = granted->load();
+  // Each controller has its own calls under way.
+  constexpr std::size_t controllers_factor = 16;
+  const auto factor = components.has(policies::cluster::component::controller_manager) ? controllers_factor : 1;
+  if (under_way >= factor * limits.calls_max)
+    return failed(api::too_many_requests("too many requests, please try again later"));
   ++under_way;
   auto c = *given;
-  c.who = apiserver::node(node);
+  c.who = identity_of(node, components, given->who);
   auto promise = self->make_promise<shared<reply>>();
   auto ours = share(std::move(c));
   api ? forward(ours, promise) : find_api(ours, promise);
@@ -83,9 +99,11 @@ void api_proxy_state::forward(const shared<call>& c, answer promise) {
 }
 
 apiserver::apiserver_actor::behavior_type api_proxy(api_proxy_state::self_pointer self, std::string node,
-                                                    node_api_config limits, directory::directory_actor directory) {
+                                                    granted_components granted, node_api_config limits,
+                                                    directory::directory_actor directory) {
   auto& s = self->state;
   s.node = std::move(node);
+  s.granted = std::move(granted);
   s.limits = limits;
   s.directory = std::move(directory);
   self->set_down_handler([=](caf::down_msg& down) {
@@ -100,7 +118,31 @@ bool cache_proxy_state::belongs_to_sender(const caf::actor& subscriber) const {
   return subscriber && sender && sender->node() == subscriber.node();
 }
 
-watch_cache::watch_cache_actor::behavior_type
+caf::result<shared<watch_cache::list_result>> cache_proxy_state::list_page(std::uint64_t position) {
+  if (position > 0) {
+    if (!paged || position > paged->items.size()) return refused("no list has that position");
+    return page_at(position);
+  }
+  const auto promise = self->make_promise<shared<watch_cache::list_result>>();
+  self->request(behind, timeout, list_atom::value, share(watch_cache::list_query{}))
+      .then(
+          [this, promise](const shared<watch_cache::list_result>& all) {
+            paged = all;
+            promise.deliver(page_at(0));
+          },
+          [promise](caf::error& e) { promise.deliver(std::move(e)); });
+  return promise;
+}
+
+shared<watch_cache::list_result> cache_proxy_state::page_at(std::size_t position) {
+  watch_cache::list_result page{paged->revision, {}};
+  for (std::size_t bytes = 0; position < paged->items.size() && bytes < page_bytes; ++position)
+    bytes += page.items.emplace_back(paged->items[position])->encoded()->size();
+  if (page.items.empty()) paged = {};
+  return share(std::move(page));
+}
+
+watch_cache::paged_cache_actor::behavior_type
 cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, directory::directory_actor directory) {
   using namespace watch_cache;
   self->state.timeout = config.limits.read_timeout + std::chrono::seconds(1);
@@ -109,7 +151,11 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
     return api::json::object{{"node", node}, {"type", type}};
   });
   // A proxy without its filtered cache would be of no use, nor a filtered cache that nobody reaches.
-  self->state.behind = self->spawn<caf::linked>(filtered_cache, std::move(config), directory);
+  self->state.page_bytes = config.limits.page_bytes;
+  if (config.sees == sight::everything && !is_excerpt(config.type))
+    self->state.behind = spawn_whole_cache(*self, config, directory);
+  else
+    self->state.behind = self->spawn<caf::linked>(filtered_cache, std::move(config), directory);
   return {
       [=](read_atom a, const std::string& ns, const std::string& name, std::int64_t at_least) {
         return ask<object_handle>(self, a, ns, name, at_least);
@@ -134,6 +180,7 @@ cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, 
       // What a watch cache hears from its own side is nothing that a node may say.
       [=](event_atom, const shared<store::event_batch>&) {},
       [=](tick_atom) {},
+      [=](list_atom, std::uint64_t position) { return self->state.list_page(position); },
   };
 }
 

@@ -13,18 +13,22 @@ namespace troupe::actors::node_api {
 /// messages that are none of a reader's are refused.
 struct cache_proxy_state {
   static inline const char* name = "cache_proxy";
-  using self_pointer = stateful<cache_proxy_state, watch_cache::watch_cache_actor::base>*;
+  using self_pointer = stateful<cache_proxy_state, watch_cache::paged_cache_actor::base>*;
   explicit cache_proxy_state(self_pointer s) : self(s) {}
   /// Whether the subscriber lives where the message comes from.
   [[nodiscard]] bool belongs_to_sender(const caf::actor& subscriber) const;
+  caf::result<shared<watch_cache::list_result>> list_page(std::uint64_t position);
+  [[nodiscard]] shared<watch_cache::list_result> page_at(std::size_t position);
 
   self_pointer self;
-  filtered_cache_actor behind;
+  watch_cache::watch_cache_actor behind;
   caf::timespan timeout{0};
+  std::size_t page_bytes = 0;
+  shared<watch_cache::list_result> paged; ///< The list that the node is reading
 };
 
-/// `cache_proxy(self, config, directory)`. Makes its filtered cache; both end together.
-watch_cache::watch_cache_actor::behavior_type
+/// `cache_proxy(self, config, directory)`. Makes its filtered or whole cache; both end together.
+watch_cache::paged_cache_actor::behavior_type
 cache_proxy(cache_proxy_state::self_pointer self, filtered_cache_config config, directory::directory_actor directory);
 
 /// What a worker node sees as the API server.
@@ -40,14 +44,16 @@ struct api_proxy_state {
 
   self_pointer self;
   std::string node;
+  granted_components granted;
   node_api_config limits;
   directory::directory_actor directory;
   apiserver::apiserver_actor api; ///< null until the first call, and after the end of the one before
   std::size_t under_way = 0;
 };
 
-/// `api_proxy(self, node, limits, directory)`. Gives each call the node's identity and bounds those under way.
+/// Gives each call an identity that the node may have, and bounds the calls under way.
 apiserver::apiserver_actor::behavior_type api_proxy(api_proxy_state::self_pointer self, std::string node,
-                                                    node_api_config limits, directory::directory_actor directory);
+                                                    granted_components granted, node_api_config limits,
+                                                    directory::directory_actor directory);
 
 } // namespace troupe::actors::node_api

@@ -22,7 +22,7 @@ void provider_state::gateways_changed(const informer::update& u) {
 }
 
 void provider_state::changed(const informer::update& u) {
-  if (u.type == policies::ingress::served_type) return gateways_changed(u);
+  if (u.type == policies::ingress::ports_type) return gateways_changed(u);
   using policies::services::is_balanced;
   const auto before = services;
   informer::apply(services, u);
@@ -86,7 +86,7 @@ caf::behavior provider(provider_state::self_pointer self, directory::directory_a
   const dependencies needs(self, directory);
   needs.follow("services");
   needs.subscribe("membership");
-  needs.follow(policies::ingress::served_type.text());
+  needs.follow(policies::ingress::ports_type.text());
   tell_state(self, [self] {
     auto& s = self->state;
     return api::json::object{{"serving", s.offered}, {"granted", s.book.granted()}, {"waiting", s.book.waiting()}};

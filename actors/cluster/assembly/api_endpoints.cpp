@@ -19,6 +19,8 @@ namespace json = api::json;
 const apiserver::resource_path service_type{"", "v1", "services"}, endpoint_type{"", "v1", "endpoints"},
   slice_type{"discovery.k8s.io", "v1", "endpointslices"};
 
+apiserver::user api_user() { return apiserver::component("system:kube-controller-manager"); }
+
 /// Whether two documents say the same of these members.
 bool same(const json::object& a, const json::object& b, std::initializer_list<std::string_view> members) {
   for (auto m : members) {
@@ -44,7 +46,7 @@ void api_endpoints_state::watch_node(std::uint64_t id) {
 void api_endpoints_state::members_changed(const std::vector<policies::cluster::node_record>& all) {
   nodes.clear();
   for (auto& n : all) {
-    if (!n.control_plane || n.removed) continue;
+    if (!n.has(policies::cluster::component::apiserver) || n.api_port == 0) continue;
     nodes.emplace(n.id, n);
     if (n.id == config.node_id || !watched.insert(n.id).second) continue;
     missing.emplace(n.id, self->clock().now() + config.unseen_limit);
@@ -95,10 +97,10 @@ task<> api_endpoints_state::run() {
 }
 
 task<bool> api_endpoints_state::sync() {
-  const auto get = apiserver::get(apiserver::admin(), endpoint_type, {"default", "kubernetes"});
+  const auto get = apiserver::get(api_user(), endpoint_type, {"default", "kubernetes"});
   const auto endpoints = co_await self->request(api, config.call_timeout, call_atom::value, get);
   if (!api) co_return false;
-  const auto list = apiserver::list(apiserver::admin(), slice_type, "default");
+  const auto list = apiserver::list(api_user(), slice_type, "default");
   const auto slices = co_await self->request(api, config.call_timeout, call_atom::value, list);
   if ((!endpoints->ok() && endpoints->code != 404) || !slices->ok()) co_return false;
   plan(*endpoints, *slices);
@@ -120,7 +122,7 @@ void api_endpoints_state::plan(const apiserver::reply& endpoints, const apiserve
     auto gone = missing.find(id);
     if (gone == missing.end() || now < gone->second) servers.push_back({n.address, n.api_port});
   }
-  auto who = apiserver::admin();
+  auto who = api_user();
   calls.clear();
   auto wanted = policies::cluster::api_endpoints(servers);
   if (!endpoints.ok() || !same(endpoints.object->body(), wanted, {"subsets"}))
@@ -155,7 +157,7 @@ void api_endpoints_state::restore_service() {
   if (!api) return again_later();
   spdlog::info("api_endpoints: service_restored");
   self->request(api, config.call_timeout, call_atom::value,
-                apiserver::create(apiserver::admin(), service_type, config.service))
+                apiserver::create(api_user(), service_type, config.service))
     .then([=](const shared<apiserver::reply>&) { again_later(); }, [=](caf::error&) { again_later(); });
 }
 

@@ -74,6 +74,7 @@ struct cluster_config {
   std::uint64_t generation = 0;              ///< Of the node record's placement that `assigned` comes from
   component_set disabled;                    ///< By this node's --disable flag
   component_set disabled_in_cluster;         ///< By the control-plane nodes, as last known
+  bool cloud_has_lease = false;              ///< Otherwise the cloud controller follows the controller manager.
   std::string data_dir;
   std::string run_dir;                       ///< state that a reboot may take
   std::string instance;                      ///< at most 9 of [a-z0-9-]: part of names in the kernel

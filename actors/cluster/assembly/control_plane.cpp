@@ -5,25 +5,17 @@
 #include "actors/apiserver/types/types.hpp"
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/cluster/assembly/access_defaults.hpp"
-#include "actors/cluster/assembly/api_endpoints.hpp"
 #include "actors/cluster/assembly/bootstrap.hpp"
-#include "actors/cluster/assembly/cloud_parts.hpp"
+#include "actors/cluster/assembly/controllers.hpp"
+#include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/assembly/membership.hpp"
 #include "actors/cluster/assembly/role_label.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
-#include "actors/controller_manager/autoscaler.hpp"
 #include "actors/controller_manager/bindings.hpp"
-#include "actors/controller_manager/garbage.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
-#include "actors/framework/election/election.hpp"
-#include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/state.hpp"
-#include "actors/metrics/collector.hpp"
-#include "actors/proxy/ingress/status.hpp"
-#include "actors/proxy/interface/gateways.hpp"
-#include "actors/scheduler/scheduler.hpp"
 #include "actors/store/interface/transport.hpp"
 #include "actors/store/member/autopilot.hpp"
 #include "actors/store/member/store.hpp"
@@ -41,10 +33,16 @@ namespace {
 using supervisor::child_of;
 using supervisor::child_spec;
 
+struct server_parts : api_server_parts {
+  environment_ptr env;
+  directory::directory_actor directory;
+  std::string authority_pem;
+};
+
 constexpr std::string_view cache_prefix = "watch_cache/", informer_prefix = "informer/";
 
 /// The watch cache of a type, or its informer: made when somebody asks for it, as most types are never used.
-std::optional<child_spec> follower(const control_plane_parts& p, const std::string& role) {
+std::optional<child_spec> follower(const server_parts& p, const std::string& role) {
   const bool cache = role.starts_with(cache_prefix);
   const auto type =
       api::parse_group_resource(std::string_view(role).substr((cache ? cache_prefix : informer_prefix).size()));
@@ -83,26 +81,31 @@ caf::behavior cache_reaper(stateful<cache_reaper_state>* self, directory::direct
   };
 }
 
-/// The store and what follows it.
-std::vector<child_spec> data_path(const cluster_config& c, const control_plane_parts& p) {
+std::vector<child_spec> store_member(const cluster_config& c, const host_parts& p) {
+  const auto& directory = p.node.directory;
   std::vector<child_spec> out;
-  out.push_back({.name = "store", .make = [p, id = c.node_id](caf::event_based_actor* parent) {
-                   auto carrier = parent->spawn(store::transport, p.directory, 0U);
-                   store::store_dependencies with{p.env, p.files, caf::actor_cast<store::peer_actor>(carrier)};
-                   auto shard = parent->spawn(store::store, std::move(with), p.store);
+  const auto& env = p.node.env;
+  out.push_back({.name = "store",
+                 .make = [env, directory, parts = p.store, id = c.node_id](caf::event_based_actor* parent) {
+                   auto carrier = parent->spawn(store::transport, directory, 0U);
+                   store::store_dependencies with{env, parts.files, caf::actor_cast<store::peer_actor>(carrier)};
+                   auto shard = parent->spawn(store::store, std::move(with), parts.config);
                    shard->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
                    for (auto& role : {std::string("store/0"), store::member_role(id)})
-                     parent->send(p.directory, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(shard));
+                     parent->send(directory, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(shard));
                    return caf::actor_cast<caf::actor>(shard);
                  },
                  // Only a new process can recover from a disk failure. After an exception, the store reloads its state.
                  .restart = {.rule = policies::supervision::restart_rule::on_failure,
                              .failures_max = 1,
                              .survives_exceptions = true}});
-  out.push_back(child_of("shards", shards::shards, p.env, p.directory, shards::shards_config{.store = p.store}));
-  out.push_back(child_of("mover", shards::mover, p.directory, shards::mover_config{}));
-  // Until the definitions are read, a type that is not there may still exist.
-  p.env->serve(policies::schema::registry::extended({.complete = false}));
+  out.push_back(child_of("mover", shards::mover, directory, shards::mover_config{}));
+  out.push_back(child_of("autopilot", store::autopilot, directory, store::autopilot_settings{}));
+  return out;
+}
+
+/// Adds the API server's view of the store.
+void add_caches(std::vector<child_spec>& out, const cluster_config& c, const server_parts& p) {
   out.push_back(child_of("types", types::types, p.env, p.directory));
   const outbound::outbound_config front_proxy{p.front_proxy.certificate, p.front_proxy.key, runs_containers(c)};
   out.push_back(child_of("outbound", outbound::outbound, p.env, p.directory, front_proxy));
@@ -117,72 +120,42 @@ std::vector<child_spec> data_path(const cluster_config& c, const control_plane_p
                      parent->send(p.directory, make_atom::value, std::string(prefix), caches);
                    return caches;
                  }});
-  return out;
-}
-
-controller::node_control node_control(const node_loss_config& c) {
-  return {.lifecycle = {.grace = std::chrono::milliseconds(c.monitor_grace_ms),
-                        .startup_grace = std::chrono::milliseconds(c.startup_grace_ms)},
-          .rates = {.node_eviction_rate = c.eviction_rate,
-                    .secondary_node_eviction_rate = c.secondary_eviction_rate,
-                    .unhealthy_zone_threshold = c.unhealthy_zone_threshold,
-                    .large_cluster_size_threshold = c.large_cluster_size_threshold}};
-}
-
-std::vector<child_spec> controllers(const cluster_config& config, const control_plane_parts& p) {
-  std::vector<child_spec> out;
-  auto add = [&](std::function<controller::binding()> make) {
-    out.push_back({.name = "controller/" + make().name, .make = [p, make](caf::event_based_actor* parent) {
-                     return caf::actor(parent->spawn(controller::controller, make(), p.env, p.directory,
-                                                     controller::controller_config{}));
+  out.push_back(child_of("references", node_api::references, p.directory));
+  for (auto& type : node_api::excerpt_types())
+    out.push_back({.name = "excerpts/" + type.text(), .make = [p, type](caf::event_based_actor* parent) {
+                     return node_api::spawn_excerpts(*parent, p.directory, type);
                    }});
+}
+
+/// Adds the controllers that need the cluster's keys. Every API server runs them, and the first write wins.
+void add_signers(std::vector<child_spec>& out, const server_parts& p) {
+  const auto add = [&](std::function<controller::binding()> make) {
+    out.push_back(controller_child(p.env, p.directory, std::move(make)));
   };
-  for (auto make :
-       {controller::deployment, controller::replica_set, controller::replication_controller, controller::endpoints,
-        controller::endpoint_slices, controller::mirrored_endpoints,
-        controller::service_account, controller::pod_gc, controller::resource_quota, controller::role_aggregation,
-        controller::disruption, controller::stateful_set, controller::daemon_set, controller::job, controller::cron_job,
-        controller::claim_protection, controller::volume_protection, controller::persistent_volumes,
-        controller::ephemeral_volumes, controller::volume_attachments, controller::node_ttl, controller::unused_tokens,
-        controller::bootstrap_tokens, controller::definition_names, controller::definition_removal,
-        controller::resource_claims, controller::service_addresses})
-    add(make);
-  add(ingress::status_controller);
-  add(controller::flow_configuration);
-  add([env = p.env] { return controller::namespace_deletion(env); });
-  add([env = p.env] { return controller::policy_status(env); });
-  add(ingress::gateway_controller);
-  add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
-  add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
-  add([pem = p.authority_pem] { return controller::root_certificate(pem); });
   if (p.context->tokens)
     add([pem = p.authority_pem, tokens = p.context->tokens] {
       return controller::account_tokens(
           pem, [tokens](auto& account, auto secret) { return tokens->keep(account, secret); });
     });
   if (p.certificates.sign) add([maker = p.certificates] { return controller::signing_requests(maker); });
-  out.push_back({.name = "api_endpoints", .make = [p, config](caf::event_based_actor* parent) {
-                   api_endpoints_config c{.node_id = config.node_id, .service = kubernetes_service(config)};
-                   return caf::actor(parent->spawn(api_endpoints, p.directory, std::move(c)));
-                 }});
-  out.push_back(child_of("controller/garbage-collector", controller::garbage_collector, p.env, p.directory,
-                         controller::controller_config{}));
-  out.push_back(child_of("controller/horizontal-pod-autoscaler", controller::horizontal_autoscaler, p.env, p.directory,
-                         controller::autoscaler_settings{}));
-  for (auto& part : cloud_controllers(config, p.env, p.directory)) out.push_back(std::move(part));
-  return out;
 }
 
-/// Children that run on one control-plane node at a time.
-child_spec elected(const cluster_config& config, const control_plane_parts& p, const std::string& lease,
-                   std::vector<child_spec> children) {
-  election::election_config e;
-  e.rules.lease = lease;
-  e.rules.identity = config.node_name;
-  e.node_id = config.node_id;
-  e.who = apiserver::component("system:" + lease);
-  e.children = std::move(children);
-  return child_of("election/" + lease, election::election, p.env, p.directory, std::move(e));
+void add_api_server(std::vector<child_spec>& out, const cluster_config& config, const server_parts& p,
+                    const std::function<void()>& ready) {
+  add_caches(out, config, p);
+  if (p.make_registrar) out.push_back({.name = "registrar", .make = p.make_registrar});
+  out.push_back(child_of("apiserver", apiserver::pool, p.context, p.directory, std::size_t(config.workers), p.entry));
+  out.push_back({.name = "bootstrap", .make = [p, config, ready](caf::event_based_actor* parent) {
+                   return caf::actor(parent->spawn(bootstrap, config, p.directory, ready,
+                                                   p.context->cipher ? p.env : nullptr,
+                                                   trusted_authorities{p.authority_pem, p.front_proxy.authority}));
+                 },
+                 .restart = {.rule = policies::supervision::restart_rule::on_failure}});
+  out.push_back(child_of("access_defaults", access_defaults, p.directory));
+  out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
+  if (config.worker)
+    out.push_back(child_of("role_label", role_label, p.directory, role_label_config{.node = config.node_name}));
+  add_signers(out, p);
 }
 
 policies::cluster::node_record record_of(const cluster_config& c) {
@@ -196,48 +169,24 @@ policies::cluster::node_record record_of(const cluster_config& c) {
           .pod_cidr = c.pod_cidr,
           .version = c.version,
           .encryption = true,
-          .etcd_url = c.etcd_url};
+          .etcd_url = c.etcd_url,
+          .placed = {{c.components(), c.disabled, std::max<std::uint64_t>(c.generation, 1)}}};
 }
 
 } // namespace
 
-child_spec event_recorder(const environment_ptr& env, const directory::directory_actor& directory,
-                          const std::shared_ptr<events::recorder_actor>& recorder) {
-  return {.name = "events", .make = [=](caf::event_based_actor* parent) {
-            *recorder = parent->spawn(events::recorder, env, directory, events::recorder_config{});
-            parent->send(directory, offer_atom::value, std::string("events"),
-                         caf::actor_cast<caf::strong_actor_ptr>(*recorder));
-            return caf::actor_cast<caf::actor>(*recorder);
-          }};
-}
-
-std::vector<child_spec> control_plane(const cluster_config& config, const control_plane_parts& p) {
-  auto out = data_path(config, p);
+std::vector<child_spec> control_plane(const cluster_config& config, const host_parts& parts) {
+  const auto& env = parts.node.env;
+  const auto& directory = parts.node.directory;
+  const bool has_store = config.runs(component::store);
+  auto out = has_store ? store_member(config, parts) : std::vector<child_spec>{};
+  shards::shards_config shard_settings{.store = parts.store.config};
+  shard_settings.has_store = has_store;
+  out.insert(out.begin() + (has_store ? 1 : 0), child_of("shards", shards::shards, env, directory, shard_settings));
   out.push_back(
-      child_of("membership", membership, p.env, p.directory, membership_config{record_of(config), config.founder}));
-  out.push_back(child_of("autopilot", store::autopilot, p.directory, store::autopilot_settings{}));
-  out.push_back(child_of("references", node_api::references, p.directory));
-  for (auto& type : node_api::excerpt_types())
-    out.push_back({.name = "excerpts/" + type.text(), .make = [p, type](caf::event_based_actor* parent) {
-                     return node_api::spawn_excerpts(*parent, p.directory, type);
-                   }});
-  out.push_back(child_of("metrics", metrics::collector, p.directory, metrics::collector_config{}));
-  if (p.make_registrar) out.push_back({.name = "registrar", .make = p.make_registrar});
-  out.push_back(child_of("apiserver", apiserver::pool, p.context, p.directory, std::size_t(config.workers), p.entry));
-  out.push_back(event_recorder(p.env, p.directory, p.recorder));
-  out.push_back({.name = "bootstrap", .make = [p, config](caf::event_based_actor* parent) {
-                   return caf::actor(parent->spawn(bootstrap, config, p.directory, p.bootstrapped,
-                                                   p.context->cipher ? p.env : nullptr,
-                                                   trusted_authorities{p.authority_pem, p.front_proxy.authority}));
-                 },
-                 .restart = {.rule = policies::supervision::restart_rule::on_failure}});
-  out.push_back(child_of("access_defaults", access_defaults, p.directory));
-  out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
-  if (config.worker)
-    out.push_back(child_of("role_label", role_label, p.directory, role_label_config{.node = config.node_name}));
-  out.push_back(elected(config, p, "kube-controller-manager", controllers(config, p)));
-  const auto schedule = child_of("scheduler", scheduler::scheduler, p.env, p.directory, scheduler::scheduler_config{});
-  out.push_back(elected(config, p, "kube-scheduler", {schedule}));
+      child_of("membership", membership, env, directory, membership_config{record_of(config), config.founder}));
+  if (config.runs(component::apiserver))
+    add_api_server(out, config, {parts.api, env, directory, parts.authority_pem}, parts.ready);
   return out;
 }
 

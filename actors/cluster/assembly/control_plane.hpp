@@ -2,7 +2,6 @@
 #include "actors/apiserver/pool.hpp"
 #include "actors/cluster/assembly/config.hpp"
 #include "actors/framework/directory/interface.hpp"
-#include "actors/framework/events/interface.hpp"
 #include "actors/framework/supervisor/supervisor.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include "policies/controller_manager/certificates/signing_request.hpp"
@@ -20,7 +19,6 @@ struct store_parts {
 struct api_server_parts {
   apiserver::context_ptr context;
   std::shared_ptr<apiserver::entrance> entry;
-  std::string authority_pem;                             ///< The cluster's CA
   policies::controllers::certificate_maker certificates; ///< If empty, signing requests are not signed.
   std::function<caf::actor(caf::event_based_actor*)> make_registrar; ///< If null, no node can join.
   /// The PEM credentials by which extension API servers recognize this server. May be empty.

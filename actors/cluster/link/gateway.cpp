@@ -23,17 +23,23 @@ void gateway_state::hello(std::uint32_t protocol, const caf::actor& other) {
 }
 
 void gateway_state::offered(const std::string& role, const caf::strong_actor_ptr& player) {
-  if (role.size() > role_bytes_max || !policies::cluster::may_offer(peer, role) ||
+  const bool conditional = policies::cluster::component_providing(role).has_value();
+  if (role.size() > role_bytes_max || !(conditional || policies::cluster::may_offer(peer, role)) ||
       (player && !speaks_for(self->current_sender(), player->node()))) {
     spdlog::warn("link: offer_refused node={} role={}", peer.id, role.substr(0, role_bytes_max));
     return;
   }
+  if (conditional) return self->send(links, peer_atom::value, link, role, player);
   self->send(directory, offer_atom::value, role, player, peer.id);
 }
 
 void gateway_state::told(const shared<node_list>& nodes) {
-  if (own.control_plane || !peer.control_plane || !nodes || nodes->size() > nodes_max) return;
-  self->send(links, nodes_atom::value, nodes);
+  if (peer.control_plane && nodes && nodes->size() <= nodes_max) self->send(links, peer_atom::value, nodes);
+}
+
+void gateway_state::told(const std::string& encoded_nodes) {
+  if (!peer.control_plane) return;
+  if (auto nodes = policies::cluster::decode_nodes(encoded_nodes)) told(share(std::move(*nodes)));
 }
 
 namespace {
@@ -59,6 +65,7 @@ caf::behavior gateway(gateway_state::self_pointer self, std::uint64_t link, poli
         self->state.offered(role, player);
       },
       [=](nodes_atom, const shared<node_list>& nodes) { self->state.told(nodes); },
+      [=](nodes_atom, const std::string& nodes) { self->state.told(nodes); },
   };
 }
 

@@ -19,6 +19,7 @@ struct gateway_state {
   void hello(std::uint32_t protocol, const caf::actor& other);
   void offered(const std::string& role, const caf::strong_actor_ptr& player);
   void told(const shared<node_list>& nodes);
+  void told(const std::string& encoded_nodes);
 
   self_pointer self;
   std::uint64_t link = 0;
@@ -28,7 +29,8 @@ struct gateway_state {
 };
 
 /// `gateway(self, link number, own identity, peer's identity, links, directory)`. From the peer: (hello_atom, protocol,
-/// its gateway), (offer_atom, role, player or null), (nodes_atom, nodes; from control-plane nodes to workers).
+/// its gateway), (offer_atom, role, player or null), and from control-plane nodes (nodes_atom, nodes). Nodes that know
+/// placement get the records as JSON, because the wire type lacks it.
 caf::behavior gateway(gateway_state::self_pointer self, std::uint64_t link, policies::cluster::node_identity own,
                       policies::cluster::node_identity peer, links_actor links, directory::directory_actor directory);
 

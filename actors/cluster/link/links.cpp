@@ -48,9 +48,11 @@ links_state::peer_link* links_state::link_to(std::uint64_t node) {
   return nullptr;
 }
 
-void links_state::nodes_changed(const shared<node_list>& fresh) {
-  if (!fresh || (nodes && *nodes == *fresh)) return;
-  nodes = fresh;
+void links_state::nodes_changed(const shared<node_list>& received) {
+  if (!received) return;
+  auto fresh = nodes ? policies::cluster::with_newest_placements(*received, *nodes) : *received;
+  if (nodes && *nodes == fresh) return;
+  nodes = share(std::move(fresh));
   if (service_proxy) actors::notify(service_proxy, nodes_atom::value, nodes);
   if (!config.nodes_file.empty())
     if (auto ok = save_nodes(config.nodes_file, *nodes); !ok)
@@ -59,9 +61,25 @@ void links_state::nodes_changed(const shared<node_list>& fresh) {
     self->delayed_send(self, config.farewell, remove_atom::value);
   for (auto& r : *nodes)
     if (!r.removed && policies::cluster::dials(config.self, identity_of(r))) dial(r.id);
-  for (auto& [number, l] : links)
-    if (l.other && config.self.control_plane && !l.peer.control_plane)
-      caf::send_as(l.gateway, l.other, nodes_atom::value, nodes);
+  for (auto& subscriber : subscribers) actors::notify(subscriber, nodes_atom::value, nodes);
+  const auto encoded = policies::cluster::encode(*nodes);
+  for (auto& [number, l] : links) {
+    if (!l.other) continue;
+    apply_record(l);
+    send_nodes(l, encoded);
+  }
+}
+
+/// A control-plane node follows the store, but may have left it before it saw its own new placement.
+void links_state::peer_reported(const shared<node_list>& reported) {
+  if (!config.self.control_plane) nodes_changed(reported);
+  else if (nodes) nodes_changed(share(policies::cluster::with_newest_placements(*nodes, *reported)));
+}
+
+void links_state::subscribe(const caf::actor& subscriber) {
+  self->monitor(subscriber);
+  subscribers.push_back(subscriber);
+  if (nodes) actors::notify(subscriber, nodes_atom::value, nodes);
 }
 
 void links_state::drop_removed() {
@@ -173,12 +191,10 @@ void links_state::met(std::uint64_t link, const caf::actor& other) {
   d = {};
   spdlog::info("link: up node={} name={} role={} address={}", l.peer.id, l.peer.name,
                l.peer.control_plane ? "control-plane" : "worker", l.connection->address());
-  if (config.self.control_plane && !l.peer.control_plane) {
-    if (config.make_node_api) l.api = config.make_node_api(l.peer);
-    if (nodes) caf::send_as(l.gateway, l.other, nodes_atom::value, nodes);
-  }
   if (has_channel(l.peer)) config.channels->joined(other.node(), l.connection);
   offer_all(l);
+  apply_record(l);
+  if (nodes) send_nodes(l, policies::cluster::encode(*nodes));
   if (l.peer.control_plane) tell_linked();
 }
 
@@ -193,25 +209,6 @@ bool links_state::has_channel(const policies::cluster::node_identity& peer) cons
   return config.channels && peer.control_plane;
 }
 
-void links_state::offer_all(peer_link& l) {
-  for (auto& [role, player] : l.api)
-    offer(l, role, player);
-  for (auto& [role, player] : own)
-    if (policies::cluster::may_reach(config.self, l.peer, role)) offer(l, role, player);
-}
-
-void links_state::offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player) {
-  if (player) l.ids->allow(player->id());
-  caf::send_as(l.gateway, l.other, offer_atom::value, role, player);
-}
-
-void links_state::own_role(const std::string& role, const caf::strong_actor_ptr& player) {
-  own[role] = player;
-  for (auto& [number, l] : links)
-    if (l.other && policies::cluster::may_reach(config.self, l.peer, role)) offer(l, role, player);
-  if (!player) own.erase(role);
-}
-
 void links_state::drop(std::uint64_t link, std::string_view why) {
   auto found = links.find(link);
   if (found == links.end()) return;
@@ -222,8 +219,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
   if (l.other) self->demonitor(l.other.address());
   if (l.other && has_channel(l.peer)) config.channels->left(l.other.node());
   self->send(directory, remove_atom::value, l.peer.id);
-  for (auto& [role, player] : l.api)
-    caf::anon_send_exit(player, caf::exit_reason::user_shutdown);
+  if (l.api) caf::anon_send_exit(l.api, caf::exit_reason::user_shutdown);
   actors::notify(basp, caf::unpublish_atom::value, l.gateway.address(),
                  static_cast<std::uint16_t>(l.number % 65535 + 1));
   self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
@@ -234,6 +230,7 @@ void links_state::drop(std::uint64_t link, std::string_view why) {
 void links_state::closed(std::uint64_t link) { drop(link, "the connection was closed"); }
 
 void links_state::down(const caf::actor_addr& source) {
+  std::erase_if(subscribers, [&](auto& each) { return each.address() == source; });
   for (auto& [number, l] : links)
     if (l.other && l.other.address() == source) return drop(number, "the peer disconnected");
 }
@@ -258,8 +255,7 @@ void links_state::stop() {
     if (l.other && has_channel(l.peer)) config.channels->left(l.other.node());
     l.connection->close();
     self->send_exit(l.gateway, caf::exit_reason::user_shutdown);
-    for (auto& [role, player] : l.api)
-      caf::anon_send_exit(player, caf::exit_reason::user_shutdown);
+    if (l.api) caf::anon_send_exit(l.api, caf::exit_reason::user_shutdown);
   }
   links.clear();
 }
@@ -285,7 +281,10 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
              caf::actor_cast<caf::strong_actor_ptr>(s.presence));
   self->send(s.directory, watch_atom::value, caf::actor_cast<caf::actor>(self));
   const dependencies needs(self, s.directory);
-  needs.subscribe("membership");
+  const auto me = caf::actor_cast<caf::strong_actor_ptr>(self);
+  self->send(s.directory, offer_atom::value, std::string(roster_role), me);
+  if (s.config.self.control_plane) needs.subscribe("membership");
+  else self->send(s.directory, offer_atom::value, std::string("membership"), me);
   needs.bind("service_proxy", s.service_proxy, [&s] {
     if (s.nodes) actors::notify(s.service_proxy, nodes_atom::value, s.nodes);
   });
@@ -297,6 +296,14 @@ links_actor::behavior_type links(links_state::self_pointer self, environment_ptr
       s.nodes_changed(share(std::move(*known)));
   }
   return {[=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
+          [=](peer_atom, const shared<node_list>& nodes) { self->state.peer_reported(nodes); },
+          [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
+          [=](offer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+            self->state.api_offered(link, role, player);
+          },
+          [=](peer_atom, std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player) {
+            self->state.peer_offered(link, role, player);
+          },
           [=](renew_atom, const net::link::credential& own) {
             if (auto ok = self->state.outside->renew(own); !ok)
               spdlog::error("link: not_renewed why=\"{}\"", ok.error());

@@ -13,14 +13,16 @@
 
 namespace troupe::actors::link {
 
-/// Makes the actors that one worker may reach, with their roles. They get an exit message when its link ends.
+/// Spawns the node API for one peer (actors/apiserver/node_api), which calls the function for each role that it offers.
+/// It gets `(changed_atom, components as text)` at each change, and an exit message when the link ends.
 using node_api_maker =
-    std::function<std::vector<std::pair<std::string, caf::strong_actor_ptr>>(const policies::cluster::node_identity&)>;
+    std::function<caf::actor(caf::actor_system&, const policies::cluster::node_identity&,
+                             std::function<void(const std::string&, const caf::strong_actor_ptr&)>)>;
 
 struct links_config {
   policies::cluster::node_identity self;
   std::string nodes_file;       ///< where the nodes are kept for the next start; empty: nowhere
-  node_api_maker make_node_api; ///< null on workers
+  node_api_maker make_node_api; ///< null without an API server
   /// Told after each change whether another control-plane node is linked; null: nobody wants to know.
   std::function<void(bool)> linked;
   std::shared_ptr<link::channels> channels; ///< of a control-plane node, to the others; null: there are none
@@ -37,6 +39,10 @@ struct links_state {
   explicit links_state(self_pointer s) : self(s) {}
 
   void nodes_changed(const shared<node_list>& fresh);
+  void peer_reported(const shared<node_list>& reported);
+  void subscribe(const caf::actor& subscriber);
+  void api_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player);
+  void peer_offered(std::uint64_t link, const std::string& role, const caf::strong_actor_ptr& player);
   void opened(const net::link::channel_ptr& c, std::uint64_t dialed);
   void dial_failed(const std::string& why, std::uint64_t node);
   void met(std::uint64_t link, const caf::actor& gateway);
@@ -54,7 +60,10 @@ struct links_state {
     std::shared_ptr<reachable> ids;
     caf::actor gateway;              ///< ours, for this peer
     caf::actor other;                ///< the peer's, for us; null before it has said hello
-    std::vector<std::pair<std::string, caf::strong_actor_ptr>> api; ///< of a worker
+    caf::actor api;                  ///< The node API, if the peer needs one
+    std::optional<policies::cluster::component_set> components; ///< From its record, once that is known
+    bool knows_placement = false;
+    std::map<std::string, caf::strong_actor_ptr> conditional; ///< Its offers that depend on its components
   };
   struct dialing {
     bool under_way = false;
@@ -69,6 +78,10 @@ struct links_state {
   [[nodiscard]] bool has_channel(const policies::cluster::node_identity& peer) const;
   void connect(peer_link& l, caf::io::scribe_ptr scribe);
   void publish(peer_link& l, caf::io::scribe_ptr scribe);
+  void apply_record(peer_link& l);
+  void admit_offers(const peer_link& l);
+  void send_nodes(const peer_link& l, const std::string& encoded);
+  [[nodiscard]] bool is_for(const peer_link& l, std::string_view role) const;
   void offer_all(peer_link& l);
   void offer(peer_link& l, const std::string& role, const caf::strong_actor_ptr& player);
   void drop(std::uint64_t link, std::string_view why);
@@ -85,6 +98,7 @@ struct links_state {
   std::shared_ptr<claimed_ids> claims;
   std::optional<random_source> random;
   shared<node_list> nodes;
+  std::vector<caf::actor> subscribers;
   caf::actor service_proxy; ///< gets `nodes`, so that no Service captures the traffic between them
   std::map<std::uint64_t, peer_link> links;   ///< by number
   std::map<std::uint64_t, dialing> dials;     ///< by node

@@ -16,12 +16,23 @@ using hello_atom = caf::atom_constant<caf::atom("hello")>;
 using met_atom = caf::atom_constant<caf::atom("met")>;
 using renew_atom = caf::atom_constant<caf::atom("renew")>;
 
+/// The role of the links actor for `watch_atom`. Without a store or an API server, it also provides "membership".
+inline constexpr std::string_view roster_role = "roster";
+
 /// Holds the links of a process to other nodes: who is there, whom to dial, and what each may see. Directory: it offers
 /// "node/<own id>" to others, so that everybody can watch the life of this process, and puts what they offer into the
 /// own directory. Never reachable from outside; what peers talk to are gateways.
 using links_actor = caf::typed_actor<
     /// The nodes have changed: dials who is new, drops who was removed after a while.
     caf::reacts_to<nodes_atom, shared<node_list>>,
+    /// From a gateway: the nodes as a control-plane peer knows them.
+    caf::reacts_to<peer_atom, shared<node_list>>,
+    /// Subscribes an actor to `(nodes_atom, shared<node_list>)`, with the newest placements that any peer has reported.
+    caf::reacts_to<watch_atom, caf::actor>,
+    /// From the node API of this link: offers a role to the peer, or withdraws it.
+    caf::reacts_to<offer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
+    /// From a gateway: the peer offers a role that counts only while it is assigned the component.
+    caf::reacts_to<peer_atom, std::uint64_t, std::string, caf::strong_actor_ptr>,
     /// The own certificate was renewed: later handshakes use it.
     caf::reacts_to<renew_atom, net::link::credential>,
     /// For each node that is known and not this one.

@@ -60,14 +60,14 @@ void add_wire_types(caf::actor_system_config& c) {
   add<streams::channel>(c, "troupe/channel");
   add<shared<node_list>>(c, "troupe/roster");
   add<std::vector<link_view>>(c, "troupe/link_views");
+  add<shared<std::vector<std::string>>>(c, "troupe/node_names");
+  add<shared<metrics::figures>>(c, "troupe/node_metrics");
 }
 
 void add_component_types(caf::actor_system_config& c) {
   add<shared<informer::update>>(c, "troupe/informer_update");
   add<shared<events::report>>(c, "troupe/event_report");
   add<types::type_set>(c, "troupe/type_set");
-  add<shared<std::vector<std::string>>>(c, "troupe/node_names");
-  add<shared<metrics::figures>>(c, "troupe/node_metrics");
   add<shared<shards::shard_map>>(c, "troupe/shard_map");
   add<shared<shards::shards_status>>(c, "troupe/shards_status");
   add<store::shard_view>(c, "troupe/shard_view");

@@ -135,7 +135,7 @@ void host::spawn_cluster() {
     parts.api.entry = entrance_;
     if (config_.registrar) parts.api.make_registrar = registrar_of(config_.cluster, env_, directory_);
   }
-  parts.api.authority_pem = "simulated";
+  parts.authority_pem = "simulated";
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
   parts.ready = [this] { ready_ = true; };
   parts.restart = [this](const node_list& nodes) { restart(nodes); };

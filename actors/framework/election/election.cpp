@@ -34,23 +34,27 @@ void election_state::changed(const informer::update& u) {
 }
 
 void election_state::members_changed(const std::vector<policies::cluster::node_record>& nodes) {
-  peers.clear();
+  auto before = std::exchange(peers, {});
   for (auto& n : nodes)
-    if (n.control_plane && !n.removed && n.id != config.node_id) peers[n.id] = n.name;
-  for (auto& [id, identity] : peers)
+    if (n.has(config.component) && n.id != config.node_id) peers[n.id] = n.name;
+  for (auto& [id, identity] : peers) {
+    if (before.erase(id) == 0 && present.contains(id)) elector->process_back(identity);
     if (watched.insert(id).second) watch_node(id);
+  }
+  if (before.empty()) return;
+  // A former candidate releases the Lease itself, unless it fails just then.
+  for (auto& [id, identity] : before) elector->process_gone(identity, self->clock().now());
+  turn();
 }
 
 void election_state::watch_node(std::uint64_t id) {
   dependencies(self, directory).watch(fmt::format("node/{}", id), [this, id](const caf::strong_actor_ptr& presence) {
+    const bool was_present = present.erase(id) > 0;
+    if (presence) present.insert(id);
     const auto known = peers.find(id);
     if (known == peers.end()) return;
-    if (presence) {
-      present.insert(id);
-      elector->process_back(known->second);
-    } else if (present.erase(id) > 0) {
-      elector->process_gone(known->second, self->clock().now());
-    }
+    if (presence) elector->process_back(known->second);
+    else if (was_present) elector->process_gone(known->second, self->clock().now());
     turn();
   });
 }

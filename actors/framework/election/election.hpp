@@ -16,6 +16,8 @@ struct election_config {
   policies::election::elector_config rules; ///< with the Lease's name and this node's name
   apiserver::user who;                      ///< writes the Lease
   std::uint64_t node_id = 1;                ///< of this node
+  /// The nodes that have this component are the candidates.
+  policies::cluster::component component = policies::cluster::component::controller_manager;
   /// What runs only here while this process holds the Lease, in start order.
   std::vector<supervisor::child_spec> children;
   caf::timespan call_timeout{std::chrono::seconds(3)};
@@ -48,7 +50,7 @@ struct election_state {
   election_config config;
   std::optional<policies::election::elector> elector;
   apiserver::apiserver_actor api;
-  std::map<std::uint64_t, std::string> peers; ///< the other control-plane nodes: id and name
+  std::map<std::uint64_t, std::string> peers; ///< the other candidates: id and name
   std::set<std::uint64_t> watched;            ///< whose role node/<id> is watched
   std::set<std::uint64_t> present;            ///< of these: whose process is there
   caf::actor group;                           ///< supervisor of the children; null while they do not run
@@ -58,7 +60,7 @@ struct election_state {
 };
 
 /// `election(self, env, directory, config)`: runs the children while this node holds the Lease `kube-system/<name>`.
-/// Follows informer/leases.coordination.k8s.io, the membership and the processes of the other control-plane nodes. On
+/// Follows informer/leases.coordination.k8s.io, the membership and the processes of the other candidates. On
 /// an exit request ends the children, then gives the Lease back, then quits.
 caf::behavior election(election_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
                        election_config config);

@@ -63,6 +63,14 @@ json::array controller_manager() {
           rule({"escalate"}, {"rbac.authorization.k8s.io"}, {"clusterroles"})};
 }
 
+json::array cloud_controller() {
+  return {rule({"create", "patch"}, {""}, {"events"}),
+          rule({"create"}, {"coordination.k8s.io"}, {"leases"}),
+          rule({"get", "update"}, {"coordination.k8s.io"}, {"leases"}, {"troupe-cloud-controller"}),
+          rule({"get", "patch"}, {""}, {"services", "services/status", "nodes/status"}),
+          rule({"get", "patch", "delete"}, {""}, {"nodes"})};
+}
+
 /// A cluster role for the user of the same name.
 void add(role_index& to, std::string_view name, json::array rules) {
   json::object metadata{{"name", name}}, role{{"metadata", metadata}, {"rules", std::move(rules)}};
@@ -82,6 +90,7 @@ const role_index& component_roles() {
     role_index out;
     add(out, "system:kube-scheduler", scheduler());
     add(out, "system:kube-controller-manager", controller_manager());
+    add(out, "system:cloud-controller", cloud_controller());
     return out;
   }();
   return all;

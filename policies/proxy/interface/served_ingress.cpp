@@ -79,4 +79,15 @@ std::optional<api::json::object> served_copy(const api::object& ingress, const a
   return out;
 }
 
+std::optional<api::json::object> ports_of(const api::object& served) {
+  const auto* listeners = api::array_at(served.body(), {"listeners"});
+  if (listeners == nullptr) return std::nullopt;
+  api::json::array ports;
+  for (const auto& listener : *listeners)
+    ports.push_back(api::json::object{{"proxyPort", api::int_at(listener, {"proxyPort"})},
+                                      {"protocol", api::string_at(listener, {"protocol"})}});
+  return api::json::object{{"metadata", api::json::object{{"namespace", served.ns()}, {"name", served.name()}}},
+                           {"listeners", std::move(ports)}};
+}
+
 } // namespace troupe::policies::ingress

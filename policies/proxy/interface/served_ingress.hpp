@@ -9,6 +9,8 @@ inline const api::group_resource ingresses_type{"networking.k8s.io", "ingresses"
     classes_type{"networking.k8s.io", "ingressclasses"};
 /// The type under which nodes follow `served_copy` of all ingresses. The API does not serve it.
 inline const api::group_resource served_type{"troupe.dev", "servedingresses"};
+/// The type of `ports_of`, for the load balancer, which must not see TLS keys.
+inline const api::group_resource ports_type{"troupe.dev", "servedports"};
 
 /// Of the classes whose ingresses are served here.
 inline constexpr std::string_view controller_name = "troupe.dev/ingress";
@@ -30,5 +32,8 @@ inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-
 /// backends are empty. Its paths stay, so that their requests do not reach a wider path of another Ingress.
 [[nodiscard]] std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
                                                            const api::object_table& secrets);
+
+/// Returns the protocols and ports of a served Gateway's listeners. Returns nothing for an Ingress.
+[[nodiscard]] std::optional<api::json::object> ports_of(const api::object& served);
 
 } // namespace troupe::policies::ingress

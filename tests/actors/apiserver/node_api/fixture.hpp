@@ -7,10 +7,13 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/framework/informer/state.hpp"
 #include "actors/framework/types/interface.hpp"
+#include "policies/framework/grants.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "tests/support/actor_fixture.hpp"
 
 namespace troupe::actors::node_api {
+
+using role_players = std::map<std::string, caf::strong_actor_ptr>;
 
 /// The control plane's data path for the types that workers follow, and views of it.
 class node_api_fixture : public actor_fixture {
@@ -19,7 +22,9 @@ public:
 
   void start() {
     start_store();
-    auto types = worker_types();
+    std::vector<api::group_resource> types;
+    for (auto& grant : cache_grants(policies::cluster::worker_components, policies::schema::registry::builtin()))
+      types.push_back(api::parse_group_resource(grant.type));
     types.insert(types.end(), {{"networking.k8s.io", "ingresses"}, {"networking.k8s.io", "ingressclasses"}});
     for (auto& type : types) {
       if (is_excerpt(type)) {
@@ -47,12 +52,23 @@ public:
     run();
   }
   /// A node API whose players are also found by `cache_of`.
-  role_players open(const std::string& node, const node_api_config& config = {}) {
-    auto out = make_node_api(sys, dir, node, config);
-    for (auto& [role, player] : out)
-      own(caf::actor_cast<caf::actor>(player));
+  role_players open(const std::string& node, const node_api_config& config = {},
+                    const std::string& components = "worker") {
+    offered = std::make_shared<role_players>();
+    const auto record = [to = std::weak_ptr(offered)](const std::string& role, const caf::strong_actor_ptr& player) {
+      if (const auto roles = to.lock(); roles && player)
+        (*roles)[role] = player;
+      else if (roles)
+        roles->erase(role);
+    };
+    provider = own(spawn_node_api(sys, dir, node, record, config));
+    return assign(components);
+  }
+  /// Changes the components of the node that was opened last.
+  role_players assign(const std::string& components) {
+    actors::notify(provider, changed_atom::value, components);
     run();
-    return out;
+    return *offered;
   }
   static watch_cache::watch_cache_actor cache_of(const role_players& api, const std::string& type) {
     for (auto& [role, player] : api)
@@ -79,7 +95,11 @@ public:
   std::map<std::string, informer::informer_actor> informers;
   std::map<std::string, watch_cache::watch_cache_actor> caches;
   references_actor hub;
+  caf::actor provider;
+  std::shared_ptr<role_players> offered;
   ~node_api_fixture() override {
+    provider = nullptr;
+    offered.reset();
     informers.clear();
     caches.clear();
     hub = nullptr;
@@ -89,9 +109,9 @@ public:
 /// A worker's own directory, its informer of one type, and what a component there sees.
 class worker {
 public:
-  worker(node_api_fixture& f, const api::group_resource& type) : fixture_(f), type_(type) {
+  worker(node_api_fixture& f, const api::group_resource& type, informer::informer_config config = {})
+      : fixture_(f), type_(type) {
     directory_ = f.own(f.sys.spawn(directory::directory));
-    informer::informer_config config;
     config.type = type;
     auto m = f.own(f.sys.spawn(informer::informer, config, directory_));
     self_->send(caf::actor_cast<caf::actor>(m), watch_atom::value, caf::actor_cast<caf::actor>(self_), std::string{});

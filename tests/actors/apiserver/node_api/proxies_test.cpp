@@ -143,6 +143,10 @@ struct api_proxy_test : node_api_fixture {
   fake_api_actor api;
   apiserver::apiserver_actor entrance;
 
+  static granted_components granted(std::string_view components) {
+    using policies::cluster::component_set;
+    return std::make_shared<std::atomic<component_set>>(policies::cluster::known_components(components));
+  }
   void start_api() {
     api = own(sys.spawn([this](fake_pointer s) -> fake_api_actor::behavior_type {
       fake = s;
@@ -180,7 +184,7 @@ struct api_proxy_test : node_api_fixture {
 
 TEST_F(api_proxy_test, a_call_carries_the_nodes_identity_whatever_it_brings) {
   start_api();
-  entrance = own(sys.spawn(api_proxy, std::string("n1"), node_api_config{}, dir));
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{}, dir));
   send(apiserver::list(apiserver::admin(), {"", "v1", "secrets"}));
   ASSERT_EQ(fake->state.calls.size(), 1u);
   EXPECT_EQ(fake->state.calls[0].who.name, "system:node:n1");
@@ -190,9 +194,27 @@ TEST_F(api_proxy_test, a_call_carries_the_nodes_identity_whatever_it_brings) {
   EXPECT_EQ(code(), 200);
 }
 
+TEST_F(api_proxy_test, a_host_acts_only_as_the_users_of_its_components) {
+  start_api();
+  const auto seen_as = [&](std::string_view components, const std::string& claimed) {
+    entrance = own(sys.spawn(api_proxy, std::string("n1"), granted(components), node_api_config{}, dir));
+    send(apiserver::list({claimed, "", {"system:masters"}, {}}, {"", "v1", "secrets"}));
+    answer();
+    EXPECT_EQ(code(), 200);
+    const auto& who = fake->state.calls.back().who;
+    EXPECT_EQ(std::ranges::count(who.groups, "system:masters"), 0);
+    return who.name;
+  };
+  EXPECT_EQ(seen_as("scheduler", "system:kube-scheduler"), "system:kube-scheduler");
+  EXPECT_EQ(seen_as("scheduler", "system:kube-controller-manager"), "troupe:host:n1");
+  EXPECT_EQ(seen_as("scheduler", "system:node:n1"), "troupe:host:n1");
+  EXPECT_EQ(seen_as("dns", ""), "troupe:host:n1");
+  EXPECT_EQ(seen_as("worker", "system:kube-scheduler"), "system:node:n1");
+}
+
 TEST_F(api_proxy_test, calls_under_way_are_bounded) {
   start_api();
-  entrance = own(sys.spawn(api_proxy, std::string("n1"), node_api_config{.calls_max = 2}, dir));
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{.calls_max = 2}, dir));
   auto c = apiserver::list(apiserver::admin(), {"", "v1", "pods"});
   for (int i = 0; i < 3; ++i)
     send(c);
@@ -210,7 +232,7 @@ TEST_F(api_proxy_test, calls_under_way_are_bounded) {
 
 TEST_F(api_proxy_test, an_api_server_that_ends_is_looked_for_again) {
   start_api();
-  entrance = own(sys.spawn(api_proxy, std::string("n1"), node_api_config{}, dir));
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("worker"), node_api_config{}, dir));
   auto c = apiserver::list(apiserver::admin(), {"", "v1", "pods"});
   send(c);
   kill(caf::actor_cast<caf::actor>(api));

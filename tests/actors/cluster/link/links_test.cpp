@@ -39,15 +39,12 @@ TEST(links, what_a_node_offered_goes_with_it_and_comes_back_with_its_next_proces
 
 TEST(links, a_worker_sees_its_gate_and_nothing_else) {
   caf::actor api;
-  host* at = nullptr;
-  host a(first, [&](const node_identity& who) {
+  host a(first, [&](caf::actor_system& system, const node_identity& who, const auto& offer) {
     EXPECT_EQ(who, worker);
-    api = at->sys.spawn(doubler);
-    std::vector<std::pair<std::string, caf::strong_actor_ptr>> out;
-    out.emplace_back("apiserver", caf::actor_cast<caf::strong_actor_ptr>(api));
-    return out;
+    api = system.spawn(doubler);
+    offer("apiserver", caf::actor_cast<caf::strong_actor_ptr>(api));
+    return api;
   });
-  at = &a;
   a.offer("apiserver", spawn_doubler(a));
   a.offer("store/0", spawn_doubler(a));
   a.offer("store/0/member/1", spawn_doubler(a));
@@ -56,12 +53,14 @@ TEST(links, a_worker_sees_its_gate_and_nothing_else) {
     w.offer("kubelet/w", spawn_doubler(w));
     w.offer("informer/pods", spawn_doubler(w));
     w.knows({a.record()});
+    ASSERT_TRUE(a.finds("kubelet/w"));
+    EXPECT_FALSE(w.find("apiserver")) << "its components are not known yet";
+    a.knows({a.record(), w.record()});
     ASSERT_TRUE(w.finds("apiserver"));
     EXPECT_EQ(w.find("apiserver").id(), api.id());
     EXPECT_EQ(ask(w, w.find("apiserver")), 42);
     EXPECT_FALSE(w.find("store/0"));
     EXPECT_FALSE(w.find("store/0/member/1"));
-    ASSERT_TRUE(a.finds("kubelet/w"));
     EXPECT_EQ(ask(a, a.find("kubelet/w")), 42);
     EXPECT_FALSE(a.find("informer/pods"));
     w.offer("kubelet/a", spawn_doubler(w));
@@ -74,6 +73,27 @@ TEST(links, a_worker_sees_its_gate_and_nothing_else) {
   EXPECT_TRUE(a.loses("kubelet/w"));
   EXPECT_TRUE(eventually([&] { return ask(a, api) == -1; })) << "the API ends with its link";
   api = nullptr;
+}
+
+TEST(links, a_host_provides_metrics_only_while_it_is_assigned_them) {
+  using policies::cluster::component;
+  host a(first), w(worker);
+  auto server = a.record(), client = w.record();
+  server.place(server.components());
+  client.place({component::kubelet});
+  w.offer("metrics", spawn_doubler(w));
+  a.offer("store/0", spawn_doubler(a));
+  a.knows({server, client});
+  w.knows({server});
+  ASSERT_TRUE(a.finds("node/3"));
+  EXPECT_FALSE(a.find("metrics"));
+  client.place({component::metrics, component::apiserver});
+  a.knows({server, client});
+  ASSERT_TRUE(a.finds("metrics"));
+  EXPECT_FALSE(w.find("store/0")) << "its certificate is not that of a control-plane node yet";
+  client.place({component::kubelet});
+  a.knows({server, client});
+  EXPECT_TRUE(a.loses("metrics"));
 }
 
 TEST(links, a_worker_learns_of_further_control_plane_nodes) {

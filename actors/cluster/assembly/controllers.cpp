@@ -1,0 +1,135 @@
+#include "actors/cluster/assembly/controllers.hpp"
+#include "actors/cluster/assembly/api_endpoints.hpp"
+#include "actors/cluster/assembly/bootstrap.hpp"
+#include "actors/cluster/assembly/cloud_parts.hpp"
+#include "actors/controller_manager/autoscaler.hpp"
+#include "actors/controller_manager/bindings.hpp"
+#include "actors/controller_manager/garbage.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/election/election.hpp"
+#include "actors/proxy/ingress/status.hpp"
+#include "actors/proxy/interface/gateways.hpp"
+#include "actors/scheduler/scheduler.hpp"
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+using supervisor::child_of;
+using supervisor::child_spec;
+
+controller::node_control node_control(const node_loss_config& c) {
+  return {.lifecycle = {.grace = std::chrono::milliseconds(c.monitor_grace_ms),
+                        .startup_grace = std::chrono::milliseconds(c.startup_grace_ms)},
+          .rates = {.node_eviction_rate = c.eviction_rate,
+                    .secondary_node_eviction_rate = c.secondary_eviction_rate,
+                    .unhealthy_zone_threshold = c.unhealthy_zone_threshold,
+                    .large_cluster_size_threshold = c.large_cluster_size_threshold}};
+}
+
+std::vector<child_spec> controllers(const cluster_config& config, const host_parts& parts) {
+  const auto& env = parts.node.env;
+  const auto& directory = parts.node.directory;
+  std::vector<child_spec> out;
+  const auto add = [&](std::function<controller::binding()> make) {
+    out.push_back(controller_child(env, directory, std::move(make)));
+  };
+  for (auto make : {controller::deployment,
+                    controller::replica_set,
+                    controller::replication_controller,
+                    controller::endpoints,
+                    controller::endpoint_slices,
+                    controller::mirrored_endpoints,
+                    controller::service_account,
+                    controller::pod_gc,
+                    controller::resource_quota,
+                    controller::role_aggregation,
+                    controller::disruption,
+                    controller::stateful_set,
+                    controller::daemon_set,
+                    controller::job,
+                    controller::cron_job,
+                    controller::claim_protection,
+                    controller::volume_protection,
+                    controller::persistent_volumes,
+                    controller::ephemeral_volumes,
+                    controller::volume_attachments,
+                    controller::node_ttl,
+                    controller::unused_tokens,
+                    controller::bootstrap_tokens,
+                    controller::definition_names,
+                    controller::definition_removal,
+                    controller::resource_claims,
+                    controller::service_addresses})
+    add(make);
+  add(ingress::status_controller);
+  add(controller::flow_configuration);
+  add([env] { return controller::namespace_deletion(env); });
+  add([env] { return controller::policy_status(env); });
+  add(ingress::gateway_controller);
+  add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
+  add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
+  add([pem = parts.authority_pem] { return controller::root_certificate(pem); });
+  out.push_back({.name = "api_endpoints", .make = [directory, config](caf::event_based_actor* parent) {
+                   api_endpoints_config c{.node_id = config.node_id, .service = kubernetes_service(config)};
+                   return caf::actor(parent->spawn(api_endpoints, directory, std::move(c)));
+                 }});
+  out.push_back(child_of("controller/garbage-collector", controller::garbage_collector, env, directory,
+                         controller::controller_config{}));
+  out.push_back(child_of("controller/horizontal-pod-autoscaler", controller::horizontal_autoscaler, env, directory,
+                         controller::autoscaler_settings{}));
+  return out;
+}
+
+child_spec elect(component owner, std::vector<child_spec> children, const cluster_config& config,
+                 const environment_ptr& env, const directory::directory_actor& directory) {
+  std::string variant;
+  for (const auto& child : children)
+    variant += child.name + ":" + child.variant + ",";
+  const auto& info = policies::cluster::info_of(owner);
+  election::election_config settings;
+  settings.rules.lease = info.lease;
+  settings.rules.identity = config.node_name;
+  settings.who = apiserver::component(info.user);
+  settings.node_id = config.node_id;
+  settings.component = owner;
+  settings.children = std::move(children);
+  auto out = child_of("election/" + settings.rules.lease, election::election, env, directory, settings);
+  out.variant = std::move(variant);
+  if (owner != component::scheduler) out.variant += to_text(config.disabled | config.disabled_in_cluster);
+  return out;
+}
+
+} // namespace
+
+child_spec controller_child(const environment_ptr& env, const directory::directory_actor& directory,
+                            std::function<controller::binding()> make) {
+  auto name = "controller/" + make().name;
+  return {.name = std::move(name), .make = [env, directory, make = std::move(make)](caf::event_based_actor* parent) {
+            return caf::actor(
+                parent->spawn(controller::controller, make(), env, directory, controller::controller_config{}));
+          }};
+}
+
+std::vector<child_spec> elected_components(const cluster_config& config, const host_parts& parts) {
+  const auto& env = parts.node.env;
+  const auto& directory = parts.node.directory;
+  std::vector<child_spec> out;
+  auto cloud =
+      config.runs(component::cloud_controller) ? cloud_controllers(config, env, directory) : std::vector<child_spec>{};
+  if (config.runs(component::controller_manager)) {
+    auto children = controllers(config, parts);
+    if (!config.cloud_has_lease)
+      for (auto& each : std::exchange(cloud, {}))
+        children.push_back(std::move(each));
+    out.push_back(elect(component::controller_manager, std::move(children), config, env, directory));
+  }
+  if (!cloud.empty()) out.push_back(elect(component::cloud_controller, std::move(cloud), config, env, directory));
+  if (config.runs(component::scheduler)) {
+    const auto schedule = child_of("scheduler", scheduler::scheduler, env, directory, scheduler::scheduler_config{});
+    out.push_back(elect(component::scheduler, {schedule}, config, env, directory));
+  }
+  return out;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,121 @@
+#include "actors/cluster/assembly/host.hpp"
+#include "actors/apiserver/node_api/node_api.hpp"
+#include "actors/cluster/assembly/controllers.hpp"
+#include "actors/cluster/assembly/placement.hpp"
+#include "actors/cluster/assembly/remote_api.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/recorder.hpp"
+#include "actors/metrics/collector.hpp"
+#include <algorithm>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+using supervisor::child_of;
+using supervisor::child_spec;
+
+void append(std::vector<child_spec>& to, std::vector<child_spec> more) { std::ranges::move(more, back_inserter(to)); }
+
+struct readiness_state {
+  static inline const char* name = "readiness";
+};
+
+/// Calls `ready` when the role has a provider, and exits.
+caf::behavior readiness(stateful<readiness_state>* self, const directory::directory_actor& directory,
+                        const std::string& role, const std::function<void()>& ready) {
+  dependencies(self, directory).watch(role, [self, ready](const caf::strong_actor_ptr& provider) {
+    if (!provider) return;
+    ready();
+    self->quit();
+  });
+  tell_state(self, [role] { return api::json::object{{"waitsFor", role}}; });
+  return {[](tick_atom) {}}; // CAF stops an actor that has no handler.
+}
+
+child_spec event_recorder(const node_parts& p) {
+  return {.name = "events", .make = [p](caf::event_based_actor* parent) {
+            *p.recorder = parent->spawn(events::recorder, p.env, p.directory, events::recorder_config{});
+            parent->send(p.directory, offer_atom::value, std::string("events"),
+                         caf::actor_cast<caf::strong_actor_ptr>(*p.recorder));
+            return caf::actor_cast<caf::actor>(*p.recorder);
+          }};
+}
+
+/// Returns the children that start and stop with the placement, while the process keeps running.
+std::vector<child_spec> movable_children(const cluster_config& config, const host_parts& parts) {
+  const auto& env = parts.node.env;
+  const auto& directory = parts.node.directory;
+  std::vector<child_spec> out;
+  if (!config.runs(component::apiserver)) out = remote_api(config, env, directory);
+  if (config.runs(component::metrics))
+    out.push_back(child_of("metrics", metrics::collector, directory, metrics::collector_config{}));
+  append(out, elected_components(config, parts));
+  if (parts.traffic) append(out, parts.traffic(config));
+  return out;
+}
+
+child_spec components_supervisor(const directory::directory_actor& directory) {
+  return {.name = std::string(components_role), .make = [directory](caf::event_based_actor* parent) {
+            caf::actor made =
+                parent->spawn(supervisor::supervisor, supervisor::supervisor_config{std::string(components_role), {}});
+            parent->send(directory, offer_atom::value, std::string(components_role),
+                         caf::actor_cast<caf::strong_actor_ptr>(made));
+            return made;
+          }};
+}
+
+} // namespace
+
+std::vector<child_spec> assemble(const cluster_config& config, host_parts parts) {
+  if (!parts.node.recorder) parts.node.recorder = std::make_shared<events::recorder_actor>();
+  if (!parts.ready) parts.ready = [] {};
+  const auto& directory = parts.node.directory;
+  // Until the definitions are read, a type that is not there may still exist.
+  parts.node.env->serve(policies::schema::registry::extended({.complete = false}));
+  auto out = config.control_plane ? control_plane(config, parts) : std::vector<child_spec>{};
+  out.push_back(event_recorder(parts.node));
+  if (!config.runs(component::apiserver)) {
+    // An API server may be waiting for this host's store.
+    const std::string awaited = config.runs(component::store) && !config.worker ? "store/0" : "apiserver";
+    out.push_back(child_of("readiness", readiness, directory, awaited, parts.ready));
+    out.back().restart = {.rule = policies::supervision::restart_rule::on_failure};
+  }
+  out.push_back(components_supervisor(directory));
+  const placement_config settings{config, [parts](const cluster_config& now) { return movable_children(now, parts); },
+                                  parts.restart};
+  out.push_back({.name = "placement", .make = [directory, settings](caf::event_based_actor* parent) {
+                   return spawn_placement(*parent, directory, settings);
+                 }});
+  append(out, nodes(config, parts.node));
+  return out;
+}
+
+link::links_config links_of(const cluster_config& config, const directory::directory_actor& directory) {
+  link::links_config out;
+  out.self = {config.node_id, config.node_name, config.control_plane};
+  if (config.runs(component::apiserver))
+    out.make_node_api = [directory](caf::actor_system& system, const policies::cluster::node_identity& peer,
+                                    node_api::offer_function offer) {
+      return node_api::spawn_node_api(system, directory, peer.name, std::move(offer));
+    };
+  return out;
+}
+
+cluster_config with_placement(cluster_config config, const node_list& nodes) {
+  auto others = nodes;
+  const auto own = std::ranges::find(others, config.node_id, &policies::cluster::node_record::id);
+  if (own == others.end()) return config;
+  if (own->placed && !own->removed && own->placed->generation >= config.generation) {
+    config.place(own->placed->components);
+    config.generation = own->placed->generation;
+  }
+  others.erase(own);
+  config.disabled_in_cluster = policies::cluster::disabled_in(others);
+  config.cloud_has_lease =
+      policies::cluster::lease_owner(component::cloud_controller, nodes) == component::cloud_controller;
+  return config;
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,127 @@
+#include "actors/cluster/assembly/placement.hpp"
+#include "actors/cluster/assembly/host.hpp"
+#include "actors/cluster/interface/placement.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/dated.hpp"
+#include "actors/framework/types/interface.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+bool needs_restart(const cluster_config& from, const cluster_config& to) {
+  using policies::cluster::process_components;
+  return (from.components() & process_components) != (to.components() & process_components) ||
+         (to.worker && from.disables(component::network) != to.disables(component::network));
+}
+
+struct placement_state {
+  static inline const char* name = "placement";
+  using self_pointer = stateful<placement_state>*;
+  explicit placement_state(self_pointer s) : self(s) {}
+
+  void nodes_changed(const node_list& nodes);
+  void apply();
+  task<> report(response_promise<std::uint64_t, std::string> promise);
+
+  self_pointer self;
+  directory::directory_actor directory;
+  placement_config config;
+  cluster_config wanted;
+  caf::actor supervisor;
+  bool restarting = false;
+  /// What the supervisor has started
+  struct {
+    std::uint64_t generation = 0;
+    component_set components;
+    std::vector<std::string> informers;
+  } started;
+  std::uint64_t applied = 0; ///< The last generation whose informers were seen to have their data
+};
+
+void placement_state::nodes_changed(const node_list& nodes) {
+  auto next = with_placement(wanted, nodes);
+  if (restarting) return;
+  if (needs_restart(config.started_with, next)) {
+    spdlog::info("placement: restarting components={}", to_text(next.running()));
+    restarting = true;
+    if (config.restart) config.restart(nodes);
+    return;
+  }
+  if (next.generation == wanted.generation && next.disabled_in_cluster == wanted.disabled_in_cluster &&
+      next.cloud_has_lease == wanted.cloud_has_lease)
+    return;
+  if (next.running() != wanted.running()) spdlog::info("placement: changed components={}", to_text(next.running()));
+  wanted = std::move(next);
+  apply();
+}
+
+void placement_state::apply() {
+  if (!supervisor) return;
+  auto children = config.children(wanted);
+  decltype(started) next{wanted.generation, wanted.running(), {}};
+  for (const auto& child : children)
+    if (child.name.starts_with("informer/")) next.informers.push_back(child.name);
+  // If the supervisor fails, its successor gets the children again.
+  self->request(supervisor, std::chrono::minutes(1), changed_atom::value, share(std::move(children)))
+      .then([this, next] { started = next; }, [](caf::error&) {});
+}
+
+task<> placement_state::report(response_promise<std::uint64_t, std::string> promise) {
+  constexpr caf::timespan patience = std::chrono::milliseconds(200);
+  const auto checked = started;
+  try {
+    for (std::size_t i = 0; applied < checked.generation && i < checked.informers.size(); ++i) {
+      const auto found = co_await self->request(directory, patience, lookup_atom::value, checked.informers[i]);
+      const auto informer = caf::actor_cast<informer::dated_informer_actor>(found);
+      const std::int64_t any_revision = 0;
+      co_await self->request(informer, patience, read_atom::value, any_revision);
+    }
+    applied = std::max(applied, checked.generation);
+  } catch (const request_error& error) {
+    spdlog::debug("placement: not_synced why=\"{}\"", error.what());
+  }
+  promise.deliver(applied, to_text(checked.components));
+}
+
+caf::behavior placement(placement_state::self_pointer self, const directory::directory_actor& directory,
+                        const placement_config& config) {
+  auto& s = self->state;
+  s.directory = directory;
+  s.config = config;
+  s.wanted = config.started_with;
+  const dependencies needs(self, directory);
+  needs.subscribe(link::roster_role);
+  needs.bind(components_role, s.supervisor, [&s] { s.apply(); });
+  // Each custom resource needs an informer of its own.
+  if (!s.wanted.runs(component::apiserver)) needs.subscribe(types::types_role);
+  self->send(directory, offer_atom::value, placement_role(s.wanted.node_id),
+             caf::actor_cast<caf::strong_actor_ptr>(self));
+  tell_state(self, [&s] {
+    return api::json::object{{"generation", s.wanted.generation},
+                             {"assigned", to_text(s.wanted.components())},
+                             {"disabled", to_text(s.wanted.disabled | s.wanted.disabled_in_cluster)},
+                             {"running", to_text(s.started.components)},
+                             {"restarting", s.restarting}};
+  });
+  return {
+      [&s](nodes_atom, const shared<node_list>& nodes) { s.nodes_changed(*nodes); },
+      [&s](changed_atom, const types::type_set&) { s.apply(); },
+      [&s](status_atom) -> caf::result<std::uint64_t, std::string> {
+        const auto promise = s.self->make_promise<std::uint64_t, std::string>();
+        start_task(s.report(promise));
+        return promise;
+      },
+  };
+}
+
+} // namespace
+
+caf::actor spawn_placement(caf::local_actor& parent, const directory::directory_actor& directory,
+                           const placement_config& config) {
+  return parent.spawn(placement, directory, config);
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,112 @@
+#include "actors/cluster/assembly/remote_api.hpp"
+#include "actors/apiserver/node_api/excerpts.hpp"
+#include "actors/apiserver/node_api/node_api.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/state.hpp"
+#include "actors/framework/types/interface.hpp"
+#include "policies/framework/grants.hpp"
+#include <caf/binary_deserializer.hpp>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+using policies::cluster::cache_view;
+using supervisor::child_of;
+using supervisor::child_spec;
+
+/// Provides the role "types" from an API server on another host.
+struct type_mirror_state {
+  static inline const char* name = "type_mirror";
+  using self_pointer = stateful<type_mirror_state>*;
+  explicit type_mirror_state(self_pointer s) : self(s) {}
+
+  void fetch();
+  void publish(const std::string& bytes);
+
+  self_pointer self;
+  environment_ptr env;
+  caf::actor source; ///< Replaced at each change of the types
+  bool fetching = false;
+  std::vector<caf::actor> subscribers;
+};
+
+void type_mirror_state::fetch() {
+  constexpr caf::timespan timeout = std::chrono::seconds(10);
+  constexpr caf::timespan retry_delay = std::chrono::milliseconds(200);
+  if (!source || std::exchange(fetching, true)) return;
+  self->request(source, timeout, read_atom::value)
+      .then(
+          [this, asked = source](const std::string& bytes) {
+            fetching = false;
+            publish(bytes);
+            if (source != asked) fetch();
+          },
+          [this, retry_delay](caf::error&) {
+            fetching = false;
+            self->delayed_send(self, retry_delay, retry_atom::value);
+          });
+}
+
+void type_mirror_state::publish(const std::string& bytes) {
+  caf::binary_deserializer reader(self->system(), bytes.data(), bytes.size());
+  types::type_set set;
+  if (const auto error = inspect(static_cast<caf::deserializer&>(reader), set))
+    return spdlog::error("type_mirror: decode_failed error=\"{}\"", text_of(error));
+  env->serve(set.types);
+  for (const auto& subscriber : subscribers)
+    actors::notify(subscriber, changed_atom::value, set);
+}
+
+caf::behavior type_mirror(type_mirror_state::self_pointer self, const environment_ptr& env,
+                          const directory::directory_actor& directory) {
+  auto& s = self->state;
+  s.env = env;
+  self->set_down_handler([&s](caf::down_msg& down) {
+    std::erase_if(s.subscribers, [&](const auto& each) { return each.address() == down.source; });
+  });
+  dependencies(self, directory).bind(node_api::type_set_role, s.source, [&s] { s.fetch(); });
+  self->send(directory, offer_atom::value, std::string(types::types_role),
+             caf::actor_cast<caf::strong_actor_ptr>(self));
+  tell_state(self, [&s] {
+    return api::json::object{{"source", static_cast<bool>(s.source)},
+                             {"types", s.env->types()->all().size()},
+                             {"subscribers", s.subscribers.size()}};
+  });
+  return {
+      [&s](watch_atom, const caf::actor& subscriber) {
+        s.self->monitor(subscriber);
+        s.subscribers.push_back(subscriber);
+        actors::notify(subscriber, changed_atom::value, types::type_set{s.env->types()});
+      },
+      [&s](retry_atom) { s.fetch(); },
+  };
+}
+
+child_spec informer_for(const policies::cluster::cache_grant& grant, const directory::directory_actor& directory) {
+  informer::informer_config config{.type = api::parse_group_resource(grant.type)};
+  config.retry_delay = std::chrono::milliseconds(50);
+  config.cache_role = grant.role();
+  config.paged = grant.view == cache_view::complete;
+  config.resumes = grant.view != cache_view::own && !node_api::is_excerpt(config.type);
+  auto out = child_of("informer/" + grant.type, informer::informer, config, directory);
+  // An informer with the node's own pods has stopped before a scheduler starts.
+  out.variant = config.cache_role;
+  return out;
+}
+
+} // namespace
+
+std::vector<child_spec> remote_api(const cluster_config& config, const environment_ptr& env,
+                                   const directory::directory_actor& directory) {
+  std::vector<child_spec> out;
+  if (config.runs(component::controller_manager)) out.push_back(child_of("types", type_mirror, env, directory));
+  for (const auto& grant : policies::cluster::cache_grants(config.running(), *env->types()))
+    out.push_back(informer_for(grant, directory));
+  return out;
+}
+
+} // namespace troupe::actors::cluster
