@@ -103,20 +103,27 @@ void informer_state::replace(const watch_cache::list_result& fresh) {
   revision = fresh.revision;
   objects = std::move(next);
   if (first) {
-    auto all = std::move(subscribers);
-    auto nodes = std::move(by_node);
-    subscribers.clear();
-    by_node.clear();
-    for (auto& s : all)
-      subscribe(s, {});
-    for (auto& [node, actors] : nodes)
-      for (auto& s : actors)
-        subscribe(s, node);
+    send_all_objects();
   } else {
     publish(std::move(changes)); // Also if there are none: what came and went in between is known to be told.
   }
   answer_readers();
   follow();
+}
+
+void informer_state::restore(const update& saved) {
+  if (synced || !saved.all) return;
+  objects = *saved.all;
+  revision = restored_revision;
+  send_all_objects();
+}
+
+void informer_state::send_all_objects() {
+  for (auto& s : subscribers)
+    subscribe(s, {});
+  for (auto& [node, actors] : by_node)
+    for (auto& s : actors)
+      subscribe(s, node);
 }
 
 void informer_state::follow() {
@@ -232,7 +239,7 @@ void informer_state::subscribe(const caf::actor& subscriber, const std::string& 
     self->monitor(subscriber);
     listed_in.push_back(subscriber);
   }
-  if (!synced) return;
+  if (!synced && revision != restored_revision) return;
   update first{config.type, true, revision, {}};
   if (node.empty()) first.all = objects;
   for (auto& object : objects)
@@ -286,6 +293,7 @@ dated_informer_actor::behavior_type informer(informer_state::self_pointer self, 
       },
       [=](event_atom, const shared<watch_cache::event_batch>& batch) { self->state.events(*batch); },
       [=](read_atom, std::int64_t at_least) { return self->state.read(at_least); },
+      [=](load_atom, const shared<update>& saved) { self->state.restore(*saved); },
       [=](retry_atom, std::uint64_t of) {
         if (of == self->state.watch && self->state.cache) self->state.reconnect();
       },

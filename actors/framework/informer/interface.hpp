@@ -16,6 +16,9 @@ struct change {
   object_handle before, after;
 };
 
+/// The revision of objects that a host has read from its disk.
+inline constexpr std::int64_t restored_revision = -1;
+
 /// What a subscriber gets as `(changed_atom, shared<update>)`. The first one has `replace` set and brings everything
 /// as additions; later ones have it set again where the informer had to list anew: then the subscriber drops what it
 /// had.
@@ -27,6 +30,9 @@ struct update {
   /// All objects as they are after the changes, shared by everybody in the process. Subscribers to a part, and those on
   /// another host, get the changes alone.
   std::optional<api::object_table> all{};
+
+  /// Whether the objects may be outdated. Such an update has `replace` set, and so does the first live one.
+  [[nodiscard]] bool restored() const { return revision == restored_revision; }
 };
 
 /// The process's copy of one resource type, kept up to date by watch. Directory role: "informer/" + type.text(), as in

@@ -36,6 +36,8 @@ struct informer_state {
   /// Resumes the watch if that is possible, and lists otherwise.
   void reconnect();
   void replace(const watch_cache::list_result& fresh);
+  void restore(const update& saved);
+  void send_all_objects();
   void follow();
   void events(const watch_cache::event_batch& batch);
   void subscribe(const caf::actor& subscriber, const std::string& node);
