@@ -1,0 +1,138 @@
+#include "policies/kubelet/offline/state_file.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <boost/crc.hpp>
+#include <fmt/format.h>
+
+namespace troupe::policies::offline {
+
+namespace {
+
+constexpr std::string_view magic = "troupe-offline-state", commit_mark = "\ncommit ";
+constexpr int format_version = 1;
+
+/// Removes the text up to the next `separator` from `rest`, and returns it.
+std::string_view take_until(std::string_view& rest, char separator) {
+  const auto field = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(field.size() + 1, rest.size()));
+  return field;
+}
+
+std::string commit_line(std::string_view batch) {
+  boost::crc_32_type crc;
+  crc.process_bytes(batch.data(), batch.size());
+  return fmt::format("commit {:08x}\n", crc.checksum());
+}
+
+auto position(const api::object_ptr& object) { return std::pair(object->ns(), object->name()); }
+
+/// Walks both tables in key order. Unchanged objects usually have the same address, so they are not compared.
+void add_differences(std::string& out, const api::object_table& before, const api::object_table& after) {
+  auto old = before.begin();
+  const auto delete_old = [&] {
+    out += fmt::format("delete {}/{}\n", (*old)->ns(), (*old)->name());
+    ++old;
+  };
+  for (const auto& object : after) {
+    while (old != before.end() && position(*old) < position(object))
+      delete_old();
+    if (old != before.end() && position(*old) == position(object)) {
+      const bool same = *old == object || (*old)->body() == object->body();
+      ++old;
+      if (same) continue;
+    }
+    out.append("put ").append(api::json::serialize(object->body())).push_back('\n');
+  }
+  while (old != before.end())
+    delete_old();
+}
+
+std::string records_between(const tables& before, const tables& after) {
+  std::string out;
+  for (const auto& [type, objects] : after) {
+    const auto old = before.find(type);
+    std::string records;
+    add_differences(records, old == before.end() ? api::object_table() : old->second, objects);
+    if (old == before.end() || !records.empty()) out.append("type ").append(type.text()).append("\n").append(records);
+  }
+  return out;
+}
+
+bool apply_records(tables& state, std::string_view records) {
+  api::object_table* table = nullptr;
+  while (!records.empty()) {
+    auto argument = take_until(records, '\n');
+    const auto verb = take_until(argument, ' ');
+    if (verb == "type") {
+      table = &state[api::parse_group_resource(argument)];
+    } else if (table && verb == "delete") {
+      const auto ns = take_until(argument, '/');
+      table->erase({std::string(ns), std::string(argument)});
+    } else if (auto object = table && verb == "put" ? api::object::parse(argument) : nullptr) {
+      table->put(std::move(object));
+    } else {
+      return false;
+    }
+  }
+  return true;
+}
+
+} // namespace
+
+api::object_table table_of(const tables& state, const api::group_resource& type) {
+  const auto found = state.find(type);
+  return found == state.end() ? api::object_table() : found->second;
+}
+
+bool has_obsolete_secret(const tables& before, const tables& after) {
+  const auto old = table_of(before, secrets_type), current = table_of(after, secrets_type);
+  return std::any_of(old.begin(), old.end(), [&](const api::object_ptr& secret) {
+    const auto now = current.find(secret->key());
+    return !now || now->revision() != secret->revision();
+  });
+}
+
+std::string encode_file(std::string_view owner, const tables& state) {
+  const auto batch = fmt::format("{} {} {}\n{}", magic, format_version, owner, records_between({}, state));
+  return batch + commit_line(batch);
+}
+
+std::string encode_changes(const tables& before, const tables& after) {
+  const auto batch = records_between(before, after);
+  return batch.empty() ? batch : batch + commit_line(batch);
+}
+
+tl::expected<decoded_file, std::string> decode_file(std::string_view owner, std::string_view bytes) {
+  const auto damaged = [](std::size_t offset) {
+    return tl::unexpected(fmt::format("it is damaged at byte {}", offset));
+  };
+  auto header = bytes.substr(0, bytes.find('\n'));
+  const auto header_bytes = header.size() + 1;
+  if (take_until(header, ' ') != magic) return damaged(0);
+  if (const auto version = take_until(header, ' '); text::parse_integer<int>(version) != format_version)
+    return tl::unexpected(
+        fmt::format("it has format {:.8}, and this release reads format {}", version, format_version));
+  if (header != owner) return tl::unexpected(std::string("it belongs to another node or cluster"));
+
+  decoded_file out;
+  for (std::size_t offset = 0; offset < bytes.size();) {
+    const auto rest = bytes.substr(offset);
+    const auto mark = rest.find(commit_mark);
+    const auto batch = mark == rest.npos ? rest : rest.substr(0, mark + 1);
+    const auto commit = commit_line(batch);
+    if (!rest.substr(batch.size()).starts_with(commit)) {
+      // Each batch is synced before the next one is written, so a crash can affect only the last.
+      if (offset == 0 || rest.size() > batch.size() + commit.size()) return damaged(offset);
+      out.torn = true;
+      break;
+    }
+    const auto before = out.state;
+    if (!apply_records(out.state, batch.substr(offset == 0 ? header_bytes : 0))) return damaged(offset);
+    out.obsolete_secret = out.obsolete_secret || has_obsolete_secret(before, out.state);
+    if (offset == 0) out.first_batch_bytes = batch.size() + commit.size();
+    offset += batch.size() + commit.size();
+  }
+  return out;
+}
+
+} // namespace troupe::policies::offline
