@@ -21,6 +21,7 @@
 #include "policies/kubelet/pod/admission.hpp"
 #include "policies/kubelet/pod/pod_network.hpp"
 #include "policies/runtime/interface/machine_usage.hpp"
+#include <atomic>
 #include <functional>
 #include <string>
 
@@ -68,6 +69,13 @@ struct kubelet_config {
   caf::timespan usage_interval = std::chrono::seconds(10);  ///< how often volumes with a size limit are measured
   /// How long the first status of a pod waits for better news, so that a pod that starts at once is written once.
   caf::timespan settle = std::chrono::seconds(1);
+  bool offline_autonomy = false; ///< Starts all pods of the saved state, even those that may have been rescheduled.
+};
+
+/// The kubelet sets these flags, and its pods read them.
+struct offline_flags {
+  std::atomic<bool> saves_checkpoints{false}; ///< The host keeps its state on disk.
+  std::atomic<bool> uses_saved_pods{false};   ///< The API server has not listed the pods since the start.
 };
 
 /// Shared by the actors of one kubelet; never changed once they run.
@@ -80,6 +88,7 @@ struct node_context {
   std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
   std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
+  std::shared_ptr<offline_flags> offline = std::make_shared<offline_flags>();
   std::shared_ptr<metrics::histogram> pod_starts = metrics::instruments::instance().measure(
       {"kubelet_pod_start_duration_seconds", "histogram",
        "[ALPHA] Duration in seconds from kubelet seeing a pod for the first time to the pod starting to run"},

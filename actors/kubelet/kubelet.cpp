@@ -38,6 +38,7 @@ void kubelet_state::begin(directory::directory_actor dir, node_context_ptr conte
   needs.bind("apiserver", api, [this] {
     if (api && !node) start_task(register_node());
   });
+  follow_checkpoints(dir);
   needs.follow("pods", ctx->config.facts.name);
   // Subscribe first: what happens while the inventory travels is heard twice rather than not at all.
   self->send(ctx->config.runtime.pods, watch_atom::value, me);
@@ -71,13 +72,22 @@ void kubelet_state::entry::mark_gone() {
 }
 
 void kubelet_state::pods_changed(const informer::update& all) {
+  if (all.type == policies::offline::checkpoints_type) return checkpoints_loaded(all);
+  if (all.restored() && listed) return;
+  // The live list is matched with a new inventory, to start the pods that have waited and to find orphans.
+  if (ctx->offline->uses_saved_pods.exchange(all.restored()) && adopted) adopted = counting = false;
   auto rest = take_mirrors(all);
   auto& u = rest ? *rest : all;
+  const auto fresh = forward_changes(u);
   if (!adopted) {
     informer::apply(desired, u);
     listed = true;
     return take_inventory();
   }
+  for (auto& pod : fresh) spawn_pod(pod, inventory);
+}
+
+std::vector<object_handle> kubelet_state::forward_changes(const informer::update& u) {
   std::set<std::string, std::less<>> present;
   std::vector<object_handle> fresh; // What made room for them may stand behind them.
   auto forget = [&](std::string_view uid) { std::erase_if(fresh, [&](auto& pod) { return pod->uid() == uid; }); };
@@ -113,7 +123,7 @@ void kubelet_state::pods_changed(const informer::update& all) {
   if (u.replace)
     for (auto& [uid, e] : pods)
       if (!present.contains(uid) && !is_own(uid)) e.mark_gone();
-  for (auto& pod : fresh) spawn_pod(pod, inventory);
+  return fresh;
 }
 
 /// Why a pod that comes anew cannot be here, beside those that have not ended.
@@ -133,14 +143,19 @@ pod_list kubelet_state::active(std::string_view except_uid) const {
 }
 
 void kubelet_state::settle() {
-  if (adopted || !listed || !inventory || !manifests_read) return;
+  if (adopted || !listed || !inventory || !manifests_read || awaits_checkpoints) return;
   adopted = true;
   for (auto& c : inventory->containers)
     if (c.state == runtime::container_state::running) logs.emplace(c.id, c.config.log_path);
   arm_rotation();
-  for (auto& pod : desired) spawn_pod(pod, inventory);
-  remove_orphans();
-  tell_pods_of_node(ctx->config.resource_claims, desired);
+  if (ctx->offline->uses_saved_pods) {
+    adopt_saved_pods();
+  } else {
+    for (auto& pod : desired)
+      if (!pods.contains(std::string(pod->uid()))) spawn_pod(pod, inventory);
+    remove_orphans();
+    tell_pods_of_node(ctx->config.resource_claims, desired);
+  }
   desired.clear();
   inventory = {};
 }
@@ -161,7 +176,7 @@ void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime:
   if (api::is_terminal(*object) && sandboxes.empty() && !object->deleting()) return;
   auto misfit = sandboxes.empty() ? misplaced(object) : std::nullopt;
   auto actor = self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), object, std::move(sandboxes),
-                                           std::move(runs), std::move(misfit));
+                                           std::move(runs), std::move(misfit), checkpoints);
   pods[uid] = {actor, object, false};
 }
 
@@ -214,6 +229,7 @@ void kubelet_state::pod_down(const caf::down_msg& down) {
     auto uid = found->first;
     ctx->probes->forget(uid);
     ctx->users->give_back(uid);
+    checkpoints.erase({"", uid});
     pods.erase(found);
     return static_ended(uid);
   }
@@ -255,6 +271,7 @@ api::json::object describe(const kubelet_state& s) {
           {"apiServer", bool(s.api)},
           {"registered", bool(s.node)},
           {"adopted", s.adopted},
+          {"usesSavedPods", s.ctx && s.ctx->offline->uses_saved_pods},
           {"runningContainers", s.logs.size()},
           {"podRestarts", s.restarts},
           {"leaseWritten", s.lease_made},
@@ -299,6 +316,7 @@ kubelet_inside::behavior_type kubelet(kubelet_state::self_pointer self, environm
         return self->delegate(self->state.api, call_atom::value, c);
       },
       [self](changed_atom, const shared<informer::update>& u) { self->state.pods_changed(*u); },
+      [self](write_atom, const object_handle& checkpoint) { self->state.save_checkpoint(checkpoint); },
       [self](event_atom, const shared<runtime::container_event>& e) { self->state.happened(e); },
       [self](tick_atom) {
         self->delayed_send(self, self->state.ctx->config.lease_interval, tick_atom::value);

@@ -29,8 +29,10 @@ using static_entries = std::map<api::object_key, static_entry>;
 using kubelet_inside = kubelet_actor::extend<
     /// A pod's API call, passed on; fails with `unavailable` while there is no API server.
     caf::replies_to<call_atom, shared<apiserver::call>>::with<shared<apiserver::reply>>,
-    /// From the pods informer.
+    /// From the pods informer, and the saved checkpoints from `offline_state`.
     caf::reacts_to<changed_atom, shared<informer::update>>,
+    /// From a pod: its new checkpoint.
+    caf::reacts_to<write_atom, object_handle>,
     /// From the runtime.
     caf::reacts_to<event_atom, shared<runtime::container_event>>,
     /// Its own timers: lease, node status, and another try at registration or adoption.
@@ -68,6 +70,8 @@ struct kubelet_state {
   void rotate_logs();
   void arm_rotation();
   void pods_changed(const informer::update& u);
+  /// Notifies the actors of existing pods, and returns the pods that have no actor.
+  std::vector<object_handle> forward_changes(const informer::update& u);
   void settle();
   /// `existing` lists what the runtime already has, and may be null.
   void spawn_pod(const object_handle& pod, const shared<runtime::inventory>& existing);
@@ -92,6 +96,12 @@ struct kubelet_state {
   std::optional<informer::update> take_mirrors(const informer::update& u);
   void mirror_rested(const api::object_key& key);
   void tell_mirror(const api::object_key& key);
+
+  // kubelet_offline.cpp: pods from the saved state
+  void follow_checkpoints(const directory::directory_actor& dir);
+  void checkpoints_loaded(const informer::update& saved);
+  void save_checkpoint(const object_handle& checkpoint);
+  void adopt_saved_pods();
 
   // kubelet_pages.cpp: what it answers as a server
   caf::result<std::uint32_t, std::string, std::string> page(const std::string& target);
@@ -130,6 +140,9 @@ struct kubelet_state {
   std::map<std::string, std::string> logs;///< log files of running containers, by container id
   bool rotation_armed = false;            ///< the timer for `rotate_logs` runs: never without running containers
   api::object_table desired;              ///< the API's pods of this node until `adopted`
+  caf::actor offline_state;               ///< Null on a host that saves no state
+  api::object_table checkpoints;          ///< By pod UID
+  bool awaits_checkpoints = false;
   bool registering = false, retrying = false;
   api::duration retry_pause{};            ///< before the last retry; grows until the node is registered
   object_handle node;                     ///< as the API has it; null until registered

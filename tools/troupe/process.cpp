@@ -84,7 +84,7 @@ struct cluster_process::impl {
   actors::directory::directory_actor directory;
   std::shared_ptr<actors::cluster::node_services> services = std::make_shared<actors::cluster::node_services>();
   caf::actor root;
-  std::atomic<bool> root_ended{false}, removed_from_cluster{false}, must_restart{false};
+  std::atomic<bool> root_ended{false}, removed_from_cluster{false}, must_restart{false}, started_offline{false};
 
   void open_store();
   [[nodiscard]] actors::store::store_config store_settings() const;
@@ -261,6 +261,7 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
   };
   parts.ready = std::move(ready);
   parts.restart = [this](const actors::node_list&) { must_restart = true; }; // The links actor has saved the records.
+  parts.offline = {actors::kubelet::state_file_in(config.data_dir), [this] { started_offline = true; }};
   actors::supervisor::supervisor_config top{"cluster", actors::cluster::assemble(config, std::move(parts))};
   // In front, so that it ends last.
   if (audit.journal) top.children.insert(top.children.begin(), audit_writer(audit, env));
@@ -321,6 +322,7 @@ cluster_process::~cluster_process() { stop(); }
 const cluster_config& cluster_process::config() const noexcept { return impl_->config; }
 bool cluster_process::failed() const noexcept { return impl_->root_ended; }
 bool cluster_process::removed() const noexcept { return impl_->removed_from_cluster; }
+bool cluster_process::started_offline() const noexcept { return impl_->started_offline; }
 bool cluster_process::must_restart() const noexcept { return impl_->must_restart; }
 std::string cluster_process::awaited() const {
   return awaited_by(*impl_->system, impl_->directory, impl_->links, impl_->config);

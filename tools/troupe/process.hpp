@@ -33,6 +33,8 @@ public:
   [[nodiscard]] bool removed() const noexcept;
   /// The node's placement has changed in a way that only a new process can apply.
   [[nodiscard]] bool must_restart() const noexcept;
+  /// Whether the node has used its saved state, because the control plane was unreachable at its start.
+  [[nodiscard]] bool started_offline() const noexcept;
   /// Which other nodes it waits for before it can be ready; empty: for none. Blocks for a moment.
   [[nodiscard]] std::string awaited() const;
   /// Whether this process's node can run pods. Blocks for a moment.

@@ -7,7 +7,9 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/metrics/collector.hpp"
+#include "policies/framework/grants.hpp"
 #include <algorithm>
+#include <fmt/format.h>
 
 namespace troupe::actors::cluster {
 
@@ -43,12 +45,27 @@ child_spec event_recorder(const node_parts& p) {
           }};
 }
 
+/// Hosts with an elected component save nothing, because it shares their informers and must never see outdated objects.
+child_spec offline_state_of(const cluster_config& config, const host_parts& parts) {
+  using policies::cluster::cache_grant;
+  const auto grants = policies::cluster::cache_grants(config.running(), *parts.node.env->types());
+  if (config.runs(component::apiserver) || grants.empty() ||
+      std::ranges::count(grants, policies::cluster::cache_view::complete, &cache_grant::view) > 0)
+    return kubelet::discard_offline_state(parts.offline.disk);
+  const auto owner = fmt::format("{}/{}", config.cluster_id, config.node_id);
+  kubelet::offline_config settings{parts.offline, owner, config.node_name, {}};
+  for (const auto& grant : grants)
+    settings.types.push_back(api::parse_group_resource(grant.type));
+  return kubelet::offline_state(parts.node.env, parts.node.directory, std::move(settings));
+}
+
 /// Returns the children that start and stop with the placement, while the process keeps running.
 std::vector<child_spec> movable_children(const cluster_config& config, const host_parts& parts) {
   const auto& env = parts.node.env;
   const auto& directory = parts.node.directory;
   std::vector<child_spec> out;
   if (!config.runs(component::apiserver)) out = remote_api(config, env, directory);
+  if (parts.offline.disk) out.push_back(offline_state_of(config, parts));
   if (config.runs(component::metrics))
     out.push_back(child_of("metrics", metrics::collector, directory, metrics::collector_config{}));
   append(out, elected_components(config, parts));

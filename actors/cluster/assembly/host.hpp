@@ -4,6 +4,7 @@
 #include "actors/cluster/assembly/node.hpp"
 #include "actors/cluster/link/links.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/kubelet/offline/offline_state.hpp"
 #include <functional>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct host_parts {
   std::function<void()> ready = nullptr;
   /// Called when the process must restart to apply the placement in these node records. May be null.
   std::function<void(const node_list&)> restart = nullptr;
+  /// Where a host without an API server saves its last known objects. A simulated host uses a `memory_state_disk`.
+  kubelet::offline_parts offline{};
 };
 
 /// Returns the children of a process's main supervisor, in start order.

@@ -97,6 +97,7 @@ kubelet::kubelet_config hollow_config(const cluster_config& c, const std::string
   k.facts.labels["troupe.dev/hollow"] = "true";
   if (name == c.node_name) apply_node_options(k.facts, c.options);
   k.dns.domain = c.domain;
+  k.offline_autonomy = c.offline_autonomy;
   // No recorder: three events a pod would be most of a simulation's writes. Thousands of leases every ten seconds would
   // be the whole load of an idle simulation.
   k.lease_interval = seconds(20);
@@ -145,6 +146,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.facts.pod_cidr = c.pod_cidr;
   k.facts.taints = cloud_taints(c);
   k.facts.limited_swap = c.limited_swap;
+  k.offline_autonomy = c.offline_autonomy;
   apply_node_options(k.facts, c.options);
   k.dns.servers = {c.dns_address};
   k.dns.domain = c.domain;

@@ -55,7 +55,9 @@ public:
     if (const auto problem = node::image_name_problem(image_.name)) throw reject(*problem, invalid_name_backoff);
     const auto present = co_await find_on_node();
     const auto order = order_for(present, sources);
-    if (node::image_step_for(image_.policy, image_.name, static_cast<bool>(present)) == node::image_step::use) {
+    const auto step = node::image_step_for(image_.policy, image_.name, static_cast<bool>(present));
+    // The registry is probably unreachable too, so `imagePullPolicy: Always` would keep the pod from restarting.
+    if (step == node::image_step::use || (present && context_.is_offline() && ran_before(*present))) {
       const bool allowed = co_await may_use(order, present);
       if (allowed) {
         context_.event(false, "Pulled", node::present_text(image_.name), container_);
@@ -67,6 +69,11 @@ public:
   }
 
 private:
+  [[nodiscard]] bool ran_before(const runtime::image_info& image) const {
+    const auto& last = context_.record.of(container_).current;
+    return last && (last->image_id == image.id || std::ranges::count(image.digests, last->image_id) > 0);
+  }
+
   task<shared<runtime::image_info>> find_on_node() {
     try {
       co_return co_await context_.cri().image_status(image_.name);

@@ -39,7 +39,8 @@ pod_state::pod_state(self_pointer self)
 
 void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle object,
                       const std::vector<runtime::sandbox_status>& sandboxes,
-                      const std::vector<runtime::container_status>& runs, const std::optional<node::refusal>& misfit) {
+                      const std::vector<runtime::container_status>& runs, const std::optional<node::refusal>& misfit,
+                      const api::object_table& checkpoints) {
   context_.ctx = std::move(ctx);
   context_.kubelet = std::move(kubelet);
   context_.pod = std::move(object);
@@ -48,7 +49,8 @@ void pod_state::start(node_context_ptr ctx, caf::actor kubelet, object_handle ob
   context_.seen_since = context_.steady_now();
   context_.ctx->env->note({"", "pods"}, context_.pod->key(), policies::inspection::stage::seen, "kubelet",
                           context_.config().facts.name, context_.pod->revision());
-  context_.record = node::record_of(*context_.pod);
+  context_.checkpoint = policies::offline::checkpoint_of(*context_.pod, checkpoints);
+  context_.record = node::record_of(*policies::offline::with_local_status(context_.pod, context_.checkpoint));
   context_.record.host_ips = context_.config().facts.addresses;
   context_.record.runtime = context_.config().runtime_name;
   if (context_.record.start_time == api::time_point{}) context_.record.start_time = first_seen;
@@ -258,8 +260,8 @@ caf::behavior pod_state::handlers() {
 
 caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,
                   std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
-                  std::optional<policies::node::refusal> misfit) {
-  self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit);
+                  std::optional<policies::node::refusal> misfit, const api::object_table& checkpoints) {
+  self->state.start(std::move(ctx), std::move(kubelet), std::move(object), sandboxes, runs, misfit, checkpoints);
   tell_state(self, [self] { return self->state.describe(); });
   return self->state.handlers();
 }

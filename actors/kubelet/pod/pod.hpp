@@ -37,7 +37,7 @@ public:
   /// `sandboxes` and `runs` are what an earlier kubelet left. `misfit` says why the pod does not fit on the node.
   void start(node_context_ptr ctx, caf::actor kubelet, object_handle object,
              const std::vector<runtime::sandbox_status>& sandboxes, const std::vector<runtime::container_status>& runs,
-             const std::optional<policies::node::refusal>& misfit);
+             const std::optional<policies::node::refusal>& misfit, const api::object_table& checkpoints);
   caf::behavior handlers();
   [[nodiscard]] api::json::object describe() const;
 
@@ -72,6 +72,6 @@ private:
 
 caf::behavior pod(pod_state::self_pointer self, node_context_ptr ctx, caf::actor kubelet, object_handle object,
                   std::vector<runtime::sandbox_status> sandboxes, std::vector<runtime::container_status> runs,
-                  std::optional<policies::node::refusal> misfit);
+                  std::optional<policies::node::refusal> misfit, const api::object_table& checkpoints);
 
 } // namespace troupe::actors::kubelet

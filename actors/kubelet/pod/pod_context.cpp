@@ -1,6 +1,7 @@
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/base/send.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
 #include <algorithm>
@@ -60,6 +61,10 @@ void pod_context::event(bool warning, std::string_view reason, std::string messa
     if (auto ref = node::container_named(*pod, container); ref.spec) path = node::field_path(ref);
   events::record(c.recorder, apiserver::node(c.facts.name), "kubelet", c.facts.name, *pod, warning, reason,
                  std::move(message), path);
+}
+
+void pod_context::save_checkpoint() const {
+  actors::notify(kubelet, write_atom::value, object_handle(policies::offline::to_object(pod->uid(), checkpoint)));
 }
 
 api::time_point pod_context::steady_now() const {

@@ -3,6 +3,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/kubelet/context.hpp"
 #include "actors/runtime/interface/client.hpp"
+#include "policies/kubelet/offline/checkpoint.hpp"
 #include "policies/kubelet/pod/downward.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <functional>
@@ -37,6 +38,11 @@ public:
   [[nodiscard]] apiserver::user node_user() const;
   response_of<shared<apiserver::reply>> call_api(const shared<apiserver::call>& call) const;
   void event(bool warning, std::string_view reason, std::string message, std::string_view container = {}) const;
+  [[nodiscard]] bool saves_checkpoints() const { return ctx->offline->saves_checkpoints; }
+  /// Whether `pod` comes from the saved state.
+  [[nodiscard]] bool is_offline() const { return ctx->offline->uses_saved_pods; }
+  /// Call this after changing `checkpoint`.
+  void save_checkpoint() const;
 
   [[nodiscard]] api::time_point now() const { return ctx->env->now(); }
   /// The monotonic clock, for backoffs. Its values have no meaning outside this process.
@@ -53,8 +59,9 @@ public:
   caf::actor kubelet;
   object_handle pod; ///< The newest known version.
   policies::node::pod_record record;
-  api::time_point seen_since{}; ///< When this actor started, by `steady_now`.
-  bool gone = false;            ///< The Pod no longer exists in the API.
+  policies::offline::checkpoint checkpoint; ///< Stays empty unless `saves_checkpoints`.
+  api::time_point seen_since{};             ///< When this actor started, by `steady_now`.
+  bool gone = false;                        ///< The Pod no longer exists in the API.
 
 private:
   api::time_point next_wake_{};

@@ -36,9 +36,16 @@ task<std::string> pod_sandbox::runtime_handler() {
   const std::string name(context_.view().spec().runtime_class_name().value_or(""));
   if (name.empty()) co_return std::string();
   const auto call = apiserver::get(context_.node_user(), {"node.k8s.io", "v1", "runtimeclasses"}, {{}, name});
+  auto& saved = context_.checkpoint.runtime_handler;
+  if (context_.is_offline() && !saved.empty()) co_return saved;
   const auto reply = co_await context_.call_api(call);
   if (!reply->ok()) throw creation_failed(reply->message());
-  co_return std::string(nodev1::runtime_class(*reply->object).handler());
+  std::string handler(nodev1::runtime_class(*reply->object).handler());
+  if (context_.saves_checkpoints()) {
+    saved = handler;
+    context_.save_checkpoint();
+  }
+  co_return handler;
 }
 
 task<> pod_sandbox::run(std::string handler) {

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_status.hpp"
 #include <algorithm>
 
@@ -41,6 +42,7 @@ api::time_point last_image_change(corev1::pod pod, const node::pod_record& recor
 } // namespace
 
 void pod_status_manager::report() {
+  checkpoint_status();
   if (writing_ || context_.gone) return;
   const auto document = node::pod_status(*context_.pod, context_.record, context_.now());
   auto patch = difference(context_.pod->status(), document);
@@ -90,6 +92,7 @@ void pod_status_manager::write(api::json::object patch) {
             writing_ = false;
             if (missing) return on_written_(false);
             backoff_ = {};
+            checkpoint_status();
             if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
             on_written_(true);
           },
@@ -99,6 +102,21 @@ void pod_status_manager::write(api::json::object patch) {
 void pod_status_manager::back_off() {
   backoff_ = std::clamp(backoff_ * 2, first_backoff, backoff_max);
   context_.set_timer(caf::timespan(backoff_), write_atom::value);
+  checkpoint_status();
+}
+
+/// Saves the status while it cannot be reported, and removes it from the checkpoint afterwards.
+void pod_status_manager::checkpoint_status() {
+  // A pod that stops because the host shuts down must be able to start again after the reboot.
+  if (!context_.saves_checkpoints() || context_.record.reason == node::shutdown_reason) return;
+  api::json::object status;
+  // The kubelet accepts the status of a static pod even if it cannot update the mirror pod.
+  if (context_.is_offline() || backoff_ != api::duration{} || node::is_static(*context_.pod))
+    status = policies::offline::local_status(node::pod_status(*context_.pod, context_.record, context_.now()),
+                                             context_.record.sandbox_ready);
+  if (status == context_.checkpoint.status) return;
+  context_.checkpoint.status = std::move(status);
+  context_.save_checkpoint();
 }
 
 } // namespace troupe::actors::kubelet

@@ -22,6 +22,7 @@ private:
   [[nodiscard]] bool wait_to_settle(corev1::pod_status status);
   void write(api::json::object patch);
   void back_off();
+  void checkpoint_status();
 
   pod_context& context_;
   pod_resource_claims& resource_claims_;

@@ -18,6 +18,7 @@ constexpr api::duration first_mount_backoff = std::chrono::milliseconds(500);
 constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
 /// A PVC that was bound just before its pod may reach the node this much later than the pod.
 constexpr api::duration claims_grace = std::chrono::seconds(2);
+constexpr api::duration saved_token_retry = std::chrono::seconds(10);
 
 volume_error set_up_failed(std::string_view volume, std::string_view reason) {
   return volume_error(fmt::format("MountVolume.SetUp failed for volume \"{}\" : {}", volume, reason));
@@ -108,8 +109,10 @@ task<> pod_volumes::fetch_token(node::token_need need) {
   try {
     reply = co_await context_.call_api(call);
   } catch (const request_error& error) {
+    if (use_saved_token(need)) co_return;
     throw token_failed(*pod, user_text(error.cause()));
   }
+  if (reply->code >= 500 && use_saved_token(need)) co_return;
   if (!reply->ok()) throw token_failed(*pod, reply->message());
   const authenticationv1::token_request_status status(reply->object->status());
   const auto expires =
@@ -117,6 +120,17 @@ task<> pod_volumes::fetch_token(node::token_need need) {
   auto& fresh = tokens_[need];
   fresh.value = status.token();
   fresh.refresh_at = node::token_refresh_time(requested, expires);
+  if (!context_.saves_checkpoints()) co_return;
+  context_.checkpoint.tokens[need] = fresh.value;
+  context_.save_checkpoint();
+}
+
+/// Even an expired token lets the pod start. Its file is replaced when the API server is reachable again.
+bool pod_volumes::use_saved_token(const node::token_need& need) {
+  const auto saved = context_.checkpoint.tokens.find(need);
+  if (saved == context_.checkpoint.tokens.end()) return false;
+  tokens_[need] = {saved->second, context_.now() + saved_token_retry};
+  return true;
 }
 
 pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const {

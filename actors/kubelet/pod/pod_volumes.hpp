@@ -44,6 +44,8 @@ private:
   task<> update();
   task<> publish_claims(shared<found_objects> found);
   task<> fetch_token(policies::node::token_need need);
+  /// Returns false if the checkpoint has no such token.
+  bool use_saved_token(const policies::node::token_need& need);
   [[nodiscard]] pod_order files_to_write(const shared<found_objects>& found) const;
   void schedule_token_refresh() const;
   [[nodiscard]] sandbox_failure back_off(const std::string& message);

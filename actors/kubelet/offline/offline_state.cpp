@@ -1,0 +1,252 @@
+#include "actors/kubelet/offline/offline_state.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/send.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/informer/apply.hpp"
+#include "actors/kubelet/offline/state_log.hpp"
+#include "policies/api/pod.hpp"
+#include "policies/kubelet/offline/checkpoint.hpp"
+#include "policies/kubelet/offline/local_addresses.hpp"
+#include "policies/kubelet/offline/saved_objects.hpp"
+#include <algorithm>
+#include <set>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::kubelet {
+
+namespace offline = policies::offline;
+
+namespace {
+
+/// Collects the checkpoints of pods that start together.
+constexpr caf::timespan republish_delay = std::chrono::milliseconds(50);
+
+bool is_active(const object_handle& pod) { return pod && !pod->deleting() && !api::is_terminal(*pod); }
+
+shared<informer::update> restored_update(const api::group_resource& type, const api::object_table& objects) {
+  return share(informer::update{type, true, informer::restored_revision, {}, objects});
+}
+
+bool same_objects(const api::object_table& a, const api::object_table& b) {
+  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](const auto& x, const auto& y) {
+           return x == y || x->body() == y->body();
+         });
+}
+
+struct offline_state_state {
+  static inline const char* name = "offline_state";
+  using self_pointer = stateful<offline_state_state>*;
+  explicit offline_state_state(self_pointer s) : self(s) {}
+
+  void start(const directory::directory_actor& directory);
+  void on_update(const informer::update& update);
+  bool apply_nodes(const informer::update& update);
+  void on_checkpoint(const object_handle& checkpoint);
+  void schedule_write();
+  void write();
+  void schedule_erase();
+  void on_restore_timer();
+  void publish();
+  [[nodiscard]] api::json::object describe() const;
+
+  self_pointer self;
+  offline_config config;
+  state_log log;
+  offline::tables known;     ///< Live objects, or saved ones until their type is listed
+  offline::tables published; ///< What the current informers were last given
+  std::map<api::group_resource, caf::actor> informers;
+  std::set<api::group_resource> live;
+  caf::actor api_server;
+  caf::timespan waited{0};
+  std::string write_error;
+  bool restoring = false, dirty = false;
+  bool write_scheduled = false, erase_scheduled = false, publish_scheduled = false;
+};
+
+void offline_state_state::start(const directory::directory_actor& directory) {
+  self->send(directory, offer_atom::value, std::string(offline_state_role),
+             caf::actor_cast<caf::strong_actor_ptr>(self));
+  auto saved_types = config.types;
+  saved_types.push_back(offline::checkpoints_type);
+  log = state_log(config.parts.disk, config.owner);
+  known = log.load(saved_types);
+  known.try_emplace(offline::checkpoints_type);
+  if (known.size() > 1) self->delayed_send(self, config.restore_delay, load_atom::value);
+  schedule_erase();
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", api_server);
+  for (const auto& type : config.types)
+    needs.follow(type.text(), type == offline::pods_type ? config.node_name : std::string(),
+                 [this, type](const caf::strong_actor_ptr& provider) {
+                   informers[type] = caf::actor_cast<caf::actor>(provider);
+                   published.erase(type);
+                   live.erase(type);
+                   publish();
+                 });
+}
+
+void offline_state_state::on_update(const informer::update& update) {
+  if (update.restored()) return;
+  live.insert(update.type);
+  published.erase(update.type);
+  if (restoring && live.size() == config.types.size()) {
+    restoring = false;
+    spdlog::info("offline: reconnected");
+  }
+  if (update.type == offline::nodes_type) {
+    if (apply_nodes(update)) schedule_write();
+    return;
+  }
+  informer::apply(known[update.type], update);
+  if (!update.replace && update.changes.empty()) return;
+  schedule_write();
+  // The cluster may replace such a pod within milliseconds. It must not start here again after a power failure.
+  const auto ends_pod = [](const informer::change& c) { return is_active(c.before) && !is_active(c.after); };
+  if (update.type == offline::pods_type && write_error.empty() && std::ranges::any_of(update.changes, ends_pod))
+    write();
+}
+
+/// Returns false if only heartbeats have changed.
+bool offline_state_state::apply_nodes(const informer::update& update) {
+  auto& nodes = known[offline::nodes_type];
+  if (update.replace) nodes.clear();
+  bool changed = update.replace;
+  for (const auto& change : update.changes) {
+    const auto key = (change.after ? change.after : change.before)->key();
+    const auto before = nodes.find(key);
+    const auto after = change.after ? offline::without_heartbeats(*change.after) : nullptr;
+    if (before && after && before->body() == after->body()) continue;
+    after ? nodes.put(after) : nodes.erase(key);
+    changed = true;
+  }
+  return changed;
+}
+
+void offline_state_state::on_checkpoint(const object_handle& checkpoint) {
+  known[offline::checkpoints_type].put(checkpoint);
+  schedule_write();
+  if (restoring && !std::exchange(publish_scheduled, true)) self->delayed_send(self, republish_delay, run_atom::value);
+}
+
+void offline_state_state::schedule_write() {
+  dirty = true;
+  if (std::exchange(write_scheduled, true)) return;
+  self->delayed_send(self, write_error.empty() ? config.write_delay : config.retry_delay, write_atom::value);
+}
+
+void offline_state_state::write() {
+  if (!std::exchange(dirty, false)) return;
+  auto state = offline::objects_to_save(known);
+  known[offline::checkpoints_type] = state[offline::checkpoints_type];
+  const auto done = log.save(std::move(state));
+  if (!done && done.error() != write_error) spdlog::warn("offline: state_not_saved reason=\"{}\"", done.error());
+  write_error = done ? std::string() : done.error();
+  done ? schedule_erase() : schedule_write();
+}
+
+void offline_state_state::schedule_erase() {
+  if (log.has_obsolete_secret() && !std::exchange(erase_scheduled, true))
+    self->delayed_send(self, config.erase_delay, remove_atom::value);
+}
+
+void offline_state_state::on_restore_timer() {
+  if (live.size() == config.types.size()) return;
+  waited += config.restore_delay;
+  if (api_server && waited < config.linked_restore_delay)
+    return self->delayed_send(self, config.restore_delay, load_atom::value);
+  restoring = true;
+  spdlog::warn("offline: using_saved_state reason=\"the control plane is unreachable\"");
+  publish();
+  if (config.parts.restored) config.parts.restored();
+}
+
+/// Sends each table that has changed to its informer, unless that has live objects.
+void offline_state_state::publish() {
+  if (!restoring) return;
+  for (const auto& [type, objects] : offline::with_local_addresses(known)) {
+    const auto receiver = informers.find(type);
+    if (live.contains(type) || receiver == informers.end() || !receiver->second) continue;
+    if (const auto last = published.find(type); last != published.end() && same_objects(last->second, objects))
+      continue;
+    published[type] = objects;
+    actors::notify(receiver->second, load_atom::value, restored_update(type, objects));
+  }
+}
+
+api::json::object offline_state_state::describe() const {
+  api::json::object objects;
+  for (const auto& [type, table] : known)
+    objects[type.text()] = table.size();
+  return {{"usingSavedState", restoring},
+          {"fileBytes", log.bytes()},
+          {"unsavedChanges", dirty},
+          {"writeError", write_error},
+          {"objects", std::move(objects)}};
+}
+
+caf::behavior offline_state_actor(offline_state_state::self_pointer self, const directory::directory_actor& directory,
+                                  offline_config config) {
+  auto& s = self->state;
+  s.config = std::move(config);
+  self->set_exit_handler([self](caf::exit_msg& exit) {
+    self->state.write();
+    self->quit(exit.reason);
+  });
+  s.start(directory);
+  tell_state(self, [&s] { return s.describe(); });
+  return {
+      [&s](changed_atom, const shared<informer::update>& update) { s.on_update(*update); },
+      [&s](watch_atom, const caf::actor& kubelet) {
+        const auto& type = offline::checkpoints_type;
+        actors::notify(kubelet, changed_atom::value, restored_update(type, s.known[type]));
+      },
+      [&s](write_atom, const object_handle& checkpoint) { s.on_checkpoint(checkpoint); },
+      // The remaining messages are timers.
+      [&s](write_atom) {
+        s.write_scheduled = false;
+        s.write();
+      },
+      [&s](remove_atom) {
+        s.erase_scheduled = false;
+        if (!s.log.has_obsolete_secret()) return;
+        s.log.request_rewrite();
+        s.schedule_write();
+      },
+      [&s](load_atom) { s.on_restore_timer(); },
+      [&s](run_atom) {
+        s.publish_scheduled = false;
+        s.publish();
+      },
+  };
+}
+
+struct discard_state {
+  static inline const char* name = "discard_offline_state";
+};
+
+caf::behavior discard(stateful<discard_state>* self, const std::shared_ptr<state_disk>& disk) {
+  disk->remove();
+  self->quit();
+  return {};
+}
+
+} // namespace
+
+supervisor::child_spec offline_state(const environment_ptr& env, const directory::directory_actor& directory,
+                                     offline_config config) {
+  supervisor::child_spec out{.name = std::string(offline_state_role), .make = nullptr};
+  for (const auto& type : config.types)
+    out.variant += type.text() + " ";
+  out.make = [env, directory, config = std::move(config)](caf::event_based_actor* parent) {
+    return caf::actor_cast<caf::actor>(spawn_blocking(*parent, *env, offline_state_actor, directory, config));
+  };
+  return out;
+}
+
+supervisor::child_spec discard_offline_state(std::shared_ptr<state_disk> disk) {
+  auto out = supervisor::child_of("discard_offline_state", discard, std::move(disk));
+  out.restart = {.rule = policies::supervision::restart_rule::on_failure};
+  return out;
+}
+
+} // namespace troupe::actors::kubelet

@@ -1,0 +1,50 @@
+#pragma once
+#include <memory>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+namespace troupe::actors::kubelet {
+
+/// The name of the file in the data directory.
+inline constexpr std::string_view offline_state_file = "offline-state";
+
+/// Stores the bytes of the offline state. All calls block, and a write is durable when it returns.
+class state_disk {
+public:
+  using outcome = tl::expected<void, std::string>;
+  virtual ~state_disk() = default;
+
+  /// Returns an empty string if nothing is stored.
+  [[nodiscard]] virtual tl::expected<std::string, std::string> read() = 0;
+  /// After a crash, either the old or the new content is stored.
+  [[nodiscard]] virtual outcome replace(std::string_view bytes) = 0;
+  /// After a crash, any part of `bytes` may be stored.
+  [[nodiscard]] virtual outcome append(std::string_view bytes) = 0;
+  virtual void remove() = 0;
+};
+
+/// Returns the file in `data_dir`. Only its owner can read it.
+[[nodiscard]] std::shared_ptr<state_disk> state_file_in(const std::string& data_dir);
+
+/// For tests and the simulation, which keep it across restarts of a host. It is not thread safe.
+struct memory_state_disk final : state_disk {
+  std::string content;
+  std::size_t writes = 0;
+  bool full = false; ///< Makes writes fail.
+
+  tl::expected<std::string, std::string> read() override { return content; }
+  outcome replace(std::string_view bytes) override {
+    if (!full) content.clear();
+    return append(bytes);
+  }
+  outcome append(std::string_view bytes) override {
+    if (full) return tl::unexpected(std::string("No space left on device"));
+    content += bytes;
+    ++writes;
+    return {};
+  }
+  void remove() override { content.clear(); }
+};
+
+} // namespace troupe::actors::kubelet
