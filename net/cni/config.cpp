@@ -74,9 +74,11 @@ json::object network_list(const bridge_network& n) {
 }
 
 std::vector<std::string> environment(std::string_view verb, const attachment& to, const std::string& bin_dir) {
-  return {fmt::format("CNI_COMMAND={}", verb), "CNI_CONTAINERID=" + to.id, "CNI_NETNS=" + to.netns,
-          "CNI_IFNAME=" + to.interface, "CNI_PATH=" + bin_dir,
-          "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"};
+  std::vector<std::string> out{fmt::format("CNI_COMMAND={}", verb), "CNI_CONTAINERID=" + to.id, "CNI_NETNS=" + to.netns,
+                               "CNI_IFNAME=" + to.interface, "CNI_PATH=" + bin_dir,
+                               "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"};
+  if (!to.args.empty()) out.push_back("CNI_ARGS=" + to.args);
+  return out;
 }
 
 } // namespace troupe::net::cni

@@ -50,8 +50,9 @@ struct attachment {
   std::string id;    ///< of the sandbox
   std::string netns; ///< path of the pinned namespace; may be gone on DEL
   std::string interface = "eth0";
+  std::string args{}; ///< CNI_ARGS
 };
-/// The environment of a plugin call; `verb` is ADD, DEL or CHECK.
+/// The environment of a plugin call; `verb` is ADD, DEL or STATUS.
 [[nodiscard]] std::vector<std::string> environment(std::string_view verb, const attachment& to,
                                                    const std::string& bin_dir);
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "net/cni/config.hpp"
 #include "policies/api/json.hpp"
+#include <chrono>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -22,6 +23,8 @@ struct result {
 
 /// Where distributions and the project itself put plugins.
 inline constexpr const char* usual_places = "/usr/lib/cni:/usr/libexec/cni:/opt/cni/bin";
+/// The same for an external network. Its DaemonSet installs into /opt/cni/bin, so that comes first.
+inline constexpr const char* external_places = "/opt/cni/bin:/usr/lib/cni:/usr/libexec/cni";
 
 /// The file of a plugin in the first directory that has it; empty if none has. `path` is written as CNI_PATH.
 [[nodiscard]] std::string find_plugin(std::string_view path, std::string_view type);
@@ -41,10 +44,12 @@ public:
   /// Detaches it; fine where it is not attached. `previous` is what `add` answered.
   [[nodiscard]] tl::expected<void, std::string> remove(const bridge_network& network, const std::vector<port>& ports,
                                                        const attachment& to, const api::json::object& previous) const;
+  /// Runs the plugin that `config` names and returns its output.
+  tl::expected<std::string, std::string> call(std::string_view verb, const attachment& to,
+                                              const api::json::object& config,
+                                              std::chrono::milliseconds timeout = std::chrono::seconds(30)) const;
 
 private:
-  tl::expected<std::string, std::string> call(std::string_view verb, const attachment& to,
-                                              const api::json::object& config) const;
   std::string path_;
 };
 

@@ -1,0 +1,191 @@
+#include "net/cni/network.hpp"
+#include "policies/api/quantity.hpp"
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <limits>
+#include <sstream>
+
+namespace troupe::net::cni {
+
+namespace json = api::json;
+namespace fs = std::filesystem;
+namespace oci = policies::oci;
+
+namespace {
+
+/// Newest first. Results of older versions have another format and cannot be chained.
+constexpr std::array<std::string_view, 5> supported_versions{"1.1.0", "1.0.0", "0.4.0", "0.3.1", "0.3.0"};
+
+std::vector<fs::path> sorted_files(const fs::path& directory) {
+  std::vector<fs::path> out;
+  std::error_code error, ignored;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error))
+    if (at->is_regular_file(ignored)) out.push_back(at->path());
+  std::ranges::sort(out);
+  return out;
+}
+
+tl::expected<json::object, std::string> read_object(const fs::path& file) {
+  const std::ifstream in(file);
+  if (!in) return tl::make_unexpected("the file cannot be read");
+  std::ostringstream text;
+  text << in.rdbuf();
+  boost::system::error_code error;
+  auto document = json::parse(text.str(), error);
+  if (error || !document.is_object()) return tl::make_unexpected("not a JSON object");
+  return std::move(document.as_object());
+}
+
+bool is_network_name(std::string_view name) {
+  const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '.' || c == '-'; };
+  return !name.empty() && std::isalnum(static_cast<unsigned char>(name[0])) != 0 &&
+         std::ranges::all_of(name, is_allowed);
+}
+
+std::string_view select_version(const json::object& document) {
+  const auto* offered = api::array_at(document, {"cniVersions"});
+  for (const auto version : supported_versions) {
+    const auto matches = [&](const json::value& each) { return each.is_string() && each.get_string() == version; };
+    if (api::string_at(document, {"cniVersion"}) == version || (offered && std::ranges::any_of(*offered, matches)))
+      return version;
+  }
+  return {};
+}
+
+/// A list has its plugins inline, followed by the *.conf files in a directory that is named after the network.
+tl::expected<plugin_chain, std::string> plugins_of_list(const json::object& list, const fs::path& directory) {
+  plugin_chain out;
+  if (const auto* inlined = api::array_at(list, {"plugins"}))
+    for (const auto& plugin : *inlined)
+      out.push_back(plugin.is_object() ? plugin.get_object() : json::object{});
+  if (api::bool_at(list, {"loadOnlyInlinedPlugins"})) return out;
+  for (const auto& file : sorted_files(directory)) {
+    if (file.extension() != ".conf") continue;
+    auto plugin = read_object(file);
+    if (!plugin) return tl::make_unexpected(fmt::format("{}: {}", file.string(), plugin.error()));
+    out.push_back(std::move(*plugin));
+  }
+  return out;
+}
+
+tl::expected<plugin_chain, std::string> load_file(const fs::path& file) {
+  const auto document = read_object(file);
+  if (!document) return tl::make_unexpected(document.error());
+  const auto name = api::string_at(*document, {"name"}), version = select_version(*document);
+  if (!is_network_name(name)) return tl::make_unexpected("the network's \"name\" is missing or invalid");
+  if (version.empty()) return tl::make_unexpected("\"cniVersion\" must be between 0.3.0 and 1.1.0");
+  auto chain = file.extension() == ".conflist" ? plugins_of_list(*document, file.parent_path() / name)
+                                               : plugin_chain(1, *document);
+  if (!chain) return chain;
+  if (chain->empty()) return tl::make_unexpected("the list has no plugins");
+  for (auto& plugin : *chain) {
+    const auto type = api::string_at(plugin, {"type"});
+    if (type.empty() || type.find('/') != type.npos)
+      return tl::make_unexpected("a plugin's \"type\" is missing or is not a file name");
+    plugin["name"] = name;
+    plugin["cniVersion"] = version;
+  }
+  return chain;
+}
+
+tl::expected<json::object, std::string> bandwidth_args(const oci::sandbox_config& pod) {
+  constexpr std::int64_t rate_min = 1'000, rate_max = 1'000'000'000'000'000;
+  json::object out;
+  for (const std::string direction : {"ingress", "egress"}) {
+    const auto found = pod.annotations.find("kubernetes.io/" + direction + "-bandwidth");
+    if (found == pod.annotations.end()) continue;
+    const auto rate = api::quantity::parse(found->second);
+    if (!rate || rate->value() < rate_min || rate->value() > rate_max)
+      return tl::make_unexpected(
+          fmt::format("the annotation {} is \"{}\"; use a quantity between 1k and 1P", found->first, found->second));
+    out[direction + "Rate"] = rate->value();
+    // The plugin requires a burst, and Kubernetes has no setting for it.
+    out[direction + "Burst"] = std::int64_t{std::numeric_limits<std::uint32_t>::max()};
+  }
+  return out;
+}
+
+json::array port_args(const oci::sandbox_config& pod) {
+  constexpr std::array<std::string_view, 3> protocols{"tcp", "udp", "sctp"};
+  json::array out;
+  for (const auto& port : pod.ports) {
+    if (port.host_port == 0) continue;
+    json::object mapping{{"hostPort", port.host_port},
+                         {"containerPort", port.container_port},
+                         {"protocol", protocols.at(static_cast<std::size_t>(port.proto))}};
+    if (!port.host_ip.empty() && port.host_ip != "0.0.0.0") mapping["hostIP"] = port.host_ip;
+    out.emplace_back(std::move(mapping));
+  }
+  return out;
+}
+
+} // namespace
+
+tl::expected<plugin_chain, std::string> load_network(const std::string& directory) {
+  std::string skipped;
+  for (const auto& file : sorted_files(directory)) {
+    const auto extension = file.extension();
+    if (extension != ".conflist" && extension != ".conf" && extension != ".json") continue;
+    auto chain = load_file(file);
+    if (chain) return chain;
+    skipped += fmt::format("; {}: {}", file.filename().string(), chain.error());
+  }
+  return tl::make_unexpected(
+      fmt::format("no {}CNI configuration in {}{}", skipped.empty() ? "" : "valid ", directory, skipped));
+}
+
+tl::expected<json::object, std::string> capability_args(const oci::sandbox_config& pod, std::string_view cgroup) {
+  auto bandwidth = bandwidth_args(pod);
+  if (!bandwidth) return bandwidth;
+  const auto list = [](const std::vector<std::string>& items) { return json::array(items.begin(), items.end()); };
+  json::object out, dns, annotations;
+  if (!bandwidth->empty()) out["bandwidth"] = std::move(*bandwidth);
+  if (auto ports = port_args(pod); !ports.empty()) out["portMappings"] = std::move(ports);
+  dns["servers"] = list(pod.dns.servers);
+  dns["searches"] = list(pod.dns.searches);
+  dns["options"] = list(pod.dns.options);
+  out["dns"] = std::move(dns);
+  for (const auto& [key, value] : pod.annotations)
+    annotations[key] = value;
+  out["io.kubernetes.cri.pod-annotations"] = std::move(annotations);
+  out["cgroupPath"] = cgroup;
+  return out;
+}
+
+void apply_capabilities(plugin_chain& chain, const json::object& args) {
+  for (auto& plugin : chain) {
+    json::object declared;
+    for (const auto& arg : args)
+      if (api::bool_at(plugin, {"capabilities", arg.key()})) declared[arg.key()] = arg.value();
+    if (!declared.empty()) plugin["runtimeConfig"] = std::move(declared);
+  }
+}
+
+std::string pod_args(const oci::sandbox_config& pod, std::string_view sandbox_id) {
+  return fmt::format(
+      "IgnoreUnknown=1;K8S_POD_NAMESPACE={};K8S_POD_NAME={};K8S_POD_INFRA_CONTAINER_ID={};K8S_POD_UID={}", pod.ns,
+      pod.name, sandbox_id, pod.uid);
+}
+
+std::vector<std::string> interface_addresses(const json::object& result, std::string_view name) {
+  std::vector<std::string> out;
+  const auto *ips = api::array_at(result, {"ips"}), *interfaces = api::array_at(result, {"interfaces"});
+  if (!ips) return out;
+  for (const auto& ip : *ips) {
+    // An address without an interface belongs to the one that the runtime requested.
+    const auto index = api::int_at(ip, {"interface"}, -1);
+    if (interfaces && index >= 0 && index < std::ssize(*interfaces) &&
+        api::string_at((*interfaces)[static_cast<std::size_t>(index)], {"name"}) != name)
+      continue;
+    const auto address = api::string_at(ip, {"address"});
+    if (!address.empty()) out.emplace_back(address.substr(0, address.find('/')));
+  }
+  std::ranges::stable_partition(out, [](const std::string& address) { return address.find(':') == address.npos; });
+  return out;
+}
+
+} // namespace troupe::net::cni

@@ -1,0 +1,31 @@
+#pragma once
+#include "policies/api/json.hpp"
+#include "policies/runtime/interface/config.hpp"
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+/// Networks that an administrator or a DaemonSet defines in a CNI configuration directory.
+namespace troupe::net::cni {
+
+/// The configuration of each plugin of a network in the order of ADD, with the network's name and version.
+using plugin_chain = std::vector<api::json::object>;
+
+/// Returns the first valid *.conflist, *.conf or *.json file in name order. The error says why each file was skipped.
+[[nodiscard]] tl::expected<plugin_chain, std::string> load_network(const std::string& directory);
+
+/// Returns the capability arguments that containerd offers for a pod. Fails if a bandwidth annotation is invalid.
+[[nodiscard]] tl::expected<api::json::object, std::string> capability_args(const policies::oci::sandbox_config& pod,
+                                                                           std::string_view cgroup);
+
+/// Gives each plugin a `runtimeConfig` with the arguments of the capabilities that it declares.
+void apply_capabilities(plugin_chain& chain, const api::json::object& args);
+
+/// Returns the value of CNI_ARGS.
+[[nodiscard]] std::string pod_args(const policies::oci::sandbox_config& pod, std::string_view sandbox_id);
+
+/// Returns the addresses of one interface in a result, IPv4 first and without prefix lengths.
+[[nodiscard]] std::vector<std::string> interface_addresses(const api::json::object& result, std::string_view name);
+
+} // namespace troupe::net::cni
