@@ -50,6 +50,17 @@ tl::expected<void, std::string> add_address(const std::string& device, std::uint
   return {};
 }
 
+tl::expected<void, std::string> remove_address(const address& assigned) {
+  request<ifaddrmsg> m(RTM_DELADDR, NLM_F_ACK);
+  m.body->ifa_family = AF_INET;
+  m.body->ifa_prefixlen = static_cast<std::uint8_t>(assigned.bits);
+  m.body->ifa_index = assigned.index;
+  mnl_attr_put_u32(m.header, IFA_LOCAL, htonl(assigned.ip));
+  auto error = exchange(m.header);
+  if (error != 0 && error != EADDRNOTAVAIL && error != ENODEV) return failure("remove an IPv4 address", error);
+  return {};
+}
+
 tl::expected<void, std::string> lease_address(std::uint32_t index, const ipv6_address& ip, std::chrono::seconds lease) {
   request<ifaddrmsg> m(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_REPLACE);
   name_address(m, index, ip);

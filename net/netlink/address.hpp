@@ -19,6 +19,8 @@ struct address {
 [[nodiscard]] tl::expected<std::vector<address>, std::string> addresses();
 /// Fine if it is there.
 [[nodiscard]] tl::expected<void, std::string> add_address(const std::string& device, std::uint32_t ip, int bits);
+/// Succeeds if the address is already gone.
+[[nodiscard]] tl::expected<void, std::string> remove_address(const address& assigned);
 
 using ipv6_address = std::array<std::uint8_t, 16>;
 

@@ -109,7 +109,8 @@ void script::close_unknown(model::direction way) {
   auto name = fmt::format("unknown_{}", direction_names[way]);
   say("flush chain", name);
   if (!after_.closed[way]) return;
-  add_rule(name, fmt::format("ip {} {} drop", way == model::inbound ? "daddr" : "saddr", config_.pod_cidr));
+  if (!config_.pod_cidr.empty())
+    add_rule(name, fmt::format("ip {} {} drop", way == model::inbound ? "daddr" : "saddr", config_.pod_cidr));
   add_rule(name, fmt::format("{} \"{}\" drop", way == model::inbound ? "oifname" : "iifname", config_.bridge));
 }
 

@@ -160,6 +160,10 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.abilities.own_tcp_ports = own_tcp_ports(c);
   auto& udp_ports = policies::services::cluster_udp_ports;
   k.abilities.own_udp_ports.assign(udp_ports.begin(), udp_ports.end());
+  if (c.disables(component::network)) {
+    std::erase(k.abilities.own_udp_ports, policies::network::overlay_port_default);
+    k.status_interval = seconds(2); // The node should become Ready soon after its CNI configuration appears.
+  }
   k.node_hosts = kubelet::text_of_file("/etc/hosts");
   k.machine = [data = c.data_dir] { return kubelet::machine_usage(data); };
   k.stats_interval = seconds(15);
@@ -250,6 +254,7 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
   r.pod_cidr = c.pod_cidr;
   r.cluster_cidr = c.cluster_cidr;
   r.service_cidr = c.service_cidr;
+  r.external_network = c.disables(component::network);
   if (c.runs(component::apiserver)) r.api_port = c.api_port;
   return {.name = "routes", .make = [p, r](caf::event_based_actor* parent) {
             return network::spawn_routes(*parent, p.env, p.directory, r);
@@ -257,8 +262,13 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
 }
 
 child_spec network_policies_of(const cluster_config& c, const node_parts& p) {
-  return {.name = "network_policy", .make = [c, p](caf::event_based_actor* parent) {
-            auto kernel = network_policy::real_kernel(p.env, c.instance, c.pod_cidr, c.dns_address);
+  net::policy_table::table_config table{c.instance, net::cni::bridge_name(c.instance), c.pod_cidr, c.dns_address};
+  if (c.disables(component::network)) {
+    table.bridge = "cni0";  // The default of Flannel and of the bridge plugin
+    table.pod_cidr.clear(); // A plugin with its own IPAM may use these addresses on other nodes.
+  }
+  return {.name = "network_policy", .make = [c, p, table](caf::event_based_actor* parent) {
+            auto kernel = network_policy::real_kernel(p.env, table);
             return network_policy::spawn_enforcer(*parent, p.directory, {c.node_name, kernel});
           }};
 }

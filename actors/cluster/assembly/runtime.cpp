@@ -23,6 +23,10 @@ runtime::embedded_config embedded_of(const cluster_config& c) {
   r.pod_cidr = c.pod_cidr;
   r.image_pulls = c.image_pulls_max;
   r.cluster_cidrs = {c.cluster_cidr, c.service_cidr};
+  r.external_network = c.disables(component::network);
+  if (r.external_network) r.cni_path = net::cni::external_places;
+  if (!c.cni_bin_dir.empty()) r.cni_path = c.cni_bin_dir;
+  if (!c.cni_conf_dir.empty()) r.cni_conf_dir = c.cni_conf_dir;
   return r;
 }
 
@@ -86,6 +90,16 @@ std::string runtime_problem(const cluster_config& c) {
   for (auto& condition : runtime::probe_machine(embedded_of(c)))
     if (condition.fatal) return std::move(condition.message);
   return {};
+}
+
+std::string missing_network_hint(const cluster_config& c) {
+  if (!runs_containers(c) || !c.disables(component::network)) return {};
+  const auto problem = c.runtime == runtime_kind::cri ? cri::external_network_problem(c.runtime_endpoint)
+                                                      : runtime::external_network_problem(embedded_of(c));
+  if (problem.empty()) return {};
+  return fmt::format("node {} is NotReady until it has a pod network: {}\nThe built-in network is disabled. Install a "
+                     "CNI plugin, such as Flannel. Pods with hostNetwork can already run.",
+                     c.node_name, problem);
 }
 
 void end_containers(const cluster_config& c) {

@@ -27,6 +27,10 @@ struct runtime_name {
 /// Why the runtime cannot run containers; empty if it can.
 [[nodiscard]] std::string runtime_problem(const cluster_config& c);
 
+/// Returns why the node cannot attach pods to its external network, and what to do. Empty if it can, or if the network
+/// is the built-in one. Blocks.
+[[nodiscard]] std::string missing_network_hint(const cluster_config& c);
+
 /// Stops the containers of a stopped node, each with its stop signal and termination grace period.
 void end_containers(const cluster_config& c);
 

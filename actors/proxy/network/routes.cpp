@@ -43,7 +43,7 @@ void routes_state::changed(const informer::update& u) {
   if (u.type.resource == "services") {
     if (u.replace) outlying.clear();
     for (auto& c : u.changes) outlying.set((c.after ? c.after : c.before)->key(), c.after.pointer().get());
-    if (outlying.all() == cluster.outlying) return;
+    if (!u.replace && outlying.all() == cluster.outlying) return;
   } else {
     informer::apply(objects, u);
     nodes_listed = true;
@@ -165,7 +165,9 @@ caf::behavior routes(routes_state::self_pointer self, directory::directory_actor
   s.cluster = std::move(*view);
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
   const dependencies needs(self, directory);
-  needs.follow("nodes");
+  // With an external network, only the routes for Services and the firewall rules are ours.
+  s.nodes_listed = s.config.external_network;
+  if (!s.nodes_listed) needs.follow("nodes");
   needs.follow("services");
   needs.bind("kubelet/" + s.config.node_name, s.kubelet, [&s] {
     // A new kubelet assumes that the host has no problems.

@@ -2,7 +2,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/spawn.hpp"
-#include "net/cni/config.hpp"
 #include "net/nftables/client.hpp"
 #include "net/nftables/generation.hpp"
 #include "net/policy_table/commands.hpp"
@@ -56,9 +55,7 @@ kernel_actor::behavior_type kernel(stateful<kernel_state, kernel_actor::base>* s
 
 } // namespace
 
-kernel_maker real_kernel(environment_ptr env, const std::string& instance, const std::string& pod_cidr,
-                         const std::string& dns_address) {
-  net::policy_table::table_config config{instance, net::cni::bridge_name(instance), pod_cidr, dns_address};
+kernel_maker real_kernel(environment_ptr env, const net::policy_table::table_config& config) {
   return [env = std::move(env), config](caf::local_actor& parent) -> kernel_actor {
     return spawn_blocking(parent, *env, kernel, config);
   };

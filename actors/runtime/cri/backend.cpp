@@ -4,6 +4,7 @@
 #include "actors/runtime/embedded/machine.hpp"
 #include "actors/runtime/embedded/usage.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/network_switch.hpp"
 #include "net/owned/directory.hpp"
 #include "policies/runtime/interface/cgroup.hpp"
 #include <boost/asio/steady_timer.hpp>
@@ -112,13 +113,40 @@ runtime::backend::recovered cri_backend::recover() {
 }
 
 /// This runs on the actor's thread and must not block. The kubelet notices an unreachable runtime when it lists images.
-std::vector<runtime::condition> cri_backend::conditions() { return {}; }
+std::vector<runtime::condition> cri_backend::conditions() {
+  std::vector<runtime::condition> out;
+  if (monitor_) monitor_->report(out);
+  return out;
+}
+
+void cri_backend::monitor_network() {
+  if (config_.node.external_network) monitor_.emplace([this] { return network_problem(client_); });
+}
+
+void cri_backend::remove_own_network_file() {
+  v1::StatusRequest r;
+  r.set_verbose(true);
+  if (auto status = client_.call(r)) remove_network_file(network_directory(status->info()), network_);
+}
+
+/// The runtime cannot remove a pod while it has no network configuration. So our file is written before the pods are
+/// removed, and deleted after that.
+void cri_backend::switch_network() {
+  if (!config_.node.external_network) (void)prepare_network();
+  runtime::remove_networked_pods(*this);
+  if (config_.node.external_network) remove_own_network_file();
+  runtime::finish_network_switch(config_.node);
+}
 
 runtime::backend::outcome cri_backend::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
 /// The runtime attaches pods by the configuration that it finds in its directory. One that somebody else has put there
 /// is that of a network for the whole cluster, and stays.
 runtime::backend::outcome cri_backend::prepare_network() {
+  if (config_.node.external_network) {
+    const auto problem = network_problem(client_);
+    return problem.empty() ? outcome() : tl::make_unexpected("network is not ready: " + problem);
+  }
   v1::StatusRequest r;
   r.set_verbose(true);
   auto status = client_.call(r);
@@ -127,16 +155,10 @@ runtime::backend::outcome cri_backend::prepare_network() {
   auto written = write_network_file(directory, network_);
   if (!written) return tl::unexpected(written.error());
   for (auto until = std::chrono::steady_clock::now() + network_patience;;) {
-    std::string why = "the runtime does not report its network status";
-    for (auto& c : status->status().conditions())
-      if (c.type() == "NetworkReady") {
-        if (c.status()) return {};
-        why = c.message();
-      }
+    const auto why = network_problem(client_);
+    if (why.empty()) return {};
     if (std::chrono::steady_clock::now() > until) return tl::unexpected("network is not ready: " + why);
     std::this_thread::sleep_for(50ms);
-    status = client_.call(r);
-    if (!status) return tl::unexpected(text_of(status.error()));
   }
 }
 
@@ -315,9 +337,7 @@ std::vector<std::string> cri_backend::purge_everything() {
     for (auto& s : found.sandboxes)
       note(remove_sandbox(s));
     // Last, as the runtime reads it to take the pods off their network.
-    v1::StatusRequest r;
-    r.set_verbose(true);
-    if (auto status = client_.call(r)) remove_network_file(network_directory(status->info()), network_);
+    remove_own_network_file();
   } else {
     left.push_back("the pods of this node: " + problem);
   }

@@ -6,6 +6,7 @@
 #include "actors/runtime/embedded/io_thread.hpp"
 #include "actors/runtime/embedded/pod_network.hpp"
 #include "actors/runtime/interface/layout.hpp"
+#include "actors/runtime/network_monitor.hpp"
 #include "net/cri/client.hpp"
 #include "policies/runtime/spec.hpp"
 #include <map>
@@ -71,6 +72,11 @@ public:
   [[nodiscard]] std::string network_namespace(const std::string& sandbox) const;
   [[nodiscard]] net::cri::client& client() noexcept { return client_; }
 
+  /// Moves the node to the configured kind of pod network. Call it on a backend that is not used afterwards.
+  void switch_network();
+  /// Starts to poll the runtime's network status if the network is external.
+  void monitor_network();
+
   void end_everything();
   [[nodiscard]] std::vector<std::string> purge_everything();
 
@@ -82,6 +88,7 @@ private:
   outcome save(const sandbox_record& s) const;
   outcome save(const container_record& c) const;
   outcome prepare_network();
+  void remove_own_network_file();
   void look_after(const std::string& id, process p);
   void forget(const std::string& id);
   void look_again();
@@ -97,6 +104,7 @@ private:
   std::function<void(std::string)> ended_; ///< set once by `watch`, before anything is started
   std::mutex mutex_;                       ///< guards what follows
   std::map<std::string, process> living_;  ///< containers and sandboxes whose end is to be told
+  std::optional<runtime::network_monitor> monitor_;
 };
 
 } // namespace troupe::actors::cri

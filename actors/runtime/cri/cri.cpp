@@ -2,7 +2,9 @@
 #include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/cri/images.hpp"
 #include "actors/runtime/cri/messages.hpp"
+#include "actors/runtime/cri/network_file.hpp"
 #include "actors/runtime/cri/remote_session.hpp"
+#include "actors/runtime/network_switch.hpp"
 #include "actors/runtime/pods.hpp"
 #include "actors/runtime/sessions.hpp"
 #include <caf/actor_system.hpp>
@@ -48,6 +50,11 @@ std::string complaint(const std::string& endpoint) {
                      endpoint);
 }
 
+std::string external_network_problem(const std::string& endpoint) {
+  net::cri::client client(endpoint);
+  return network_problem(client);
+}
+
 identity identify(const std::string& endpoint) {
   using namespace std::chrono_literals;
   net::cri::client client(endpoint);
@@ -73,8 +80,10 @@ runtime::handles spawn_cri(caf::actor_system& system, environment_ptr env, cri_c
   auto loop = net::http::loop::start("cri_streams");
   auto workers = config.node.workers, pulls = config.node.image_pulls;
   auto endpoint = config.endpoint;
+  if (runtime::network_changed(config.node)) std::make_shared<cri_backend>(config, env, io)->switch_network();
   auto back = std::make_shared<cri_backend>(std::move(config), env, io);
   auto found = back->recover();
+  back->monitor_network();
   auto command = [=](const runtime::session_request& r, caf::actor_addr session) -> std::shared_ptr<runtime::pump> {
     auto url = ask_for_streams(back->client(), r);
     if (!url) return runtime::failed_session(std::move(session), runtime::failure_status(text_of(url.error())));

@@ -16,6 +16,9 @@ struct cri_config {
 /// Why pods cannot be made by the runtime at that endpoint now; empty if they can.
 [[nodiscard]] std::string complaint(const std::string& endpoint);
 
+/// Returns why the runtime cannot attach pods to a network, or an empty string. Blocks.
+[[nodiscard]] std::string external_network_problem(const std::string& endpoint);
+
 struct identity {
   std::string name = "cri", version = "unknown";
   std::vector<policies::oci::runtime_handler> handlers{}; ///< empty: an older runtime, which does not speak of them

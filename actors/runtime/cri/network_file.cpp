@@ -1,4 +1,5 @@
 #include "actors/runtime/cri/network_file.hpp"
+#include "actors/runtime/cri/backend.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "policies/api/json.hpp"
 #include <filesystem>
@@ -27,6 +28,17 @@ std::string network_directory(const google::protobuf::Map<std::string, std::stri
   boost::system::error_code ec;
   auto document = api::json::parse(config->second, ec);
   return std::string(ec ? usual : api::string_at(document, {"cni", "confDir"}, usual));
+}
+
+std::string network_problem(net::cri::client& client) {
+  const auto status = client.call(v1::StatusRequest{});
+  if (!status) return text_of(status.error());
+  for (const auto& condition : status->status().conditions())
+    if (condition.type() == "NetworkReady") {
+      if (condition.status()) return {};
+      if (!condition.message().empty()) return condition.message();
+    }
+  return "the runtime does not report a ready network";
 }
 
 tl::expected<void, std::string> write_network_file(const std::string& directory, runtime::pod_network& network) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/runtime/embedded/pod_network.hpp"
+#include "net/cri/client.hpp"
 #include <google/protobuf/map.h>
 #include <string>
 #include <tl/expected.hpp>
@@ -8,6 +9,9 @@ namespace troupe::actors::cri {
 
 /// Where the runtime looks for the networks of pods, from what it says of its configuration.
 [[nodiscard]] std::string network_directory(const google::protobuf::Map<std::string, std::string>& info);
+
+/// Returns why the runtime cannot attach pods to a network, or an empty string. Blocks.
+[[nodiscard]] std::string network_problem(net::cri::client& client);
 
 /// Makes the node's network the one that the runtime attaches pods to. A network that somebody else has put there is
 /// left in place, and ours is not made.

@@ -35,7 +35,7 @@ oci::machine_limits machine_limits() {
 
 machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io_thread> io)
   : config_(std::move(config)), env_(std::move(env)), io_(std::move(io)), where_(config_), images_(where_.images()),
-    plugins_(config_.cni_path), limits_(machine_limits()), network_(config_, where_.ipam()) {
+    plugins_(config_.cni_path), limits_(machine_limits()), network_(config_, where_.ipam()), external_(config_) {
   limits_.oom_groups = cgroups_.has_oom_groups();
   limits_.huge_pages = cgroups_.limits_huge_pages();
   if (auto done = cgroups_.open_top(); !done)
@@ -46,6 +46,18 @@ machine::machine(embedded_config config, environment_ptr env, std::shared_ptr<io
   for (auto& path :
        {where_.run, where_.sandboxes(), where_.containers(), where_.exits(), where_.layers()})
     if (auto made = files::make_directories(path, 0700); !made) spdlog::error("runtime: {}", made.error());
+}
+
+void machine::monitor_network() {
+  if (!config_.external_network && files::names(where_.attachments()).empty()) return;
+  monitor_.emplace([this] { return config_.external_network ? external_.problem() : std::string(); },
+                   [this] { return external_.detach_orphans(); });
+}
+
+std::vector<condition> machine::conditions() {
+  auto out = probe_machine(config_);
+  if (monitor_) monitor_->report(out);
+  return out;
 }
 
 namespace {

@@ -2,12 +2,14 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/runtime/backend.hpp"
 #include "actors/runtime/embedded/cgroups.hpp"
+#include "actors/runtime/embedded/external_network.hpp"
 #include "actors/runtime/embedded/io_thread.hpp"
 #include "actors/runtime/embedded/pod_network.hpp"
 #include "actors/runtime/embedded/pump.hpp"
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/embedded.hpp"
 #include "actors/runtime/interface/layout.hpp"
+#include "actors/runtime/network_monitor.hpp"
 #include "net/cni/plugin.hpp"
 #include "net/owned/process.hpp"
 #include "policies/runtime/interface/handler.hpp"
@@ -24,7 +26,7 @@ public:
   machine(embedded_config config, environment_ptr env, std::shared_ptr<io_thread> io);
 
   recovered recover() override;
-  std::vector<condition> conditions() override { return probe_machine(config_); }
+  std::vector<condition> conditions() override;
   outcome set_pod_cidr(const std::string& cidr) override;
   result<sandbox_record> make_sandbox(sandbox_record wanted) override;
   outcome keep_ports(const sandbox_record& s) override;
@@ -44,6 +46,10 @@ public:
   void exec(const container_record& c, const std::vector<std::string>& command, std::uint32_t limit_ms,
             std::function<void(exec_result)> done) override;
   void watch(std::function<void(std::string)> ended) override;
+
+  /// Starts to check the external network and to release its leftover attachments, if there are any. Call it after
+  /// `recover`.
+  void monitor_network();
 
   [[nodiscard]] const layout& where() const noexcept { return where_; }
   [[nodiscard]] io_thread& io() noexcept { return *io_; }
@@ -109,6 +115,8 @@ private:
   pod_network network_;
   std::mutex ports_mutex_; ///< guards what follows
   std::map<std::string, std::uint32_t> ports_seen_; ///< by sandbox: packet filter that had its host ports
+  external_network external_;
+  std::optional<network_monitor> monitor_; ///< uses `external_`, so it is destroyed first
 };
 
 /// How long to wait for processes to exit after SIGKILL.

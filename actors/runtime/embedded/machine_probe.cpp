@@ -19,6 +19,7 @@ void check_programs(const embedded_config& config, std::vector<condition>& out) 
   for (auto [program, package] : {std::pair{"runc", "runc"}, {"conmon", "conmon"}, {"nft", "nftables"}})
     if (net::process::find_program(program).empty())
       out.push_back({"MissingProgram", fmt::format("{} is not installed (Debian package {})", program, package), true});
+  if (config.external_network) return;
   for (auto* plugin : {"bridge", "host-local", "portmap"})
     if (net::cni::find_plugin(config.cni_path, plugin).empty())
       out.push_back(

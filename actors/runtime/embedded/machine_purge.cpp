@@ -49,6 +49,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
   for (auto& conmon : watchers)
     if (!conmon.wait(kill_timeout)) conmon.signal(SIGKILL);
   for (auto& c : found.containers) note(remove_container(c));
+  for (auto& error : external_.detach_orphans()) left.push_back(std::move(error));
   for (auto& s : found.sandboxes) {
     note(stop_sandbox(s));
     note(remove_sandbox(s));
@@ -63,6 +64,8 @@ std::vector<std::string> machine::purge_everything(bool images) {
     note(directory.remove_self());
   }
   if (images) note(net::owned::directory(where_.images()).remove_self());
+  // A plugin whose DEL always fails is reported once, and must not prevent the next purge.
+  if (images) note(net::owned::directory(where_.attachments()).remove_self());
   return left;
 }
 

@@ -70,9 +70,10 @@ void reconcile_leases(const std::string& directory, const std::vector<sandbox_re
 /// A CNI plugin outlives the process that started it. It must not add a network after the sandbox has been removed.
 void wait_for_plugins(const layout& where) {
   const auto mark = "CNI_NETNS=" + where.sandboxes() + "/";
-  auto is_plugin = [](const std::string& arguments) {
+  const bool any_name = !files::names(where.attachments()).empty(); // An external network has its own plugins.
+  auto is_plugin = [&](const std::string& arguments) {
     const std::string_view program = arguments.c_str();
-    return program.ends_with("/bridge") || program.ends_with("/portmap");
+    return any_name || program.ends_with("/bridge") || program.ends_with("/portmap");
   };
   for (int pid : owned::find_processes(is_plugin)) {
     auto is_ours = [&] {
@@ -151,7 +152,7 @@ void machine::discard_sandbox(const std::string& id) {
   sandbox_record s;
   s.status.id = id;
   if (files::exists(network_namespace(id))) {
-    s.pod_cidr = network_.cidr();
+    if (!config_.external_network && !files::exists(where_.attachment(id))) s.pod_cidr = network_.cidr();
     // The portmap plugin finds its rules by the sandbox ID, but it looks for them only if it is given a port.
     s.status.config.ports = {{.container_port = 1, .host_port = 1}};
     if (auto done = stop_sandbox(s); !done) spdlog::warn("runtime: {}", done.error());

@@ -49,6 +49,12 @@ std::string machine::network_namespace(const std::string& sandbox) const { retur
 backend::outcome machine::set_pod_cidr(const std::string& cidr) { return network_.set_cidr(cidr); }
 
 backend::outcome machine::attach(sandbox_record& s) {
+  if (config_.external_network) {
+    auto ips = external_.attach(s, network_namespace(s.status.id));
+    if (!ips) return tl::unexpected("failed to setup network for sandbox \"" + s.status.id + "\": " + ips.error());
+    s.status.ips = std::move(*ips);
+    return {};
+  }
   if (auto ready = network_.prepare(); !ready) return ready;
   s.pod_cidr = network_.cidr();
   auto done = plugins_.add(network_.description(s.pod_cidr), ports_of(s.status.config),
@@ -165,16 +171,17 @@ backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
     return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", config.handler,
                                       program.empty() ? "known" : "installed"));
   for (auto& p : config.ports)
-    if (p.host_port != 0 && p.proto == oci::protocol::sctp)
+    if (p.host_port != 0 && p.proto == oci::protocol::sctp && !config_.external_network)
       return tl::unexpected(fmt::format(
           "failed to setup network for sandbox \"{}\": host port {}: SCTP is not supported", s.status.id, p.host_port));
   if (config.first_user != 0 && config.share_processes)
     return tl::unexpected(std::string("a pod with hostUsers: false cannot use shareProcessNamespace on this runtime"));
   auto make = [&]() -> outcome {
     if (auto done = files::make_directories(directory, 0711); !done) return done;
-    // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a range
-    // of addresses it counts as one that has to be stopped.
-    if (!config.host_network) s.pod_cidr = network_.cidr();
+    // Saved before anything is made, so that a crash leaves a sandbox that is not ready instead of a leak. With a pod
+    // CIDR or a network result, it counts as one that has to be stopped. An external network stores its result itself.
+    if (!config.host_network && config_.external_network) s.network = "{}";
+    if (!config.host_network && !config_.external_network) s.pod_cidr = network_.cidr();
     if (auto done = save(s); !done) return done;
     if (!config.log_directory.empty())
       if (auto done = files::make_directories(config.log_directory, log_mode); !done) return done;
@@ -234,6 +241,7 @@ backend::outcome machine::stop_sandbox(const sandbox_record& s) {
   if (!config.host_network) {
     auto path = network_namespace(s.status.id);
     cni::attachment to{.id = s.status.id, .netns = netlink::is_pinned(path) ? path : ""};
+    note(external_.detach(to.id, to.netns));
     if (!s.pod_cidr.empty())
       note(plugins_.remove(network_.description(s.pod_cidr), ports_of(config), to, previous_result(s)));
   }

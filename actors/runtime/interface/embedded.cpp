@@ -4,6 +4,7 @@
 #include "actors/runtime/embedded/user_map.hpp"
 #include "actors/runtime/images/images.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "actors/runtime/network_switch.hpp"
 #include "actors/runtime/pods.hpp"
 #include "actors/runtime/sessions.hpp"
 #include <caf/actor_system.hpp>
@@ -18,11 +19,19 @@ std::vector<policies::oci::runtime_handler> handlers_of_machine(const embedded_c
   return {{"", read_only, users}, {std::string(policies::oci::default_program), read_only, users}};
 }
 
+std::string external_network_problem(const embedded_config& config) { return external_network(config).problem(); }
+
 handles spawn_embedded(caf::actor_system& system, environment_ptr env, embedded_config config) {
   auto io = std::make_shared<io_thread>();
   auto workers = config.workers, pulls = config.image_pulls;
+  if (network_changed(config)) {
+    machine previous(config, env, io);
+    remove_networked_pods(previous);
+    finish_network_switch(config);
+  }
   auto m = std::make_shared<machine>(std::move(config), env, io);
   auto found = m->recover();
+  m->monitor_network();
   auto context = std::make_shared<session_context>(session_context{
       m->where(), [m](const std::string& sandbox) { return m->network_namespace(sandbox); },
       [m](const session_request& r, caf::actor_addr session) { return m->open_command(r, std::move(session)); }, io,

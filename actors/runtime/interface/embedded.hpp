@@ -20,7 +20,12 @@ struct embedded_config {
   std::uint32_t workers = 4;        ///< threads for kernel and disk work
   std::uint32_t image_pulls = 4;    ///< at the same time
   std::string cni_path = net::cni::usual_places; ///< directories with plugins, separated by colons
+  bool external_network = false; ///< Pods use the network in `cni_conf_dir` instead of the built-in bridge.
+  std::string cni_conf_dir = "/etc/cni/net.d";
 };
+
+/// Returns why the external network cannot attach pods, or an empty string. Blocks.
+[[nodiscard]] std::string external_network_problem(const embedded_config& config);
 
 /// What this machine lacks for the embedded runtime; empty if nothing. Reads the kernel's state, changes nothing.
 [[nodiscard]] std::vector<condition> probe_machine(const embedded_config& config);

@@ -14,6 +14,7 @@ constexpr int container_mask = 022;
 ///
 ///   <data_dir>/images               image store
 ///   <data_dir>/layers/<container>   writable layer: upper/, work/
+///   <data_dir>/cni/<sandbox>        attachment to an external network: request.json, result.json
 ///   <run_dir>/boot_id               the kernel that the rest of run_dir belongs to
 ///   <run_dir>/s/<sandbox>/          state.json, net, ipc, uts (pinned), shm/, resolv.conf, hostname
 ///   <run_dir>/c/<container>/        state.json, config.json, rootfs/ (overlay), attach, ctl, pid
@@ -26,6 +27,8 @@ struct layout {
   [[nodiscard]] std::string images() const { return data + "/images"; }
   [[nodiscard]] std::string layers() const { return data + "/layers"; }
   [[nodiscard]] std::string layer(const std::string& container) const { return layers() + "/" + container; }
+  [[nodiscard]] std::string attachments() const { return data + "/cni"; }
+  [[nodiscard]] std::string attachment(const std::string& sandbox) const { return attachments() + "/" + sandbox; }
   [[nodiscard]] std::string sandboxes() const { return run + "/s"; }
   [[nodiscard]] std::string sandbox(const std::string& id) const { return sandboxes() + "/" + id; }
   [[nodiscard]] std::string containers() const { return run + "/c"; }

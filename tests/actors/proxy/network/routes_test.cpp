@@ -82,6 +82,19 @@ struct routes_test : actor_fixture {
   }
 };
 
+TEST_F(routes_test, an_external_network_gets_a_plan_without_nodes_as_soon_as_services_are_listed) {
+  auto external = config();
+  external.external_network = true;
+  const auto second = own(sys.spawn(routes, dir, external, own(sys.spawn(fake_kernel, log)), watcher{}));
+  auto services = nodes;
+  services.resource = "services";
+  actors::notify(second, changed_atom::value, share(informer::update{services, true, 1, {}}));
+  run();
+  pass(20ms);
+  ASSERT_EQ(log->jobs.size(), 1u);
+  EXPECT_TRUE(told().empty());
+}
+
 TEST_F(routes_test, subscribes_each_time_the_informer_comes) {
   auto count = std::make_shared<int>(0);
   for (int i = 0; i < 2; ++i) {

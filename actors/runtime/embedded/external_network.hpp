@@ -1,0 +1,36 @@
+#pragma once
+#include "actors/runtime/backend.hpp"
+#include "actors/runtime/interface/layout.hpp"
+#include "net/cni/network.hpp"
+#include <map>
+
+namespace troupe::actors::runtime {
+
+/// Attaches pods to the network in the CNI configuration directory. All calls block.
+///
+/// Each attachment is saved in the data directory before ADD and deleted after DEL. DEL therefore gets the
+/// configuration of its ADD, even after a crash, a reboot or a change of the directory.
+class external_network {
+public:
+  explicit external_network(const embedded_config& config);
+
+  /// Returns why pods cannot be attached, or an empty string.
+  [[nodiscard]] std::string problem() const;
+  /// Returns the pod's addresses. Call `detach` after a failure too.
+  [[nodiscard]] backend::result<std::vector<std::string>> attach(const sandbox_record& sandbox,
+                                                                 const std::string& netns) const;
+  /// Succeeds if the sandbox is not attached. `netns` is empty if the namespace is gone.
+  [[nodiscard]] backend::outcome detach(const std::string& id, const std::string& netns) const;
+  /// Detaches sandboxes that no longer exist, because the host rebooted or DEL failed. Returns the errors. Only one
+  /// thread may call this.
+  [[nodiscard]] std::vector<std::string> detach_orphans();
+
+private:
+  [[nodiscard]] backend::result<net::cni::plugin_chain> load() const;
+
+  std::string conf_dir_, bin_path_;
+  layout where_;
+  std::map<std::string, int> failures_; ///< of DEL, for orphans whose ADD did not finish
+};
+
+} // namespace troupe::actors::runtime
