@@ -99,7 +99,11 @@ node_readiness check_node_readiness(caf::actor_system& system, const actors::dir
                                                                          actors::share(std::move(call)));
   if (!response) return {"the API server does not respond", true};
   const auto& reply = *response;
-  if (reply->ok() && reply->object) return readiness_from_status(reply->object->status());
+  if (reply->ok() && reply->object) {
+    // The user can install a pod network only after this command has returned.
+    if (auto hint = actors::cluster::missing_network_hint(config); !hint.empty()) return {{}, false, {std::move(hint)}};
+    return readiness_from_status(reply->object->status());
+  }
   return {reply->code == 404 ? std::string("the node is not registered") : std::string(reply->message()), true};
 }
 

@@ -192,6 +192,8 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   c.ingress_https_port = wanted.ingress_https_port;
   c.limited_swap = wanted.limited_swap;
   c.pod_manifest_path = wanted.pod_manifest_path;
+  c.cni_conf_dir = wanted.cni_conf_dir;
+  c.cni_bin_dir = wanted.cni_bin_dir;
   c.eviction_hard = wanted.eviction_hard;
   c.shutdown_grace_ms = wanted.shutdown_grace_ms;
   c.shutdown_grace_critical_ms = wanted.shutdown_grace_critical_ms;

@@ -34,7 +34,8 @@ std::string host_address() {
       continue;
     std::string_view name = i->ifa_name;
     // Networks inside this machine have their addresses before the way out has one.
-    constexpr std::string_view inner[] = {"cni", "tr-", "docker", "veth", "br-", "virbr", "podman", "lxcbr", "lxdbr"};
+    constexpr std::string_view inner[] = {"cni",   "tr-",    "docker", "veth",  "br-",
+                                          "virbr", "podman", "lxcbr",  "lxdbr", "flannel"};
     auto begins = [&](std::string_view start) { return name.starts_with(start); };
     if (std::any_of(std::begin(inner), std::end(inner), begins)) continue;
     char text[INET_ADDRSTRLEN];
@@ -101,6 +102,7 @@ std::vector<policies::network::used_network> host_networks() {
 void warn_about_overlaps(const actors::cluster::cluster_config& config) {
   // With another runtime, a CNI plugin may have created the routes to pods.
   if (!config.worker || config.runtime != actors::cluster::runtime_kind::embedded) return;
+  if (config.disables(actors::cluster::component::network)) return;
   auto used = host_networks();
   // The node itself adds the cluster DNS address to the loopback interface, where it stays during a restart.
   std::erase_if(used, [&](auto& each) { return policies::network::to_text(each.cidr) == config.dns_address + "/32"; });

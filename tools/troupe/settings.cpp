@@ -8,8 +8,10 @@
 #include "policies/kubelet/pod/sysctl.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
 #include "policies/text/formats.hpp"
+#include "policies/text/strings.hpp"
 #include "tools/options/command_line.hpp"
 #include "tools/troupe/flag_group.hpp"
+#include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -171,6 +173,19 @@ void declare_pod_flags(CLI::App& app, cluster_config& c) {
   const flag_group group(app, "Pods");
   group.add("--pod-manifest-path", "PATH", c.pod_manifest_path, "Directory or file with static pod manifests")
       ->transform([](const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); });
+  group
+      .add("--cni-conf-dir", "DIR", c.cni_conf_dir,
+           "Directory with the CNI configuration that the embedded runtime uses with --disable network")
+      ->transform([](const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); })
+      ->default_str("/etc/cni/net.d");
+  group
+      .add("--cni-bin-dir", "DIRS", c.cni_bin_dir,
+           "Directories with CNI plugins for the embedded runtime, separated by colons (default: /opt/cni/bin, "
+           "/usr/lib/cni and /usr/libexec/cni)")
+      ->check([](const std::string& list) {
+        const auto is_absolute = [](std::string_view path) { return path.starts_with('/'); };
+        return std::string(std::ranges::all_of(text::split(list, ':'), is_absolute) ? "" : "use absolute paths");
+      });
   group
       .add("--allowed-unsafe-sysctls", "LIST", c.unsafe_sysctls,
            "Unsafe sysctls that pods may set, such as kernel.msg*,net.core.somaxconn")
