@@ -180,8 +180,8 @@ void declare_pod_flags(CLI::App& app, cluster_config& c) {
       ->default_str("/etc/cni/net.d");
   group
       .add("--cni-bin-dir", "DIRS", c.cni_bin_dir,
-           "Directories with CNI plugins for the embedded runtime, separated by colons (default: /opt/cni/bin, "
-           "/usr/lib/cni and /usr/libexec/cni)")
+           "Directories with the plugins of that configuration, separated by colons")
+      ->default_str("/opt/cni/bin:/usr/lib/cni:/usr/libexec/cni")
       ->check([](const std::string& list) {
         const auto is_absolute = [](std::string_view path) { return path.starts_with('/'); };
         return std::string(std::ranges::all_of(text::split(list, ':'), is_absolute) ? "" : "use absolute paths");

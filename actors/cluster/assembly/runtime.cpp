@@ -24,8 +24,7 @@ runtime::embedded_config embedded_of(const cluster_config& c) {
   r.image_pulls = c.image_pulls_max;
   r.cluster_cidrs = {c.cluster_cidr, c.service_cidr};
   r.external_network = c.disables(component::network);
-  if (r.external_network) r.cni_path = net::cni::external_places;
-  if (!c.cni_bin_dir.empty()) r.cni_path = c.cni_bin_dir;
+  if (!c.cni_bin_dir.empty()) r.cni_bin_dir = c.cni_bin_dir;
   if (!c.cni_conf_dir.empty()) r.cni_conf_dir = c.cni_conf_dir;
   return r;
 }

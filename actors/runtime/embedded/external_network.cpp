@@ -38,7 +38,7 @@ backend::outcome save_request(const std::string& directory, const api::json::obj
 } // namespace
 
 external_network::external_network(const embedded_config& config)
-    : conf_dir_(config.cni_conf_dir), bin_path_(config.cni_path), where_(config) {}
+    : conf_dir_(config.cni_conf_dir), bin_path_(config.cni_bin_dir), where_(config) {}
 
 backend::result<cni::plugin_chain> external_network::load() const {
   auto chain = cni::load_network(conf_dir_);

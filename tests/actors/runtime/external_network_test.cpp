@@ -12,7 +12,7 @@ namespace {
 /// The plugins "a" and "b" log their calls and save their input. The file "b.ADD.sh" replaces the ADD of "b".
 struct external_network_test : testing::Test {
   std::string dir = std::filesystem::temp_directory_path() / ("external-network-" + std::to_string(::getpid()));
-  embedded_config config{.data_dir = dir + "/data", .run_dir = dir + "/run", .cni_path = dir, .cni_conf_dir = dir};
+  embedded_config config{.data_dir = dir + "/data", .run_dir = dir + "/run", .cni_conf_dir = dir, .cni_bin_dir = dir};
   sandbox_record pod;
 
   void SetUp() override {
@@ -49,7 +49,7 @@ TEST_F(external_network_test, del_reverses_add_with_the_saved_configuration_and_
   EXPECT_EQ(external_network(config).attach(pod, "/ns").value(), std::vector<std::string>{"10.0.0.2"});
   EXPECT_EQ(previous_of("a.ADD") + previous_of("b.ADD"), "a");
   write("n.conflist", "");
-  config.cni_path = "/nonexistent";
+  config.cni_bin_dir = "/nonexistent";
   for (int repeat = 0; repeat < 2; ++repeat)
     EXPECT_TRUE(external_network(config).detach("s1", "/ns"));
   EXPECT_EQ(read("calls"), "a ADD /ns\nb ADD /ns\nb DEL /ns\na DEL /ns\n");
