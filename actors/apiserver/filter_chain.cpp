@@ -74,7 +74,7 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
   switch (from) {
   case stage::authenticate: {
     auto found = authenticate(x->request, env_.config());
-    if (!found) return authenticate_externally(x, found.error());
+    if (!found) return authenticate_bootstrap_token(x, found.error());
     if (found->token) return validate_token(x, *found->token, found->who);
     c.what.who = std::move(found->who);
     [[fallthrough]];
@@ -141,6 +141,15 @@ void filter_chain::validate_token(const http_exchange_ptr& x, const token_identi
   tokens_.validate(token, [this, x, who](token_state state) {
     if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
     state == token_state::valid ? resume_as(x, who, stage::audit) : reject_credentials(x, api::unauthorized());
+  });
+}
+
+void filter_chain::authenticate_bootstrap_token(const http_exchange_ptr& x, const api::status& error) {
+  const auto token = policies::authentication::parse_bootstrap_token(bearer_token(x->request));
+  if (!token) return authenticate_externally(x, error);
+  tokens_.identify(*token, [this, x, error](token_state state, const user& who) {
+    if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
+    state == token_state::valid ? resume_as(x, who, stage::audit) : authenticate_externally(x, error);
   });
 }
 

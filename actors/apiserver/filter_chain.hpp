@@ -25,6 +25,7 @@ private:
 
   // These can wait for another actor. Each responds with an error or resumes `run`.
   void validate_token(const http_exchange_ptr& x, const token_identity& token, const user& who);
+  void authenticate_bootstrap_token(const http_exchange_ptr& x, const api::status& error);
   void authenticate_externally(const http_exchange_ptr& x, const api::status& error);
   void authorize_impersonation(const http_exchange_ptr& x, const user& sender, std::size_t granted);
   void authorize_by_webhook(const http_exchange_ptr& x, http_call&& c, const authorization::attributes& wanted);

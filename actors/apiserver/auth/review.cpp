@@ -65,14 +65,24 @@ void review_handler::review_token(const operation_ptr& op, api::json::object bod
   auto refuse = [=](std::string_view why) { conclude({{"error", why}, {"user", api::json::object{}}}); };
   // Tokens of others are for the API server alone.
   const auto own = env_.config().tokens ? env_.config().tokens->issuer() : std::string();
-  if (!found && providers_.knows_users() && (wanted.empty() || std::ranges::count(wanted, own) > 0))
-    return providers_.identify(token, [=](const tl::expected<user, std::string>& who) {
-      if (!who) return refuse(who.error());
+  if (!found) {
+    if (!wanted.empty() && std::ranges::count(wanted, own) == 0) return refuse("invalid bearer token");
+    auto accept = [=](const user& who) {
       conclude({{"authenticated", true},
-                {"user", user_document(*who)},
+                {"user", user_document(who)},
                 {"audiences", api::json::array(1, api::json::value(own))}});
+    };
+    auto ask_providers = [this, accept, refuse, text = std::string(token)] {
+      if (!providers_.knows_users()) return refuse("invalid bearer token");
+      providers_.identify(text, [=](const auto& who) { who ? accept(*who) : refuse(who.error()); });
+    };
+    const auto bootstrap = policies::authentication::parse_bootstrap_token(token);
+    if (!bootstrap) return ask_providers();
+    return tokens_.identify(*bootstrap, [=](token_state state, const user& who) {
+      if (state == token_state::unknown) return op->finish(failed(token_unknown()));
+      state == token_state::valid ? accept(who) : ask_providers();
     });
-  if (!found) return refuse("invalid bearer token");
+  }
   tokens_.validate(*found, [=, identity = *found](token_state state) {
     if (state == token_state::unknown) return op->finish(failed(token_unknown()));
     if (state == token_state::revoked)

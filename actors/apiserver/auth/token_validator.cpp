@@ -59,6 +59,21 @@ void token_validator::validate_bound_object(const token_identity& token, const o
 
 api::status token_unknown() { return api::service_unavailable("the token cannot be verified yet; retry in a moment"); }
 
+void token_validator::identify(const policies::authentication::bootstrap_token& token,
+                               const std::function<void(token_state, const user&)>& then) {
+  auto& secrets = caches_["secrets"];
+  if (!secrets) return then(token_state::unknown, {});
+  caches_.get(secrets, "kube-system", token.secret_name(), 0)
+      .then(
+          [=, this](const object_handle& secret) {
+            const auto found =
+                secret ? policies::authentication::bootstrap_user_of(token, *secret, env_.now()) : std::nullopt;
+            if (!found) return then(token_state::revoked, {});
+            then(token_state::valid, {found->name, "", found->groups, {}});
+          },
+          [=](caf::error&) { then(token_state::unknown, {}); });
+}
+
 void token_validator::validate(const token_identity& token, const on_state& then) {
   auto& accounts = caches_["serviceaccounts"];
   if (!accounts) return then(token_state::unknown);

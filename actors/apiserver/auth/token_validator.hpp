@@ -1,5 +1,6 @@
 #pragma once
 #include "actors/apiserver/cache_client.hpp"
+#include "policies/apiserver/interface/bootstrap_secret.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -14,6 +15,9 @@ public:
 
   token_validator(worker_env& env, cache_client& caches) : env_(env), caches_(caches) {}
   void validate(const token_identity& token, const on_state& then);
+  /// Checks a bootstrap token against its Secret. The user is set only if the token is valid.
+  void identify(const policies::authentication::bootstrap_token& token,
+                const std::function<void(token_state, const user&)>& then);
 
 private:
   void validate_bound_object(const token_identity& token, const on_state& then);
