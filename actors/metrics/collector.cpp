@@ -29,6 +29,33 @@ std::shared_ptr<const node_figures> parse(const std::string& text) {
   return out;
 }
 
+struct usage_reader_state {
+  static inline const char* name = "usage_reader";
+};
+
+/// Reads the usage of one node. A node can message any actor that has written to it, so the collector, which knows the
+/// usage of all nodes, must not write to kubelets itself.
+caf::behavior usage_reader(stateful<usage_reader_state>* self, const directory::directory_actor& directory,
+                           const std::string& node, const collector_config& config) {
+  tell_state(self, [node] { return json::object{{"node", node}}; });
+  return {[=](run_atom) -> caf::result<std::string> {
+    const auto promise = self->make_promise<std::string>();
+    const auto finish = [=](const auto& result) {
+      promise.deliver(result);
+      self->quit();
+    };
+    const auto fail = [=](caf::error& e) { finish(e); };
+    self->request(directory, config.find_timeout, lookup_atom::value, "kubelet/" + node)
+        .then(
+            [=](const caf::strong_actor_ptr& provider) {
+              self->request(caf::actor_cast<kubelet::kubelet_actor>(provider), config.node_timeout, stats_atom::value)
+                  .then([=](const std::string& text) { finish(text); }, fail);
+            },
+            fail);
+    return promise;
+  }};
+}
+
 } // namespace
 
 caf::result<shared<figures>> collector_state::read(const std::vector<std::string>& wanted) {
@@ -58,14 +85,11 @@ void collector_state::ask(const std::string& node, std::function<void(const node
   e.waiting.push_back(std::move(then));
   if (e.waiting.size() > 1) return;
   e.asked = now;
-  self->request(directory, config.find_timeout, lookup_atom::value, "kubelet/" + node)
-      .then(
-          [=, this](const caf::strong_actor_ptr& player) {
-            self->request(caf::actor_cast<kubelet::kubelet_actor>(player), config.node_timeout, stats_atom::value)
-                .then([=, this](const std::string& text) { arrived(node, parse(text)); },
-                      [=, this](caf::error&) { arrived(node, nullptr); });
-          },
-          [=, this](caf::error&) { arrived(node, nullptr); });
+  const auto reader = caf::actor(self->spawn(usage_reader, directory, node, config));
+  // The handler keeps the reader alive.
+  self->request(reader, 2 * (config.find_timeout + config.node_timeout), run_atom::value)
+      .then([this, node, reader](const std::string& text) { arrived(node, parse(text)); },
+            [this, node](caf::error&) { arrived(node, nullptr); });
 }
 
 void collector_state::arrived(const std::string& node, node_ptr answer) {

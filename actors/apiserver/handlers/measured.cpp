@@ -52,7 +52,10 @@ task<> resource_registry::read_metrics(operation_ptr op) {
   }
   if (selected.empty() && c.what == verb::get)
     co_return op->fail(api::not_found({"", op->type->resource.resource}, c.name));
-  if (!metrics_) co_return op->fail(api::service_unavailable("node metrics are not available yet"));
+  if (!metrics_)
+    co_return op->fail(api::service_unavailable(
+        "no host runs the metrics component; see 'troupe component list', or install metrics-server if the cluster "
+        "runs with --disable metrics"));
   const auto names = share(std::vector<std::string>(nodes.begin(), nodes.end()));
   const auto pending = env_.self()->request(metrics_, env_.config().read_timeout, read_atom::value, names);
   const auto usage = co_await pending;

@@ -64,6 +64,20 @@ TEST_F(collector_test, asks_the_nodes_that_are_wanted) {
   EXPECT_EQ(asked, 3);
 }
 
+TEST_F(collector_test, a_kubelet_never_learns_the_address_of_the_collector) {
+  caf::actor_id caller = 0;
+  const auto curious = own(caf::actor(sys.spawn([&caller](stateful<node_state>* me) -> caf::behavior {
+    return {[me, &caller](stats_atom) {
+      caller = me->current_sender()->id();
+      return std::string("{}");
+    }};
+  })));
+  actors::notify(dir, offer_atom::value, std::string("kubelet/c"), caf::actor_cast<caf::strong_actor_ptr>(curious));
+  EXPECT_TRUE(read({"c"}).contains("c"));
+  EXPECT_NE(caller, 0U);
+  EXPECT_NE(caller, subject.id());
+}
+
 TEST_F(collector_test, a_node_that_is_away_holds_nobody_up) {
   auto got = read({"a", "gone"});
   EXPECT_TRUE(got.contains("a"));
