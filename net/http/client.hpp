@@ -24,12 +24,20 @@ struct client_config {
   std::chrono::milliseconds idle_timeout{30'000};    ///< unused connections are closed
 };
 
+/// When `client::upgrade` hands the connection to its caller.
+enum class takeover : std::uint8_t {
+  after_101,
+  after_200, ///< The caller reads the body, with its transfer coding, and can pause it.
+  at_once    ///< No request is sent.
+};
+
 struct client_request {
   std::string method = "GET";
   std::string target = "/";         ///< path and query
   headers fields;
   std::shared_ptr<const std::string> body;      ///< may be null
   std::chrono::milliseconds timeout{30'000};    ///< until the whole answer is there; streams: until its head
+  takeover take_over = takeover::after_101;
 };
 
 struct client_response {

@@ -39,6 +39,7 @@ void client_session::run(std::shared_ptr<operation> what) {
   current_->session = this;
   in_body_ = false;
   const auto& request = current_->request;
+  if (current_->upgrade && request.take_over == takeover::at_once) return become_stream({});
   h1::outgoing_body framing;
   if (request.body) framing.length = request.body->size();
   else if (request.method == "POST" || request.method == "PUT" || request.method == "PATCH") framing.length = 0;
@@ -74,7 +75,7 @@ void client_session::read_head(std::string_view& bytes) {
   auto& operation = *current_;
   operation.response.status = head->status;
   operation.response.fields = std::move(head->fields);
-  if (head->status == 101) {
+  if (head->status == 101 || (head->status == 200 && operation.request.take_over == takeover::after_200)) {
     if (!operation.upgrade) return break_off(client_errc::protocol, "unexpected 101");
     const auto early = std::exchange(bytes, {});
     return become_stream(early);
