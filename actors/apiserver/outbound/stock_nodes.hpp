@@ -1,0 +1,52 @@
+#pragma once
+#include "actors/apiserver/outbound/kubelet_client.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/informer/interface.hpp"
+#include "policies/api/time.hpp"
+#include <map>
+
+namespace troupe::actors::outbound {
+
+struct stock_nodes_config {
+  std::string authority_pem; ///< The cluster's CA
+  /// Returns a client certificate for a signing request. Both are PEM.
+  std::function<tl::expected<std::string, std::string>(const std::string& request, api::duration lifetime)> sign;
+};
+
+struct stock_nodes_state {
+  static inline const char* name = "stock_nodes";
+  using self_pointer = stateful<stock_nodes_state>*;
+  explicit stock_nodes_state(self_pointer s) : self(s) {}
+  ~stock_nodes_state();
+
+  struct adapter {
+    kubelet_endpoint endpoint;
+    caf::actor handle;
+  };
+  struct tls_contexts {
+    net::tls::context verifying, insecure;
+  };
+
+  void reconcile(const std::string& node);
+  void reconcile_all();
+  /// Issues the client certificate if there is none. Returns null on failure.
+  const tls_contexts* credentials();
+
+  self_pointer self;
+  directory::directory_actor directory;
+  stock_nodes_config config;
+  api::object_table nodes;
+  shared<node_list> members; ///< Null until the membership has reported
+  std::map<std::string, adapter> adapters;
+  // These exist only once the cluster has a stock node.
+  std::shared_ptr<net::http::loop> io;
+  std::optional<tls_contexts> tls;
+};
+
+/// Runs a `stock_kubelet` for each Node that is not a Troupe node, and offers it as "kubelet/<node>".
+caf::behavior stock_nodes(stock_nodes_state::self_pointer self, const directory::directory_actor& directory,
+                          stock_nodes_config config);
+
+} // namespace troupe::actors::outbound
