@@ -44,7 +44,8 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 // Storage
 [[nodiscard]] binding claim_protection();
 [[nodiscard]] binding volume_protection();
-[[nodiscard]] binding persistent_volumes();
+[[nodiscard]] binding persistent_volumes(bool local_storage);
+[[nodiscard]] binding local_class(bool local_storage);
 [[nodiscard]] binding ephemeral_volumes();
 [[nodiscard]] binding volume_attachments();
 // Devices

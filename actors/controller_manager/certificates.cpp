@@ -12,7 +12,7 @@ controllers::certificate_maker certificates_of(certificates::credential authorit
     auto facts = certificates::inspect_signing_request(request);
     if (!facts) return tl::make_unexpected(facts.error().message);
     return controllers::certificate_wish{std::move(facts->common_name), std::move(facts->organizations),
-                                         std::move(facts->dns_names),   facts->ip_addresses,
+                                         std::move(facts->dns_names),   std::move(facts->ip_addresses),
                                          facts->email_addresses,        facts->uris};
   };
   out.sign = [authority = std::move(authority), env](const std::string& request,

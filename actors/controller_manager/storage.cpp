@@ -5,6 +5,7 @@
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/volume/ephemeral_claims.hpp"
+#include "policies/controller_manager/volume/local_class.hpp"
 #include "policies/controller_manager/volume/persistent_volume.hpp"
 #include "policies/controller_manager/volume/storage_protection.hpp"
 #include "policies/controller_manager/volume/volume_attachment.hpp"
@@ -120,7 +121,18 @@ binding volume_protection() {
 }
 
 /// Its keys are those of claims, and of volumes, which have no namespace.
-binding persistent_volumes() {
+binding local_class(bool local_storage) {
+  return {.name = "local-storage-class",
+          .types = {volumes::classes_type},
+          .keys = [](const api::group_resource&, const informer::change& c, const tables&,
+                     const enqueue& add) { own_key(c, add); },
+          .plan =
+              [local_storage](const tables& view, const api::object_key& key, api::time_point) {
+                return controllers::plan_local_class(view.of(volumes::classes_type), key, local_storage);
+              }};
+}
+
+binding persistent_volumes(bool local_storage) {
   return {.name = "persistentvolume",
           .types = {volumes::claims_type, volumes::volumes_type, volumes::classes_type, nodes},
           .keys =
@@ -131,9 +143,9 @@ binding persistent_volumes() {
                 enqueue_waiting_claims(view, (c.after ? c.after : c.before)->name(), add);
               },
           .plan =
-              [](const tables& view, const api::object_key& key, api::time_point now) {
+              [local_storage](const tables& view, const api::object_key& key, api::time_point now) {
                 controllers::storage_view v{view.of(volumes::claims_type), view.of(volumes::volumes_type),
-                                            view.of(volumes::classes_type), view.of(nodes)};
+                                            view.of(volumes::classes_type), view.of(nodes), local_storage};
                 return key.ns.empty() ? controllers::plan_persistent_volume(v, key)
                                       : controllers::plan_persistent_claim(v, key, now);
               }};

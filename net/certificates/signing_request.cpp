@@ -1,5 +1,7 @@
 #include "net/certificates/signing_request.hpp"
 #include "net/certificates/openssl.hpp"
+#include "policies/text/ip.hpp"
+#include <algorithm>
 
 namespace troupe::net::certificates {
 
@@ -66,9 +68,14 @@ result<request_facts> inspect_signing_request(std::string_view pem) {
   out.organizations = tls::organizations_of(subject);
   const auto names = alternative_names(request.get());
   out.dns_names = tls::names_of_type(names, GEN_DNS);
+  for (const auto& bytes : tls::names_of_type(names, GEN_IPADD)) {
+    text::ip_address address{.v6 = bytes.size() != 4};
+    if (bytes.size() != address.size()) return failure(error{errc::malformed, "an IP address has an invalid length"});
+    std::ranges::copy(bytes, address.bytes.begin());
+    out.ip_addresses.push_back(address.to_string());
+  }
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const auto* name = sk_GENERAL_NAME_value(names.get(), i);
-    out.ip_addresses += name->type == GEN_IPADD;
     out.email_addresses += name->type == GEN_EMAIL;
     out.uris += name->type == GEN_URI;
   }

@@ -16,8 +16,8 @@ namespace troupe::net::certificates {
 /// What a request asks for besides.
 struct request_facts {
   std::string common_name;
-  std::vector<std::string> organizations, dns_names;
-  std::size_t ip_addresses = 0, email_addresses = 0, uris = 0;
+  std::vector<std::string> organizations, dns_names, ip_addresses;
+  std::size_t email_addresses = 0, uris = 0;
 };
 [[nodiscard]] result<request_facts> inspect_signing_request(std::string_view pem);
 

@@ -95,7 +95,7 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
   out.push_back(create(who, priority_classes, priority_class("system-cluster-critical", 2000000000,
     "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.")));
   out.push_back(create(who, service_ranges, service_range(c)));
-  out.push_back(create(who, storage_classes, local_class()));
+  if (!c.disables(component::local_storage)) out.push_back(create(who, storage_classes, local_class()));
   out.push_back(create(who, ingress_classes, policies::ingress::own_class(true)));
   out.push_back(create(who, services, kubernetes_service(c)));
   out.push_back(create(who, services, dns_service(c)));

@@ -2,6 +2,7 @@
 #include "actors/apiserver/node_api/excerpts.hpp"
 #include "actors/apiserver/node_api/references.hpp"
 #include "actors/apiserver/outbound/outbound.hpp"
+#include "actors/apiserver/outbound/stock_nodes.hpp"
 #include "actors/apiserver/types/types.hpp"
 #include "actors/apiserver/watch_cache/state.hpp"
 #include "actors/cluster/assembly/access_defaults.hpp"
@@ -12,6 +13,7 @@
 #include "actors/cluster/assembly/role_label.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/controller_manager/bindings.hpp"
+#include "actors/controller_manager/stock_nodes.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
@@ -21,6 +23,7 @@
 #include "actors/store/member/store.hpp"
 #include "actors/store/shards/mover.hpp"
 #include "actors/store/shards/shards.hpp"
+#include "policies/text/strings.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <fmt/format.h>
@@ -140,6 +143,22 @@ void add_signers(std::vector<child_spec>& out, const server_parts& p) {
   if (p.certificates.sign) add([maker = p.certificates] { return controller::signing_requests(maker); });
 }
 
+/// Adds the approval of the certificates of stock kubelets, and the API server's connections to them.
+void add_stock_nodes(std::vector<child_spec>& out, const cluster_config& config, const server_parts& p) {
+  if (!p.certificates.sign) return;
+  policies::controllers::reserved_names reserved{config.service_cidr, {}};
+  const auto tls_sans = config.options.tls_sans.value_or("");
+  for (const auto name : text::split(tls_sans, ','))
+    reserved.names.emplace_back(text::trim(name));
+  out.push_back(controller_child(
+      p.env, p.directory, [maker = p.certificates, reserved] { return controller::node_approval(maker, reserved); }));
+  const auto sign = [maker = p.certificates](const std::string& request, api::duration lifetime) {
+    return maker.sign(request, {"digitalSignature", "clientAuth"}, lifetime);
+  };
+  out.push_back(
+      child_of("stock_nodes", outbound::stock_nodes, p.directory, outbound::stock_nodes_config{p.authority_pem, sign}));
+}
+
 void add_api_server(std::vector<child_spec>& out, const cluster_config& config, const server_parts& p,
                     const std::function<void()>& ready) {
   add_caches(out, config, p);
@@ -156,6 +175,7 @@ void add_api_server(std::vector<child_spec>& out, const cluster_config& config, 
   if (config.worker)
     out.push_back(child_of("role_label", role_label, p.directory, role_label_config{.node = config.node_name}));
   add_signers(out, p);
+  add_stock_nodes(out, config, p);
 }
 
 policies::cluster::node_record record_of(const cluster_config& c) {

@@ -5,6 +5,7 @@
 #include "actors/controller_manager/autoscaler.hpp"
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/controller_manager/garbage.hpp"
+#include "actors/controller_manager/stock_nodes.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/election/election.hpp"
 #include "actors/proxy/ingress/status.hpp"
@@ -51,7 +52,6 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
                     controller::cron_job,
                     controller::claim_protection,
                     controller::volume_protection,
-                    controller::persistent_volumes,
                     controller::ephemeral_volumes,
                     controller::volume_attachments,
                     controller::node_ttl,
@@ -70,6 +70,10 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
   add([pem = parts.authority_pem] { return controller::root_certificate(pem); });
+  add([pem = parts.authority_pem] { return controller::cluster_info(pem); });
+  add([cidr = config.cluster_cidr] { return controller::pod_cidrs(cidr); });
+  for (auto make : {controller::persistent_volumes, controller::local_class})
+    add([make, enabled = !config.disables(component::local_storage)] { return make(enabled); });
   out.push_back({.name = "api_endpoints", .make = [directory, config](caf::event_based_actor* parent) {
                    api_endpoints_config c{.node_id = config.node_id, .service = kubernetes_service(config)};
                    return caf::actor(parent->spawn(api_endpoints, directory, std::move(c)));

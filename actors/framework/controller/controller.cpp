@@ -42,6 +42,13 @@ void controller_state::types_changed(const policies::schema::registry& types) {
   pump();
 }
 
+void controller_state::members_changed(const node_list& members) {
+  if (!what.member_keys) return;
+  view.members = members;
+  what.member_keys(view, [this](const api::object_key& key) { queue.add(key); });
+  pump();
+}
+
 void controller_state::changed(const informer::update& u) {
   if (std::ranges::find(what.types, u.type) == what.types.end()) return; // The type was deleted.
   auto& table = view.of(u.type);
@@ -161,10 +168,12 @@ caf::behavior controller(controller_state::self_pointer self, binding what, envi
     s.types_changed(*s.env->types());
     needs.subscribe(types::types_role);
   }
+  if (s.what.member_keys) needs.subscribe("membership");
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [=](changed_atom, const types::type_set& now) { self->state.types_changed(*now.types); },
+      [=](nodes_atom, const shared<node_list>& members) { self->state.members_changed(*members); },
       [=](tick_atom) {
         self->state.armed.reset();
         self->state.pump();

@@ -3,6 +3,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/events/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "actors/framework/metrics/queue_meter.hpp"
@@ -29,6 +30,7 @@ public:
 
   /// What `binding::more_types` has named.
   std::vector<api::group_resource> more;
+  node_list members; ///< Empty unless the binding has `member_keys`
 
 private:
   std::map<api::group_resource, api::object_table> all_;
@@ -46,6 +48,8 @@ struct binding {
   std::function<std::vector<api::group_resource>(const policies::schema::registry&)> more_types = nullptr;
   std::size_t in_work_max = 16;           ///< keys worked on at a time
   api::group_resource keys_of{};          ///< type whose keys they are; unnamed: the first of `types`
+  /// If set, the controller also follows the node records. It names the keys that a change of them concerns.
+  std::function<void(const tables&, const enqueue&)> member_keys = nullptr;
   [[nodiscard]] const api::group_resource& key_type() const { return keys_of.resource.empty() ? types[0] : keys_of; }
 };
 
@@ -85,12 +89,15 @@ struct controller_state {
   // controller.cpp
   void changed(const informer::update& u);
   void types_changed(const policies::schema::registry& types);
+  void members_changed(const node_list& members);
   void follow(const api::group_resource& type);
   void add_keys(const api::group_resource& type, const informer::change& c);
   void pump();
   void arm_timer();
   void begin(const api::object_key& key);
-  [[nodiscard]] bool synced() const noexcept { return types_known && seen.size() == what.types.size(); }
+  [[nodiscard]] bool synced() const noexcept {
+    return types_known && seen.size() == what.types.size() && !(what.member_keys && view.members.empty());
+  }
 
   // steps.cpp
   void run_next_batch(const api::object_key& key);

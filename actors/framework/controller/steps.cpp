@@ -90,6 +90,7 @@ apiserver::call_ptr call_of(const policies::schema::registry& types, const contr
     }
   }
   switch (s.what) {
+    case controllers::action::confirm_allowed:
     case controllers::action::create: return apiserver::create(who, path, s.body);
     case controllers::action::update: return apiserver::update(who, path, s.body, s.subresource);
     case controllers::action::remove: return apiserver::remove(who, path, s.key, delete_options(s));
@@ -115,7 +116,8 @@ std::string intent_of(const controllers::plan& p) {
   if (p.batches.empty()) return "record events";
   constexpr std::string_view verbs[] = {
       "create",        "update",        "delete",              "delete all",
-      "create volume", "delete volume", "confirm deletion of", "confirm deletion of all"};
+      "create volume", "delete volume", "confirm deletion of", "confirm deletion of all",
+      "create"};
   constexpr std::size_t batches_told = 3;
   std::string out;
   for (std::size_t i = 0; i < std::min(p.batches.size(), batches_told); ++i) {
@@ -132,6 +134,8 @@ bool is_success(const controllers::step& s, const apiserver::reply& r) {
   if (s.what == controllers::action::confirm_gone)
     return r.ok() ? r.object && !s.uid.empty() && r.object->uid() != s.uid : r.code == 404;
   if (s.what == controllers::action::confirm_empty) return r.ok() && r.items.empty();
+  if (s.what == controllers::action::confirm_allowed)
+    return r.ok() && r.object && api::bool_at(r.object->status(), {"allowed"});
   if (r.ok()) return true;
   if (s.what == controllers::action::create) return s.exists_is_success && r.reason() == "AlreadyExists";
   if (s.what == controllers::action::remove)
@@ -208,9 +212,12 @@ void controller_state::note(const api::object_key& key, const controllers::step&
 }
 
 void controller_state::step_done(const api::object_key& key, const controllers::step& s, const apiserver::reply& r) {
-  if (!is_success(s, r))
-    return step_failed(key, s, r.ok() ? s.type.text() + " still exist" : std::string(r.message()));
-  if (s.what == controllers::action::confirm_gone) return batch_done(key);
+  const bool review = s.what == controllers::action::confirm_allowed;
+  if (!is_success(s, r)) {
+    if (!r.ok()) return step_failed(key, s, std::string(r.message()));
+    return step_failed(key, s, review ? "access is not allowed" : s.type.text() + " still exist");
+  }
+  if (review || s.what == controllers::action::confirm_gone) return batch_done(key);
   auto& j = jobs.at(key);
   std::string_view object_name = s.key.name;
   if (r.ok() && r.object && r.object->kind() != "Status") {

@@ -58,6 +58,8 @@ json::array controller_manager() {
           rule({"sign"}, {"certificates.k8s.io"}, {"signers"},
                {"kubernetes.io/kube-apiserver-client", "kubernetes.io/kube-apiserver-client-kubelet",
                 "kubernetes.io/kubelet-serving", "kubernetes.io/legacy-unknown"}),
+          rule({"approve"}, {"certificates.k8s.io"}, {"signers"},
+               {"kubernetes.io/kube-apiserver-client-kubelet", "kubernetes.io/kubelet-serving"}),
           rule({"create"}, {"flowcontrol.apiserver.k8s.io"}, {"flowschemas", "prioritylevelconfigurations"}),
           // It fills aggregated roles, whatever they gather.
           rule({"escalate"}, {"rbac.authorization.k8s.io"}, {"clusterroles"})};

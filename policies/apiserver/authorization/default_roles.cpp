@@ -28,6 +28,34 @@ json::object complete(json::object object) {
   return object;
 }
 
+/// What kubeadm adds so that a kubelet can join with a bootstrap token, and the approval of its serving certificate.
+json::array stock_kubelet_objects() {
+  auto out = json::parse(R"([
+    {"kind": "Role", "metadata": {"name": "troupe:cluster-info", "namespace": "kube-public"},
+     "rules": [{"verbs": ["get"], "apiGroups": [""], "resources": ["configmaps"], "resourceNames": ["cluster-info"]}]},
+    {"kind": "RoleBinding", "metadata": {"name": "troupe:cluster-info", "namespace": "kube-public"},
+     "roleRef": {"kind": "Role", "name": "troupe:cluster-info"},
+     "subjects": [{"kind": "User", "name": "system:anonymous"}]},
+    {"kind": "ClusterRole", "metadata": {"name": "troupe:selfnodeserver"},
+     "rules": [{"verbs": ["create"], "apiGroups": ["certificates.k8s.io"],
+                "resources": ["certificatesigningrequests/selfnodeserver"]}]}])")
+                 .as_array();
+  const auto bind = [&](std::string_view name, std::string_view role, std::string_view kind, std::string_view subject) {
+    out.push_back(json::object{{"kind", "ClusterRoleBinding"},
+                               {"metadata", json::object{{"name", name}}},
+                               {"roleRef", json::object{{"kind", "ClusterRole"}, {"name", role}}},
+                               {"subjects", json::array(1, json::object{{"kind", kind}, {"name", subject}})}});
+  };
+  const std::string requests = "system:certificates.k8s.io:certificatesigningrequests:";
+  constexpr std::string_view joining = "system:bootstrappers:kubeadm:default-node-token";
+  bind("troupe:kubelet-bootstrap", "system:node-bootstrapper", "Group", joining);
+  bind("troupe:node-autoapprove-bootstrap", requests + "nodeclient", "Group", joining);
+  bind("troupe:node-autoapprove-certificate-rotation", requests + "selfnodeclient", "Group", "system:nodes");
+  bind("troupe:node-autoapprove-serving", "troupe:selfnodeserver", "Group", "system:nodes");
+  bind("troupe:kubelet-api-admin", "system:kubelet-api-admin", "User", "kube-apiserver-kubelet-client");
+  return out;
+}
+
 bool is_binding(const json::object& object) { return api::string_at(object, {"kind"}).ends_with("Binding"); }
 
 } // namespace
@@ -38,6 +66,7 @@ std::vector<json::object> default_objects() {
   std::vector<json::object> out;
   auto all = json::parse(text);
   for (auto& object : all.as_array()) out.push_back(complete(std::move(object.get_object())));
+  for (auto& object : stock_kubelet_objects()) out.push_back(complete(std::move(object.get_object())));
   std::ranges::stable_sort(out, {}, [](auto& o) {
     return is_binding(o) ? 1 + (api::string_at(o, {"metadata", "name"}) == last_binding) : 0;
   });

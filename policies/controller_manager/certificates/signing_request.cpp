@@ -17,8 +17,7 @@ using usage_set = std::set<std::string, std::less<>>;
 constexpr api::duration longest_life = std::chrono::hours(24 * 365);
 constexpr api::duration decided_stays = std::chrono::hours(1), undecided_stays = std::chrono::hours(24);
 constexpr std::string_view apiserver_client = "kubernetes.io/kube-apiserver-client",
-                           kubelet_client = "kubernetes.io/kube-apiserver-client-kubelet",
-                           kubelet_serving = "kubernetes.io/kubelet-serving", any_use = "kubernetes.io/legacy-unknown";
+                           any_use = "kubernetes.io/legacy-unknown";
 
 usage_set usages_of(request_view request) {
   usage_set out;
@@ -49,10 +48,10 @@ std::string client_objection(const usage_set& usages) {
 std::string kubelet_objection(bool serving, const certificate_wish& wish, const usage_set& usages) {
   std::string_view purpose = serving ? "server auth" : "client auth";
   if (wish.organizations != std::vector<std::string>{"system:nodes"}) return "subject organization is not system:nodes";
-  if (serving && wish.dns_names.empty() && wish.ip_addresses == 0) return "DNS or IP subjectAltName is required";
+  if (serving && wish.dns_names.empty() && wish.ip_addresses.empty()) return "DNS or IP subjectAltName is required";
   if (!serving && !wish.dns_names.empty()) return "DNS subjectAltNames are not allowed";
   if (wish.email_addresses > 0) return "Email subjectAltNames are not allowed";
-  if (!serving && wish.ip_addresses > 0) return "IP subjectAltNames are not allowed";
+  if (!serving && !wish.ip_addresses.empty()) return "IP subjectAltNames are not allowed";
   if (wish.uris > 0) return "URI subjectAltNames are not allowed";
   if (!wish.common_name.starts_with("system:node:")) return "subject common name does not begin with system:node:";
   if (serves_only(usages, purpose)) return {};
@@ -64,7 +63,7 @@ std::string kubelet_objection(bool serving, const certificate_wish& wish, const 
 std::string objection(std::string_view signer, const certificate_wish& wish, const usage_set& usages) {
   if (is_of_cluster(wish)) return "certificates for the cluster's own node names are issued only when a node joins";
   if (signer == apiserver_client) return client_objection(usages);
-  return signer == any_use ? std::string() : kubelet_objection(signer == kubelet_serving, wish, usages);
+  return signer == any_use ? std::string() : kubelet_objection(signer == kubelet_serving_signer, wish, usages);
 }
 
 /// Kubernetes' names of usages in those of X.509; what is for authorities is not given.
@@ -146,6 +145,10 @@ api::time_point end_of_request(request_view request, const certificate_maker& ma
 
 } // namespace
 
+std::string signer_objection(const api::object& request, const certificate_wish& wish) {
+  return objection(request_view(request).spec().signer_name(), wish, usages_of(request));
+}
+
 plan plan_signing_request(const api::object_table& requests, const certificate_maker& maker, const api::object_key& key,
                           api::time_point now) {
   plan out;
@@ -159,7 +162,8 @@ plan plan_signing_request(const api::object_table& requests, const certificate_m
     return out;
   }
   auto signer = request_view(*request).spec().signer_name();
-  bool ours = signer == apiserver_client || signer == kubelet_client || signer == kubelet_serving || signer == any_use;
+  bool ours = signer == apiserver_client || signer == kubelet_client_signer || signer == kubelet_serving_signer ||
+              signer == any_use;
   if (!ours || !has_condition(*request, "Approved") || has_condition(*request, "Denied") ||
       has_condition(*request, "Failed") || !request_view(*request).status().certificate().empty())
     return out;

@@ -9,12 +9,14 @@
 namespace troupe::policies::controllers {
 
 inline const api::group_resource signing_requests_type{"certificates.k8s.io", "certificatesigningrequests"};
+inline constexpr std::string_view kubelet_client_signer = "kubernetes.io/kube-apiserver-client-kubelet";
+inline constexpr std::string_view kubelet_serving_signer = "kubernetes.io/kubelet-serving";
 
 /// What the request inside asks for.
 struct certificate_wish {
   std::string common_name;
-  std::vector<std::string> organizations, dns_names;
-  std::size_t ip_addresses = 0, email_addresses = 0, uris = 0;
+  std::vector<std::string> organizations, dns_names, ip_addresses{};
+  std::size_t email_addresses = 0, uris = 0;
 };
 
 /// What a certificate may be used for, in the words of X.509: "digitalSignature,keyEncipherment" and "clientAuth".
@@ -31,6 +33,9 @@ struct certificate_maker {
   /// When a certificate ends; empty if it cannot be read.
   std::function<std::optional<api::time_point>(const std::string& certificate)> end_of;
 };
+
+/// Returns why the request's signer would not issue this certificate, or an empty string.
+[[nodiscard]] std::string signer_objection(const api::object& request, const certificate_wish& wish);
 
 /// Signs an approved CertificateSigningRequest if it is for one of Kubernetes' own signers and asks for nothing that
 /// the signer does not give, and says Failed otherwise. Requests go an hour after they were decided, a day after they

@@ -8,6 +8,7 @@ namespace troupe::policies::controllers {
 
 struct storage_view {
   const api::object_table &claims, &volumes, &classes, &nodes;
+  bool local_storage = true; ///< If false, no new volumes are provisioned on nodes.
 };
 
 /// What is to be done for a claim: finds or makes its volume, binds both, and says how it stands. Events:

@@ -269,6 +269,7 @@ void provision(plan& out, const storage_view& view, const api::object_ptr& claim
   auto refuse = [&](std::string_view why) {
     fail(fmt::format("failed to provision volume with StorageClass \"{}\": {}", class_name, why));
   };
+  if (!view.local_storage) return refuse("the cluster runs with --disable local-storage; use another StorageClass");
   if (auto why = unfit_for_directory(*claim); !why.empty()) return refuse(why);
   std::string chosen(volumes::annotation(*claim, volumes::selected_node));
   if (chosen.empty()) return refuse("no node was specified; the class needs volumeBindingMode WaitForFirstConsumer");

@@ -126,6 +126,7 @@ bool world::run(const step& s, std::string& error) {
       break;
     case action::make_volume:
     case action::remove_volume: ok = ask_node(s, error); break;
+    case action::confirm_allowed: break;
     case action::confirm_empty:
       ok = tables_[s.type].empty();
       if (!ok) error = "it is there";
@@ -157,7 +158,8 @@ void world::run(const plan& p) {
 
 std::string steps_of(const plan& p) {
   constexpr std::string_view words[] = {"create",      "update",        "remove",      "remove all",
-                                        "make volume", "remove volume", "confirm gone", "confirm empty"};
+                                        "make volume", "remove volume", "confirm gone", "confirm empty",
+                                        "confirm allowed"};
   std::string out;
   for (auto& b : p.batches) {
     if (!out.empty()) out += "; ";

@@ -1,0 +1,13 @@
+#pragma once
+#include "actors/framework/controller/controller.hpp"
+#include "policies/controller_manager/certificates/node_approval.hpp"
+
+/// The controllers that let a stock kubelet join.
+namespace troupe::actors::controller {
+
+/// `authority` is the cluster's CA as PEM.
+[[nodiscard]] binding cluster_info(std::string authority);
+[[nodiscard]] binding node_approval(controllers::certificate_maker maker, controllers::reserved_names reserved);
+[[nodiscard]] binding pod_cidrs(std::string cluster_cidr);
+
+} // namespace troupe::actors::controller

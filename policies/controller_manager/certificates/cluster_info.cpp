@@ -1,0 +1,77 @@
+#include "policies/controller_manager/certificates/cluster_info.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/apiserver/interface/bootstrap_secret.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
+#include "policies/text/base64.hpp"
+#include "policies/text/ip.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <openssl/hmac.h>
+#include <stdexcept>
+
+namespace troupe::policies::controllers {
+
+namespace {
+
+constexpr std::string_view signature_prefix = "jws-kubeconfig-";
+/// The server in the last generated kubeconfig. It shows whether the kubeconfig has been edited since.
+constexpr std::string_view generated_server = "troupe.dev/generated-server";
+
+std::string discovery_kubeconfig(std::string_view server, std::string_view authority) {
+  return fmt::format("apiVersion: v1\nkind: Config\nclusters:\n- name: \"\"\n  cluster:\n"
+                     "    certificate-authority-data: {}\n    server: {}\n",
+                     text::encode_base64(authority), server);
+}
+
+std::string oldest_api_server(std::span<const cluster::node_record> members) {
+  const auto found = std::ranges::find_if(members, [](const auto& m) { return m.has(cluster::component::apiserver); });
+  return found == members.end() ? "" : "https://" + text::join_host_port(found->address, found->api_port);
+}
+
+/// A JWS with detached content (RFC 7515, appendix F). kubeadm compares the text, so the header must be exactly this.
+std::string detached_signature(std::string_view content, const authentication::bootstrap_token& token) {
+  const auto header = text::encode_base64url(json::serialize(json::object{{"alg", "HS256"}, {"kid", token.id}}));
+  const auto input = header + "." + text::encode_base64url(content);
+  unsigned char mac[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  if (!HMAC(EVP_sha256(), token.secret.data(), static_cast<int>(token.secret.size()),
+            reinterpret_cast<const unsigned char*>(input.data()), input.size(), mac, &size))
+    throw std::runtime_error("HMAC-SHA256 failed");
+  return header + ".." + text::encode_base64url({reinterpret_cast<const char*>(mac), size});
+}
+
+} // namespace
+
+plan plan_cluster_info(const cluster_info_view& view, api::time_point now) {
+  plan out;
+  const auto current = view.config_maps.find(cluster_info_key);
+  json::object body = current ? editable(*current) : json::object{{"apiVersion", "v1"}, {"kind", "ConfigMap"}};
+  edit_metadata(body).set_name(cluster_info_key.name).set_namespace(cluster_info_key.ns);
+
+  const auto before = current ? corev1::config_map(*current).data() : api::string_map();
+  std::string kubeconfig(before["kubeconfig"]);
+  const bool edited = current && !kubeconfig.empty() &&
+                      kubeconfig != discovery_kubeconfig(annotation_of(*current, generated_server), view.authority);
+  if (!edited) {
+    const auto server = oldest_api_server(view.members);
+    if (server.empty()) return out;
+    kubeconfig = discovery_kubeconfig(server, view.authority);
+    edit_metadata(body).set_in_annotations(generated_server, server);
+  }
+
+  json::object data;
+  for (const auto [key, value] : before)
+    if (!key.starts_with(signature_prefix)) data[key] = value;
+  data["kubeconfig"] = kubeconfig;
+  // The token cleaner deletes a Secret when it expires, which removes its signature.
+  for (const auto& secret : view.secrets.in_namespace("kube-system"))
+    if (const auto token = authentication::token_in(*secret, "signing", now))
+      data[std::string(signature_prefix) + token->id] = detached_signature(kubeconfig, *token);
+  if (data == before.document()) return out;
+  body["data"] = std::move(data);
+  const api::group_resource type{"", "configmaps"};
+  out.then(current ? update(type, std::move(body)) : create(type, std::move(body)));
+  return out;
+}
+
+} // namespace troupe::policies::controllers
