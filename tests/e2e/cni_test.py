@@ -139,7 +139,7 @@ def test_failures_leak_no_addresses(c):
         fleet = Fleet(c, hosts, "embedded")
         # This plugin runs after the bridge has leased an address, and does what the file "step" says.
         plugin, step = pathlib.Path(host.folder, "scripted"), pathlib.Path(host.folder, "step")
-        plugin.write_text(f'#!/bin/sh\n[ $CNI_COMMAND = DEL ] || . {step}\nexec {PLUGINS}/tuning\n')
+        plugin.write_text(f"#!/bin/sh\n[ $CNI_COMMAND = DEL ] || . {step}\nexec {PLUGINS}/tuning\n")
         plugin.chmod(0o755)
         step.write_text("""echo '{"code": 11, "msg": "out of order"}'; exit 1""")
 
