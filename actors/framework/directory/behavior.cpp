@@ -62,6 +62,15 @@ caf::result<caf::strong_actor_ptr> directory_state::lookup(const std::string& ro
   return promise;
 }
 
+provider_list directory_state::list(const std::string& prefix) const {
+  provider_list out;
+  for (auto at = roles.lower_bound(prefix); at != roles.end() && at->first.starts_with(prefix); ++at) {
+    if (at->second.own) out.items.push_back({at->first, 0, at->second.own});
+    for (const auto& [node, handle] : at->second.others) out.items.push_back({at->first, node, handle});
+  }
+  return out;
+}
+
 void directory_state::watch(const std::string& role, const caf::actor& subscriber) {
   auto& e = roles[role];
   if (std::ranges::find(e.subscribers, subscriber) == e.subscribers.end()) e.subscribers.push_back(subscriber);
@@ -171,6 +180,7 @@ directory_shell::behavior_type directory(directory_state::self_pointer self) {
     [=](make_atom, const std::string& prefix, const caf::actor& maker) { self->state.make(prefix, maker); },
     [=](remove_atom, std::uint64_t node) { self->state.node_gone(node); },
     [=](watch_atom, const caf::actor& subscriber) { self->state.watch_own(subscriber); },
+    [=](list_atom, const std::string& prefix) { return self->state.list(prefix); },
     [=](lookup_atom, const std::string& role) { return self->state.lookup(role); },
     [=](watch_atom, const std::string& role, const caf::actor& subscriber) { self->state.watch(role, subscriber); },
     [=](cancel_atom, const std::string& role, std::uint64_t ticket) { self->state.give_up(role, ticket); },

@@ -8,8 +8,19 @@
 
 namespace troupe::actors::directory {
 
+struct provider {
+  std::string role;
+  std::uint64_t node = 0; ///< 0 for this process
+  caf::strong_actor_ptr handle;
+};
+struct provider_list {
+  std::vector<provider> items;
+};
+/// Lists all providers, chosen or not, of the roles that start with a prefix.
+using listing_actor = caf::typed_actor<caf::replies_to<list_atom, std::string>::with<provider_list>>;
+
 /// With what only actors of this process send.
-using directory_shell = directory_actor::extend<
+using directory_shell = directory_actor::extend_with<listing_actor>::extend<
     /// Ends the subscription of an actor to a role.
     caf::reacts_to<cancel_atom, std::string, caf::actor>>;
 
@@ -22,6 +33,7 @@ struct directory_state {
   void offer_of(std::uint64_t node, const std::string& role, const caf::strong_actor_ptr& player);
   void node_gone(std::uint64_t node);
   caf::result<caf::strong_actor_ptr> lookup(const std::string& role);
+  [[nodiscard]] provider_list list(const std::string& prefix) const;
   void watch(const std::string& role, const caf::actor& subscriber);
   void unwatch(const std::string& role, const caf::actor& subscriber);
   void watch_own(const caf::actor& subscriber);
@@ -63,3 +75,5 @@ struct directory_state {
 directory_shell::behavior_type directory(directory_state::self_pointer self);
 
 } // namespace troupe::actors::directory
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::actors::directory::provider_list)
