@@ -13,7 +13,24 @@ namespace troupe::actors::cluster {
 
 namespace {
 
+using policies::cluster::component;
 using policies::cluster::node_record;
+
+/// Returns the stored record with what the node reports about itself. The components are the cluster's decision.
+node_record announced(node_record record, const node_record& self) {
+  const auto disabled = self.placed ? self.placed->disabled : policies::cluster::component_set{};
+  if (!record.placed) record.placed = policies::cluster::placement{record.components(), disabled};
+  if (std::exchange(record.placed->disabled, disabled) != disabled) ++record.placed->generation;
+  record.address = self.address;
+  record.link_port = self.link_port;
+  // After the API server is assigned, the process must restart before it listens.
+  record.api_port =
+      record.has(component::apiserver) && self.has(component::apiserver) ? self.api_port : std::uint16_t{0};
+  record.version = self.version;
+  record.etcd_url = self.etcd_url;
+  record.encryption = self.encryption;
+  return record;
+}
 
 } // namespace
 
@@ -59,6 +76,7 @@ void membership_state::follow(store::mvcc::revision after) {
   request.keys = store::mvcc::key_range::prefix(std::string(policies::cluster::node_records_prefix));
   request.from = after + 1;
   auto asked = watch;
+  watched = store;
   self->request(store, config.timeout, watch_atom::value, share(std::move(request)),
                 caf::actor_cast<store::subscriber_actor>(self))
       .then([](store::mvcc::revision) {},
@@ -82,19 +100,13 @@ void membership_state::announce(const store::mvcc::range_response& found) {
   auto at = std::find_if(found.kvs.begin(), found.kvs.end(), [&](auto& kv) { return kv->key == key; });
   if (at == found.kvs.end()) {
     if (!config.founder) return; // Removed for good, or not yet here.
-    auto record = config.self;
+    auto record = announced(config.self, config.self);
     record.joined = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
     return write(record, 0);
   }
   auto record = policies::cluster::decode_node_record(*(*at)->value);
   if (!record || record->removed) return;
-  auto wanted = *record;
-  wanted.address = config.self.address;
-  wanted.link_port = config.self.link_port;
-  wanted.api_port = config.self.api_port;
-  wanted.version = config.self.version;
-  wanted.etcd_url = config.self.etcd_url;
-  wanted.encryption = config.self.encryption;
+  const auto wanted = announced(*record, config.self);
   if (wanted != *record) write(wanted, (*at)->mod_revision);
 }
 
@@ -143,6 +155,7 @@ caf::behavior membership(membership_state::self_pointer self, environment_ptr en
     std::erase_if(self->state.subscribers, [&](auto& s) { return s.address() == down.source; });
   });
   dependencies(self, directory).bind("store/0", self->state.store, [&s = self->state] {
+    if (s.watched) s.self->send(std::exchange(s.watched, {}), cancel_atom::value, s.watch);
     ++s.watch;
     if (s.store) s.load();
   });

@@ -36,6 +36,7 @@ struct membership_state {
   membership_config config;
   environment_ptr env;
   store::store_actor store;                                  ///< null while there is none
+  store::store_actor watched;                                ///< the member that has the current watch
   shared<std::vector<policies::cluster::node_record>> nodes; ///< null before the first load
   std::vector<caf::actor> subscribers;
   std::uint64_t watch = 0; ///< number of the current watch; batches of older ones are dropped

@@ -49,7 +49,8 @@ node_record node(std::uint64_t id, std::string address = "10.0.0.1") {
           .link_port = 6440,
           .api_port = 6443,
           .pod_cidr = "10.244.0.0/24",
-          .version = "1"};
+          .version = "1",
+          .placed = policies::cluster::placement{policies::cluster::placeable_components}};
 }
 
 TEST_F(membership_test, the_first_node_writes_itself_down) {
@@ -85,6 +86,31 @@ TEST_F(membership_test, a_node_that_moved_says_so_and_keeps_what_the_cluster_gav
   expected.address = "10.0.0.99";
   expected.link_port = 7440;
   EXPECT_EQ(told(), records{expected});
+}
+
+TEST_F(membership_test, a_record_of_an_older_release_gets_the_placement_of_its_roles) {
+  start_store();
+  auto before = node(2);
+  before.placed.reset();
+  write(before);
+  start(node(2), false);
+  pass(50ms);
+  EXPECT_EQ(told(), records{node(2)});
+}
+
+TEST_F(membership_test, the_cluster_decides_the_components_and_the_node_what_it_disables) {
+  using policies::cluster::component;
+  start_store();
+  auto stored = node(2);
+  stored.place({component::store});
+  write(stored);
+  auto running = node(2);
+  running.placed = policies::cluster::placement{policies::cluster::placeable_components, {component::dns}};
+  start(running, false);
+  pass(50ms);
+  stored.placed = policies::cluster::placement{{component::store}, {component::dns}, 3};
+  EXPECT_EQ(stored.api_port, 0);
+  EXPECT_EQ(told(), records{stored});
 }
 
 TEST_F(membership_test, a_removed_node_stays_removed) {
