@@ -26,6 +26,7 @@ struct outcome {
 
 struct history_limits {
   std::size_t events_max = 512;
+  std::size_t bytes_max = 8 << 20; ///< of values, so that a page fits into a frame of a link
   std::size_t scan_max = 8192; ///< index entries looked at, whether they match or not
 };
 struct history_page {

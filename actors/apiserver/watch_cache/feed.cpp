@@ -24,32 +24,47 @@ void watch_cache_state::lose_store() {
 void watch_cache_state::load() {
   loaded = false;
   if (config.sharded) here = wanted, store = members.find(here.shard);
-  if (!store) return;
+  if (store) start_task(load_pages(++feed));
+}
+
+/// Reads in pages, because all objects of a type may not fit into one frame of a link.
+task<> watch_cache_state::load_pages(std::uint64_t attempt) {
+  constexpr std::int64_t page_keys = 1000;
+  const auto member = store;
+  const auto all = std::make_shared<store::mvcc::range_response>();
   store::mvcc::range_request range;
   range.keys = store::mvcc::key_range::prefix(api::storage_prefix(config.type));
   range.skip_count = true;
-  auto asked = ++feed;
-  auto failed = [=, this](const caf::error& e) {
-    spdlog::warn("watch_cache: load_failed type={} error=\"{}\"", config.type.text(), text_of(e));
-    if (asked == feed) self->delayed_send(self, config.retry_delay, retry_atom::value, asked);
-  };
-  self->request(store, config.store_timeout, list_atom::value, share(std::move(range)))
-    .then(
-      [=, this](const shared<store::mvcc::range_response>& found) {
-        if (asked != feed) return;
-        if (!config.sharded) return loaded_at(found);
-        // An old map may have named a shard that has forgotten the type since.
-        confirm_place(
-          [=, this](bool same, std::int64_t) {
-            if (asked == feed && same) loaded_at(found);
-          },
-          failed);
+  range.limit = page_keys;
+  try {
+    for (;;) {
+      const auto query = share(store::mvcc::range_request(range));
+      const auto page = co_await self->request(member, config.store_timeout, list_atom::value, query);
+      if (attempt != feed) co_return;
+      if (range.at == 0) range.at = all->header_revision = page->header_revision;
+      all->kvs.insert(all->kvs.end(), page->kvs.begin(), page->kvs.end());
+      if (!page->more || page->kvs.empty()) break;
+      range.keys.key = page->kvs.back()->key + '\0';
+    }
+  } catch (const request_error& error) {
+    co_return load_failed(attempt, error.cause());
+  }
+  if (!config.sharded) co_return loaded_at(*all);
+  // An old map may have named a shard that has forgotten the type since.
+  confirm_place(
+      [this, attempt, all](bool same, std::int64_t) {
+        if (attempt == feed && same) loaded_at(*all);
       },
-      [=](caf::error& e) { failed(e); });
+      [this, attempt](const caf::error& e) { load_failed(attempt, e); });
 }
 
-void watch_cache_state::loaded_at(const shared<store::mvcc::range_response>& found) {
-  data.load(found->kvs, capped(found->header_revision));
+void watch_cache_state::load_failed(std::uint64_t attempt, const caf::error& e) {
+  spdlog::warn("watch_cache: load_failed type={} error=\"{}\"", config.type.text(), text_of(e));
+  if (attempt == feed) self->delayed_send(self, config.retry_delay, retry_atom::value, attempt);
+}
+
+void watch_cache_state::loaded_at(const store::mvcc::range_response& found) {
+  data.load(found.kvs, capped(found.header_revision));
   objects->store(static_cast<std::int64_t>(data.size()), std::memory_order_relaxed);
   ages.clear();
   begin_watch();
@@ -68,6 +83,7 @@ void watch_cache_state::begin_watch() {
         if (asked != feed) return;
         loaded = true;
         serve_ready();
+        if (store && !waiting.empty()) self->send(store, credit_atom::value, store_watch, std::uint32_t{0});
         follow_type();
         if (std::exchange(offered, true)) return;
         self->send(directory, offer_atom::value, "watch_cache/" + config.type.text(),
@@ -79,7 +95,7 @@ void watch_cache_state::begin_watch() {
       });
 }
 
-/// A cache that goes over to another shard stays what it is while that one can't be reached.
+/// A cache that switches to another shard or member keeps its data while that one is unreachable.
 void watch_cache_state::watch_refused(const caf::error& e) {
   if (!loaded) return load();
   if (code_of(e) == errc::compacted) return lose_store();
@@ -102,6 +118,8 @@ void watch_cache_state::events(const store::event_batch& batch) {
       config.env->steps().note(e.kv->key, now, policies::inspection::stage::told, e.kv->mod_revision, "watch cache",
                                {});
   }
+  // A member that has stopped is replaced by the directory, and the watch resumes there.
+  if (batch.ended == store::event_batch::end::closed) return;
   if (batch.ended != store::event_batch::end::open) return lose_store();
   if (auto credit = taken.taken()) self->send(store, credit_atom::value, batch.watch, credit);
   serve_ready();

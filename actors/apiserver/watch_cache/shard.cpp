@@ -10,10 +10,20 @@ namespace troupe::actors::watch_cache {
 
 void watch_cache_state::member_changed(std::uint32_t shard) {
   if (shard != here.shard || !placed) return;
-  if (!members.find(shard) || store || !loaded) return store_changed();
-  store = members.find(here.shard); // It has gone over before the member was there.
-  begin_watch();
-  ask_waiting();
+  if (store) self->send(store, cancel_atom::value, store_watch);
+  ++store_watch;
+  ++feed;
+  if (loaded) {
+    // All members have the same history, so the watch resumes at the cache's revision.
+    store = members.find(here.shard);
+    if (store) begin_watch();
+  } else {
+    store_changed();
+  }
+  if (anchoring && store)
+    ask_revision(); // The previous member may never respond.
+  else
+    ask_waiting();
 }
 
 void watch_cache_state::map_changed(const shared<shards::shard_map>& map) {
@@ -81,11 +91,18 @@ void watch_cache_state::confirm_place(std::function<void(bool, std::int64_t)> th
 
 void watch_cache_state::ask_revision() {
   anchoring = true;
-  auto failed = [this](const caf::error& e) { anchor_failed(e); };
+  const auto round = ++anchor_round;
+  auto failed = [this, round](const caf::error& e) {
+    if (round == anchor_round) anchor_failed(e);
+  };
   if (!store) return failed(make_error(errc::unavailable, "the store of " + config.type.text()));
   if (!config.sharded) {
     self->request(store, config.store_timeout, read_atom::value)
-        .then([this](std::int64_t revision) { anchored(revision); }, failed);
+        .then(
+            [this, round](std::int64_t revision) {
+              if (round == anchor_round) anchored(revision);
+            },
+            failed);
     return;
   }
   // The shard's revision counts only if the type was still there after the question.
@@ -97,7 +114,7 @@ void watch_cache_state::ask_revision() {
   auto q = std::make_shared<question>();
   q->moves = here.moves;
   auto answered = [=, this] {
-    if (--q->open > 0 || q->lost) return;
+    if (--q->open > 0 || q->lost || round != anchor_round) return;
     if (wanted.moves == q->moves) return anchored(q->revision);
     anchoring = false;
     if (wanted.moves == here.moves) ask_waiting();

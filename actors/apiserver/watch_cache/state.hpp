@@ -44,7 +44,9 @@ struct watch_cache_state {
   // From the store (feed.cpp).
   void store_changed();
   void load();
-  void loaded_at(const shared<store::mvcc::range_response>& found);
+  task<> load_pages(std::uint64_t attempt);
+  void loaded_at(const store::mvcc::range_response& found);
+  void load_failed(std::uint64_t attempt, const caf::error& e);
   void begin_watch();
   void watch_refused(const caf::error& e);
   void events(const store::event_batch& batch);
@@ -117,6 +119,7 @@ struct watch_cache_state {
   std::vector<waiting_read> unanchored; ///< arrived while the question for the revision was under way
   std::vector<waiting_read> waiting;    ///< know their revision, or `anchoring`
   bool anchoring = false;        ///< a question for the committed revision is under way
+  std::uint64_t anchor_round = 0; ///< Responses to earlier requests for the revision are dropped.
   bool ticking = false;
   std::deque<std::int64_t> ages; ///< revisions that were the newest at the latest calls of `forget_old`
   std::vector<subscription> subscriptions;

@@ -3,6 +3,20 @@
 
 namespace troupe::actors::store {
 
+namespace {
+
+/// Ends a page after about 8 MiB. The caller continues after its last key.
+void shorten_page(mvcc::range_response& page) {
+  constexpr std::size_t bytes_max = 8 << 20;
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < page.kvs.size() && bytes < bytes_max; ++count)
+    bytes += page.kvs[count]->key.size() + (page.kvs[count]->value ? page.kvs[count]->value->size() : 0);
+  page.more = page.more || count < page.kvs.size();
+  page.kvs.resize(count);
+}
+
+} // namespace
+
 caf::result<mvcc::revision> read_queue::read_revision() {
   if (member_.stopped()) return store_stopped();
   if (queued_.size() >= config_.waiting_max) return make_error(errc::overloaded, "too many pending reads");
@@ -19,6 +33,8 @@ void read_queue::read_range(const shared<mvcc::range_request>& request, asker ca
   // A past revision never changes, so any member that has it can respond.
   const bool historical = request->at > 0 && request->at <= member_.kv().current();
   read pending{std::move(caller), request, member_.now()};
+  const auto& sender = member_.self()->current_sender();
+  pending.is_remote_page = request->limit > 0 && sender && sender->node() != member_.self()->node();
   if (historical || !request->linearizable) return respond(pending);
   if (queued_.size() >= config_.waiting_max)
     return pending.caller.deliver(make_error(errc::overloaded, "too many pending reads"));
@@ -57,6 +73,7 @@ void read_queue::serve(const std::vector<raft::read_result>& results) {
 void read_queue::respond(const read& pending) {
   if (!pending.request) return pending.caller.deliver(member_.kv().current());
   auto found = member_.kv().range(*pending.request);
+  if (found && pending.is_remote_page) shorten_page(*found);
   if (found) return pending.caller.deliver(share(std::move(*found)));
   pending.caller.deliver(to_error(found.error()));
   if (found.error().code == mvcc::errc::storage) member_.fail("read", found.error().detail);

@@ -27,6 +27,7 @@ private:
     asker caller;
     shared<mvcc::range_request> request; ///< Null if the caller wants only the revision.
     std::chrono::nanoseconds since;
+    bool is_remote_page = false; ///< The response must fit into a frame of a link.
   };
   struct index_request {
     std::vector<read> reads;

@@ -216,14 +216,50 @@ TEST_F(watch_cache_test, a_bookmark_tells_a_revision_that_other_types_have_reach
   EXPECT_EQ(told, last);
 }
 
-TEST_F(watch_cache_test, a_new_store_ends_all_watches) {
+TEST_F(watch_cache_test, a_watch_resumes_with_the_writes_that_it_missed_without_a_member) {
   start_store();
   start_cache();
-  auto from = put(pods, "a", "x");
-  watch(from);
-  caf::anon_send_exit(caf::actor_cast<caf::actor>(shard), caf::exit_reason::kill);
+  watch(put(pods, "a", "x"));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::strong_actor_ptr());
+  run();
+  put(pods, "a", "y");
+  receive_all();
+  EXPECT_TRUE(received.empty());
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
+  receive_all();
+  ASSERT_EQ(received.size(), 1U);
+  EXPECT_EQ(received[0]->after->name(), "y");
+  EXPECT_EQ(ended, event_batch::end::open);
+  EXPECT_EQ(ask<store::store_status>(shard, status_atom::value).value().watches, 1U);
+}
+
+TEST_F(watch_cache_test, watches_end_if_the_next_member_has_compacted_their_revision) {
+  start_store();
+  start_cache();
+  watch(put(pods, "a", "x"));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::strong_actor_ptr());
+  run();
+  put(pods, "a", "y");
+  const store::command_request compact = store::compact_request{put(pods, "a", "z")};
+  ASSERT_TRUE(ask<shared<store::command_response>>(shard, call_atom::value, share(store::command_request(compact))));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
   receive_all();
   EXPECT_EQ(ended, event_batch::end::expired);
+  EXPECT_EQ(ask<shared<list_result>>(cache, list_atom::value, share(list_query{})).value()->items.size(), 3U);
+}
+
+TEST_F(silent_store_test, a_read_that_waits_for_a_lost_member_is_served_by_the_next) {
+  read_newest();
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
+  run();
+  EXPECT_EQ(outcome(), caf::error{});
+}
+
+TEST_F(watch_cache_test, loads_more_objects_than_fit_into_one_page) {
+  start_store();
+  for (int i = 0; i < 1001; ++i) put(pods, "a", std::to_string(i));
+  start_cache();
+  EXPECT_EQ(ask<shared<list_result>>(cache, list_atom::value, share(list_query{})).value()->items.size(), 1001U);
 }
 
 } // namespace
