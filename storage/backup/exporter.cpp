@@ -13,10 +13,15 @@ result<std::optional<std::string>> exporter::next() {
     auto& from = shards_[at_];
     if (!std::exchange(begun_, true)) {
       out_.add(from.which);
-      if (auto ok = add_leases(from); !ok) return tl::unexpected(ok.error());
+      const auto leases = read_leases(from);
+      if (!leases) return tl::unexpected(leases.error());
+      for (const auto& each : *leases) out_.add(each);
       next_.clear();
     }
-    auto done = add_keys(from);
+    auto done = read_keys(from, next_, [this](const mvcc::key_value& kv) {
+      out_.add(kv);
+      return out_.pending_bytes() < piece_bytes_;
+    });
     if (!done) return tl::unexpected(done.error());
     if (!*done) break;
     from.state.reset(); // What it keeps from being cleared away can go.
@@ -29,8 +34,9 @@ result<std::optional<std::string>> exporter::next() {
 }
 
 /// The family has an entry for each lease, and behind it one for each key that the lease holds.
-result<void> exporter::add_leases(const source& from) {
+result<std::vector<lease>> read_leases(const source& from) {
   constexpr std::size_t id_bytes = 8;
+  std::vector<lease> out;
   auto cursor = from.state->scan(mvcc::lease_family, {});
   for (cursor->seek({}); cursor->valid();) {
     if (cursor->key().size() != id_bytes)
@@ -38,24 +44,23 @@ result<void> exporter::add_leases(const source& from) {
     mvcc::reader in(cursor->value());
     lease l{mvcc::parse_lease(cursor->key()), in.signed_number()};
     if (!in.done()) return failure(error{errc::damaged, "a lease cannot be decoded"});
-    out_.add(l);
+    out.push_back(l);
     auto following = static_cast<std::uint64_t>(l.id) + 1;
-    if (following == 0) return {}; // It was the last one in the order of their bytes.
+    if (following == 0) return out; // It was the last one in the order of their bytes.
     cursor->seek(mvcc::lease_key(static_cast<mvcc::lease_id>(following)));
   }
   if (auto ok = cursor->status(); !ok) return failure(error{errc::io, ok.error().text()});
-  return {};
+  return out;
 }
 
-result<bool> exporter::add_keys(const source& from) {
+result<bool> read_keys(const source& from, std::string& position, const std::function<bool(mvcc::key_value)>& take) {
   auto cursor = from.state->scan(mvcc::kv_family, {});
   bool full = false;
-  auto ok = mvcc::walk_keys(*cursor, next_, from.which.revision, [&](const mvcc::stored_version& v) {
+  auto ok = mvcc::walk_keys(*cursor, position, from.which.revision, [&](const mvcc::stored_version& v) {
     auto& r = v.record;
-    out_.add(mvcc::key_value{mvcc::unescaped(v.prefix), r.create_revision, v.at.main, r.version, r.lease,
-                             mvcc::make_bytes(std::string(r.value))});
-    full = out_.pending_bytes() >= piece_bytes_;
-    if (full) next_ = mvcc::after_versions(v.prefix);
+    full = !take(mvcc::key_value{mvcc::unescaped(v.prefix), r.create_revision, v.at.main, r.version, r.lease,
+                                 mvcc::make_bytes(std::string(r.value))});
+    if (full) position = mvcc::after_versions(v.prefix);
     return !full;
   });
   if (!ok) return failure(error{errc::io, ok.error().detail});

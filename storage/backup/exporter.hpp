@@ -2,6 +2,7 @@
 #include "storage/backup/error.hpp"
 #include "storage/backup/writer.hpp"
 #include "storage/engine/engine.hpp"
+#include <functional>
 #include <optional>
 
 namespace troupe::storage::backup {
@@ -11,6 +12,12 @@ struct source {
   shard which;
   std::shared_ptr<const engine::view> state;
 };
+
+[[nodiscard]] result<std::vector<lease>> read_leases(const source& from);
+/// Passes keys to `take`, in order, until it returns false. `position` is empty at first, and is set for the next call.
+/// Returns true if the shard has no more keys.
+[[nodiscard]] result<bool> read_keys(const source& from, std::string& position,
+                                     const std::function<bool(mvcc::key_value)>& take);
 
 /// Makes a backup of one shard or of several, a piece at a call, so that it can be done beside other work and at any
 /// pace. Between two calls it holds no files and one open chunk. May run on another thread than the engines' writers.
@@ -22,10 +29,6 @@ public:
   [[nodiscard]] result<std::optional<std::string>> next();
 
 private:
-  [[nodiscard]] result<void> add_leases(const source& from);
-  /// True when the shard has no more.
-  [[nodiscard]] result<bool> add_keys(const source& from);
-
   std::size_t piece_bytes_;
   std::vector<source> shards_;
   writer out_;

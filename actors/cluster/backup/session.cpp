@@ -44,8 +44,7 @@ void session_state::ask_map(std::function<void(const shared<shards::shard_map>&)
 }
 
 void session_state::prepare() {
-  sources.clear();
-  held.clear();
+  for (const auto& each : std::exchange(sources, {})) self->send_exit(each.reader, caf::exit_reason::user_shutdown);
   ask_map([this](const shared<shards::shard_map>& found) {
     if (cluster::unfinished(*found)) {
       if (self->clock().now() < until) return self->delayed_send(self, config.retry_delay, retry_atom::value);
@@ -66,29 +65,25 @@ void session_state::take_next() {
     });
   auto shard = missing.back();
   missing.pop_back();
-  self->request(directory, config.timeout, lookup_atom::value, shards::store_role(shard))
-    .then([=, this](const caf::strong_actor_ptr& member) { take_view(shard, member); },
-          [=, this](caf::error& e) { failed(shard, e); });
+  start_task(take_view(shard));
 }
 
-void session_state::take_view(std::uint32_t shard, const caf::strong_actor_ptr& member) {
-  auto wrong = [=, this](caf::error& e) { failed(shard, e); };
-  auto look_at = [=, this](store::mvcc::revision) {
-    self->request(caf::actor_cast<store::viewable_actor>(member), config.timeout, state_atom::value)
-      .then(
-        [=, this](const store::shard_view& v) {
-          held.push_back({v.state, v.group});
-          sources.push_back({{shard, v.revision}, v.state});
-          take_next();
-        },
-        wrong);
-  };
-  // What was acknowledged until now is applied here when this is answered.
-  self->request(caf::actor_cast<store::store_actor>(member), config.timeout, read_atom::value).then(look_at, wrong);
-}
-
-void session_state::failed(std::uint32_t shard, const caf::error& e) {
-  start_task(explain(shard, fmt::format("shard {}: {}", shard, text_of(e))));
+task<> session_state::take_view(std::uint32_t shard) {
+  const auto role = shards::store_role(shard);
+  try {
+    const auto found = co_await self->request(directory, config.timeout, lookup_atom::value, role);
+    // When this returns, the member has applied every write that was acknowledged until now.
+    co_await self->request(caf::actor_cast<store::store_actor>(found), config.timeout, read_atom::value);
+    const auto member = caf::actor_cast<store::backup_source_actor>(found);
+    const auto started = co_await self->request(member, config.timeout, load_atom::value);
+    const auto reader = caf::actor_cast<store::backup_reader_actor>(started);
+    const auto head = co_await self->request(reader, config.timeout, open_atom::value);
+    self->monitor(reader);
+    sources.push_back({shard, reader, head});
+  } catch (const request_error& error) {
+    co_return start_task(explain(shard, fmt::format("shard {}: {}", shard, text_of(error.cause()))));
+  }
+  take_next();
 }
 
 /// Without a quorum, a read fails with one of several errors or times out. Only the member's status shows the cause.
@@ -109,43 +104,54 @@ task<> session_state::explain(std::uint32_t shard, std::string error) {
 }
 
 void session_state::write_all() {
-  std::reverse(sources.begin(), sources.end());
   std::string revisions;
-  for (auto& s : sources)
-    revisions += fmt::format("{}{}:{}", revisions.empty() ? "" : ",", s.which.id, s.which.revision);
+  for (auto s = sources.rbegin(); s != sources.rend(); ++s)
+    revisions += fmt::format("{}{}:{}", revisions.empty() ? "" : ",", s->shard, s->head->header_revision);
   spdlog::info("backup: begun revisions={}", revisions);
   auto now = std::chrono::floor<std::chrono::seconds>(env->now()).time_since_epoch().count();
-  file = std::make_unique<storage::backup::exporter>(storage::backup::header{now, config.about}, std::move(sources));
-  sources.clear();
+  file = std::make_unique<storage::backup::writer>(storage::backup::header{now, config.about});
   auto me = caf::actor_cast<caf::actor_addr>(self);
   auto tell = [me](auto tag) {
     if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(me))
       actors::notify(caf::actor_cast<caf::actor>(strong), tag);
   };
   to->begin([=] { tell(close_atom::value); }, [=] { tell(run_atom::value); });
-  self->delayed_send(self, config.look_interval, tick_atom::value);
-  write_more();
+  start_task(write_more());
 }
 
 /// News that all is on its way may be old: what counts is how much waits now. Too much would end the stream.
-void session_state::write_more() {
-  while (file && to->pending() < config.ahead_bytes) {
-    auto piece = file->next();
-    if (!piece) return give_up(piece.error().text());
-    if (!*piece) {
-      to->finish();
-      spdlog::info("backup: finished bytes={}", written);
-      return self->quit();
+task<> session_state::write_more() {
+  if (!file || std::exchange(fetching, true)) co_return;
+  try {
+    while (!sources.empty() && to->pending() < config.ahead_bytes) {
+      if (const auto head = std::exchange(sources.back().head, {})) {
+        file->add(storage::backup::shard{sources.back().shard, head->header_revision});
+        for (const auto& [id, seconds] : head->leases) file->add(storage::backup::lease{id, seconds});
+      }
+      const auto reader = sources.back().reader;
+      const auto piece = co_await self->request(reader, config.timeout, read_atom::value);
+      for (const auto& kv : piece->kvs) file->add(*kv);
+      if (!piece->more) sources.pop_back();
+      if (sources.empty()) file->end();
+      written += file->pending_bytes();
+      if (file->pending_bytes() > 0 && !to->write(file->take())) co_return give_up("the client disconnected");
     }
-    written += (*piece)->size();
-    if (!to->write(std::move(**piece))) return give_up("the client disconnected");
+  } catch (const request_error& error) {
+    co_return give_up(text_of(error.cause()));
   }
+  fetching = false;
+  if (!sources.empty()) co_return;
+  to->finish();
+  spdlog::info("backup: finished bytes={}", written);
+  self->quit();
 }
 
-void session_state::look() {
-  auto wanted = [](const held_view& v) { return !v.state.expired() && v.group->recalled; };
-  if (std::any_of(held.begin(), held.end(), wanted)) return give_up("the store member had to release its snapshot");
-  self->delayed_send(self, config.look_interval, tick_atom::value);
+/// A reader that has sent its last piece stops without an error.
+void session_state::reader_stopped(const caf::down_msg& down) {
+  const bool is_needed = std::ranges::any_of(sources, [&](auto& s) { return s.reader.address() == down.source; });
+  if (!down.reason || !is_needed) return;
+  if (file) give_up(text_of(down.reason));
+  else refuse(text_of(down.reason));
 }
 
 void session_state::refuse(const std::string& why) {
@@ -165,7 +171,7 @@ namespace {
 api::json::object describe(const session_state& s) {
   return {{"mapChange", s.map ? s.map->changes : -1},
           {"shardsToView", s.missing.size()},
-          {"views", s.held.size()},
+          {"views", s.sources.size()},
           {"writing", bool(s.file)},
           {"writtenBytes", s.written},
           {"unsentBytes", s.to->pending()}};
@@ -181,12 +187,12 @@ caf::behavior session(session_state::self_pointer self, environment_ptr env, dir
   s.config = std::move(config);
   s.to = std::move(to);
   s.until = self->clock().now() + s.config.patience;
+  self->set_down_handler([self](caf::down_msg& down) { self->state.reader_stopped(down); });
   self->send(self, retry_atom::value);
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](retry_atom) { self->state.prepare(); },
-      [=](run_atom) { self->state.write_more(); },
-      [=](tick_atom) { self->state.look(); },
+      [=](run_atom) { start_task(self->state.write_more()); },
       [=](close_atom) { self->state.give_up("the client disconnected"); },
   };
 }

@@ -3,9 +3,9 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/store/interface/backup.hpp"
 #include "actors/store/interface/shards.hpp"
-#include "actors/store/interface/view.hpp"
-#include "storage/backup/exporter.hpp"
+#include "storage/backup/writer.hpp"
 #include <caf/actor_clock.hpp>
 #include <caf/event_based_actor.hpp>
 
@@ -16,16 +16,15 @@ struct session_config {
   caf::timespan timeout{std::chrono::seconds(10)};  ///< of a question to the store
   caf::timespan patience{std::chrono::seconds(30)}; ///< for types that move between shards
   caf::timespan retry_delay{std::chrono::milliseconds(200)};
-  caf::timespan look_interval{std::chrono::seconds(1)}; ///< whether a member wants its state back
-  std::size_t ahead_bytes = 1 << 20; ///< of the client: more is read from the disk when it has taken these
+  std::size_t ahead_bytes = 1 << 20; ///< of the client: more is read from the store when it has taken these
 };
 
-/// One backup on its way. It reads a disk, so it runs beside the schedulers.
+/// One backup on its way. It computes checksums of all data, so it runs beside the schedulers.
 ///
-/// First it takes a view of each shard, all of this process, within some milliseconds: shard 0 last, so that whatever
-/// an object of another shard refers to there is in it, unless it was deleted. The map of shards must name the same
-/// places before and after, and want no move; so each type is whole in the shard that the map in shard 0 names. Then
-/// it writes, at the client's pace.
+/// First it takes a view of each shard, through a reader beside the member: shard 0 last, so that whatever an object of
+/// another shard refers to there is in it, unless it was deleted. The map of shards must name the same places before
+/// and after, and want no move; so each type is whole in the shard that the map in shard 0 names. Then it fetches and
+/// writes one piece at a time, at the client's pace.
 struct session_state {
   static inline const char* name = "backup_session";
   using self_pointer = stateful<session_state>*;
@@ -34,13 +33,12 @@ struct session_state {
   void ask_map(std::function<void(const shared<shards::shard_map>&)> then);
   void prepare();
   void take_next();
-  void take_view(std::uint32_t shard, const caf::strong_actor_ptr& member);
-  void failed(std::uint32_t shard, const caf::error& e);
+  task<> take_view(std::uint32_t shard);
   /// Rejects the backup with `error`, or with advice if the shard has no quorum.
   task<> explain(std::uint32_t shard, std::string error);
   void write_all();
-  void write_more();
-  void look();
+  task<> write_more();
+  void reader_stopped(const caf::down_msg& down);
   void refuse(const std::string& why);
   void give_up(std::string_view why);
 
@@ -52,13 +50,14 @@ struct session_state {
   caf::actor_clock::time_point until;    ///< for moves to end
   shared<shards::shard_map> map;         ///< by which the views are taken
   std::vector<std::uint32_t> missing;    ///< shards without a view, the next one last
-  std::vector<storage::backup::source> sources; ///< until `file` has them
-  struct held_view {
-    std::weak_ptr<const storage::engine::view> state; ///< null: all of it was read
-    std::shared_ptr<const store::viewing> group;
+  struct source {
+    std::uint32_t shard = 0;
+    store::backup_reader_actor reader;
+    shared<store::command_response> head; ///< The revision and the leases. Null once they are written.
   };
-  std::vector<held_view> held;
-  std::unique_ptr<storage::backup::exporter> file; ///< once all views are there
+  std::vector<source> sources; ///< Not yet read completely, the next one last
+  std::unique_ptr<storage::backup::writer> file; ///< once all views are there
+  bool fetching = false;
   std::uint64_t written = 0;
 };
 

@@ -1,4 +1,5 @@
 #include "actors/store/interface/error.hpp"
+#include "actors/store/member/backup_reader.hpp"
 #include "actors/store/member/shard.hpp"
 
 namespace troupe::actors::store {
@@ -89,6 +90,9 @@ shard_actor::behavior_type shard::make_behavior() {
       [this](bound_atom, mvcc::revision highest) { proposals_.set_revision_bound(highest); },
       [this](status_atom) { return status(); },
       [this](state_atom) { return view(); },
+      [this](load_atom) {
+        return caf::actor(spawn_blocking(*self_, *env_, backup_reader, viewable_actor(self_), self_->current_sender()));
+      },
       [this](peer_atom, const shared<raft::envelope>& message) {
         if (member_.stopped() || !message || message->to.value != config_.self) return;
         // Only `snapshot_transfer` may announce a snapshot to Raft, because this message would lack the state.

@@ -1,6 +1,7 @@
 #pragma once
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/store/interface/backup.hpp"
 #include "actors/store/interface/interface.hpp"
 #include "actors/store/interface/peer.hpp"
 #include "actors/store/interface/view.hpp"
@@ -16,7 +17,7 @@ namespace troupe::actors::store {
 /// All that a shard understands: clients, peers, its writer, and what it tells itself.
 using shard_actor = local_store_actor::extend_with<member_actor>::extend_with<peer_listener_actor>::extend_with<
   log_listener_actor>::extend_with<snapshot_listener_actor>::extend_with<upkeep_actor>::extend_with<
-  viewable_actor>::extend<
+  viewable_actor>::extend_with<backup_source_actor>::extend<
   caf::reacts_to<run_atom>, caf::reacts_to<tick_atom>, caf::reacts_to<retry_atom>>;
 
 class shard;
