@@ -56,8 +56,9 @@ private:
   std::chrono::milliseconds timeout_;
 };
 
-void hand_over_shard(blocking_client& client, std::uint32_t shard) {
+void hand_over_shard(caf::actor_system& system, blocking_client& client, std::uint32_t shard) {
   const auto member = client.look_up(actors::shards::store_role(shard));
+  if (!member || member.node() != system.node()) return;
   const auto status = client.status_of(member);
   if (!status || !status->leading) return;
   if (std::ranges::count_if(status->members, [](const auto& each) { return each.voter; }) <= 1) return;
@@ -109,34 +110,36 @@ node_readiness check_node_readiness(caf::actor_system& system, const actors::dir
 
 std::string awaited_by(caf::actor_system& system, const actors::directory::directory_actor& directory,
                        const actors::link::links_actor& links, const actors::cluster::cluster_config& config) {
+  using actors::cluster::component;
   using link_views = std::vector<actors::link::link_view>;
   blocking_client client(system, directory, std::chrono::milliseconds(500));
   std::vector<std::uint64_t> voters;
   if (config.control_plane) {
-    // Readiness depends on shard 0, whose member does not respond while it loads its data.
+    // Readiness depends on shard 0. A local member does not respond while it loads its data.
     const auto status = client.status_of(client.look_up(actors::shards::store_role(0)));
-    if (!status) return {};
-    for (const auto& member : status->members)
+    if (!status && config.runs(component::store)) return {};
+    const auto members = status ? status->members : std::vector<actors::store::store_member>();
+    for (const auto& member : members)
       if (member.voter) voters.push_back(member.id);
   }
+  const auto needed = config.control_plane ? component::store : component::apiserver;
   std::vector<policies::cluster::seen_peer> peers;
   const auto known = actors::link::load_nodes(config.data_dir + "/roster.json").value_or(actors::node_list{});
   for (const auto& peer : client.request<link_views>(links, actors::status_atom::value).value_or(link_views())) {
-    const bool control_plane =
-        std::any_of(known.begin(), known.end(), [&](auto& node) { return node.id == peer.node && node.control_plane; });
-    peers.push_back({peer.node, peer.name, peer.address, control_plane, peer.up, peer.error});
+    const bool provides = std::ranges::any_of(known, [&](auto& n) { return n.id == peer.node && n.has(needed); });
+    peers.push_back({peer.node, peer.name, peer.address, provides, peer.up, peer.error});
   }
   return policies::cluster::awaited_nodes(config.node_id, voters, peers);
 }
 
 void hand_over(caf::actor_system& system, const actors::directory::directory_actor& directory) {
   blocking_client client(system, directory, std::chrono::milliseconds(1'200));
-  hand_over_shard(client, 0);
+  hand_over_shard(system, client, 0);
   const auto all = client.request<actors::shared<actors::shards::shards_status>>(
       client.look_up(std::string(actors::shards::shards_role)), actors::status_atom::value);
   if (!all || !*all) return;
   for (const auto& [shard, status] : (*all)->members)
-    if (shard != 0 && status.leading) hand_over_shard(client, shard);
+    if (shard != 0 && status.leading) hand_over_shard(system, client, shard);
 }
 
 void await_actor_exits() {

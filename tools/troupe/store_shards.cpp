@@ -2,6 +2,7 @@
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
 #include <thread>
@@ -15,7 +16,8 @@ constexpr const char* shards_path = "/troupe/v1/store/shards";
 
 struct shard_settings : cluster_choice {
   std::string type, layout;
-  std::uint32_t to = 0;
+  std::vector<std::string> hosts;
+  std::uint32_t to = 0, shard = 0;
   bool wait = true, in_memory = false, allow_loss = false;
 };
 
@@ -26,7 +28,8 @@ int show_shards(const shard_settings& s, const json::object& found) {
   }
   print_objects(objects_at(found, "shards"),
                 {{"ID", "id"}, {"LEADER", "leader", "<none>"}, {"VOTERS", "voters", "<none>"},
-                 {"REVISION", "revision", "-"}, {"VOLATILE", "volatile"}, {"TYPES", "types"}});
+                 {"REVISION", "revision", "-"}, {"VOLATILE", "volatile"}, {"HOSTS", "hosts", "<all>"},
+                 {"TYPES", "types"}});
   if (const auto moves = objects_at(found, "moves"); !moves.empty()) {
     fmt::print("\n");
     print_objects(moves, {{"MOVES", "type"}, {"FROM", "from"}, {"TO", "to"}, {"PHASE", "phase"}});
@@ -56,6 +59,67 @@ int move_types(const shard_settings& s, const std::string& subpath, const json::
   return show_shards(s, found);
 }
 
+json::array host_names(const shard_settings& s) {
+  json::array out;
+  for (const auto& name : s.hosts)
+    if (!name.empty()) out.push_back(json::value(name));
+  return out;
+}
+
+/// Changes the hosts of a shard. With --wait, it reports each change of the members until they are those hosts.
+int place_shard(const shard_settings& s) {
+  const auto cluster = connect_cluster(s);
+  const json::object request{{"shard", s.shard}, {"hosts", host_names(s)}};
+  auto found = unwrap(cluster->post(std::string(shards_path) + "/hosts", json::serialize(request)));
+  for (std::string reported; s.wait;) {
+    const auto all = objects_at(found, "shards");
+    const auto shard = std::ranges::find_if(all, [&](auto& each) { return api::int_at(each, {"id"}) == s.shard; });
+    if (shard == all.end() || !api::bool_at(*shard, {"placing"})) break;
+    const auto state = fmt::format("shard {}: members {}, voters {}\n", s.shard, cell(*shard, "members", "<unknown>"),
+                                   cell(*shard, "voters", "<unknown>"));
+    if (!s.json() && state != reported) fmt::print(stderr, "{}", state);
+    reported = state;
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    auto next = cluster->get(shards_path);
+    if (next) found = std::move(*next);
+    else if (next.error().code != 0 && next.error().code != 503) return complain(next.error().message);
+  }
+  return show_shards(s, found);
+}
+
+int add_shard(const shard_settings& s) {
+  const auto cluster = connect_cluster(s);
+  const auto hosts = host_names(s);
+  // An older release would ignore the hosts and add the shard to all nodes.
+  if (!hosts.empty()) {
+    const auto existing = objects_at(unwrap(cluster->get(shards_path)), "shards");
+    if (existing.empty() || !existing.front().contains("hosts"))
+      return complain("the cluster runs a release that cannot place shards on hosts; upgrade it first");
+  }
+  const json::object request{{"volatile", s.in_memory}, {"hosts", hosts}};
+  return show_shards(s, unwrap(cluster->post(shards_path, json::serialize(request))));
+}
+
+CLI::App* declare_place(CLI::App& shards, const std::shared_ptr<shard_settings>& s) {
+  auto* placing = shards.add_subcommand("place", "Move a shard to other hosts without downtime");
+  placing->add_option("shard", s->shard, "Number of the shard. Shard 0 is always on all hosts that run the store")
+      ->required();
+  placing
+      ->add_option("--hosts", s->hosts,
+                   "Comma-separated names of the nodes that keep the shard. An empty value selects all nodes that "
+                   "run the store")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->required();
+  placing->add_flag("--wait,!--no-wait", s->wait, "Wait until the shard has moved");
+  declare_choice(*placing, s);
+  placing->footer("The new hosts copy the shard before they get a vote. Three hosts tolerate the loss of one.\n\n"
+                  "Examples:\n"
+                  "  troupe store shards place 1 --hosts host4,host5,host6\n"
+                  "  troupe store shards place 1 --hosts \"\"");
+  return placing;
+}
+
 } // namespace
 
 command_runner declare_store_shards(CLI::App& store) {
@@ -68,14 +132,23 @@ command_runner declare_store_shards(CLI::App& store) {
                  "  troupe store shards -o yaml\n"
                  "  troupe store shards add\n"
                  "  troupe store shards add --volatile\n"
+                 "  troupe store shards place 1 --hosts host4,host5,host6\n"
                  "  troupe store shards layout large");
   shards->require_subcommand(0, 1);
   auto* adding = shards->add_subcommand("add", "Add an empty shard");
   adding->add_flag("--volatile", s->in_memory,
                    "Keep the shard in memory only, for data such as events. Its data is lost if a majority of its "
                    "voters stop at once");
+  adding
+      ->add_option("--hosts", s->hosts,
+                   "Comma-separated names of the nodes that keep the shard (default: all nodes that run the store)")
+      ->delimiter(',');
   declare_choice(*adding, s);
-  adding->footer("Examples:\n  troupe store shards add\n  troupe store shards add --volatile");
+  adding->footer("Examples:\n"
+                 "  troupe store shards add\n"
+                 "  troupe store shards add --volatile\n"
+                 "  troupe store shards add --hosts host1,host2,host3");
+  auto* placing = declare_place(*shards, s);
   auto* laying = shards->add_subcommand("layout", "Move resource types into a predefined shard layout");
   laying
       ->add_option("name", s->layout,
@@ -102,9 +175,9 @@ command_runner declare_store_shards(CLI::App& store) {
       return move_types(*s, "/moves", json::object{{"type", s->type}, {"to", s->to}, {"allowLoss", s->allow_loss}});
     if (!*shards) return std::nullopt;
     if (*laying) return move_types(*s, "/layout", json::object{{"name", s->layout}});
-    const auto cluster = connect_cluster(*s);
-    const auto new_shard = json::serialize(json::object{{"volatile", s->in_memory}});
-    return show_shards(*s, unwrap(*adding ? cluster->post(shards_path, new_shard) : cluster->get(shards_path)));
+    if (*placing) return place_shard(*s);
+    if (*adding) return add_shard(*s);
+    return show_shards(*s, unwrap(connect_cluster(*s)->get(shards_path)));
   };
 }
 

@@ -11,6 +11,7 @@ namespace {
 
 namespace json = api::json;
 namespace joining = policies::joining;
+using policies::cluster::component;
 using policies::cluster::node_of;
 
 /// An older one may have been given up.
@@ -33,23 +34,37 @@ void registrar_state::remove_node(const job_ptr& j, const std::string& node) {
     if (!found && before != all.nodes.rend()) return finish_removal(same, before->value);
     auto may = joining::may_remove(node, all.records());
     if (!may) return same->done(refusal(may.error()));
-    if (!may->control_plane) return mark_removed(same, *found);
-    look_at_votes([=, this, entry = *found, nodes = all.records()](std::vector<joining::shard_votes> shards) {
-      joining::departure_view view{nodes, {config.node_id}, std::move(shards)};
-      for (auto& [id, since] : away)
-        if (since == 0) view.reachable.insert(id);
-      auto verdict = joining::judge_departure(entry.value.id, view);
-      if (verdict.what == joining::departure::verdict::free) return mark_removed(same, entry);
-      if (!same->until) same->until = self->clock().now() + config.vote_patience;
-      bool late = self->clock().now() >= *same->until;
-      if (late || verdict.what == joining::departure::verdict::refused) return keep_node(same, entry, verdict);
-      if (entry.value.id != config.node_id) take_lead(same);
-      await_vote(same, entry);
-    });
+    if (!may->has(component::store)) return mark_removed(same, *found);
+    hand_over_store(same, *found, all, false, [this, same, entry = *found] { mark_removed(same, entry); });
   });
 }
 
-/// As this process's members of all shards know them.
+void registrar_state::release_store(const job_ptr& j, const node_entry& node, decision then) {
+  start(j, [this, id = node.value.id, then = std::move(then)](const job_ptr& same, const registry& all) {
+    const auto* found = all.node(id);
+    if (!found || !found->value.has(component::store)) return then(same, all);
+    hand_over_store(same, *found, all, true, [then, same, all] { then(same, all); });
+  });
+}
+
+/// Calls `then` if the store can do without the node. Otherwise, it runs the job again after a while, or fails it.
+void registrar_state::hand_over_store(const job_ptr& j, const node_entry& node, const registry& all, bool stays,
+                                      std::function<void()> then) {
+  using enum joining::departure::verdict;
+  look_at_votes([=, this, records = all.records(), then = std::move(then)](std::vector<joining::shard_votes> votes) {
+    const auto verdict = joining::judge_departure(node.value.id, {records, reachable_nodes(), std::move(votes), stays});
+    // Without the mark, a learner could get a vote just before its record changes.
+    if (verdict.what == free) return stays && node.value.leaving == 0 ? await_vote(j, node) : then();
+    const auto until = j->until.value_or(self->clock().now() + config.vote_patience);
+    j->until = until;
+    if (self->clock().now() >= until || verdict.what == refused) return keep_node(j, node, verdict, stays);
+    const auto own = std::ranges::find(records, config.node_id, &policies::cluster::node_record::id);
+    if (node.value.id != config.node_id && own != records.end() && own->has(component::store)) take_lead(j);
+    await_vote(j, node);
+  });
+}
+
+/// As the members that serve this host know them.
 void registrar_state::look_at_votes(std::function<void(std::vector<joining::shard_votes>)> then) {
   auto unknown = [then](caf::error&) { then({{}}); };
   if (!shards) {
@@ -66,6 +81,7 @@ void registrar_state::look_at_votes(std::function<void(std::vector<joining::shar
                   std::find_if(found->members.begin(), found->members.end(), [&](auto& m) { return m.first == s.id; });
               out.push_back(at == found->members.end() ? joining::shard_votes{s.id, 0, false, {}}
                                                        : votes_of(s.id, at->second));
+              out.back().hosts = s.hosts;
             }
             then(std::move(out));
           },
@@ -120,13 +136,19 @@ void registrar_state::mind_mark(const policies::cluster::node_record& node) {
 }
 
 /// It stays a member, and may vote again.
-void registrar_state::keep_node(const job_ptr& j, const node_entry& node, const joining::departure& verdict) {
+void registrar_state::keep_node(const job_ptr& j, const node_entry& node, const joining::departure& verdict,
+                                bool stays) {
   auto record = node.value;
   api::status why;
   why.code = 409;
   why.reason = "Conflict";
   why.message = verdict.why;
-  if (verdict.what == joining::departure::verdict::wait)
+  if (verdict.what == joining::departure::verdict::wait && stays)
+    why = api::service_unavailable(
+        fmt::format("the store was not removed from {}, because the other nodes could not take over its role: {}. "
+                    "'troupe store members' shows the missing members; try again when they are back",
+                    record.name, verdict.why));
+  else if (verdict.what == joining::departure::verdict::wait)
     why = api::service_unavailable(
         fmt::format("{0} was not removed, because the other nodes could not take over its role: {1}. 'troupe store "
                     "members' shows the missing members; when they are back, run 'troupe node remove {0}' again",

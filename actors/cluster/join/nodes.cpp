@@ -86,7 +86,7 @@ void registrar_state::nodes_changed(const shared<node_list>& now) {
   for (auto& n : *now) {
     mind_mark(n);
     if (n.removed) gone.push_back(n.id);
-    if (n.removed || !n.control_plane || n.id == config.node_id || away.contains(n.id)) continue;
+    if (!n.has(policies::cluster::component::store) || n.id == config.node_id || away.contains(n.id)) continue;
     away[n.id] = this->now();
     const dependencies needs(self, directory);
     needs.watch(store::member_role(0, n.id), [this, id = n.id](const caf::strong_actor_ptr& member) {

@@ -84,6 +84,8 @@ struct registrar_state {
   void explain(const job_ptr& j, const caf::error& e);
   /// Since when a node's member of the store can't be reached from here; 0: it can.
   [[nodiscard]] std::int64_t away_since(std::uint64_t node) const;
+  /// Returns this node and those whose member of the store is reachable.
+  [[nodiscard]] std::set<std::uint64_t> reachable_nodes() const;
 
   // check.cpp
   void check_store(const job_ptr& j, const registry& all);
@@ -93,8 +95,8 @@ struct registrar_state {
   // shards.cpp
   void ask_shards(const job_ptr& j);
   void show_shards(const job_ptr& j);
-  using map_change =
-    std::function<tl::expected<policies::cluster::shard_map, std::string>(policies::cluster::shard_map)>;
+  using map_change = std::function<tl::expected<policies::cluster::shard_map, std::string>(policies::cluster::shard_map,
+                                                                                           const registry&)>;
   using map_decision = std::function<void(const job_ptr&, const registry&, const shards::stored_map&)>;
   /// As `start`, but also reads the shard map.
   void start_with_map(const job_ptr& j, map_decision decide);
@@ -129,9 +131,11 @@ struct registrar_state {
   /// node's record with `leaving = 0`. If the store cannot do without the node, this fails the job instead.
   void release_store(const job_ptr& j, const node_entry& node, decision then);
   void look_at_votes(std::function<void(std::vector<policies::joining::shard_votes>)> then);
+  void hand_over_store(const job_ptr& j, const node_entry& node, const registry& all, bool stays,
+                       std::function<void()> then);
   void await_vote(const job_ptr& j, const node_entry& node);
   void take_lead(const job_ptr& j);
-  void keep_node(const job_ptr& j, const node_entry& node, const policies::joining::departure& verdict);
+  void keep_node(const job_ptr& j, const node_entry& node, const policies::joining::departure& verdict, bool stays);
   void mind_mark(const policies::cluster::node_record& node);
   void mark_removed(const job_ptr& j, const node_entry& node);
   void finish_removal(const job_ptr& j, const policies::cluster::node_record& node);

@@ -51,6 +51,13 @@ std::int64_t registrar_state::away_since(std::uint64_t node) const {
   return found == away.end() ? 0 : found->second;
 }
 
+std::set<std::uint64_t> registrar_state::reachable_nodes() const {
+  std::set<std::uint64_t> out{config.node_id};
+  for (const auto& [id, since] : away)
+    if (since == 0) out.insert(id);
+  return out;
+}
+
 void registrar_state::explain(const job_ptr& j, const caf::error& e) {
   if (!store) return j->done(refusal(e));
   self->request(store, config.timeout, status_atom::value)
@@ -82,7 +89,9 @@ void registrar_state::transfer_leadership(const job_ptr& j, const registry& all)
     if (!o) return j->done(refusal(api::bad_request("the body must be a JSON object: " + o.error())));
     const std::string chosen(api::string_at(*o, {"name"}));
     for (auto& n : all.nodes)
-      if (!n.value.removed && n.value.name == chosen) wanted.to = n.value.id;
+      if (n.value.has(cluster::component::store) && n.value.name == chosen) wanted.to = n.value.id;
+    if (wanted.to == 0 && all.member(chosen))
+      return j->done(refusal(api::bad_request(chosen + " does not run the store, so it cannot lead it")));
     if (wanted.to == 0)
       return j->done(refusal(api::bad_request("there is no node \"" + chosen + "\" to lead the store")));
   }

@@ -32,7 +32,8 @@ using policies::cluster::shard_map;
 /// The shards as this process sees them, for people.
 struct shards_status {
   shard_map map;
-  std::vector<std::pair<std::uint32_t, store::store_status>> members; ///< of this process, by shard; only those there
+  /// By shard, the member that serves this host. A shard without one is left out.
+  std::vector<std::pair<std::uint32_t, store::store_status>> members;
 };
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, shards_status& x) {
   return f(caf::meta::type_name("shards_status"), x.map, x.members);

@@ -8,7 +8,8 @@
 
 namespace troupe::actors::shards {
 
-/// Handles to this process's member of each shard, kept current by the directory. Must be part of an actor's state.
+/// Handles to the member of each shard that serves this host, which may be a remote one. The directory keeps them
+/// current. Must be part of an actor's state.
 class stores {
 public:
   using callback = std::function<void(std::uint32_t shard)>;

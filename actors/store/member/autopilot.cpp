@@ -2,9 +2,9 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/store/interface/transport.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
-#include <fmt/format.h>
 #include <set>
 #include <spdlog/spdlog.h>
 
@@ -39,7 +39,7 @@ policies::cluster::ballot ballot_for(const store_status& s, const autopilot_stat
 void autopilot_state::again() { self->delayed_send(self, config.interval, tick_atom::value); }
 
 task<> autopilot_state::look() {
-  if (!store || !shard_0 || !nodes) co_return again();
+  if (!store || !shard_0 || !nodes || (config.shard != 0 && !map)) co_return again();
   try {
     const auto status = co_await self->request(store, config.timeout, status_atom::value);
     meter->show(status);
@@ -58,7 +58,7 @@ task<> autopilot_state::look() {
       allowed = co_await self->request(config.ballots, config.timeout, member_atom::value, config.shard);
     } else {
       for (auto& n : *nodes)
-        if (n.control_plane && !n.removed) allowed.push_back(n.id);
+        if (n.has(policies::cluster::component::store)) allowed.push_back(n.id);
     }
     const auto wanted = decide(status, std::move(allowed));
     if (config.ballots) {
@@ -91,19 +91,60 @@ std::set<std::uint64_t> autopilot_state::leaving() {
   return out;
 }
 
+void autopilot_state::nodes_changed(const shared<node_list>& now) {
+  nodes = now;
+  if (config.shard != 0) return;
+  const dependencies needs(self, directory);
+  for (const auto& n : *nodes) {
+    const bool has_changed = !n.removed && n.placed && n.placed->generation > 1;
+    if (has_changed && !n.has(policies::cluster::component::store)) {
+      if (const auto [at, is_new] = released.try_emplace(n.id); is_new) needs.bind(member_role(0, n.id), at->second);
+    } else if (released.contains(n.id)) {
+      needs.forget(member_role(0, n.id));
+      released.erase(n.id);
+    }
+  }
+}
+
+/// Moves the group to the shard's hosts: first they catch up, then they get the votes, and then the others leave.
+policies::cluster::group_view autopilot_state::on_hosts(policies::cluster::group_view view) {
+  namespace cluster = policies::cluster;
+  const auto* placed = map ? map->find(config.shard) : nullptr;
+  if (!placed || placed->hosts.empty()) {
+    ready_hosts.clear();
+    return view;
+  }
+  const auto hosts = cluster::hosts_of(*placed, *nodes);
+  const auto now = self->clock().now();
+  if (!cluster::hosts_are_ready(view, hosts, config.rules)) {
+    ready_hosts.clear();
+    return cluster::restricted_to(std::move(view), hosts, cluster::former_hosts::keep);
+  }
+  if (std::exchange(ready_hosts, hosts) != hosts) ready_since = now;
+  const auto action = now < ready_since + config.drain_time ? cluster::former_hosts::demote
+                                                            : cluster::former_hosts::remove;
+  return cluster::restricted_to(std::move(view), hosts, action);
+}
+
 autopilot_state::steps autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed) {
   auto now = self->clock().now();
   policies::cluster::group_view view{s.self, s.last_index, {}, std::move(allowed), {}};
   const auto going = leaving();
   for (auto member : view.control_plane)
     if (going.contains(policies::cluster::node_of(member))) view.leaving.insert(member);
+  // A node learns from its own member that it has lost the store, so that member stays a learner while it runs.
+  for (const auto& [node, member] : released) {
+    if (!member) continue;
+    view.control_plane.push_back(node);
+    view.leaving.insert(node);
+  }
   for (auto& m : s.members) {
     auto& last = heard.try_emplace(m.id, now).first->second;
     if (m.alive) last = now;
     auto dead = std::chrono::duration_cast<std::chrono::seconds>(now - last).count();
     view.members.push_back({m.id, m.voter, m.match, m.alive, dead});
   }
-  return policies::cluster::next_change(view, config.rules);
+  return policies::cluster::next_change(on_hosts(std::move(view)), config.rules);
 }
 
 void autopilot_state::carry_out(std::uint64_t term, const steps& wanted) {
@@ -144,17 +185,22 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
   self->state.config = config;
   self->state.meter.emplace(config.shard);
   auto& s = self->state;
+  s.directory = directory;
   const dependencies needs(self, directory);
   needs.subscribe("membership");
   needs.bind("store/0", s.shard_0, [&s] {
     if (s.config.shard == 0) s.store = s.shard_0;
   });
-  if (config.shard != 0) needs.bind(fmt::format("store/{}", config.shard), s.store);
+  if (config.shard != 0) {
+    needs.bind(member_role(config.shard, config.member), s.store);
+    needs.subscribe(shards::shards_role);
+  }
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](tick_atom) { start_task(self->state.look()); },
-      [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes = nodes; },
+      [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
+      [=](changed_atom, const shared<shards::shard_map>& map) { self->state.map = map; },
   };
 }
 

@@ -3,9 +3,10 @@
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
 #include "actors/store/interface/interface.hpp"
+#include "actors/store/interface/shards.hpp"
 #include "actors/store/member/store_meter.hpp"
 #include "actors/store/member/upkeep.hpp"
-#include "policies/store/interface/autopilot.hpp"
+#include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
 #include <map>
 #include <optional>
@@ -15,10 +16,13 @@ namespace troupe::actors::store {
 struct autopilot_settings {
   policies::cluster::autopilot_config rules;
   std::uint32_t shard = 0;
+  std::uint64_t member = 0; ///< The ID of this process's member. Shard 0 does not need it.
   caf::timespan interval{std::chrono::milliseconds(500)};
   caf::timespan timeout{std::chrono::seconds(5)};
   /// A removal that has not come to its end by then was given up by whoever began it: the node may vote again.
   std::chrono::seconds leaving_max{60};
+  /// A member on a former host stays a learner for this long, so that its users can switch to another member.
+  caf::timespan drain_time{std::chrono::seconds(2)};
   /// Of a volatile shard: says who may be a member, and is told of the voters before they change. Else null.
   ballots_actor ballots;
 };
@@ -35,13 +39,21 @@ struct autopilot_state {
   void carry_out(std::uint64_t term, const steps& wanted);
   void again();
   [[nodiscard]] std::set<std::uint64_t> leaving();
+  void nodes_changed(const shared<node_list>& now);
+  [[nodiscard]] policies::cluster::group_view on_hosts(policies::cluster::group_view view);
 
   self_pointer self;
   autopilot_settings config;
+  directory::directory_actor directory;
   store_actor store;   ///< the member of this process; null while there is none
   store_actor shard_0; ///< that of shard 0, which may be the same
   std::optional<store_meter> meter;
   shared<node_list> nodes;
+  shared<shards::shard_map> map; ///< Shard 0 does not need it.
+  policies::cluster::node_ids ready_hosts;  ///< The shard's hosts if they have all caught up, else empty
+  caf::actor_clock::time_point ready_since;
+  /// The members of shard 0 on nodes that may have had the store. A handle is null if the node runs none.
+  std::map<std::uint64_t, store_actor> released;
   std::map<std::uint64_t, caf::actor_clock::time_point> heard; ///< when each member was last alive
   /// By node: the removal that was seen, and when first.
   std::map<std::uint64_t, std::pair<std::int64_t, caf::actor_clock::time_point>> removals;

@@ -31,12 +31,16 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
   s.members.follow(shard_map{});
   dependencies(self, directory).subscribe("membership");
   self->send(directory, offer_atom::value, std::string(shards_role), caf::actor_cast<caf::strong_actor_ptr>(self));
+  s.route();
   tell_state(self, [self] { return describe(self->state); });
   return {
       [=](watch_atom, const caf::actor& subscriber) { self->state.subscribe(subscriber); },
       [=](read_atom) { return self->state.confirm(); },
       [=](status_atom) { return self->state.status(); },
-      [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes = nodes; },
+      [=](nodes_atom, const shared<node_list>& nodes) {
+        self->state.nodes = nodes;
+        if (self->state.map) self->state.map_changed();
+      },
       [=](store::member_atom, std::uint32_t shard) { return self->state.allowed_members(shard); },
       [=](store::ballot_atom, std::uint32_t shard, const policies::cluster::ballot& b) {
         return self->state.note_ballot(shard, b);
@@ -48,6 +52,9 @@ shards_shell::behavior_type shards(shards_state::self_pointer self, environment_
       },
       [=](open_atom, std::uint32_t shard) { self->state.open(shard); },
       [=](tick_atom) { self->state.look_after_leaders(); },
+      [=](run_atom, std::uint64_t timer) {
+        if (timer == self->state.route_timer) self->state.route();
+      },
   };
 }
 

@@ -6,7 +6,7 @@
 // Leaders spread over voters.
 namespace troupe::actors::shards {
 
-void shards_state::gather(std::function<void(shards_status)> then) {
+void shards_state::gather(bool only_own, std::function<void(shards_status)> then) {
   struct round {
     shards_status found;
     std::size_t open = 1;
@@ -19,7 +19,7 @@ void shards_state::gather(std::function<void(shards_status)> then) {
     then(std::move(r->found));
   };
   for (auto& s : map->shards) {
-    auto member = members.find(s.id);
+    auto member = only_own ? own_member(s.id) : members.find(s.id);
     if (!member) continue;
     ++r->open;
     self->request(member, config.timeout, status_atom::value)
@@ -36,7 +36,7 @@ void shards_state::gather(std::function<void(shards_status)> then) {
 caf::result<shared<shards_status>> shards_state::status() {
   if (!map) return make_error(errc::unavailable, "the shard map is not loaded yet");
   auto promise = self->make_promise<shared<shards_status>>();
-  gather([=](shards_status found) mutable { promise.deliver(share(std::move(found))); });
+  gather(false, [=](shards_status found) mutable { promise.deliver(share(std::move(found))); });
   return promise;
 }
 
@@ -44,9 +44,12 @@ void shards_state::look_after_leaders() {
   ticking = map && map->shards.size() > 1;
   if (!ticking) return;
   self->delayed_send(self, config.spread_interval, tick_atom::value);
-  gather([this](const shards_status& found) {
+  gather(true, [this](const shards_status& found) {
     watch_over(found);
     spread(found);
+    for (const auto& [shard, status] : found.members)
+      if (const auto* s = map->find(shard); s && !is_host(*s, config.store.self))
+        start_task(retire(shard, status.self));
   });
 }
 
@@ -63,7 +66,7 @@ void shards_state::spread(const shards_status& all) {
   }
   auto wanted = policies::cluster::spread(led, config.store.self);
   if (!wanted) return;
-  auto member = members.find(wanted->shard);
+  auto member = own_member(wanted->shard);
   if (!member) return;
   store::leadership_transfer transfer;
   for (auto& [id, status] : all.members)

@@ -1,5 +1,6 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/store/shards/shards.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -22,6 +23,12 @@ shards_state::map_change in_map(std::uint32_t shard, shards_state::group_change 
   };
 }
 
+bool has_vote(const cluster::volatile_group& g, std::uint64_t node) {
+  return std::ranges::any_of(g.voters, [&](const auto& voters) {
+    return std::ranges::any_of(voters, [&](std::uint64_t id) { return cluster::node_of(id) == node; });
+  });
+}
+
 } // namespace
 
 void shards_state::change_group(std::uint32_t shard, group_change change, std::function<void(bool)> then) {
@@ -34,14 +41,18 @@ void shards_state::mind_life(std::uint32_t shard) {
   if (!s || !s->in_memory) return;
   auto& l = lives[shard];
   if (l.changing) return;
-  if (l.member == 0) return begin_life(shard);
+  if (l.member == 0) {
+    // A former host that still has a vote must record that it has lost its memory, or the group may wait for it.
+    if (is_host(*s, config.store.self) || has_vote(*s->in_memory, config.store.self)) begin_life(shard);
+    return;
+  }
   if (cluster::member_of(*s->in_memory, config.store.self) != l.member)
     return end_life(shard, "the shard's Raft group no longer exists");
   if (l.leading && cluster::is_missed(*s->in_memory, l.member))
     change_group(
       shard, [member = l.member](const group& g) { return std::optional(cluster::with_answer(g, member)); },
       [](bool) {});
-  if (auto member = members.find(shard))
+  if (auto member = own_member(shard))
     self->send(caf::actor_cast<store::upkeep_actor>(caf::actor_cast<caf::strong_actor_ptr>(member)),
                store::bound_atom::value, s->in_memory->reserved - cluster::revisions_margin);
 }
@@ -116,7 +127,7 @@ std::vector<std::uint64_t> shards_state::allowed_members(std::uint32_t shard) co
   auto* s = map ? map->find(shard) : nullptr;
   if (!s || !s->in_memory || !nodes) return out;
   for (auto& n : *nodes)
-    if (auto member = cluster::member_of(*s->in_memory, n.id); member && n.control_plane && !n.removed)
+    if (auto member = cluster::member_of(*s->in_memory, n.id); member && n.has(cluster::component::store))
       out.push_back(*member);
   return out;
 }

@@ -8,14 +8,16 @@
 namespace troupe::actors::shards {
 
 void shards_state::member_changed(std::uint32_t shard) {
-  const bool present = static_cast<bool>(members.find(shard));
-  // A member of a volatile shard that was made again does not know what was reserved since its life began.
-  if (map && present)
-    for (auto& s : map->shards)
-      if (s.in_memory && s.id == shard) mind_life(s.id);
+  route();
   if (shard != 0) return;
+  if (watched) self->send(std::exchange(watched, {}), cancel_atom::value, watch);
   ++watch;
-  if (present) load();
+  if (!members.find(0)) return;
+  load();
+  if (asking.empty()) return;
+  // The previous member may never respond.
+  waiting.insert(waiting.begin(), asking.begin(), asking.end());
+  ask_confirmation();
 }
 
 void shards_state::load() {
@@ -40,7 +42,8 @@ void shards_state::follow(store::mvcc::revision after) {
   request.keys = map_range().keys;
   request.from = after + 1;
   auto asked = watch;
-  self->request(members.find(0), config.timeout, watch_atom::value, share(std::move(request)),
+  watched = members.find(0);
+  self->request(watched, config.timeout, watch_atom::value, share(std::move(request)),
                 caf::actor_cast<store::subscriber_actor>(self))
     .then([](store::mvcc::revision) {},
           [=, this](caf::error&) {
@@ -100,7 +103,7 @@ void shards_state::confirm_map(map_change change, std::function<void(bool)> then
           if (done->header_revision > map_revision) accept(*next, done->header_revision);
           return then(true);
         }
-        self->request(members.find(0), config.timeout, list_atom::value, share(map_range()))
+        self->request(shard_0, config.timeout, list_atom::value, share(map_range()))
           .then(
             [=, this](const shared<store::mvcc::range_response>& found) {
               if (take(*found)) confirm_map(change, then, tries - 1);
@@ -128,6 +131,7 @@ caf::result<shared<shard_map>, store::mvcc::revision> shards_state::confirm() {
 /// hangs on how far the watch is.
 void shards_state::ask_confirmation() {
   asking = std::exchange(waiting, {});
+  const auto round = ++confirmation_round;
   auto fail_all = [this](const std::string& why) {
     for (auto& p : std::exchange(asking, {})) p.deliver(make_error(errc::unavailable, why));
     if (!waiting.empty()) ask_confirmation();
@@ -141,12 +145,15 @@ void shards_state::ask_confirmation() {
   self->request(shard_0, config.timeout, list_atom::value, share(map_range()))
       .then(
           [=, this](const shared<store::mvcc::range_response>& found) {
+            if (round != confirmation_round) return;
             if (!take(*found)) return fail_all("the shard map cannot be read");
             for (auto& p : std::exchange(asking, {}))
               p.deliver(map, found->header_revision);
             if (!waiting.empty()) ask_confirmation();
           },
-          [=](caf::error& e) { fail_all(text_of(e)); });
+          [=, this](caf::error& e) {
+            if (round == confirmation_round) fail_all(text_of(e));
+          });
 }
 
 } // namespace troupe::actors::shards

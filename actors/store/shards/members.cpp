@@ -5,8 +5,10 @@
 #include "actors/store/member/autopilot.hpp"
 #include "actors/store/member/store.hpp"
 #include "actors/store/shards/shards.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
+#include <filesystem>
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
@@ -22,16 +24,18 @@ struct opener_state {
   static inline const char* name = "shard_opener";
 };
 
-/// Opening a store reads and syncs.
+/// Opening a store reads and syncs. Without `create`, only an existing replica is opened.
 opener_actor::behavior_type opener(stateful<opener_state, opener_actor::base>* self, std::uint32_t shard,
-                                   store::store_config config, caf::actor answer_to) {
+                                   store::store_config config, bool create, caf::actor answer_to) {
   self->send(self, open_atom::value);
   return {[=](open_atom) {
     opened_files out;
     try {
-      auto found = store::open_shard(config);
-      if (found) out.files = std::move(*found);
-      else out.error = found.error().text();
+      if (create || (!config.path.empty() && std::filesystem::exists(config.path))) {
+        auto found = store::open_shard(config);
+        if (found) out.files = std::move(*found);
+        else out.error = found.error().text();
+      }
     } catch (const std::exception& e) {
       out.error = e.what();
     }
@@ -61,10 +65,11 @@ store::store_config config_of(const shards_config& all, const shard_map& map, co
   return out;
 }
 
-child_spec pilot(directory::directory_actor directory, std::uint32_t shard, caf::actor_addr ballots) {
+child_spec pilot(directory::directory_actor directory, std::uint32_t shard, std::uint64_t id, caf::actor_addr ballots) {
   return {.name = fmt::format("autopilot/{}", shard), .make = [=](caf::event_based_actor* parent) {
             store::autopilot_settings settings;
             settings.shard = shard;
+            settings.member = id;
             settings.ballots = caf::actor_cast<store::ballots_actor>(ballots);
             return caf::actor(parent->spawn(store::autopilot, directory, settings));
           }};
@@ -77,8 +82,8 @@ child_spec member(environment_ptr env, directory::directory_actor directory, std
             store::store_dependencies with{env, files, caf::actor_cast<store::peer_actor>(carrier)};
             auto made = parent->spawn(store::store, std::move(with), config);
             made->attach_functor([carrier] { caf::anon_send_exit(carrier, caf::exit_reason::user_shutdown); });
-            for (auto& role : {store_role(shard), store::member_role(shard, config.self)})
-              parent->send(directory, offer_atom::value, role, caf::actor_cast<caf::strong_actor_ptr>(made));
+            parent->send(directory, offer_atom::value, store::member_role(shard, config.self),
+                         caf::actor_cast<caf::strong_actor_ptr>(made));
             return caf::actor_cast<caf::actor>(made);
           },
           // A disk that failed is not better at the next try: the files are opened anew.
@@ -89,13 +94,42 @@ child_spec member(environment_ptr env, directory::directory_actor directory, std
 
 void shards_state::map_changed() {
   members.follow(*map);
-  for (auto& s : map->shards)
+  route();
+  if (!config.has_store) return;
+  for (const auto& s : map->shards) {
     if (s.in_memory) mind_life(s.id);
-    else if (s.id != 0 && running.try_emplace(s.id).second) open(s.id);
+    if (s.in_memory || s.id == 0) continue;
+    if (is_host(s, config.store.self) && closed.erase(s.id) > 0) running.erase(s.id);
+    if (running.try_emplace(s.id).second) open(s.id);
+  }
   if (!ticking && map->shards.size() > 1) {
     ticking = true;
     self->delayed_send(self, config.spread_interval, tick_atom::value);
   }
+}
+
+bool shards_state::is_host(const policies::cluster::shard& s, std::uint64_t node) const {
+  if (s.hosts.empty() || s.hosts.contains(node)) return true;
+  return nodes && policies::cluster::hosts_of(s, *nodes).contains(node);
+}
+
+store::store_actor shards_state::own_member(std::uint32_t shard) const {
+  if (shard == 0) return config.has_store ? members.find(0) : store::store_actor{};
+  const auto found = own.find(shard);
+  return found == own.end() ? store::store_actor{} : found->second.handle;
+}
+
+void shards_state::track_own_member(std::uint32_t shard, std::uint64_t id) {
+  const dependencies needs(self, directory);
+  auto& local = own[shard];
+  if (!local.role.empty()) needs.forget(local.role);
+  local = {.role = store::member_role(shard, id), .handle = {}};
+  needs.bind(local.role, local.handle, [this, shard, &local] {
+    local.settled = false;
+    // A restarted member of a volatile shard does not know which revisions were reserved since its life began.
+    if (local.handle) mind_life(shard);
+    route();
+  });
 }
 
 void shards_state::open(std::uint32_t shard) {
@@ -107,12 +141,19 @@ void shards_state::open(std::uint32_t shard) {
 }
 
 void shards_state::open_files(const policies::cluster::shard& s, std::uint64_t member) {
-  spawn_blocking(*self, *env, opener, s.id, config_of(config, *map, s, member), caf::actor_cast<caf::actor>(self));
+  // A former host may still have a vote, so it runs its member until the group has removed it.
+  const bool create = s.in_memory || is_host(s, config.store.self);
+  spawn_blocking(*self, *env, opener, s.id, config_of(config, *map, s, member), create,
+                 caf::actor_cast<caf::actor>(self));
 }
 
 void shards_state::opened(std::uint32_t shard, const opened_files& found) {
   auto* known = map ? map->find(shard) : nullptr;
   if (!known) return;
+  if (!found.files && found.error.empty()) {
+    closed.insert(shard);
+    return map_changed();
+  }
   if (!found.files) {
     spdlog::error("shards: open_failed shard={} error=\"{}\"", shard, found.error);
     if (known->in_memory) pause_life(shard, config.reopen_delay);
@@ -121,9 +162,11 @@ void shards_state::opened(std::uint32_t shard, const opened_files& found) {
   }
   spdlog::info("shards: member_started shard={}", shard);
   supervisor::supervisor_config c{store_role(shard), {}};
-  auto own = config_of(config, *map, *known, known->in_memory ? lives[shard].member : 0);
-  c.children.push_back(member(env, directory, found.files, std::move(own), shard));
-  c.children.push_back(pilot(directory, shard, known->in_memory ? self->address() : caf::actor_addr{}));
+  auto settings = config_of(config, *map, *known, known->in_memory ? lives[shard].member : 0);
+  const auto id = settings.self;
+  track_own_member(shard, id);
+  c.children.push_back(member(env, directory, found.files, std::move(settings), shard));
+  c.children.push_back(pilot(directory, shard, id, known->in_memory ? self->address() : caf::actor_addr{}));
   auto& slot = running[shard];
   slot = self->spawn(supervisor::supervisor, std::move(c));
   self->monitor(slot);
@@ -132,15 +175,40 @@ void shards_state::opened(std::uint32_t shard, const opened_files& found) {
   mind_life(shard); // Its group may have ended meanwhile.
 }
 
+/// Stops the member on a former host once the group has removed it. Its files stay: if the shard returns, a member
+/// that had forgotten its log and its votes could help an outdated one to win an election.
+task<> shards_state::retire(std::uint32_t shard, std::uint64_t id) {
+  const auto other = members.find(shard);
+  if (!other || other == own_member(shard)) co_return;
+  try {
+    co_await self->request(other, config.timeout, read_atom::value); // Now its status is current.
+    const auto status = co_await self->request(other, config.timeout, status_atom::value);
+    if (status.changing || std::ranges::find(status.members, id, &store::store_member::id) != status.members.end())
+      co_return;
+  } catch (const request_error&) {
+    co_return; // The next tick tries again.
+  }
+  const auto* known = map->find(shard);
+  if (!known || is_host(*known, config.store.self) || !running[shard] || !retiring.insert(shard).second) co_return;
+  spdlog::info("shards: member_retired shard={}", shard);
+  if (known->in_memory) end_life(shard, "the shard has moved to other hosts");
+  else self->send_exit(running[shard], caf::exit_reason::user_shutdown);
+}
+
 void shards_state::down(const caf::down_msg& message) {
   std::erase_if(subscribers, [&](auto& s) { return s.address() == message.source; });
   for (auto& [shard, who] : running) {
     if (!who || who.address() != message.source) continue;
     who = nullptr;
-    auto own = lives.find(shard); // Of a volatile shard.
-    const bool had_to_go = own != lives.end() && own->second.changing;
+    const auto current = lives.find(shard);
+    const bool is_volatile = current != lives.end();
+    if (retiring.erase(shard) > 0 && !is_volatile) {
+      closed.insert(shard);
+      return map_changed();
+    }
+    const bool had_to_go = is_volatile && current->second.changing;
     if (!had_to_go) spdlog::error("shards: member_ended shard={} error=\"{}\"", shard, text_of(message.reason));
-    if (own != lives.end()) pause_life(shard, had_to_go ? caf::timespan{0} : config.reopen_delay);
+    if (is_volatile) pause_life(shard, had_to_go ? caf::timespan{0} : config.reopen_delay);
     else self->delayed_send(self, config.reopen_delay, open_atom::value, shard);
   }
 }

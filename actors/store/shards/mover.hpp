@@ -52,7 +52,7 @@ struct mover_state {
   task<std::int64_t> copy_keys(const policies::cluster::shard_step& step, const std::string& prefix);
   task<> forget(std::uint32_t shard, const std::string& prefix);
 
-  // Requests to the local member of a shard. `operation` names the request in the log if it fails.
+  // Requests to a member of a shard. `operation` names the request in the log if it fails.
   [[nodiscard]] store::store_actor member(std::uint32_t shard, std::string_view operation);
   response_of<shared<store::mvcc::range_response>> list(std::uint32_t shard, const store::mvcc::range_request& range,
                                                         std::string_view operation);

@@ -15,12 +15,14 @@ struct shard_votes {
   std::uint64_t leader = 0; ///< 0: none is known
   bool changing = false;    ///< a change of the members is not committed yet
   std::set<std::uint64_t> voters;
+  std::set<std::uint64_t> hosts{}; ///< Empty if the shard is on all nodes with the store
 };
 
 struct departure_view {
   std::vector<cluster::node_record> nodes;
   std::set<std::uint64_t> reachable; ///< nodes whose member of the store answers, with that of the observer
   std::vector<shard_votes> shards;
+  bool stays = false; ///< The node gives up only the store, and stays in the cluster.
 };
 
 struct departure {
@@ -33,7 +35,7 @@ struct departure {
   std::string why;
 };
 
-/// Whether that control-plane node can be cut off now.
+/// Whether the store can do without that node now.
 [[nodiscard]] departure judge_departure(std::uint64_t node, const departure_view& view);
 
 } // namespace troupe::policies::joining

@@ -22,6 +22,7 @@ struct shard {
   /// The node that starts the group with itself as the only voter. 0: the group runs, and nobody may start it again.
   std::uint64_t founder = 0;
   std::optional<volatile_group> in_memory = std::nullopt; ///< of a volatile shard, which has no founder
+  std::set<std::uint64_t> hosts{}; ///< The nodes that have a member. If empty, all nodes with the store have one.
   bool operator==(const shard&) const = default;
 };
 

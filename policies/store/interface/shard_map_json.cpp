@@ -12,9 +12,9 @@ namespace {
 
 namespace json = api::json;
 
-/// The second knows volatile shards, the third encrypted values. A map is written in the first that can hold it, so
-/// that older programs read what they can.
-constexpr std::int64_t durable_format = 1, volatile_format = 2, encrypted_format = 3;
+/// Format 2 adds volatile shards, 3 encrypted values and 4 the hosts of a shard. A map is written in the lowest format
+/// that can hold it, so that older releases read what they can.
+constexpr std::int64_t durable_format = 1, volatile_format = 2, encrypted_format = 3, hosts_format = 4;
 constexpr std::array<std::string_view, 3> phase_names{"begun", "copying", "placed"};
 
 /// Reads one object and remembers the first thing that is wrong with it.
@@ -132,6 +132,11 @@ std::string read_shards(const json::value& from, std::int64_t format, shard_map&
       if (s.id == 0 || s.founder != 0) in.fail("can't be volatile");
       if (auto error = read_group(*group, s.in_memory.emplace()); !error.empty()) return error;
     }
+    if (auto* hosts = format >= hosts_format ? in.optional("hosts") : nullptr) {
+      std::vector<std::uint64_t> ids;
+      if (s.id == 0 || !read_ids(*hosts, ids) || ids.empty()) in.fail("has invalid hosts");
+      s.hosts = {ids.begin(), ids.end()};
+    }
     if (auto error = in.error(); !error.empty()) return error;
     to.shards.push_back(s);
   }
@@ -198,7 +203,11 @@ std::string encode(const shard_map& map) {
     json::object one{{"id", s.id}, {"founder", s.founder}};
     if (s.in_memory) {
       one["volatile"] = written(*s.in_memory);
-      format = volatile_format;
+      format = std::max(format, volatile_format);
+    }
+    if (!s.hosts.empty()) {
+      one["hosts"] = json::array(s.hosts.begin(), s.hosts.end());
+      format = hosts_format;
     }
     shards.push_back(std::move(one));
   }
@@ -214,7 +223,7 @@ std::string encode(const shard_map& map) {
                    {"moves", std::move(moves)}};
   if (map.encrypted) {
     auto& e = *map.encrypted;
-    out["format"] = encrypted_format;
+    out["format"] = std::max(format, encrypted_format);
     out["encryption"] = json::object{{"key", e.key}, {"types", json::array(e.types.begin(), e.types.end())}};
   }
   return json::serialize(out);
@@ -227,12 +236,13 @@ tl::expected<shard_map, std::string> decode_shard_map(std::string_view text) {
   if (!value.is_object()) return tl::make_unexpected(std::string("shard map: it is not an object"));
   strict in(value, "it");
   auto format = in.number("format", 0);
-  if (format < durable_format || format > encrypted_format)
+  if (format < durable_format || format > hosts_format)
     return tl::make_unexpected(fmt::format("shard map: format {} is not supported by this version", format));
   shard_map map;
   map.changes = in.number("changes", 0);
   auto *shards = in.member("shards"), *types = in.member("types"), *moves = in.member("moves");
   auto* encrypted = format == encrypted_format ? in.member("encryption") : nullptr;
+  if (format >= hosts_format) encrypted = in.optional("encryption");
   if (auto why = in.error(); !why.empty()) return tl::make_unexpected(why);
   for (auto& why : {read_shards(*shards, format, map), read_types(*types, map), read_moves(*moves, map)})
     if (!why.empty()) return tl::make_unexpected(why);

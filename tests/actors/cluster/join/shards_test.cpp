@@ -61,6 +61,11 @@ TEST_F(join_shards, refuse_what_cannot_be) {
            {"store/shards/moves", R"({"type":"pods","to":3})", 400, "there is no shard 3"},
            {"store/shards/moves", R"({"type":"services","to":0})", 400, "services must stay in shard 0"},
            {"store/shards/layout", R"({"name":"small"})", 404, ""},
+           {"store/shards", R"({"hosts":"host1"})", 400, "must be a list of node names"},
+           {"store/shards", R"({"hosts":["host9"]})", 400, "there is no node"},
+           {"store/shards", R"({"hosts":["host1"]})", 400, "upgrade it first"},
+           {"store/shards/hosts", R"({"hosts":[]})", 400, "must be a shard number"},
+           {"store/shards/hosts", R"({"shard":4})", 400, "there is no shard 4"},
            {"store/shards", "[", 400, "JSON object"},
        }) {
     auto a = as_master("POST", r.path, r.body);

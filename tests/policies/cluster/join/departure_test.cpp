@@ -54,5 +54,18 @@ TEST(departure, waits_until_nothing_hangs_on_the_node) {
   }
 }
 
+TEST(departure, is_refused_if_a_shard_or_the_store_would_have_no_host) {
+  auto api_only = master(3, "api");
+  api_only.place({cluster::component::apiserver});
+  departure_view view{{master(1, "a"), master(2, "b"), api_only}, {1, 2, 3}, {{1, 1, false, {1}, {1, 3}}}, true};
+  EXPECT_EQ(judge_departure(1, view).what, refused);
+  EXPECT_TRUE(judge_departure(1, view).why.starts_with("the store cannot be removed from a: shard 1 has no other"));
+  EXPECT_EQ(judge_departure(2, view).what, free);
+  view.shards[0].hosts = {1, 2};
+  EXPECT_EQ(judge_departure(1, view).what, wait);
+  view.nodes[1].leaving = 1;
+  EXPECT_NE(judge_departure(1, view).why.find("no other node keeps the store"), std::string::npos);
+}
+
 } // namespace
 } // namespace troupe::policies::joining

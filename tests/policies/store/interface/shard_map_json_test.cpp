@@ -21,6 +21,22 @@ TEST(shard_map_json, comes_back_as_it_was) {
   }
 }
 
+TEST(shard_map_json, hosts_need_format_4) {
+  const std::string text = R"({"format":4,"changes":1,"shards":[{"id":0,"founder":0},)"
+                           R"({"id":1,"founder":0,"hosts":[2,5]}],"types":{},"moves":[]})";
+  auto map = decode_shard_map(text).value();
+  EXPECT_EQ(map.shards.back().hosts, (std::set<std::uint64_t>{2, 5}));
+  EXPECT_EQ(encode(map), text);
+  map = with_encryption(with_volatile_shard(map), "0123456789abcdef", {"secrets"});
+  EXPECT_EQ(decode_shard_map(encode(map)).value(), map);
+  map.shards[1].hosts.clear();
+  EXPECT_TRUE(encode(map).starts_with(R"({"format":3,)"));
+  const std::pair<std::string, std::string> damages[] = {
+      {R"("format":4)", R"("format":2)"}, {"[2,5]", "[]"}, {"[2,5]", "[0]"}, {R"("id":0)", R"("hosts":[1],"id":0)"}};
+  for (const auto& [part, damaged] : damages)
+    EXPECT_FALSE(decode_shard_map(std::string(text).replace(text.find(part), part.size(), damaged))) << damaged;
+}
+
 shard_map with_volatile() {
   auto map = with_volatile_shard(rich());
   auto id = map.shards.back().id;
@@ -64,7 +80,7 @@ TEST(shard_map_json, refuses_what_it_does_not_know) {
   for (auto& r : std::vector<row>{
          {"", "invalid JSON"},
          {"[]", "not an object"},
-         {R"({"format":4})", "format 4 is not supported by this version"},
+         {R"({"format":5})", "format 5 is not supported by this version"},
          {R"({"format":1})", "has no changes"},
          {head + R"("types":{},"moves":[],"more":1})", "fields that this version does not support"},
          {head + R"("types":{"pods":{"shard":3,"since":1,"until":1,"moves":1}},"moves":[]})",
