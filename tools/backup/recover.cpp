@@ -2,7 +2,7 @@
 #include "actors/store/member/shard_files.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/api/resource.hpp"
-#include "policies/framework/node_record.hpp"
+#include "policies/cluster/join/restoration.hpp"
 #include "storage/mvcc/command.hpp"
 #include "storage/raft/encoding.hpp"
 #include "tools/backup/snapshot.hpp"
@@ -13,6 +13,7 @@
 #include "tools/troupe/settings.hpp"
 #include "tools/troupe/subcommands.hpp"
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
@@ -26,6 +27,7 @@ namespace {
 namespace cluster = policies::cluster;
 namespace mvcc = storage::mvcc;
 namespace raft = storage::raft;
+using cluster::component;
 
 /// Appends entries in a new term and declares everything committed.
 void append(actors::store::shard_files& files, const std::vector<std::pair<raft::entry_kind, std::string>>& what) {
@@ -70,17 +72,31 @@ struct content {
   cluster::shard_map map;
   std::vector<cluster::node_record> nodes;
   survivor found;
+  bool has_keys = false;        ///< The node can run an API server.
+  bool keeps_api_hosts = false; ///< Hosts with an API server and no store stay in the cluster.
 };
 
 content read_content(const std::string& store, std::uint64_t own) {
   const auto files = unwrap(open_shard_of(store, own));
   content out{unwrap(map_in(*files->state)), nodes_in(*files->state), {}};
   out.found.revision = files->state->current();
-  for (auto& n : out.nodes)
-    if (n.control_plane && !n.removed && n.id != own) out.found.others.push_back(n.name);
+  const auto pki = std::filesystem::path(store).parent_path() / "pki";
+  out.has_keys = std::filesystem::exists(pki / "ca.key") && std::filesystem::exists(pki / "sa.key");
+  for (auto& n : out.nodes) {
+    if (n.has(component::store) && n.id != own) out.found.others.push_back(n.name);
+    out.keeps_api_hosts = out.keeps_api_hosts || (n.has(component::apiserver) && !n.has(component::store));
+  }
+  const auto self = std::ranges::find(out.nodes, own, &cluster::node_record::id);
+  if (self != out.nodes.end() && !self->components().has(component::apiserver) && !out.keeps_api_hosts && !out.has_keys)
+    throw command_error(fmt::format("no API server would remain, and this node does not have the keys to run one: copy "
+                                    "ca.key and sa.key from an API server host to {}, or restore a backup",
+                                    pki.string()));
   for (auto& s : out.map.shards) {
     if (s.in_memory) continue;
     ++out.found.shards;
+    if (!s.hosts.empty() && !s.hosts.contains(own))
+      throw command_error(fmt::format(
+          "shard {} is placed on other hosts: recover on a host that has all shards, or restore a backup", s.id));
     if (!std::filesystem::exists(path_of(store, s.id) + "/FORMAT"))
       throw command_error(
           fmt::format("this node has no replica of shard {} yet: recover on another node, or restore a backup", s.id));
@@ -104,21 +120,42 @@ std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own
     gone.keys = {api::storage_key(type, key), {}};
     out[shard].success.emplace_back(std::move(gone));
   };
+  const auto before = c.nodes;
   for (auto& n : c.nodes) {
-    if (!n.control_plane || n.removed || n.id == own) continue;
+    if (!n.has(component::store) || n.id == own) continue;
     n.removed = true;
-    put(cluster::node_record_key(n.id), encode(n));
     erase({"", "nodes"}, {"", n.name});
     erase({"coordination.k8s.io", "leases"}, {"kube-node-lease", n.name});
   }
-  bool volatile_ones = false;
-  for (auto& s : c.map.shards)
-    if (s.in_memory) s.in_memory = cluster::forsaken(std::move(*s.in_memory)), volatile_ones = true;
-  if (volatile_ones) {
-    ++c.map.changes;
-    put(std::string(cluster::shard_map_key), cluster::encode(c.map));
+  auto added = policies::joining::orphaned_components(before, c.nodes);
+  if (c.has_keys) added = added | cluster::component_set{component::apiserver};
+  for (auto& n : c.nodes)
+    if (n.id == own && !n.components().has_all(added)) n.place(n.components() | added);
+  policies::joining::overtake_placements(c.nodes);
+  for (std::size_t i = 0; i < c.nodes.size(); ++i)
+    if (c.nodes[i] != before[i]) put(cluster::node_record_key(c.nodes[i].id), encode(c.nodes[i]));
+  auto map = c.map;
+  for (auto& s : map.shards) {
+    if (s.in_memory) s.in_memory = cluster::forsaken(std::move(*s.in_memory));
+    s.hosts.clear();
+  }
+  // A running API server host may know a newer map, and accepts only one with a higher revision.
+  if (map != c.map || c.keeps_api_hosts) {
+    ++map.changes;
+    put(std::string(cluster::shard_map_key), cluster::encode(map));
   }
   return out;
+}
+
+/// A running API server host may have cached writes that this replica lacks. Without the history, it must reload.
+void discard_history(const std::string& path, std::uint64_t own) {
+  constexpr mvcc::revision revisions_ahead = 1'000'000'000;
+  const auto files = unwrap(open_shard_of(path, own));
+  const auto next = files->state->current() + revisions_ahead;
+  const mvcc::command advance = mvcc::placement_request(mvcc::advance_request{next});
+  const mvcc::command compact = mvcc::compact_request{next};
+  append(*files,
+         {{raft::entry_kind::command, mvcc::encode(advance)}, {raft::entry_kind::command, mvcc::encode(compact)}});
 }
 
 } // namespace
@@ -135,6 +172,8 @@ tl::expected<survivor, std::string> recover_store(const std::string& store, std:
   for (auto& s : before.map.shards)
     if (!s.in_memory) vote_alone(path_of(store, s.id), own);
   auto now = read_content(store, own);
+  for (auto& s : now.map.shards)
+    if (!s.in_memory && now.keeps_api_hosts) discard_history(path_of(store, s.id), own);
   auto wanted = changes(now, own);
   // Shard 0 is changed last, because a second attempt reads the lost nodes from it.
   for (auto s = wanted.rbegin(); s != wanted.rend(); ++s) {
@@ -158,11 +197,13 @@ int recover(const recover_settings& s, std::ostream& out, std::ostream& err) {
   if (!node) return fail(err, node.error());
   if (!node->control_plane)
     return fail(err, fmt::format("{} is a worker: recover on a control-plane node", node->node_name));
+  if (!node->components().has(component::store))
+    return fail(err, fmt::format("{} does not run the store: recover on a node that does", node->node_name));
   const auto store = s.data_dir + "/store";
   auto found = s.yes ? recover_store(store, node->node_id) : look_at_survivor(store, node->node_id);
   if (!found) return fail(err, found.error());
   if (found->others.empty() && !s.yes) {
-    fmt::print(out, "{} is the only control-plane node, so there is nothing to recover: start it\n", node->node_name);
+    fmt::print(out, "{} is the only node with the store, so there is nothing to recover: start it\n", node->node_name);
     return 0;
   }
   const auto others = fmt::format("{}", fmt::join(found->others, ", "));
@@ -197,13 +238,14 @@ command_runner declare_recover(CLI::App& store) {
       ->capture_default_str();
   command->add_flag("--yes", s->yes,
                     "Perform the recovery. Without this flag, the command only shows what would be lost");
-  command->footer("Choose the surviving node with the highest revision. Workers remain members of the cluster.\n"
-                  "The other control-plane nodes must join again.\n\n"
-                  "Examples:\n"
-                  "  troupe down\n"
-                  "  troupe store recover\n"
-                  "  troupe store recover --yes\n"
-                  "  troupe up");
+  command->footer(
+      "Choose the surviving node with the highest revision. Nodes without the store remain in the cluster.\n"
+      "The other nodes with the store must join again.\n\n"
+      "Examples:\n"
+      "  troupe down\n"
+      "  troupe store recover\n"
+      "  troupe store recover --yes\n"
+      "  troupe up");
   return [=]() -> std::optional<int> {
     if (*command) return recover(*s, std::cout, std::cerr);
     return std::nullopt;

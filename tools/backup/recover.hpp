@@ -12,7 +12,7 @@ namespace troupe::tools::backup {
 struct survivor {
   std::size_t shards = 0;
   storage::mvcc::revision revision = 0; ///< the newest of shard 0 that this member has
-  std::vector<std::string> others;      ///< the other control-plane nodes, which are members no more afterwards
+  std::vector<std::string> others;      ///< the other nodes with the store, which are members no more afterwards
 };
 
 /// What there is to keep; changes nothing that counts. `store` is the directory of shard 0, `own` the id of its member.
@@ -20,8 +20,8 @@ struct survivor {
 [[nodiscard]] tl::expected<survivor, std::string> look_at_survivor(const std::string& store, std::uint64_t own);
 
 /// Makes this member the only voter of every shard. All that is in its logs counts from now on, also what no majority
-/// had confirmed yet; the other control-plane nodes are taken out of the cluster, workers stay. Done again after a
-/// crash it comes to its end.
+/// had confirmed yet; the other nodes with the store are removed from the cluster, and this node gets the cluster-wide
+/// components that only they had. All other nodes stay. Done again after a crash it comes to its end.
 [[nodiscard]] tl::expected<survivor, std::string> recover_store(const std::string& store, std::uint64_t own);
 
 struct recover_settings {

@@ -11,9 +11,9 @@
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/store_directories.hpp"
 #include <charconv>
 #include <filesystem>
-#include <fmt/chrono.h>
 #include <fmt/ostream.h>
 #include <fmt/ranges.h>
 #include <map>
@@ -71,7 +71,7 @@ pki_files keys_for(const snapshot_settings& s, const joining::cluster_identity& 
   auto from = fs::exists(own / "ca.key") ? own : fs::path(s.pki);
   if (from.empty()) {
     if (c.has_keys()) return {c.authority, c.authority_key, c.service_account_key};
-    throw command_error("the backup was saved without the cluster's keys: pass a copy of a control-plane node's pki "
+    throw command_error("the backup was saved without the cluster's keys: pass a copy of an API server host's pki "
                         "directory with --pki");
   }
   pki_files found;
@@ -164,27 +164,6 @@ std::size_t create_stores(const snapshot_settings& s, const fs::path& folder, st
   return stores.size();
 }
 
-std::vector<fs::path> stores_in(const fs::path& folder) {
-  std::vector<fs::path> out;
-  std::error_code error;
-  for (auto& entry : fs::directory_iterator(folder, error)) {
-    auto name = entry.path().filename().string();
-    if (name == "store" || name.starts_with("store-")) out.push_back(entry.path());
-  }
-  std::sort(out.rbegin(), out.rend()); // "store" last: without it there is no cluster.
-  return out;
-}
-
-void move_all(const std::vector<fs::path>& what, const fs::path& to) {
-  std::error_code error;
-  fs::create_directories(to, error);
-  for (auto& each : what) {
-    if (!error) fs::rename(each, to / each.filename(), error);
-    if (error)
-      throw command_error(fmt::format("cannot move {} to {}: {}", each.string(), to.string(), error.message()));
-  }
-}
-
 /// A folder that goes with the object unless it is kept.
 struct passing_folder {
   fs::path path;
@@ -237,8 +216,14 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   policies::cluster::node_record own{.id = out.node.node_id, .name = out.node.node_name, .worker = out.node.worker,
                                      .address = out.node.node_ip, .pod_cidr = out.node.pod_cidr,
                                      .joined = now_seconds};
+  own.placed = policies::cluster::placement{out.node.components(), out.node.disabled, out.node.generation};
   out.members = unwrap(joining::restore_members(known.nodes, std::move(own), known.identity.settings.cluster_cidr));
   out.node.pod_cidr = out.members.own.pod_cidr;
+  if (const auto& placed = out.members.own.placed) {
+    out.node.place(placed->components);
+    out.node.disabled = placed->disabled;
+    out.node.generation = placed->generation;
+  }
   fs::path folder = out.node.data_dir;
   passing_folder made(folder / "restoring");
   (void)net::owned::directory(folder).remove("restoring"); // A restore that was killed may have left it.
@@ -246,12 +231,8 @@ restore_cluster(const snapshot_settings& s, const cluster_facts& known, std::int
   out.shards = create_stores(s, made.path, out.node.node_id, known.shards, std::move(edit));
   // From here on there is little that can fail, and what there was is kept.
   write_beside_store(out.node, keys, out.members);
-  if (auto old = stores_in(folder); !old.empty()) {
-    auto aside = folder / fmt::format("replaced-{:%Y%m%dT%H%M%SZ}", fmt::gmtime(static_cast<std::time_t>(now_seconds)));
-    move_all(old, aside);
-    out.put_aside = aside.string();
-  }
-  move_all(stores_in(made.path), folder);
+  out.put_aside = set_stores_aside(folder, now_seconds);
+  move_stores(made.path, folder);
   whole.kept = true;
   return out;
 } catch (const command_error& error) {

@@ -102,6 +102,10 @@ std::string identity_in(const actors::cluster::cluster_config& config, bool keys
   joining::cluster_identity out{settings_of(config), program_version(), {}, {}, {}};
   const auto directory = fs::path(config.data_dir) / "pki";
   out.authority = unwrap(net::certificates::load(directory / "ca.crt"));
+  if (keys && !config.components().has(actors::cluster::component::apiserver) && !fs::exists(directory / "ca.key"))
+    throw command_error(fmt::format("{} has no API server, so it does not have the cluster's keys: save with "
+                                    "--without-keys, and keep a copy of an API server host's pki directory",
+                                    config.node_name));
   if (keys) {
     out.authority_key = unwrap(net::certificates::load(directory / "ca.key"));
     out.service_account_key = unwrap(net::certificates::load(directory / "sa.key"));
@@ -116,6 +120,9 @@ tl::expected<void, std::string> from_stopped(const snapshot_settings& s, std::in
   std::uint64_t own = 1;
   if (fs::exists(fs::path(path) / "cluster.json")) {
     const auto config = unwrap(load_instance(path));
+    if (!config.components().has(actors::cluster::component::store))
+      return failure(fmt::format("{} does not run the store: start the cluster, or save on a host that runs the store",
+                                 config.node_name));
     own = config.node_id;
     head.about = identity_in(config, s.keys);
     path += "/store";

@@ -116,6 +116,11 @@ tl::expected<stopped_store, std::string> open_stopped(const std::string& path, s
   stopped_store out;
   for (auto& s : map->shards) {
     if (s.in_memory) continue; // It ended with its process.
+    // A replica on a former host is outdated.
+    if (!s.hosts.empty() && !s.hosts.contains(own))
+      return failure(fmt::format("shard {} is placed on other hosts: save on a host that has all shards, or from the "
+                                 "running cluster",
+                                 s.id));
     auto files = s.id == 0 ? std::move(first) : open_shard_of(fmt::format("{}-{}", path, s.id), own);
     if (!files) return tl::unexpected(files.error());
     auto view = view_of(*files, s.id);

@@ -8,6 +8,7 @@ namespace troupe::policies::joining {
 
 namespace {
 
+using cluster::component;
 using cluster::node_record;
 
 bool is_free(const std::string& pod_cidr, const std::vector<node_record>& nodes) {
@@ -18,7 +19,26 @@ bool is_free(const std::string& pod_cidr, const std::vector<node_record>& nodes)
          });
 }
 
+cluster::component_set components_in(const std::vector<node_record>& nodes) {
+  cluster::component_set out;
+  for (const auto& n : nodes)
+    if (!n.removed) out = out | n.components();
+  return out;
+}
+
 } // namespace
+
+cluster::component_set orphaned_components(const std::vector<node_record>& before,
+                                           const std::vector<node_record>& remaining) {
+  constexpr cluster::component_set per_host{component::kubelet, component::proxy, component::ingress};
+  return components_in(before) - components_in(remaining) - per_host;
+}
+
+void overtake_placements(std::vector<node_record>& nodes) {
+  constexpr std::uint64_t generations_ahead = 1000;
+  for (auto& n : nodes)
+    if (n.placed && !n.removed) n.placed->generation += generations_ahead;
+}
 
 std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t last, const std::string& name) {
   auto same = std::find_if(nodes.begin(), nodes.end(),
@@ -29,6 +49,8 @@ std::uint64_t restored_id(const std::vector<node_record>& nodes, std::uint64_t l
 tl::expected<restored_members, std::string> restore_members(std::vector<node_record> nodes, node_record own,
                                                             const std::string& cluster_cidr) {
   restored_members out;
+  const auto before = nodes;
+  std::uint64_t generation = own.placed ? own.placed->generation : 0;
   bool known = false;
   for (auto& n : nodes) {
     if (n.removed) continue;
@@ -36,6 +58,7 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
       known = true;
       own.pod_cidr = n.pod_cidr;
       own.joined = n.joined;
+      if (n.placed) generation = std::max(generation, n.placed->generation);
     } else if (n.control_plane || n.id == own.id || n.name == own.name) {
       n.removed = true;
       out.lost.insert(n.name);
@@ -53,7 +76,13 @@ tl::expected<restored_members, std::string> restore_members(std::vector<node_rec
   }
   own.control_plane = true;
   own.removed = false;
+  const auto components = own.components() | cluster::trusted_components | orphaned_components(before, nodes);
+  const auto disabled = own.placed ? own.placed->disabled : cluster::component_set{};
+  own.placed = cluster::placement{{}, disabled | cluster::disabled_in(before), generation};
+  own.place(components);
   nodes.push_back(own);
+  overtake_placements(nodes);
+  own = nodes.back();
   std::sort(nodes.begin(), nodes.end(), [](auto& a, auto& b) { return a.id < b.id; });
   out.own = std::move(own);
   out.nodes = std::move(nodes);
@@ -65,8 +94,10 @@ cluster::shard_map restore_shards(cluster::shard_map map) {
     auto* s = map.find(type.second.shard);
     return s && s->in_memory;
   });
-  for (auto& s : map.shards)
+  for (auto& s : map.shards) {
     if (s.in_memory) s.in_memory = forsaken(std::move(*s.in_memory));
+    s.hosts.clear();
+  }
   ++map.changes;
   return map;
 }

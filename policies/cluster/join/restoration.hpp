@@ -27,12 +27,21 @@ struct restored_members {
 ///
 /// The other control-plane nodes are members no more, because their stores hold another history; they join again as new
 /// ones. Workers stay. The node takes over what the cluster knew of a node with its id and name, so that its pods stay
-/// where they are; with another name it is a new node. The error is a sentence.
+/// where they are; with another name it is a new node. It gets the store, the API server, and the cluster-wide
+/// components that no other node has any more. The error is a sentence.
 [[nodiscard]] tl::expected<restored_members, std::string> restore_members(std::vector<cluster::node_record> nodes,
                                                                           cluster::node_record own,
                                                                           const std::string& cluster_cidr);
 
-/// Volatile shards begin empty: what a backup has of them goes into shard 0.
+/// Returns the cluster-wide components that only the nodes that are about to be removed have. `remaining` is the list
+/// with these nodes marked as removed. The kubelet, the proxy and the ingress serve their own host, and are left out.
+[[nodiscard]] cluster::component_set orphaned_components(const std::vector<cluster::node_record>& before,
+                                                         const std::vector<cluster::node_record>& remaining);
+
+/// Makes all placements newer than any that a host may have saved since the store's data was current.
+void overtake_placements(std::vector<cluster::node_record>& nodes);
+
+/// Volatile shards begin empty: what a backup has of them goes into shard 0. All shards are on all hosts again.
 [[nodiscard]] cluster::shard_map restore_shards(cluster::shard_map map);
 
 } // namespace troupe::policies::joining

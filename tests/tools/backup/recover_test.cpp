@@ -99,6 +99,44 @@ TEST(recover, the_survivor_votes_alone_with_all_that_it_has) {
   }
 }
 
+std::string placed(std::uint64_t id, cluster::component_set components) {
+  cluster::node_record out{.id = id, .name = std::to_string(id)};
+  out.place(components);
+  return encode(out);
+}
+
+TEST(recover, a_store_only_survivor_keeps_the_api_host_and_inherits_the_scheduler) {
+  using cluster::component;
+  store::test::scratch dir;
+  const auto store = dir / "store";
+  member(store,
+         {three_voters(1), put(2, cluster::node_record_key(1), placed(1, {component::store, component::scheduler})),
+          put(3, cluster::node_record_key(2), placed(2, {component::store})),
+          put(4, cluster::node_record_key(4), placed(4, {component::apiserver}))},
+         4);
+  const auto done = recover_store(store, 2);
+  ASSERT_TRUE(done.has_value()) << done.error();
+  EXPECT_EQ(done->others, std::vector<std::string>{"1"});
+  const auto files = open_shard_of(store, 2).value();
+  const auto record_of = [&](std::uint64_t id) {
+    return cluster::decode_node_record(value_of(*files->state, cluster::node_record_key(id))).value();
+  };
+  EXPECT_EQ(to_text(record_of(2).components()), "store,scheduler");
+  EXPECT_FALSE(record_of(4).removed);
+  EXPECT_GT(files->state->compacted(), 1'000'000) << "the API host must reload its caches";
+}
+
+TEST(recover, refuses_to_leave_a_cluster_without_an_api_server) {
+  store::test::scratch dir;
+  member(dir / "store",
+         {three_voters(1), put(2, cluster::node_record_key(1), record(1, "a")),
+          put(3, cluster::node_record_key(2), placed(2, {cluster::component::store}))},
+         3);
+  const auto done = recover_store(dir / "store", 2);
+  ASSERT_FALSE(done.has_value());
+  EXPECT_NE(done.error().find("copy ca.key and sa.key"), std::string::npos) << done.error();
+}
+
 TEST(recover, refuses_what_lacks_a_shard_and_what_is_no_node) {
   store::test::scratch dir;
   const auto store = dir / "store";

@@ -27,6 +27,24 @@ std::string told(const tl::expected<restored_members, std::string>& r) {
 
 const std::string cidr = "10.244.0.0/16";
 
+TEST(restoration, the_node_gets_what_only_the_removed_hosts_ran) {
+  using cluster::component;
+  auto store = record(1, "store", true), api = record(2, "api", true), scheduler = record(3, "scheduler", false);
+  store.place({component::store});
+  api.placed = cluster::placement{{}, {component::metrics}, 4};
+  api.place({component::apiserver, component::controller_manager, component::scheduler, component::kubelet});
+  scheduler.place({component::scheduler});
+  const auto restored = restore_members({store, api, scheduler}, store, cidr).value();
+  const auto placed = restored.own.placed.value_or(cluster::placement{});
+  EXPECT_EQ(to_text(placed.components), "store,apiserver,controller-manager");
+  EXPECT_EQ(to_text(placed.disabled), "metrics");
+  EXPECT_GT(placed.generation, 1000U);
+  EXPECT_EQ(restored.nodes.front(), restored.own);
+  auto map = cluster::with_shard({}, 0);
+  map.shards.back().hosts = {7};
+  EXPECT_TRUE(restore_shards(map).shards.back().hosts.empty());
+}
+
 TEST(restoration, says_who_belongs_to_the_new_cluster) {
   const auto a = record(1, "a", true), b = record(2, "b", true), w = record(3, "w", false);
   const struct {

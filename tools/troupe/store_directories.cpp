@@ -1,0 +1,37 @@
+#include "tools/troupe/store_directories.hpp"
+#include "tools/options/command_error.hpp"
+#include <algorithm>
+#include <fmt/chrono.h>
+
+namespace troupe::tools {
+
+std::vector<std::filesystem::path> stores_in(const std::filesystem::path& data_dir) {
+  std::vector<std::filesystem::path> out;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(data_dir, error)) {
+    const auto name = entry.path().filename().string();
+    if (name == "store" || name.starts_with("store-")) out.push_back(entry.path());
+  }
+  std::sort(out.rbegin(), out.rend()); // Without "store" there is no cluster, so an interrupted move is harmless.
+  return out;
+}
+
+void move_stores(const std::filesystem::path& from, const std::filesystem::path& to) {
+  std::error_code error;
+  std::filesystem::create_directories(to, error);
+  for (const auto& each : stores_in(from)) {
+    if (!error) std::filesystem::rename(each, to / each.filename(), error);
+    if (error)
+      throw command_error(fmt::format("cannot move {} to {}: {}", each.string(), to.string(), error.message()));
+  }
+}
+
+std::string set_stores_aside(const std::filesystem::path& data_dir, std::int64_t now_seconds) {
+  if (stores_in(data_dir).empty()) return {};
+  const auto aside =
+      data_dir / fmt::format("replaced-{:%Y%m%dT%H%M%SZ}", fmt::gmtime(static_cast<std::time_t>(now_seconds)));
+  move_stores(data_dir, aside);
+  return aside.string();
+}
+
+} // namespace troupe::tools
