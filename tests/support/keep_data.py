@@ -1,9 +1,10 @@
 """Makes a small data directory, a backup and a join string with a released program, for tests/e2e/formats_test.py.
 
-  python3 tests/support/keep_data.py --troupe PROGRAM --into tests/data/releases/NAME.tar.xz [--volatile] [--encrypted]
+  python3 tests/support/keep_data.py --troupe PROGRAM --into tests/data/releases/NAME.tar.xz [OPTION]...
 
 With --volatile there is a volatile shard, which the map of shards tells in a format of its own.
 With --encrypted, ConfigMaps are encrypted like Secrets and the key is rotated once (shard map format 3).
+With --hosts, shard 1 is placed on a chosen host (shard map format 4).
 """
 
 import argparse
@@ -42,6 +43,7 @@ def main() -> int:
     parser.add_argument("--into", required=True, type=pathlib.Path)
     parser.add_argument("--volatile", action="store_true")
     parser.add_argument("--encrypted", action="store_true")
+    parser.add_argument("--hosts", action="store_true")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as home:
         data = pathlib.Path(home, "data")
@@ -59,7 +61,7 @@ def main() -> int:
         troupe("up", "--detach", "--runtime", "hollow", "--node-name", "kept", "--node-ip", "127.0.0.1", *ports)
         try:
             kubectl("apply", "-f", "-", text=OBJECTS)
-            troupe("store", "shards", "add")
+            troupe("store", "shards", "add", *(["--hosts", "kept"] if options.hosts else []))
             if options.volatile:
                 troupe("store", "shards", "add", "--volatile")
             troupe("store", "move", "configmaps", "--to", "1")
