@@ -105,6 +105,12 @@ TEST(basp_filter, an_actor_that_wrote_to_the_peer_may_be_answered) {
   EXPECT_FALSE(l.says(message("@<>+@exit", 7, 6)));
 }
 
+TEST(basp_filter, an_answer_cannot_name_the_provider_of_a_role) {
+  link_under_test l;
+  ASSERT_TRUE(l.filter.outbound(bytes(message("@<>+@i32", 6, 7))));
+  EXPECT_FALSE(l.says(message("@<>+@atom+@str+@strong_actor_ptr", 7, 6)));
+}
+
 TEST(basp_filter, of_a_million_writers_the_last_may_be_answered_and_the_rest_is_forgotten) {
   constexpr std::uint64_t faithful = 6, once = 8, first = 1'000, writers = 1'000'000;
   link_under_test l;

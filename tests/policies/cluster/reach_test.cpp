@@ -33,6 +33,16 @@ TEST(reach, a_worker_offers_nothing_but_itself) {
   EXPECT_TRUE(may_offer(second, "store/0/member/2"));
 }
 
+TEST(reach, only_api_servers_are_offered_shards_and_metrics) {
+  for (const auto* role : {"store/0", "store/12", "metrics", "placement/3"}) {
+    EXPECT_TRUE(is_needed_by({component::apiserver}, role)) << role;
+    EXPECT_FALSE(is_needed_by(placeable_components - component_set{component::apiserver}, role)) << role;
+  }
+  EXPECT_FALSE(is_needed_by(placeable_components, "watch_cache/secrets"));
+  EXPECT_TRUE(may_offer(worker, "placement/3"));
+  EXPECT_FALSE(may_offer(worker, "placement/4"));
+}
+
 TEST(reach, one_side_dials_and_never_both) {
   const node_identity all[] = {first, second, worker, other};
   for (auto& a : all)

@@ -20,6 +20,46 @@ TEST(node_record, survives_the_store) {
   EXPECT_EQ(decode_nodes("[]")->size(), 0U);
 }
 
+TEST(node_record, a_placement_sets_the_roles_and_survives_the_store) {
+  auto node = sample();
+  EXPECT_EQ(node.components(), control_plane_components);
+  node.place({component::store, component::kubelet});
+  EXPECT_TRUE(node.control_plane && node.worker && node.api_port == 0);
+  node.place({component::scheduler});
+  EXPECT_FALSE(node.control_plane || node.worker);
+  EXPECT_EQ(node.placed, (placement{{component::scheduler}, {}, 2}));
+  EXPECT_EQ(*decode_node_record(encode(node)), node);
+}
+
+TEST(node_record, an_outdated_list_does_not_undo_a_placement) {
+  auto older = sample();
+  older.place(control_plane_components);
+  auto newer = older;
+  newer.place({component::dns});
+  for (const auto& outdated : {older, sample()}) {
+    const auto merged = with_newest_placements({outdated}, {newer}).at(0);
+    EXPECT_EQ(merged.placed, newer.placed);
+    EXPECT_FALSE(merged.control_plane);
+  }
+  EXPECT_EQ(with_newest_placements({newer}, {older}).at(0), newer);
+}
+
+TEST(node_record, only_control_plane_nodes_disable_for_the_cluster) {
+  auto server = sample(), worker = sample();
+  server.placed = placement{control_plane_components, {component::proxy}};
+  worker.placed = placement{worker_components, {component::dns}};
+  worker.control_plane = false;
+  EXPECT_EQ(disabled_in({server, worker}), component_set{component::proxy});
+}
+
+TEST(node_record, the_cloud_controller_has_its_own_lease_once_it_is_placed_apart) {
+  auto apart = sample();
+  apart.place({component::controller_manager});
+  EXPECT_EQ(lease_owner(component::cloud_controller, {sample()}), component::controller_manager);
+  EXPECT_EQ(lease_owner(component::cloud_controller, {sample(), apart}), component::cloud_controller);
+  EXPECT_EQ(lease_owner(component::scheduler, {sample()}), component::scheduler);
+}
+
 TEST(node_record, keys_sort_by_id) {
   EXPECT_EQ(node_record_key(7), "/troupe/nodes/00000000000000000007");
   EXPECT_LT(node_record_key(9), node_record_key(10));

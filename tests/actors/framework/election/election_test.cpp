@@ -132,6 +132,20 @@ TEST_F(election_test, one_of_two_runs_the_singleton_and_keeps_it) {
   EXPECT_EQ(lease().transitions, 0);
 }
 
+TEST_F(election_test, a_holder_that_loses_the_component_is_replaced_even_if_it_cannot_release_the_lease) {
+  start();
+  auto& a = add(1);
+  pass(100ms);
+  auto& b = add(2);
+  meet();
+  a.cut = true;
+  std::vector<policies::cluster::node_record> records{{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}};
+  records[1].place({policies::cluster::component::controller_manager});
+  actors::notify(b.election, nodes_atom::value, share(records));
+  pass(900ms);
+  EXPECT_EQ(b.running, 1);
+}
+
 TEST_F(election_test, waits_for_its_namespace_no_longer_than_needed) {
   start_api();
   informer = *ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("informer/leases.coordination.k8s.io"));

@@ -57,6 +57,24 @@ struct supervisor_test : testing::Test {
   }
 };
 
+TEST_F(supervisor_test, a_new_list_stops_what_is_gone_or_changed_before_it_starts_anything) {
+  start({spec("kept"), spec("gone"), spec("changed")});
+  auto changed = spec("changed");
+  changed.variant = "2";
+  changed.make = [this, make = changed.make](caf::event_based_actor* parent) {
+    EXPECT_EQ(ended.size(), 2U);
+    return make(parent);
+  };
+  actors::notify(top, changed_atom::value, share(std::vector{spec("kept"), changed, spec("new")}));
+  run();
+  std::ranges::sort(ended);
+  EXPECT_EQ(ended, (std::vector<std::string>{"changed", "gone"}));
+  pass(10s);
+  EXPECT_EQ(made.size(), 5U);
+  stop();
+  EXPECT_EQ(ended.size(), 5U);
+}
+
 TEST_F(supervisor_test, a_child_whose_creation_throws_is_tried_again) {
   auto flaky = spec("flaky");
   flaky.make = [make = flaky.make, attempts = std::make_shared<int>()](caf::event_based_actor* parent) {
