@@ -69,7 +69,7 @@ void watch_cache_state::fail_late(std::vector<waiting_read>& reads) {
   std::vector<waiting_read> failed(std::make_move_iterator(late), std::make_move_iterator(reads.end()));
   reads.erase(late, reads.end());
   for (auto& r : failed) {
-    if (!loaded) r.fail(make_error(errc::unavailable, config.type.text()));
+    if (!loaded || !store) r.fail(make_error(errc::unavailable, config.type.text()));
     // Nobody could say what is newest. That the revision is too large would make clients ask again and again.
     else if (r.at_least < 0) r.fail(caf::make_error(caf::sec::request_timeout));
     else r.fail(make_error(errc::future_revision, config.type.text()));

@@ -33,7 +33,8 @@ void watch_cache_state::map_changed(const shared<shards::shard_map>& map) {
   wanted = where;
   if (!loaded) { // Nobody has seen anything that had to go on.
     here = wanted;
-    return store_changed();
+    store_changed();
+    return ask_waiting();
   }
   if (wanted.moves == here.moves) {
     here = wanted;
@@ -90,12 +91,12 @@ void watch_cache_state::confirm_place(std::function<void(bool, std::int64_t)> th
 }
 
 void watch_cache_state::ask_revision() {
-  anchoring = true;
+  anchoring = static_cast<bool>(store);
+  if (!store) return; // The reads wait for the next member.
   const auto round = ++anchor_round;
   auto failed = [this, round](const caf::error& e) {
     if (round == anchor_round) anchor_failed(e);
   };
-  if (!store) return failed(make_error(errc::unavailable, "the store of " + config.type.text()));
   if (!config.sharded) {
     self->request(store, config.store_timeout, read_atom::value)
         .then(
