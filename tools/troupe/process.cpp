@@ -28,6 +28,7 @@
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/servers.hpp"
+#include "tools/troupe/store_directories.hpp"
 #include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <atomic>
@@ -106,7 +107,10 @@ actors::store::store_config cluster_process::impl::store_settings() const {
   actors::store::store_config store;
   if (config.sync) store.path = config.data_dir + "/store";
   store.self = config.node_id;
-  store.join = !config.founder;
+  // A founder that gets the store back must join the existing group, not start a second one.
+  const auto known = actors::link::load_nodes(config.data_dir + "/roster.json").value_or(actors::node_list{});
+  store.join = !config.founder ||
+               std::ranges::any_of(known, [&](auto& n) { return n.id != config.node_id && n.has(component::store); });
   store.patience = std::chrono::seconds(2);
   store.syncs = syncs;
   store.channels = channels;
@@ -302,6 +306,7 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
     i->providers = unwrap(read_access_providers(i->config.access));
   }
   if (i->config.runs(component::store)) i->open_store();
+  else set_released_stores_aside(i->config.data_dir);
   if (has_api_server) i->listen(keys);
   i->open_door(keys);
   i->kubelet_server = serve_kubelet(i->config, keys, i->kubelet_entrance);

@@ -1,7 +1,9 @@
 #include "tools/troupe/store_directories.hpp"
 #include "tools/options/command_error.hpp"
 #include <algorithm>
+#include <ctime>
 #include <fmt/chrono.h>
+#include <spdlog/spdlog.h>
 
 namespace troupe::tools {
 
@@ -32,6 +34,11 @@ std::string set_stores_aside(const std::filesystem::path& data_dir, std::int64_t
       data_dir / fmt::format("replaced-{:%Y%m%dT%H%M%SZ}", fmt::gmtime(static_cast<std::time_t>(now_seconds)));
   move_stores(data_dir, aside);
   return aside.string();
+}
+
+void set_released_stores_aside(const std::filesystem::path& data_dir) {
+  if (const auto aside = set_stores_aside(data_dir, std::time(nullptr)); !aside.empty())
+    spdlog::info("troupe: store_set_aside path={}", aside);
 }
 
 } // namespace troupe::tools

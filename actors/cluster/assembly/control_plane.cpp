@@ -103,7 +103,7 @@ std::vector<child_spec> store_member(const cluster_config& c, const host_parts& 
                              .failures_max = 1,
                              .survives_exceptions = true}});
   out.push_back(child_of("mover", shards::mover, directory, shards::mover_config{}));
-  out.push_back(child_of("autopilot", store::autopilot, directory, store::autopilot_settings{}));
+  out.push_back(child_of("autopilot", store::autopilot, directory, store::autopilot_settings{.member = c.node_id}));
   return out;
 }
 

@@ -63,7 +63,8 @@ caf::behavior etcd_pool(pool_state::self_pointer self, environment_ptr env, dire
     self->quit(std::move(m.reason));
   });
   dependencies(self, directory).watch("store/0", [self](const caf::strong_actor_ptr& provider) {
-    self->state.store_changed(provider);
+    // The workers send groups of requests, which cannot cross a link.
+    self->state.store_changed(provider && provider->node() == self->node() ? provider : nullptr);
   });
   tell_state(self, [self] { return describe(self->state); });
   return {

@@ -188,13 +188,9 @@ caf::behavior autopilot(autopilot_state::self_pointer self, directory::directory
   s.directory = directory;
   const dependencies needs(self, directory);
   needs.subscribe("membership");
-  needs.bind("store/0", s.shard_0, [&s] {
-    if (s.config.shard == 0) s.store = s.shard_0;
-  });
-  if (config.shard != 0) {
-    needs.bind(member_role(config.shard, config.member), s.store);
-    needs.subscribe(shards::shards_role);
-  }
+  needs.bind("store/0", s.shard_0);
+  needs.bind(member_role(config.shard, config.member), s.store);
+  if (config.shard != 0) needs.subscribe(shards::shards_role);
   self->state.again();
   tell_state(self, [self] { return describe(self->state); });
   return {

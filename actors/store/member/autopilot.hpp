@@ -14,9 +14,9 @@
 namespace troupe::actors::store {
 
 struct autopilot_settings {
-  policies::cluster::autopilot_config rules;
+  policies::cluster::autopilot_config rules{};
   std::uint32_t shard = 0;
-  std::uint64_t member = 0; ///< The ID of this process's member. Shard 0 does not need it.
+  std::uint64_t member = 1; ///< The ID of this process's member
   caf::timespan interval{std::chrono::milliseconds(500)};
   caf::timespan timeout{std::chrono::seconds(5)};
   /// A removal that has not come to its end by then was given up by whoever began it: the node may vote again.
@@ -24,7 +24,7 @@ struct autopilot_settings {
   /// A member on a former host stays a learner for this long, so that its users can switch to another member.
   caf::timespan drain_time{std::chrono::seconds(2)};
   /// Of a volatile shard: says who may be a member, and is told of the voters before they change. Else null.
-  ballots_actor ballots;
+  ballots_actor ballots{};
 };
 
 struct autopilot_state {
@@ -46,7 +46,7 @@ struct autopilot_state {
   autopilot_settings config;
   directory::directory_actor directory;
   store_actor store;   ///< the member of this process; null while there is none
-  store_actor shard_0; ///< that of shard 0, which may be the same
+  store_actor shard_0; ///< any member of shard 0
   std::optional<store_meter> meter;
   shared<node_list> nodes;
   shared<shards::shard_map> map; ///< Shard 0 does not need it.

@@ -75,7 +75,7 @@ struct hosts_test : actor_fixture {
     firsts[id] = own(sys.spawn(store::store, with, config.store));
     offer("store/0", firsts[id]);
     offer(store::member_role(0, id), firsts[id]);
-    own(sys.spawn(store::autopilot, local, store::autopilot_settings{}));
+    own(sys.spawn(store::autopilot, local, store::autopilot_settings{.member = id}));
     own(sys.spawn(mover, local, mover_config{}));
   }
 
