@@ -1,5 +1,6 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/api/time.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/formats.hpp"
 #include <algorithm>
@@ -39,16 +40,28 @@ std::optional<version_number> parse_version(std::string_view text) {
   return v;
 }
 
-api::result<void> check_roles(const join_request& r, const token_record& token) {
-  if (!r.control_plane && !r.worker)
-    return refused(api::bad_request("the node requests no role: use --roles worker, control-plane, or both"));
-  if ((r.control_plane && !token.control_plane) || (r.worker && !token.worker)) {
-    auto wanted = to_text(roles{r.control_plane, r.worker});
-    return refused(forbidden(fmt::format("the token is for {} nodes, but this node requests {}: join with --roles {}, "
-                                         "or create another token with 'troupe token create --roles {}'",
-                                         to_text(roles{token.control_plane, token.worker}), wanted,
-                                         to_text(roles{token.control_plane, token.worker}), wanted)));
-  }
+api::result<void> check_components(const join_request& r, const token_record& token) {
+  if (r.components().empty())
+    return refused(api::bad_request("the node requests no component: use --roles or --components"));
+  if (token.allowed().has_all(r.components())) return {};
+  return refused(forbidden(fmt::format("the token is for {} nodes, but this node requests {}: join with {}, or create "
+                                       "another token with 'troupe token create {}'",
+                                       short_text(token.allowed()), short_text(r.components()),
+                                       placement_flag(token.allowed()), placement_flag(r.components()))));
+}
+
+bool has_custom_placement(const node_record& node) { return !node.removed && !is_role_placement(node.components()); }
+
+/// A placement that roles cannot express and a node that knows only roles must not meet, whichever joins later.
+api::result<void> check_releases(const join_request& r, const cluster_view& c) {
+  const auto wanted = r.components();
+  if (r.placed && is_role_placement(wanted)) return {};
+  if (r.placed) return check_upgraded(c.nodes, wanted.has_any(cluster::trusted_components));
+  for (const auto& node : c.nodes)
+    if (has_custom_placement(node) && (r.control_plane || node.control_plane))
+      return refused(api::bad_request(fmt::format("troupe on this host does not support component placement, which {} "
+                                                  "uses: install the version that the cluster runs",
+                                                  node.name)));
   return {};
 }
 
@@ -158,14 +171,14 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
                                const node_record* known) {
   if (auto ok = check_token(token, c.now); !ok) return api::failure(ok.error());
   if (auto ok = check_fit(r, c); !ok) return api::failure(ok.error());
-  if (auto ok = check_roles(r, *token); !ok) return api::failure(ok.error());
-  if (known && !known->removed && known->name == r.name && known->control_plane == r.control_plane &&
-      known->worker == r.worker)
-    return *known;
+  if (auto ok = check_components(r, *token); !ok) return api::failure(ok.error());
+  if (known && !known->removed && known->name == r.name && known->components() == r.components()) return *known;
   if (token->uses_left == 0)
     return refused(api::unauthorized(fmt::format("the token {} has no uses left: {}", token->id, new_token)));
   if (auto ok = check_name(r, c); !ok) return api::failure(ok.error());
-  if (r.link_port == 0 || (r.control_plane && r.api_port == 0))
+  if (auto ok = check_releases(r, c); !ok) return api::failure(ok.error());
+  const bool serves_api = r.components().has(component::apiserver);
+  if (r.link_port == 0 || (serves_api && r.api_port == 0))
     return refused(api::bad_request("the node did not report its link port"));
   auto range = free_pod_range(c.cluster_cidr, c.nodes);
   if (!range)
@@ -177,14 +190,37 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
   out.name = r.name;
   out.control_plane = r.control_plane;
   out.worker = r.worker;
+  if (r.placed) {
+    out.placed = cluster::placement{{}, r.placed->disabled, 0};
+    out.place(r.placed->components);
+  }
   out.address = r.address;
   out.link_port = r.link_port;
-  out.api_port = r.control_plane ? r.api_port : std::uint16_t{0};
+  out.api_port = serves_api ? r.api_port : std::uint16_t{0};
   out.pod_cidr = std::move(*range);
   out.version = r.program;
   out.joined = c.now;
-  out.encryption = r.control_plane && r.encryption;
+  out.encryption = out.control_plane && r.encryption;
   return out;
+}
+
+api::result<node_record> renewed_record(node_record node, const renew_request& r) {
+  if (!r.placed && has_custom_placement(node))
+    return refused(api::bad_request("troupe on this host does not support component placement, which this node uses: "
+                                    "install the version that the cluster runs"));
+  if (!r.address.empty()) node.address = r.address;
+  if (r.link_port != 0) node.link_port = r.link_port;
+  if (node.has(component::apiserver) && r.api_port != 0) node.api_port = r.api_port;
+  node.version = r.program;
+  if (!r.placed) {
+    node.placed.reset();
+    return node;
+  }
+  // A node ignores a record that is older than its own copy, as after a restore. The record must overtake that copy.
+  const auto stored = node.placed ? node.placed->generation : 0;
+  if (!node.placed || node.placed->disabled != r.placed->disabled || r.placed->generation > stored)
+    node.placed = cluster::placement{node.components(), r.placed->disabled, std::max(stored, r.placed->generation) + 1};
+  return node;
 }
 
 api::result<node_record> may_remove(const std::string& name, const std::vector<node_record>& nodes) {
@@ -200,6 +236,11 @@ api::result<node_record> may_remove(const std::string& name, const std::vector<n
     return refused(taken(fmt::format("{} is the only control-plane node, so the cluster would stop without it; join "
                                      "another control-plane node first, or run 'troupe node reset' on it",
                                      name)));
+  if (std::ranges::any_of(nodes, has_custom_placement)) {
+    auto gone = *found;
+    gone.removed = true;
+    if (auto ok = check_needs(nodes, gone); !ok) return api::failure(ok.error());
+  }
   return *found;
 }
 

@@ -32,6 +32,9 @@ struct cluster_view {
 [[nodiscard]] api::result<cluster::node_record> admit(const join_request& request, const token_record* token,
                                                       const cluster_view& cluster, const cluster::node_record* known);
 
+/// Returns a member's record after its renewal request. A node can change what it disables, but not its components.
+[[nodiscard]] api::result<cluster::node_record> renewed_record(cluster::node_record node, const renew_request& request);
+
 /// Why a node cannot have this name; empty if it can.
 [[nodiscard]] std::string node_name_error(const std::string& name);
 
@@ -50,7 +53,8 @@ struct cluster_view {
 enum class fit { good, too_old, too_new, unreadable };
 [[nodiscard]] fit version_fit(std::string_view node, std::string_view cluster);
 
-/// Whether a node may be taken out: 404 for one that is not there, 409 for the last one that can hold the store.
+/// Whether a node may be taken out: 404 for one that is not there, 409 for the last one that can hold the store
+/// or has a component that the cluster needs.
 [[nodiscard]] api::result<cluster::node_record> may_remove(const std::string& name,
                                                            const std::vector<cluster::node_record>& nodes);
 

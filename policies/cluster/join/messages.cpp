@@ -1,4 +1,6 @@
 #include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::policies::joining {
@@ -22,6 +24,23 @@ bool read_port(const json::object& o, std::string_view name, std::uint16_t& to) 
   auto n = api::int_at(o, {name});
   to = static_cast<std::uint16_t>(n);
   return n >= 0 && n <= 65535;
+}
+
+void write_placement(json::object& request, const std::optional<cluster::placement>& placed) {
+  if (!placed) return;
+  request["placement"] = json::object{{"components", component_names(placed->components)},
+                                      {"disabled", component_names(placed->disabled)},
+                                      {"generation", placed->generation}};
+}
+
+std::optional<cluster::placement> read_placement(const json::object& request) {
+  constexpr std::int64_t generation_max = std::int64_t{1} << 40; // A node must not make the counter overflow.
+  const auto* placed = api::object_at(request, {"placement"});
+  if (!placed) return std::nullopt;
+  const auto generation = std::clamp<std::int64_t>(api::int_at(*placed, {"generation"}), 0, generation_max);
+  return cluster::placement{components_at(*placed, "components") & cluster::placeable_components,
+                            components_at(*placed, "disabled") & cluster::replaceable_components,
+                            static_cast<std::uint64_t>(generation)};
 }
 
 /// Replies contain node records in the format of the store.
@@ -51,21 +70,20 @@ tl::expected<json::object, std::string> read_reply(std::string_view text) {
 } // namespace
 
 std::string encode(const join_request& r) {
-  json::array roles;
-  if (r.control_plane) roles.emplace_back("control-plane");
-  if (r.worker) roles.emplace_back("worker");
-  return json::serialize(json::object{{"protocol", r.protocol},
-                                      {"token", {{"id", r.token_id}, {"secret", r.secret}}},
-                                      {"clock", r.clock},
-                                      {"program", r.program},
-                                      {"name", r.name},
-                                      {"roles", std::move(roles)},
-                                      {"address", r.address},
-                                      {"linkPort", r.link_port},
-                                      {"apiPort", r.api_port},
-                                      {"request", r.signing_request},
-                                      {"encryption", r.encryption},
-                                      {"expected", document(r.expected)}});
+  json::object out{{"protocol", r.protocol},
+                   {"token", {{"id", r.token_id}, {"secret", r.secret}}},
+                   {"clock", r.clock},
+                   {"program", r.program},
+                   {"name", r.name},
+                   {"roles", exact_roles(r.components())},
+                   {"address", r.address},
+                   {"linkPort", r.link_port},
+                   {"apiPort", r.api_port},
+                   {"request", r.signing_request},
+                   {"encryption", r.encryption},
+                   {"expected", document(r.expected)}};
+  write_placement(out, r.placed);
+  return json::serialize(out);
 }
 
 tl::expected<join_request, std::string> decode_join_request(std::string_view text) {
@@ -82,6 +100,7 @@ tl::expected<join_request, std::string> decode_join_request(std::string_view tex
   r.signing_request = text_of(*o, "request");
   r.encryption = api::bool_at(*o, {"encryption"});
   if (auto* expected = api::object_at(*o, {"expected"})) r.expected = settings_in(*expected);
+  r.placed = read_placement(*o);
   r.worker = false;
   if (auto* roles = api::array_at(*o, {"roles"}))
     for (auto& each : *roles) {
@@ -129,7 +148,7 @@ tl::expected<join_reply, std::string> decode_join_reply(std::string_view text) {
   r.authority_key = text_of(*o, "authorityKey");
   r.service_account_key = text_of(*o, "serviceAccountKey");
   if (r.certificate.empty() || r.authority.empty() || r.settings.cluster_cidr.empty() ||
-      (r.node.control_plane && (r.authority_key.empty() || r.service_account_key.empty())))
+      (r.node.has(component::apiserver) && (r.authority_key.empty() || r.service_account_key.empty())))
     return tl::make_unexpected(std::string("the response is incomplete"));
   return r;
 }
@@ -141,6 +160,8 @@ std::string encode(const renew_request& r) {
                    {"linkPort", r.link_port},
                    {"apiPort", r.api_port}};
   if (!r.signing_request.empty()) out["request"] = r.signing_request;
+  if (r.wants_keys) out["keys"] = true;
+  write_placement(out, r.placed);
   return json::serialize(out);
 }
 
@@ -152,6 +173,8 @@ tl::expected<renew_request, std::string> decode_renew_request(std::string_view t
   r.program = text_of(*o, "program");
   r.address = text_of(*o, "address");
   r.signing_request = text_of(*o, "request");
+  r.placed = read_placement(*o);
+  r.wants_keys = api::bool_at(*o, {"keys"});
   if (!read_port(*o, "linkPort", r.link_port) || !read_port(*o, "apiPort", r.api_port))
     return tl::make_unexpected(std::string("a port is out of range"));
   return r;
@@ -163,6 +186,8 @@ std::string encode(const renew_reply& r) {
                    {"authority", r.authority},
                    {"roster", parsed(cluster::encode(r.nodes))}};
   if (!r.certificate.empty()) out["certificate"] = r.certificate;
+  if (!r.authority_key.empty()) out["authorityKey"] = r.authority_key;
+  if (!r.service_account_key.empty()) out["serviceAccountKey"] = r.service_account_key;
   return json::serialize(out);
 }
 
@@ -173,6 +198,8 @@ tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text)
   if (auto found = read_nodes(*o, r.node, r.nodes); !found) return tl::make_unexpected(found.error());
   r.certificate = text_of(*o, "certificate");
   r.authority = text_of(*o, "authority");
+  r.authority_key = text_of(*o, "authorityKey");
+  r.service_account_key = text_of(*o, "serviceAccountKey");
   return r;
 }
 

@@ -36,6 +36,10 @@ struct join_request {
   std::string signing_request; ///< PKCS#10, PEM; only its key counts
   bool encryption = true;      ///< its program can read encrypted values of the store
   cluster_settings expected{}; ///< from the flags of the node; an empty field matches any value
+  std::optional<cluster::placement> placed{}; ///< Replaces the roles. Older releases do not send it.
+  [[nodiscard]] cluster::component_set components() const {
+    return placed ? placed->components : cluster::components_of_roles(control_plane, worker);
+  }
 };
 [[nodiscard]] std::string encode(const join_request& r);
 /// The error is a sentence. A protocol that is not known is no error here: the judgement tells what to do.
@@ -45,7 +49,7 @@ struct join_reply {
   cluster::node_record node;
   cluster_settings settings;
   std::string certificate, authority;               ///< PEM
-  std::string authority_key, service_account_key;   ///< PEM; for control-plane nodes only
+  std::string authority_key, service_account_key;   ///< PEM; for API server hosts only
   std::vector<cluster::node_record> nodes;
 };
 [[nodiscard]] std::string encode(const join_reply& r);
@@ -57,6 +61,8 @@ struct renew_request {
   std::string program, address;
   std::uint16_t link_port = 0, api_port = 0;
   std::string signing_request; ///< empty: none is wanted
+  std::optional<cluster::placement> placed{}; ///< As the node knows it. Older releases do not send it.
+  bool wants_keys = false;                    ///< The cluster's keys, if the node's record has the API server
 };
 [[nodiscard]] std::string encode(const renew_request& r);
 [[nodiscard]] tl::expected<renew_request, std::string> decode_renew_request(std::string_view text);
@@ -66,6 +72,7 @@ struct renew_reply {
   std::string certificate; ///< empty if none was asked for
   std::string authority;
   std::vector<cluster::node_record> nodes;
+  std::string authority_key{}, service_account_key{}; ///< PEM; empty unless an API server host asked for them
 };
 [[nodiscard]] std::string encode(const renew_reply& r);
 [[nodiscard]] tl::expected<renew_reply, std::string> decode_renew_reply(std::string_view text);

@@ -1,6 +1,7 @@
 #include "policies/cluster/join/token.hpp"
 #include "policies/api/documents/document.hpp"
 #include "policies/api/time.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "policies/text/duration.hpp"
 #include "policies/text/strings.hpp"
 #include <fmt/format.h>
@@ -13,6 +14,8 @@ namespace {
 namespace json = api::json;
 
 constexpr std::int64_t format_version = 1, day = 24 * 3600, ttl_max = 10 * 366 * day, uses_max = 1'000'000;
+/// Older releases would ignore the components of a token, so they must not be able to read it.
+constexpr std::int64_t components_version = 2;
 constexpr std::size_t id_max = 32, description_max = 256;
 
 json::array role_names(bool control_plane, bool worker) {
@@ -47,6 +50,13 @@ std::string time_text(std::int64_t seconds) {
 
 } // namespace
 
+void token_record::allow(component_set wanted) {
+  const bool by_roles = is_role_placement(wanted);
+  control_plane = by_roles && wanted.has(component::apiserver);
+  worker = by_roles && wanted.has(component::kubelet);
+  components = by_roles ? std::nullopt : std::optional(wanted);
+}
+
 std::string token_record_key(std::string_view id) { return fmt::format("{}{}", token_records_prefix, id); }
 
 bool is_token_id(std::string_view id) noexcept {
@@ -55,22 +65,24 @@ bool is_token_id(std::string_view id) noexcept {
 }
 
 std::string encode(const token_record& t) {
-  return json::serialize(json::object{{"version", format_version},
-                                      {"id", t.id},
-                                      {"salt", t.salt},
-                                      {"hash", t.hash},
-                                      {"roles", role_names(t.control_plane, t.worker)},
-                                      {"created", t.created},
-                                      {"expires", t.expires},
-                                      {"usesLeft", t.uses_left},
-                                      {"description", t.description}});
+  json::object out{{"version", t.components ? components_version : format_version},
+                   {"id", t.id},
+                   {"salt", t.salt},
+                   {"hash", t.hash},
+                   {"roles", role_names(t.control_plane, t.worker)},
+                   {"created", t.created},
+                   {"expires", t.expires},
+                   {"usesLeft", t.uses_left},
+                   {"description", t.description}};
+  if (t.components) out["components"] = component_names(*t.components);
+  return json::serialize(out);
 }
 
 tl::expected<token_record, std::string> decode_token_record(std::string_view text) {
   auto o = read(text, "token record");
   if (!o) return tl::make_unexpected(o.error());
   auto version = api::int_at(*o, {"version"}, -1);
-  if (version != format_version)
+  if (version != format_version && version != components_version)
     return tl::make_unexpected(fmt::format("token record: format {} is not supported by this version", version));
   token_record t;
   t.id = api::string_at(*o, {"id"});
@@ -80,14 +92,16 @@ tl::expected<token_record, std::string> decode_token_record(std::string_view tex
   t.expires = api::int_at(*o, {"expires"}, -1);
   t.uses_left = api::int_at(*o, {"usesLeft"}, -2);
   t.description = api::string_at(*o, {"description"});
+  if (version == components_version) t.allow(components_at(*o, "components"));
   if (!is_token_id(t.id) || t.salt.empty() || t.hash.empty() || t.created < 0 || t.expires < 0 || t.uses_left < -1 ||
-      !read_roles(*o, t.control_plane, t.worker))
+      (version == format_version && !read_roles(*o, t.control_plane, t.worker)) || t.allowed().empty())
     return tl::make_unexpected(std::string("token record: a field is missing or invalid"));
   return t;
 }
 
 json::object describe(const token_record& t) {
   json::object out{{"id", t.id}, {"roles", role_names(t.control_plane, t.worker)}, {"created", time_text(t.created)}};
+  out["components"] = component_names(t.allowed());
   out["expires"] = t.expires == 0 ? json::value() : json::value(time_text(t.expires));
   out["usesLeft"] = t.uses_left < 0 ? json::value() : json::value(t.uses_left);
   out["description"] = t.description;
@@ -99,10 +113,12 @@ bool expired(const token_record& t, std::int64_t now) noexcept { return t.expire
 bool forgotten(const token_record& t, std::int64_t now) noexcept { return t.expires != 0 && now - day >= t.expires; }
 
 std::string encode(const token_wish& w) {
-  return json::serialize(json::object{{"roles", role_names(w.control_plane, w.worker)},
-                                      {"ttlSeconds", w.ttl_seconds},
-                                      {"uses", w.uses},
-                                      {"description", w.description}});
+  json::object out{{"roles", exact_roles(w.allowed())},
+                   {"ttlSeconds", w.ttl_seconds},
+                   {"uses", w.uses},
+                   {"description", w.description}};
+  if (w.components) out["components"] = component_names(*w.components);
+  return json::serialize(out);
 }
 
 tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
@@ -113,8 +129,14 @@ tl::expected<token_wish, std::string> decode_token_wish(std::string_view text) {
   for (auto name : {"ttlSeconds", "uses"})
     if (auto* v = o->if_contains(name); v && !v->is_int64()) return bad(fmt::format("{} must be a whole number", name));
   token_wish w;
-  if (o->contains("roles") && !read_roles(*o, w.control_plane, w.worker))
+  if (o->contains("components")) {
+    const auto named = parse_components_at(*o, "components");
+    if (!named) return bad(named.error());
+    if (named->empty()) return bad("components must not be empty");
+    w.components = *named;
+  } else if (o->contains("roles") && !read_roles(*o, w.control_plane, w.worker)) {
     return bad("roles must be \"control-plane\", \"worker\" or both");
+  }
   w.ttl_seconds = api::int_at(*o, {"ttlSeconds"}, w.ttl_seconds);
   if (w.ttl_seconds < 0 || w.ttl_seconds > ttl_max)
     return bad("ttlSeconds must be between 0 (no expiry) and ten years");

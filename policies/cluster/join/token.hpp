@@ -1,6 +1,8 @@
 #pragma once
 #include "policies/api/json.hpp"
+#include "policies/framework/components.hpp"
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -16,6 +18,13 @@ struct token_record {
   std::int64_t expires = 0;    ///< Unix seconds; 0: never
   std::int64_t uses_left = -1; ///< -1: any number
   std::string description;
+  /// If set, it replaces the roles. It is never a set that roles can express.
+  std::optional<cluster::component_set> components{};
+  /// A node may join with any subset of these.
+  [[nodiscard]] cluster::component_set allowed() const {
+    return components.value_or(cluster::components_of_roles(control_plane, worker));
+  }
+  void allow(cluster::component_set wanted);
   bool operator==(const token_record&) const = default;
 };
 
@@ -41,6 +50,10 @@ struct token_wish {
   std::int64_t ttl_seconds = 24 * 3600; ///< 0: no end
   std::int64_t uses = 0;                ///< 0: any number
   std::string description;
+  std::optional<cluster::component_set> components{}; ///< If set, it replaces the roles.
+  [[nodiscard]] cluster::component_set allowed() const {
+    return components.value_or(cluster::components_of_roles(control_plane, worker));
+  }
 };
 [[nodiscard]] std::string encode(const token_wish& wish);
 /// The error is a sentence.
