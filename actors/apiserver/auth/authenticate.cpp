@@ -13,6 +13,9 @@ api::result<credentials> by_certificate(const net::tls::identity& certificate, c
   if (context.removed && context.removed->has(certificate))
     return api::failure(api::unauthorized("this node was removed from the cluster"));
   user who{certificate.common_name, "", certificate.organizations, {}};
+  // As a node, a host with the scheduler could bind a pod to itself and read that pod's Secrets.
+  if (const auto host = context.removed ? context.removed->restricted_host(certificate) : std::nullopt)
+    who = {"troupe:host:" + *host, "", {"troupe:hosts"}, {}};
   who.groups.emplace_back("system:authenticated");
   return credentials{std::move(who), {}};
 }

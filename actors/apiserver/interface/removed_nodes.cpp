@@ -22,4 +22,22 @@ bool removed_nodes::has(const net::tls::identity& certificate) const {
   return node && std::binary_search(ids->begin(), ids->end(), node->id);
 }
 
+void removed_nodes::set_members(const std::vector<policies::cluster::node_record>& nodes) {
+  std::vector<std::uint64_t> ids;
+  for (const auto& node : nodes)
+    if (!node.removed && (node.worker || node.components().has_all(policies::cluster::control_plane_components)))
+      ids.push_back(node.id);
+  std::ranges::sort(ids);
+  node_users_.store(std::make_shared<const std::vector<std::uint64_t>>(std::move(ids)));
+}
+
+std::optional<std::string> removed_nodes::restricted_host(const net::tls::identity& certificate) const {
+  if (certificate.dns_names.empty()) return std::nullopt; // Users and stock kubelets have no node ID.
+  auto node =
+      policies::cluster::identity_of({certificate.common_name, certificate.organizations, certificate.dns_names});
+  if (!node) return std::nullopt;
+  if (const auto ids = node_users_.load(); ids && std::ranges::binary_search(*ids, node->id)) return std::nullopt;
+  return std::move(node->name);
+}
+
 } // namespace troupe::actors::apiserver

@@ -38,7 +38,10 @@ void note_key(store::mvcc::txn_request& txn, const registry& all, std::uint64_t 
 } // namespace
 
 void registrar_state::authority(const job_ptr& j) {
-  api::json::object out{{"authority", config.authority.certificate_pem}, {"clock", now()}, {"program", config.program}};
+  api::json::object out{{"authority", config.authority.certificate_pem},
+                        {"clock", now()},
+                        {"program", config.program},
+                        {"placement", true}};
   j->done({200, api::json::serialize(out)});
 }
 
@@ -93,15 +96,15 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
   if (!certificate) return j->done(refusal(certificate.error()));
   joining::join_reply reply{*node, config.settings, *certificate, config.authority.certificate_pem, {},
                             {},    all.records()};
-  if (node->control_plane) {
+  if (node->has(joining::component::apiserver)) {
     reply.authority_key = config.authority.key.private_pem();
     reply.service_account_key = config.service_account_key_pem;
   }
   bool again = known && known->value == *node;
   if (!again) reply.nodes.push_back(*node);
   auto finish = [=, text = joining::encode(reply)] {
-    spdlog::info("registrar: node_joined id={} name={} address={} control_plane={} again={}", node->id, node->name,
-                 node->address, node->control_plane, again);
+    spdlog::info("registrar: node_joined id={} name={} address={} components={} again={}", node->id, node->name,
+                 node->address, joining::short_text(node->components()), again);
     j->done({200, text});
   };
   if (again) return finish();
@@ -131,12 +134,15 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
     return j->done(refusal(api::bad_request(
         fmt::format("troupe {} on this host is incompatible with the cluster, which runs {}: install that version",
                     r.program, config.program))));
-  auto node = found->value;
-  if (!r.address.empty()) node.address = r.address;
-  if (r.link_port != 0) node.link_port = r.link_port;
-  if (node.control_plane && r.api_port != 0) node.api_port = r.api_port;
-  node.version = r.program;
+  const auto updated = joining::renewed_record(found->value, r);
+  if (!updated) return j->done(refusal(updated.error()));
+  const auto& node = *updated;
   joining::renew_reply reply{node, {}, config.authority.certificate_pem, all.records()};
+  if (r.wants_keys && node.has(joining::component::apiserver)) {
+    reply.authority_key = config.authority.key.private_pem();
+    reply.service_account_key = config.service_account_key_pem;
+    spdlog::info("registrar: keys_sent id={} name={}", node.id, node.name);
+  }
   for (auto& each : reply.nodes)
     if (each.id == node.id) each = node;
   store::mvcc::txn_request txn;

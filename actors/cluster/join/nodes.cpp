@@ -23,6 +23,7 @@ json::object describe(const node_record& n) {
   return {{"id", n.id},
           {"name", n.name},
           {"roles", std::move(roles)},
+          {"components", policies::joining::component_names(n.components())},
           {"address", n.address},
           {"linkPort", n.link_port},
           {"apiPort", n.api_port},
@@ -118,7 +119,8 @@ void registrar_state::nodes_changed(const informer::update& update) {
         spdlog::warn("registrar: deleted_node_stays name={} answer={}", node, a.body);
     };
     start(j, [this, node](const job_ptr& same, const registry& all) {
-      if (all.member(node)) remove_node(same, node);
+      // A host without the kubelet has no Node of its own.
+      if (const auto* member = all.member(node); member && member->value.worker) remove_node(same, node);
     });
   }
 }

@@ -51,13 +51,16 @@ void registrar_state::ask(const question& q, std::function<void(answer)> done) {
   if (what == "inspect" || what == "chaos")
     return j->done(
         refusal(api::service_unavailable("the inspector of this node is unavailable; try again, or use another node")));
-  if (what != "tokens" && what != "nodes" && what != "store") return j->done(refusal(api::unknown_resource()));
+  if (what != "tokens" && what != "nodes" && what != "store" && what != "components")
+    return j->done(refusal(api::unknown_resource()));
   if (!q.allowed) return j->done(refusal(q.allowed.error()));
   if (is("GET", "tokens", false)) return start(j, [this](auto& same, auto& all) { list_tokens(same, all); });
   if (is("POST", "tokens", false)) return create_token(j);
   if (is("DELETE", "tokens", true)) return delete_token(j, item);
   if (is("GET", "nodes", false)) return start(j, [this](auto& same, auto& all) { list_nodes(same, all); });
   if (is("DELETE", "nodes", true)) return remove_node(j, item);
+  if (is("GET", "components", false)) return start(j, [this](auto& same, auto& all) { list_components(same, all); });
+  if (is("POST", "components", false)) return change_components(j);
   if (is("GET", "store", false)) {
     j->stale = true;
     return start(j, [this](auto& same, auto& all) { show_store(same, all); });
@@ -156,7 +159,10 @@ registrar_actor::behavior_type registrar(registrar_state::self_pointer self, env
         self->state.ask(*q, [=](answer a) mutable { promise.deliver(share(std::move(a))); });
         return promise;
       },
-      [=](nodes_atom, const shared<node_list>& nodes) { self->state.nodes_changed(nodes); },
+      [=](nodes_atom, const shared<node_list>& nodes) {
+        self->state.nodes_changed(nodes);
+        if (self->state.config.removed) self->state.config.removed->set_members(*nodes);
+      },
       [=](changed_atom, const shared<informer::update>& update) { self->state.nodes_changed(*update); },
       [=](remove_atom, const std::string& node) { self->state.remove_objects(node); },
       [=](retry_atom, std::uint64_t timer) {

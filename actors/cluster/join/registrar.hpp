@@ -12,6 +12,7 @@
 #include "policies/cluster/join/departure.hpp"
 #include "policies/cluster/join/failures.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/join/placement_change.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <map>
@@ -21,7 +22,7 @@ namespace troupe::actors::join {
 struct registrar_config {
   std::uint64_t node_id = 1;                   ///< of this process; its address comes first in join strings
   net::certificates::credential authority;     ///< the cluster's CA
-  std::string service_account_key_pem;         ///< for control-plane nodes
+  std::string service_account_key_pem;         ///< for API server hosts
   policies::joining::cluster_settings settings;
   std::string program;                         ///< version
   shards::cipher_ptr cipher;                   ///< for values of the store; null: none are encrypted
@@ -75,6 +76,10 @@ struct registrar_state {
   void create_token(const job_ptr& j);
   void make_token(const job_ptr& j, const policies::joining::token_wish& wish, const registry& all);
   void delete_token(const job_ptr& j, const std::string& id);
+
+  // components.cpp
+  void list_components(const job_ptr& j, const registry& all);
+  void change_components(const job_ptr& j);
 
   // store.cpp
   void show_store(const job_ptr& j, const registry& all);

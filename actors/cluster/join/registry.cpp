@@ -92,7 +92,8 @@ std::vector<joining::address> api_addresses(const std::vector<cluster::node_reco
   std::vector<joining::address> out;
   auto add = [&](bool mine) {
     for (auto& r : nodes)
-      if (r.control_plane && !r.removed && r.api_port != 0 && (r.id == own) == mine && out.size() < addresses_max)
+      if (r.has(cluster::component::apiserver) && r.api_port != 0 && (r.id == own) == mine &&
+          out.size() < addresses_max)
         out.push_back({r.address, r.api_port});
   };
   add(true);

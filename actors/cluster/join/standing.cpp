@@ -38,7 +38,8 @@ void standing_state::again(caf::timespan after) {
 
 void standing_state::answered(standing s) {
   busy = false;
-  if (!doubtful) return;
+  if (s != standing::unanswered) config.unrecorded = s == standing::unrecorded;
+  if (!doubtful && !config.unrecorded) return;
   if (s == standing::removed) {
     if (told || config.grace.count() == 0) return config.removed();
     spdlog::error("standing: removed grace_ms={}",
@@ -65,7 +66,7 @@ caf::behavior watch_standing(standing_state::self_pointer self, environment_ptr 
       [=](peer_atom, bool to_control_plane) { self->state.linked(to_control_plane); },
       [=](retry_atom) {
         self->state.waiting = false;
-        if (self->state.doubtful) self->state.ask();
+        if (self->state.doubtful || self->state.config.unrecorded) self->state.ask();
       },
       [=](exited_atom, int answer) { self->state.answered(static_cast<standing>(answer)); },
   };

@@ -11,6 +11,7 @@ namespace troupe::actors::join {
 enum class standing {
   member,
   removed,
+  unrecorded, ///< It is a member, but its record lacks its placement or its --disable flag.
   unanswered, ///< nobody who could be asked has answered: that says nothing
   alone       ///< there is nobody to ask
 };
@@ -22,6 +23,7 @@ struct standing_config {
   /// control-plane node that leaves is done by then.
   caf::timespan grace{0};
   caf::timespan pause_min{std::chrono::seconds(1)}, pause_max{std::chrono::seconds(15)};
+  bool unrecorded = false; ///< Keep asking, also while linked, until the node's record is up to date.
 };
 
 struct standing_state {

@@ -29,6 +29,8 @@ void registrar_state::create_token(const job_ptr& j) {
 }
 
 void registrar_state::make_token(const job_ptr& j, const joining::token_wish& wish, const registry& all) {
+  if (!joining::is_role_placement(wish.allowed()))
+    if (auto ok = joining::check_upgraded(all.records(), false); !ok) return j->done(refusal(ok.error()));
   store::mvcc::txn_request txn;
   std::size_t left = all.tokens.size();
   for (auto& [id, token] : all.tokens)
@@ -47,8 +49,7 @@ void registrar_state::make_token(const job_ptr& j, const joining::token_wish& wi
   s.id = certificates::random_name(random, id_length);
   s.secret = random_secret(random);
   auto token = new_token(s.id, s.secret, random);
-  token.control_plane = wish.control_plane;
-  token.worker = wish.worker;
+  token.allow(wish.allowed());
   token.created = now();
   token.expires = wish.ttl_seconds == 0 ? 0 : token.created + wish.ttl_seconds;
   token.uses_left = wish.uses == 0 ? -1 : wish.uses;

@@ -18,6 +18,7 @@ struct standing_test : actor_fixture {
     };
     c.removed = [this] { ++removed; };
     c.grace = grace;
+    c.unrecorded = says == standing::unrecorded;
     watch = own(sys.spawn(watch_standing, env, c));
     linked(true);
     pass(2s);
@@ -37,6 +38,17 @@ struct standing_test : actor_fixture {
   standing says = standing::member;
   int asked = 0, removed = 0;
 };
+
+TEST_F(standing_test, a_linked_node_keeps_asking_until_its_placement_is_recorded) {
+  says = standing::unrecorded;
+  start();
+  pass(1min);
+  EXPECT_GT(asked, 2);
+  says = standing::member;
+  const int before = asked;
+  pass(10min);
+  EXPECT_EQ(asked, before + 1);
+}
 
 TEST_F(standing_test, a_node_with_a_link_does_not_ask) {
   start();
