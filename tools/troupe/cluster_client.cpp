@@ -56,6 +56,7 @@ tl::expected<cluster_face, face_error> look_at(const policies::joining::address&
   out.authority_pem = api::string_at(document, {"authority"});
   out.clock = api::int_at(document, {"clock"});
   out.program = api::string_at(document, {"program"});
+  out.placement = api::bool_at(document, {"placement"});
   if (!answer->ok() || out.authority_pem.empty())
     return tl::make_unexpected(face_error{true, "the server at this address is not a troupe cluster"});
   auto hash = net::certificates::public_key_hash(out.authority_pem);

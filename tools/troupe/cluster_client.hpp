@@ -24,6 +24,7 @@ struct cluster_face {
   std::string authority_pem;
   std::int64_t clock = 0; ///< Unix seconds
   std::string program;    ///< version
+  bool placement = false; ///< It supports component placement.
 };
 
 /// How to know the other side, and what to show to it. Without a CA nothing is verified, and nothing may be sent that

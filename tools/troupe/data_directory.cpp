@@ -115,6 +115,24 @@ tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_co
   return delete_data_path(directory / "cluster.json");
 }
 
+tl::expected<void, std::string> delete_store_data(const std::string& data_dir) {
+  return delete_data_entries(
+      data_dir, [](const std::string& name) { return name.starts_with("store") && is_troupe_entry(name); });
+}
+
+tl::expected<void, std::string> delete_api_credentials(const std::string& data_dir) {
+  // A worker may hold a kubeconfig that the user copied there. Only one beside the admin key is the node's own.
+  std::error_code error;
+  if (fs::exists(fs::path(data_dir) / "pki/admin.key", error)) {
+    const auto is_own = [](const std::string& name) { return name == "kubeconfig" || name == "kubeconfig.path"; };
+    if (auto deleted = delete_data_entries(data_dir, is_own); !deleted) return deleted;
+  }
+  return delete_data_entries(fs::path(data_dir) / "pki", [](const std::string& name) {
+    return name.starts_with("ca.key") || name.starts_with("sa.key") || name.starts_with("admin.") ||
+           name.starts_with("apiserver.");
+  });
+}
+
 void keep_files_private() noexcept { ::umask(S_IRWXG | S_IRWXO); }
 
 tl::expected<void, std::string> close_directories(const actors::cluster::cluster_config& config) {

@@ -28,6 +28,12 @@ inline constexpr const char* reset_marker = "reset-node-name";
 /// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
 [[nodiscard]] tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config);
 
+/// Deletes the node's members of all store shards.
+[[nodiscard]] tl::expected<void, std::string> delete_store_data(const std::string& data_dir);
+
+/// Deletes what only an API server host may have: the cluster's keys, and the server and admin credentials.
+[[nodiscard]] tl::expected<void, std::string> delete_api_credentials(const std::string& data_dir);
+
 /// For the start of every command: files that this process makes are the owner's alone, unless the code that makes them
 /// says otherwise.
 void keep_files_private() noexcept;

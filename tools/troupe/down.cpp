@@ -50,7 +50,7 @@ bool deletion_confirmed(const down_settings& s, const std::string& folder, bool 
   if (s.yes || isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return true;
   std::string loss;
   if (s.deletes == deletion::membership && has_store)
-    loss = "This deletes the node's copy of the cluster store. If no other control-plane node remains, all API objects "
+    loss = "This deletes the node's copy of the cluster store. If no other host has the store, all API objects "
            "are lost.\n";
   if (s.deletes == deletion::everything)
     if (auto volumes = list_volume_data(folder); !volumes.empty())
@@ -119,7 +119,8 @@ int run_down(const down_settings& s) {
     return complain(fmt::format("the node in {} belongs to another user: run this command with sudo", folder));
   if (s.deletes != deletion::nothing && !is_data_dir(folder))
     return complain(fmt::format("{} is not a cluster's data directory; nothing was deleted", folder));
-  if (!deletion_confirmed(s, folder, config && config->control_plane)) return complain("canceled; nothing was changed");
+  if (!deletion_confirmed(s, folder, config && config->components().has(policies::cluster::component::store)))
+    return complain("canceled; nothing was changed");
   if (pid && !is_document(s.format)) fmt::print("Stopping the node in {} (process {}) …\n", folder, *pid);
   // The unit stops first, because systemd would restart a process that exits unexpectedly.
   if (config) stop_unit(config->instance);
@@ -160,6 +161,7 @@ int run_status(const std::string& data_dir, const std::string& format) {
     print_document(document, format);
   } else if (pid) {
     fmt::print("running in {} (process {})\n", folder, *pid);
+    if (const auto config = load_instance(folder)) fmt::print("{}", placement_lines(*config));
   } else {
     fmt::print("not running in {}\n", folder);
   }

@@ -3,6 +3,7 @@
 #include "net/owned/directory.hpp"
 #include "policies/api/json.hpp"
 #include "policies/cluster/join/admission.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/data_directory.hpp"
@@ -32,7 +33,8 @@ using actors::cluster::runtime_scheme;
 
 /// Where the instances of this machine leave word of the ranges that they use.
 const fs::path registry = "/run/troupe";
-constexpr int newest_version = 2;
+/// Version 3 is written only for a placement that older releases would mistake for roles.
+constexpr int roles_version = 2, newest_version = 3;
 
 std::string instance_of(const std::string& data_dir) {
   std::uint64_t h = 14695981039346656037u; // FNV-1a
@@ -135,7 +137,7 @@ json::object describe(const cluster_config& c) {
   json::array roles;
   if (c.control_plane) roles.emplace_back("control-plane");
   if (c.worker) roles.emplace_back("worker");
-  json::object out{{"version", newest_version},
+  json::object out{{"version", policies::joining::is_role_placement(c.components()) ? roles_version : newest_version},
                    {"number", number_of(c)},
                    {"instance", c.instance},
                    {"dataDir", c.data_dir},
@@ -153,6 +155,10 @@ json::object describe(const cluster_config& c) {
                    {"dnsAddress", c.dns_address},
                    {"domain", c.domain}};
   if (auto options = encode_options(c.options); !options.empty()) out["options"] = std::move(options);
+  out["components"] = policies::joining::component_names(c.components());
+  out["generation"] = c.generation;
+  out["disabled"] = policies::joining::component_names(c.disabled);
+  out["disabledInCluster"] = policies::joining::component_names(c.disabled_in_cluster);
   return out;
 }
 
@@ -177,6 +183,10 @@ void read_ranges(const json::object& document, cluster_config& c) {
       c.control_plane |= role == "control-plane";
       c.worker |= role == "worker";
     }
+  if (document.contains("components")) c.place(policies::joining::components_at(document, "components"));
+  c.generation = static_cast<std::uint64_t>(api::int_at(document, {"generation"}));
+  c.disabled = policies::joining::components_at(document, "disabled");
+  c.disabled_in_cluster = policies::joining::components_at(document, "disabledInCluster");
 }
 
 /// What is said at each start, and not kept.
@@ -278,7 +288,8 @@ tl::expected<cluster_config, std::string> complete(cluster_config c, std::option
   if (fs::exists(fs::path(c.data_dir) / "cluster.json")) {
     auto there = load_instance(c.data_dir);
     if (!there) return there;
-    if (!there->founder)
+    // The first node stops being the founder when its store moves away, but its command line stays the same.
+    if (!there->founder && there->generation <= 1)
       return tl::make_unexpected(fmt::format("{0} belongs to a node that joined a cluster; start it with 'troupe node "
                                              "--data-dir {0}'", c.data_dir));
     if (auto applied = apply_restart_flags(*there, c); !applied) return tl::make_unexpected(applied.error());

@@ -1,4 +1,5 @@
 #include "tools/troupe/master.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "tools/troupe/settings.hpp"
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -79,6 +80,12 @@ std::string cell(const json::object& row, std::string_view name, std::string_vie
     out += fmt::format("{}{}", out.empty() ? "" : ",",
                        each.is_string() ? std::string(each.get_string()) : json::serialize(each));
   return out.empty() ? std::string(otherwise) : out;
+}
+
+std::string roles_cell(const json::object& row) {
+  // Older releases list only the roles.
+  return policies::joining::short_text(
+      policies::joining::components_at(row, row.contains("components") ? "components" : "roles"));
 }
 
 void print_objects(const std::vector<json::object>& objects, std::initializer_list<table_column> columns) {

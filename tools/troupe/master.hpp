@@ -46,6 +46,9 @@ void declare_choice(CLI::App& command, const std::shared_ptr<cluster_choice>& to
 /// A member as text: strings without quotes, lists with commas, `otherwise` for null.
 [[nodiscard]] std::string cell(const api::json::object& row, std::string_view name, std::string_view otherwise = "");
 
+/// Returns the roles of a node or token, and the components that are not part of a whole role.
+[[nodiscard]] std::string roles_cell(const api::json::object& row);
+
 struct table_column {
   std::string_view title, member, otherwise = "";
 };

@@ -3,6 +3,7 @@
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/instance.hpp"
@@ -39,7 +40,7 @@ void require_disk_space(const cluster_config& c) {
   if (statvfs(c.data_dir.c_str(), &facts) != 0)
     throw command_error(fmt::format("cannot read the free space of {}: {}", c.data_dir, std::strerror(errno)));
   auto free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
-  auto least = c.control_plane ? control_plane_space_min : worker_space_min;
+  auto least = c.components().has(joining::component::store) ? control_plane_space_min : worker_space_min;
   if (free >= least) return;
   throw command_error(fmt::format("not enough disk space: {} has {} MiB free, and this node needs {} MiB; free some "
                                   "space or choose another --data-dir", c.data_dir, free / mib, least / mib));
@@ -96,6 +97,8 @@ tl::expected<joining::join_reply, refusal> try_join(const joining::address& at, 
   };
   auto face = look_at(at, s.ca, std::min<std::chrono::milliseconds>(left, connect_limit));
   if (!face) return fail(face.error().message);
+  if (!face->placement && !joining::is_role_placement(request.components()))
+    return fail("it runs a release without component placement: upgrade the cluster first, or use --roles", true);
   auto stamped = request;
   stamped.clock = seconds_now();
   auto limit = std::max<std::chrono::milliseconds>(left, connect_limit);
@@ -109,6 +112,11 @@ tl::expected<joining::join_reply, refusal> try_join(const joining::address& at, 
   }
   auto reply = joining::decode_join_reply(answer->body);
   if (!reply) return fail(reply.error(), true);
+  if (reply->node.components() != request.components())
+    return fail(fmt::format("the cluster ignored --components and registered this node as {}: upgrade the cluster, run "
+                            "'troupe node remove {}', and join again",
+                            joining::short_text(reply->node.components()), request.name),
+                true);
   auto hash = certificates::public_key_hash(reply->authority);
   if (!hash || *hash != s.ca) return fail("the CA in the response does not match the join token", true);
   if (auto ok = certificates::verify(reply->certificate, reply->authority, certificates::purpose::client,
@@ -156,8 +164,7 @@ void apply(cluster_config& c, const joining::join_reply& r) {
   c.node_id = r.node.id;
   c.founder = false;
   c.node_name = r.node.name;
-  c.control_plane = r.node.control_plane;
-  c.worker = r.node.worker;
+  c.generation = r.node.placed ? r.node.placed->generation : 0;
   c.pod_cidr = r.node.pod_cidr;
   c.cluster_id = r.settings.id;
   c.cluster_cidr = r.settings.cluster_cidr;
@@ -170,22 +177,24 @@ void apply(cluster_config& c, const joining::join_reply& r) {
 
 tl::expected<cluster_config, std::string> join_cluster(cluster_config c, const join_options& o) try {
   const auto token = unwrap(joining::parse_join_string(o.join));
-  c.control_plane = o.roles.control_plane;
-  c.worker = o.roles.worker;
+  c.place(o.components);
+  const bool serves_api = o.components.has(joining::component::apiserver);
   require_disk_space(c);
+  // Another node on this machine may have the usual ports.
+  if (!o.link_port && !port_is_free(c.link_address, c.link_port)) c.link_port = 0;
+  if (serves_api && o.api_port_may_differ && !port_is_free(c.api_address, c.api_port)) c.api_port = 0;
   c.link_port = settle_port(c, c.link_address, o.link_port.value_or(c.link_port), "--link-port");
-  if (c.control_plane) c.api_port = settle_port(c, c.api_address, c.api_port, "--api-port");
+  if (serves_api) c.api_port = settle_port(c, c.api_address, c.api_port, "--api-port");
   const auto key = own_key(fs::path(c.data_dir) / "pki/node.key");
   joining::join_request r;
   r.token_id = token.id;
   r.secret = token.secret;
   r.program = program_version();
   r.name = c.node_name;
-  r.control_plane = c.control_plane;
-  r.worker = c.worker;
+  r.placed = policies::cluster::placement{o.components, c.disabled, 0};
   r.address = c.node_ip;
   r.link_port = c.link_port;
-  r.api_port = c.control_plane ? c.api_port : std::uint16_t{0};
+  r.api_port = serves_api ? c.api_port : std::uint16_t{0};
   r.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
   r.expected = requested_settings(c);
   const auto reply = find_and_join(token, r, o.limit);

@@ -14,8 +14,9 @@ namespace troupe::tools {
 
 struct join_options {
   std::string join;                        ///< what `troupe token create` printed
-  policies::joining::roles roles{false, true};
-  std::optional<std::uint16_t> link_port;  ///< none: the usual one; 0: any free one
+  policies::cluster::component_set components = policies::cluster::worker_components;
+  std::optional<std::uint16_t> link_port;  ///< none: the usual one if it is free; 0: any free one
+  bool api_port_may_differ = false;        ///< Use another API port if that of the configuration is taken.
   std::chrono::seconds limit{30};          ///< for finding a control-plane node that answers
 };
 
@@ -26,14 +27,24 @@ struct join_options {
 [[nodiscard]] tl::expected<actors::cluster::cluster_config, std::string>
 join_cluster(actors::cluster::cluster_config wanted, const join_options& options);
 
-/// To be called when a node starts again, before it does anything else: tells the other control-plane nodes where it is
+/// To be called when a node starts again, before it does anything else: tells the other API server hosts where it is
 /// now and learns where they are (`roster.json`). The error says that this node must not run: it was taken out, its
 /// certificate has ended, or its program does not fit. Nobody there to ask is no error. Takes at most `limit`.
 [[nodiscard]] tl::expected<void, std::string> check_in(const actors::cluster::cluster_config& config,
                                                        std::chrono::milliseconds limit = std::chrono::seconds(3));
 
-/// Asks the other control-plane nodes whether this one is still a member. Blocks; what they say is authenticated by the
-/// cluster's CA.
+/// Whether the node's certificate and keys are those that its components need.
+[[nodiscard]] bool has_credentials_for(const actors::cluster::cluster_config& config);
+
+/// Saves the certificate and the keys that the node's record allows, and the newest records. Blocks.
+[[nodiscard]] tl::expected<void, std::string> fetch_credentials(const actors::cluster::cluster_config& config);
+
+/// Whether the record shows that the node supports placement, and has its --disable flag.
+[[nodiscard]] bool is_recorded(const actors::cluster::cluster_config& config,
+                               const policies::cluster::node_record& record);
+
+/// Asks the other API server hosts whether this node is still a member. Blocks; what they say is authenticated by the
+/// cluster's CA. If the node needs a restart for a new placement, this saves the records for the `placement_watch`.
 [[nodiscard]] actors::join::standing ask_standing(const actors::cluster::cluster_config& config);
 
 /// Whether the node was away for so long that its certificate has ended. Then it joins again, with a new string and its

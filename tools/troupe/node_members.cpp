@@ -65,7 +65,10 @@ int list_nodes(const member_settings& s) {
     return 0;
   }
   auto nodes = objects_at(found, "items");
-  for (auto& node : nodes) node["status"] = status_of(node);
+  for (auto& node : nodes) {
+    node["status"] = status_of(node);
+    node["roles"] = roles_cell(node);
+  }
   print_objects(nodes, {{"ID", "id"}, {"NAME", "name"}, {"ROLES", "roles"}, {"ADDRESS", "address"},
                         {"POD-CIDR", "podCIDR"}, {"VERSION", "program"}, {"JOINED", "joined"}, {"STATUS", "status"}});
   return 0;
@@ -98,6 +101,7 @@ command_runner declare_node_members(CLI::App& node) {
   auto* listing = node.add_subcommand("list", "List the nodes of the cluster");
   declare_choice(*listing, s);
   listing->footer(
+      "ROLES also lists components that are not part of a whole role.\n"
       "STATUS shows whether a node responds now. For an unresponsive worker, it shows the last heartbeat.\n\n"
       "Examples:\n  troupe node list\n  troupe node list -o json");
   auto* removing = node.add_subcommand("remove", "Remove nodes from the cluster permanently");

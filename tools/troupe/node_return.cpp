@@ -3,9 +3,11 @@
 #include "policies/api/time.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/framework/identity.hpp"
+#include "tools/options/command_error.hpp"
 #include "tools/troupe/cluster_client.hpp"
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_join.hpp"
+#include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/version.hpp"
 #include <filesystem>
@@ -21,6 +23,7 @@ namespace joining = policies::joining;
 using actors::cluster::cluster_config;
 using actors::join::renewal_failure;
 using actors::join::renewed;
+using policies::cluster::component;
 using clock = std::chrono::steady_clock;
 
 constexpr auto ask_limit = std::chrono::milliseconds(1500), renewal_limit = std::chrono::milliseconds(10'000);
@@ -30,12 +33,9 @@ constexpr std::string_view join_again = "run 'troupe token create' on a control-
 /// API servers of others; with `own` that of this process first.
 std::vector<joining::address> servers(const cluster_config& c, bool own) {
   std::vector<joining::address> out;
-  if (own && c.control_plane) out.push_back({local_address(c.api_address), c.api_port});
-  auto text = certificates::load(fs::path(c.data_dir) / "roster.json");
-  auto nodes = text ? policies::cluster::decode_nodes(*text) : tl::make_unexpected(std::string());
-  if (nodes)
-    for (auto& n : *nodes)
-      if (n.id != c.node_id && n.control_plane && !n.removed && n.api_port != 0) out.push_back({n.address, n.api_port});
+  if (own && c.components().has(component::apiserver)) out.push_back({local_address(c.api_address), c.api_port});
+  for (const auto& n : saved_roster(c.data_dir))
+    if (n.id != c.node_id && n.has(component::apiserver) && n.api_port != 0) out.push_back({n.address, n.api_port});
   return out;
 }
 
@@ -53,21 +53,26 @@ joining::renew_request request_of(const cluster_config& c) {
   r.program = program_version();
   r.address = c.node_ip;
   r.link_port = c.link_port;
-  r.api_port = c.control_plane ? c.api_port : std::uint16_t{0};
+  r.api_port = c.components().has(component::apiserver) ? c.api_port : std::uint16_t{0};
+  r.placed = policies::cluster::placement{c.components(), c.disabled, c.generation};
   return r;
 }
 
 bool says_removed(const cluster_answer& a) { return a.code == 401 && a.message().find("removed") != std::string::npos; }
 
-tl::expected<actors::join::renewed, actors::join::renewal_failure> ask_renewal(const cluster_config& c,
-                                                                               const std::string& signing_request) {
+certificates::result<void> save_roster(const cluster_config& c, const actors::node_list& nodes) {
+  return certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(nodes));
+}
+
+tl::expected<joining::renew_reply, renewal_failure> ask_renewal(const cluster_config& c,
+                                                                const std::vector<joining::address>& addresses,
+                                                                const joining::renew_request& request,
+                                                                std::chrono::milliseconds timeout) {
   auto how = trust_of(c);
   if (!how) return tl::make_unexpected(renewal_failure{how.error()});
-  auto request = request_of(c);
-  request.signing_request = signing_request;
-  std::string why = "no control-plane node is known";
-  for (auto& at : servers(c, true)) {
-    auto answer = ask_cluster(at, *how, "POST", "renew", joining::encode(request), renewal_limit);
+  std::string why = "no API server is known";
+  for (auto& at : addresses) {
+    auto answer = ask_cluster(at, *how, "POST", "renew", joining::encode(request), timeout);
     if (!answer) {
       why = fmt::format("{}: {}", joining::to_text(at), answer.error());
       continue;
@@ -83,7 +88,7 @@ tl::expected<actors::join::renewed, actors::join::renewal_failure> ask_renewal(c
                                        std::chrono::system_clock::now());
         !ok)
       return tl::make_unexpected(renewal_failure{"the new certificate is not usable: " + ok.error().message});
-    return actors::join::renewed{std::move(reply->certificate)};
+    return std::move(*reply);
   }
   return tl::make_unexpected(renewal_failure{std::move(why)});
 }
@@ -100,7 +105,7 @@ auto credential_saver(const cluster_config& config, const std::string& name) {
 } // namespace
 
 bool must_join_again(const cluster_config& c) {
-  if (c.control_plane) return false; // It has the CA's key, and makes a new one at its start.
+  if (c.components().has(component::apiserver)) return false; // It has the CA's key, and signs its own.
   auto text = certificates::load(fs::path(c.data_dir) / "pki/node.crt");
   auto facts = text ? certificates::inspect(*text) : tl::make_unexpected(text.error());
   return facts && facts->not_after < std::chrono::system_clock::now();
@@ -132,13 +137,46 @@ tl::expected<void, std::string> check_in(const cluster_config& c, std::chrono::m
     auto reply = answer->ok() ? joining::decode_renew_reply(answer->body) : tl::make_unexpected(std::string());
     if (!reply) continue;
     // Where the others are now; a node that was away for long knows only where they were.
-    (void)certificates::save_public(fs::path(c.data_dir) / "roster.json", policies::cluster::encode(reply->nodes));
+    (void)save_roster(c, reply->nodes);
     forget_removal(c.data_dir);
     return {};
   }
   // What the cluster has said once holds until it says otherwise.
   if (noted_removal(c.data_dir)) return tl::make_unexpected(removed_text(c.data_dir));
   return {};
+}
+
+bool has_credentials_for(const cluster_config& c) {
+  const auto directory = fs::path(c.data_dir) / "pki";
+  std::error_code error;
+  if (c.components().has(component::apiserver)) // It signs its own certificates.
+    return fs::exists(directory / "ca.key", error) && fs::exists(directory / "sa.key", error);
+  const auto own = certificates::load_credential(directory, "node");
+  const auto facts = own ? certificates::inspect(own->certificate_pem) : tl::make_unexpected(own.error());
+  if (!facts) return false;
+  const auto identity = policies::cluster::identity_of({facts->common_name, facts->organizations, facts->dns_names});
+  return identity && identity->control_plane == c.control_plane;
+}
+
+tl::expected<void, std::string> fetch_credentials(const cluster_config& c) try {
+  const auto directory = fs::path(c.data_dir) / "pki";
+  const auto key = unwrap(certificates::load_credential(directory, "node")).key;
+  auto request = request_of(c);
+  request.signing_request = unwrap(certificates::make_signing_request(key, "troupe node"));
+  request.wants_keys = true;
+  const auto reply = unwrap(ask_renewal(c, servers(c, false), request, 2 * ask_limit));
+  if (!reply.authority_key.empty()) unwrap(certificates::save_private(directory / "ca.key", reply.authority_key));
+  if (!reply.service_account_key.empty())
+    unwrap(certificates::save_private(directory / "sa.key", reply.service_account_key));
+  unwrap(certificates::replace({reply.certificate, key}, directory, "node"));
+  unwrap(save_roster(c, reply.nodes));
+  return {};
+} catch (const command_error& error) {
+  return tl::make_unexpected(error.what());
+}
+
+bool is_recorded(const cluster_config& c, const policies::cluster::node_record& record) {
+  return record.placed && record.placed->disabled == c.disabled;
 }
 
 actors::join::standing ask_standing(const cluster_config& c) {
@@ -151,7 +189,12 @@ actors::join::standing ask_standing(const cluster_config& c) {
     auto answer = ask_cluster(at, *how, "POST", "renew", joining::encode(request_of(c)), ask_limit);
     if (!answer) continue;
     if (says_removed(*answer)) return standing::removed;
-    if (answer->ok()) return standing::member;
+    const auto reply = answer->ok() ? joining::decode_renew_reply(answer->body) : tl::make_unexpected(std::string());
+    if (!reply) continue;
+    // A node whose trust changed while it was cut off may get no link, and so no records, until it restarts.
+    constexpr auto restarting = policies::cluster::process_components;
+    if ((reply->node.components() & restarting) != (c.components() & restarting)) (void)save_roster(c, reply->nodes);
+    return is_recorded(c, reply->node) ? standing::member : standing::unrecorded;
   }
   return standing::unanswered;
 }
@@ -161,7 +204,13 @@ tl::expected<actors::join::renewal_config, std::string> renewal_of(const cluster
   if (!how) return tl::make_unexpected(how.error());
   actors::join::renewal_config out{.current = std::move(*how->own)};
   out.common_name = "troupe node";
-  out.ask = [c](const std::string& signing_request) { return ask_renewal(c, signing_request); };
+  out.ask = [c](const std::string& signing_request) {
+    auto request = request_of(c);
+    request.signing_request = signing_request;
+    return ask_renewal(c, servers(c, true), request, renewal_limit).map([](joining::renew_reply reply) {
+      return renewed{std::move(reply.certificate)};
+    });
+  };
   out.keep = credential_saver(c, "node");
   return out;
 }

@@ -68,7 +68,8 @@ bool still_good(const certificates::credential& c, const std::string& authority_
   if (!wanted.client &&
       !(has_all(wanted.dns_names, facts->dns_names) && has_all(wanted.ip_addresses, facts->ip_addresses)))
     return false;
-  return has_all(facts->dns_names, wanted.dns_names) && has_all(facts->ip_addresses, wanted.ip_addresses);
+  return has_all(facts->dns_names, wanted.dns_names) && has_all(facts->ip_addresses, wanted.ip_addresses) &&
+         has_all(facts->organizations, wanted.organizations);
 }
 
 certificates::credential open_leaf(const fs::path& directory, const std::string& stem,
@@ -115,7 +116,7 @@ tl::expected<pki, std::string> open_pki(const cluster_config& config) try {
   if (error) return tl::make_unexpected(fmt::format("cannot create {}: {}", folder.string(), error.message()));
   (void)net::owned::directory(folder).set_mode(0755); // Other users need the certificates; the keys are private.
   pki out;
-  if (!config.control_plane) {
+  if (!config.components().has(policies::cluster::component::apiserver)) {
     out.authority_pem = loaded(certificates::load(folder / "ca.crt"), "the cluster's CA");
     out.node = loaded(certificates::load_credential(folder, "node"), "the node's certificate");
     return out;

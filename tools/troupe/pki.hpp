@@ -9,10 +9,10 @@
 
 namespace troupe::tools {
 
-/// How long the certificates count that a control-plane node makes for itself.
+/// How long the certificates count that an API server host makes for itself.
 constexpr auto leaf_life = std::chrono::hours(24 * 365);
 
-/// The certificates and keys of a node, under `<data-dir>/pki`. Those of the control plane are empty on other nodes.
+/// The certificates and keys of a node, under `<data-dir>/pki`. Only an API server host has more than the first two.
 struct pki {
   std::string authority_pem;                ///< ca.crt: the cluster's CA
   net::certificates::credential node;       ///< node.crt, node.key: what this node shows to others
@@ -22,7 +22,7 @@ struct pki {
   net::certificates::key service_account;   ///< sa.key: signs tokens
 };
 
-/// Loads what is there. The first node makes what is missing; so do other control-plane nodes, except for what only the
+/// Loads what is there. The first node makes what is missing; so do other API server hosts, except for what only the
 /// cluster can give: the CA and the key for tokens. What is wrong for this machine's addresses, or within 30 days of
 /// its end, is made anew. The error is a sentence for the operator.
 [[nodiscard]] tl::expected<pki, std::string> open_pki(const actors::cluster::cluster_config& config);

@@ -2,10 +2,12 @@
 #include "net/certificates/files.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/node_join.hpp"
+#include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/run.hpp"
 #include <chrono>
 #include <filesystem>
@@ -24,8 +26,8 @@ std::filesystem::path file_in(const std::string& data_dir) { return std::filesys
 
 std::string rejoin_command(const std::string& data_dir) {
   std::string roles;
-  if (const auto node = load_instance(data_dir); node && node->control_plane)
-    roles = node->worker ? " --roles control-plane,worker" : " --roles control-plane";
+  if (const auto node = load_instance(data_dir); node && node->components() != policies::cluster::worker_components)
+    roles = " " + policies::joining::placement_flag(node->components());
   return fmt::format("troupe node --join TOKEN{} --data-dir {}", roles, shell_word(data_dir));
 }
 
@@ -80,6 +82,8 @@ actors::join::standing_config standing_of(const actors::cluster::cluster_config&
   actors::join::standing_config out;
   out.ask = [config] { return ask_standing(config); };
   out.removed = std::move(removed);
+  for (const auto& node : saved_roster(config.data_dir))
+    if (node.id == config.node_id) out.unrecorded = !is_recorded(config, node);
   // The others take over its vote and answer what it has begun.
   if (config.control_plane) out.grace = std::chrono::seconds(10);
   return out;

@@ -2,6 +2,7 @@
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/kubelet/machine.hpp"
 #include "net/process/process.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
 #include "tools/options/shell_word.hpp"
@@ -12,9 +13,12 @@
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/late_network.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/node_join.hpp"
+#include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/process.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/resident.hpp"
+#include "tools/troupe/restart.hpp"
 #include "tools/troupe/servers.hpp"
 #include <atomic>
 #include <csignal>
@@ -29,6 +33,8 @@ namespace troupe::tools {
 namespace {
 
 using actors::cluster::cluster_config;
+
+bool serves_api(const cluster_config& c) { return c.components().has(policies::cluster::component::apiserver); }
 
 bool host_is_stopping() {
   std::error_code error;
@@ -56,8 +62,8 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
                        double seconds) {
   auto headline = c.founder ? fmt::format("Cluster ready in {:.2f} s", seconds)
                             : fmt::format("Node {} ready in {:.2f} s", c.node_name, seconds);
-  auto stop = fmt::format("Stop it with: troupe down --data-dir {}", shell_word(c.data_dir));
-  if (!c.control_plane) return fmt::format("{}\n\n{}", headline, stop);
+  auto stop = fmt::format("{}Stop it with: troupe down --data-dir {}", placement_lines(c), shell_word(c.data_dir));
+  if (!serves_api(c)) return fmt::format("{}\n\n{}", headline, stop);
   std::string etcd;
   if (!c.etcd_url.empty())
     etcd = fmt::format("  etcdctl --endpoints {0} --cacert {1}/ca.crt --cert {1}/admin.crt --key {1}/admin.key member "
@@ -70,7 +76,7 @@ std::string ready_text(const cluster_config& c, const std::string& kubeconfig, c
 
 tl::expected<merged_context, std::string> publish_admin_access(const cluster_config& c, const start_settings& s,
                                                                const pki& keys) {
-  if (!c.control_plane) return merged_context{};
+  if (!serves_api(c)) return merged_context{};
   return write_kubeconfigs(c.data_dir, s.kubeconfig,
                            {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem,
                             keys.admin.key.private_pem()});
@@ -114,7 +120,23 @@ int stop_on_signal(cluster_process& cluster) {
   return 0;
 }
 
-int serve(cluster_process& cluster, const late_network& network, const sigset_t& signals,
+/// The events after which a running node restarts itself.
+struct restart_triggers {
+  late_network network;
+  placement_watch placement;
+  restarter process;
+
+  /// If a restart is due, this returns only after a failure, with the exit status.
+  std::optional<int> restart_if_due(cluster_process& cluster, bool check_network, int ready_fd) {
+    if (placement.restart_due(cluster.must_restart())) spdlog::info("troupe: restarting why=\"the placement changed\"");
+    else if (check_network && network.came()) spdlog::info("troupe: network_came address={}", host_address());
+    else return std::nullopt;
+    cluster.stop();
+    return process.restart(ready_fd);
+  }
+};
+
+int serve(cluster_process& cluster, restart_triggers& triggers, const sigset_t& signals,
           storage::engine::disk_reserve& reserve) {
   constexpr int seconds_to_rest = 10; // After the start: components have what they need by then.
   constexpr int seconds_between_releases = 60, releases_between_sweeps = 5;
@@ -130,10 +152,7 @@ int serve(cluster_process& cluster, const late_network& network, const sigset_t&
     if (cluster.failed())
       return complain("an essential component failed repeatedly; see the log above");
     if (cluster.removed()) return leave(cluster);
-    if (network.came()) {
-      cluster.stop();
-      return network.start_again();
-    }
+    if (const auto status = triggers.restart_if_due(cluster, true, -1)) return *status;
   }
 }
 
@@ -175,7 +194,7 @@ private:
 /// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
 /// process stops waiting.
 tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cluster, const std::atomic<bool>& ready,
-                                                             const sigset_t& signals, const late_network& network,
+                                                             const sigset_t& signals, restart_triggers& triggers,
                                                              start_settings& s, service_manager& manager) {
   patience reporter;
   starter to(s.ready_fd);
@@ -196,13 +215,28 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
     // The boot must continue, because the node may be waiting for a service that starts after this one.
     if (!progress.missing.empty() && patience::is_over(progress.waited))
       manager.ready("waiting for " + progress.missing);
-    if (to.listens()) continue;
-    s.ready_fd = -1;
-    if (ready && network.came()) {
-      cluster.stop();
-      return tl::make_unexpected(network.start_again());
-    }
+    if (!to.listens()) s.ready_fd = -1;
+    if (const auto status = triggers.restart_if_due(cluster, ready && !to.listens(), s.ready_fd))
+      return tl::make_unexpected(*status);
   }
+}
+
+/// Returns the configuration with the placement that the cluster has assigned, or else the exit status.
+tl::expected<cluster_config, int> check_in_and_adopt(const start_settings& s, cluster_config saved) {
+  saved.disabled = s.disabled.value_or(saved.disabled);
+  const auto checked = check_in(saved);
+  if (!checked && noted_removal(saved.data_dir)) {
+    starter(s.ready_fd).failed(checked.error());
+    return tl::make_unexpected(leave_cluster(saved));
+  }
+  auto config = checked.and_then([&] { return adopt_placement(saved); });
+  if (!config) return tl::make_unexpected(fail(s, config.error()));
+  // The flag was valid before a component moved away, and must not keep the others from starting.
+  const bool can_serve_etcd = config->components().has_all(policies::cluster::trusted_components);
+  if (config->generation > 1 && !can_serve_etcd && !std::exchange(config->etcd_listen, {}).empty())
+    spdlog::warn("troupe: --etcd-listen is ignored, because it needs both store and apiserver on this host");
+  if (auto why = etcd_refusal(*config); !why.empty()) return tl::make_unexpected(fail(s, why));
+  return std::move(*config);
 }
 
 } // namespace
@@ -222,9 +256,10 @@ std::string start_error(const start_settings& s) {
   if (!c.credential_providers_dir.empty() && c.credential_providers_file.empty())
     return "--image-credential-provider-bin-dir requires --image-credential-provider-config";
   if (auto error = path_flag_error(s); !error.empty()) return error;
-  if (s.runtime == "hollow") return {};
-  if (geteuid() != 0)
+  if (!needs_root(c)) return {};
+  if (geteuid() != 0 && c.worker)
     return "running containers needs root: use sudo, or try the API without containers: troupe up --runtime hollow";
+  if (geteuid() != 0) return "the dns, proxy and ingress components need root: use sudo";
   const auto reserved = policies::node::parse_reserved(c.options.all_reserved());
   if (!reserved || *reserved == policies::node::reserved_resources{}) return {};
   const auto machine = actors::kubelet::machine_facts(c.data_dir);
@@ -234,6 +269,15 @@ std::string start_error(const start_settings& s) {
                      reserved->milli_cpu, reserved->memory_bytes >> 20, machine.milli_cpu, machine.memory_bytes >> 20);
 }
 
+std::string placement_lines(const cluster_config& c) {
+  std::string out;
+  if (!policies::joining::is_role_placement(c.components()))
+    out = fmt::format("Components: {}\n", policies::joining::short_text(c.components()));
+  if (const auto disabled = c.disabled | c.disabled_in_cluster; !disabled.empty())
+    out += fmt::format("Disabled: {}\n", policies::cluster::to_text(disabled));
+  return out;
+}
+
 void set_up_logging(const start_settings& s) {
   auto logger = spdlog::stderr_color_mt("troupe");
   spdlog::set_default_logger(logger);
@@ -241,16 +285,18 @@ void set_up_logging(const start_settings& s) {
   spdlog::flush_on(spdlog::level::warn);
 }
 
-int run_member(start_settings s, const cluster_config& config, std::chrono::steady_clock::time_point began) {
-  if (auto why = etcd_refusal(config); !why.empty()) return fail(s, why);
-  auto secret = config.control_plane ? discovery_keys(s) : std::nullopt;
+int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock::time_point began) {
+  const restarter process;
+  auto lock = data_dir_lock::take(saved.data_dir);
+  if (!lock) return fail(s, lock.error());
+  const auto adopted = check_in_and_adopt(s, std::move(saved));
+  if (!adopted) return adopted.error();
+  const auto& config = *adopted;
+  auto secret = serves_api(config) ? discovery_keys(s) : std::nullopt;
   if (!secret) return fail(s, secret.error());
-  const late_network network(s, config);
   forget_discovery_secret();
   auto signals = block_signals();
   auto manager = service_manager::of_this_process();
-  auto lock = data_dir_lock::take(config.data_dir);
-  if (!lock) return fail(s, lock.error());
   storage::engine::disk_reserve reserve(config.data_dir + "/store");
   if (auto closed = close_directories(config); !closed)
     spdlog::warn("troupe: left_open_to_others why=\"{}\"", closed.error());
@@ -269,7 +315,8 @@ int run_member(start_settings s, const cluster_config& config, std::chrono::stea
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto context = publish_admin_access(running, s, *keys);
   if (!context) return fail(s, context.error());
-  const auto warnings = wait_until_ready(**cluster, ready, signals, network, s, manager);
+  restart_triggers triggers{late_network(s, config), placement_watch(running), process};
+  const auto warnings = wait_until_ready(**cluster, ready, signals, triggers, s, manager);
   if (!warnings) return warnings.error();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   auto text = ready_text(running, kubeconfig, *context, took.count());
@@ -281,7 +328,7 @@ int run_member(start_settings s, const cluster_config& config, std::chrono::stea
     std::fflush(stdout);
   }
   manager.ready("ready");
-  return serve(**cluster, network, signals, reserve);
+  return serve(**cluster, triggers, signals, reserve);
 }
 
 } // namespace troupe::tools

@@ -16,12 +16,16 @@ int fail(const start_settings& settings, const std::string& why);
 /// Why this user cannot start a node with these settings on this machine; empty if nothing prevents it.
 [[nodiscard]] std::string start_error(const start_settings& settings);
 
+/// Returns lines that list the node's components and what is disabled, unless they are the defaults of its roles.
+[[nodiscard]] std::string placement_lines(const actors::cluster::cluster_config& config);
+
 /// Sends the log to stderr, as loud as the settings say.
 void set_up_logging(const start_settings& settings);
 
-/// Takes the lock of the data directory, starts the components and runs until a signal ends them; the exit status.
+/// Takes the lock of the data directory, checks in with the cluster, starts the assigned components and runs until a
+/// signal ends them; the exit status.
 /// `began` is when the program was called, for telling how long it took.
-[[nodiscard]] int run_member(start_settings settings, const actors::cluster::cluster_config& config,
+[[nodiscard]] int run_member(start_settings settings, actors::cluster::cluster_config saved,
                              std::chrono::steady_clock::time_point began);
 
 /// `troupe up`: starts the cluster's first node and runs until a signal ends it; the exit status. `arguments` are those

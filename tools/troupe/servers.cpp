@@ -173,7 +173,8 @@ actors::supervisor::child_spec kubelet_port(const cluster_config& config, const 
 std::string etcd_refusal(const cluster_config& config) {
   if (config.etcd_listen.empty()) return {};
   if (auto where = store::parse_endpoint(config.etcd_listen); !where) return "--etcd-listen: " + where.error();
-  if (config.control_plane) return {};
+  if (config.components().has_all(policies::cluster::trusted_components)) return {};
+  if (config.control_plane) return "--etcd-listen: the etcd API needs both store and apiserver on this host";
   return "--etcd-listen: only control-plane nodes run the store; use the flag on one of them";
 }
 

@@ -120,6 +120,26 @@ void declare_join_flags(CLI::App& app, start_settings& s) {
                          CLI::Range(1, 86'400));
 }
 
+void declare_component_flags(CLI::App& app, start_settings& s) {
+  namespace cluster = policies::cluster;
+  const flag_group group(app, "Components");
+  const auto add = [&](const std::string& flag, std::optional<cluster::component_set>& to,
+                       cluster::component_set allowed, const std::string& help) {
+    const auto store = [&to, flag, allowed](const std::vector<std::string>& items) {
+      const auto parsed = cluster::parse_components(fmt::format("{}", fmt::join(items, ",")), allowed);
+      if (!parsed) throw CLI::ValidationError(flag, parsed.error());
+      to = *parsed;
+    };
+    group.add_function<std::vector<std::string>>(flag, "LIST", store, help);
+  };
+  add("--components", s.components, cluster::placeable_components,
+      "Components or roles to run, instead of --roles: store, apiserver, scheduler, controller-manager, "
+      "cloud-controller, metrics, dns, kubelet, proxy, ingress. After the first start, use 'troupe component'");
+  add("--disable", s.disabled, cluster::replaceable_components,
+      "Components to leave to a replacement: scheduler, metrics, dns, proxy, ingress, network, load-balancer, "
+      "local-storage. On a control-plane node it applies to the cluster. Saved for later starts; \"\" clears it");
+}
+
 void declare_network_flags(CLI::App& app, actors::cluster::requested_network& c) {
   const flag_group group(app, "Cluster network (fixed when the cluster is created)");
   group
@@ -154,7 +174,9 @@ void declare_saved_flags(CLI::App& app, actors::cluster::node_options& c) {
 void declare_listener_flags(CLI::App& app, start_settings& s) {
   const flag_group group(app, "Ports and connections");
   auto& c = s.cluster;
-  group.add("--api-port", "PORT", c.api_port, "Port of the Kubernetes API; 0 picks a free port")->capture_default_str();
+  group.add("--api-port", "PORT", c.api_port, "Port of the Kubernetes API; 0 picks a free port")
+      ->each([&s](const std::string&) { s.api_port_given = true; })
+      ->capture_default_str();
   group.add("--api-address", "IP", c.api_address, "Address that the Kubernetes API listens on")->capture_default_str();
   group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
   group.add_with_default("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
@@ -279,6 +301,7 @@ void declare_testing_flags(CLI::App& app, start_settings& s) {
 void declare_start_flags(CLI::App& app, start_settings& s, bool can_join) {
   declare_common_flags(app, s);
   if (can_join) declare_join_flags(app, s);
+  declare_component_flags(app, s);
   declare_network_flags(app, s.cluster.requested);
   declare_saved_flags(app, s.cluster.options);
   declare_listener_flags(app, s);
@@ -305,6 +328,8 @@ Examples:
   troupe up --cluster-cidr 10.42.0.0/16 --service-cidr 10.43.0.0/16 --tls-san k8s.example.com
   # Start a second cluster on the same machine
   troupe up --detach --data-dir /var/lib/troupe-test --api-port 0
+  # Leave Services and DNS to kube-proxy and CoreDNS
+  troupe up --disable proxy,dns
   # Run containers with containerd
   troupe up --runtime unix:///run/containerd/containerd.sock
   # Simulate 1,000 nodes, without root
@@ -321,6 +346,8 @@ Examples:
   ssh host1 sudo troupe token create | troupe node --detach --join -
   # Join as a control-plane node that also runs pods
   troupe node --detach --join-file /run/secrets/join --roles control-plane,worker
+  # Join as a host that runs only the scheduler
+  troupe node --detach --join-file /run/secrets/join --components scheduler
   # Find the cluster on the LAN
   troupe node --discover --discovery-secret-file /etc/troupe/discovery.secret
   # Restart a node that has already joined

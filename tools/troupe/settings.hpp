@@ -34,6 +34,9 @@ struct start_settings {
   std::string join_file;        ///< file with that string; empty: none
   [[nodiscard]] bool joins() const noexcept { return !join.empty() || !join_file.empty() || discover; }
   std::string roles = "worker"; ///< of a node that joins: comma-separated "control-plane" and "worker"
+  std::optional<policies::cluster::component_set> components; ///< For the first start. It overrides `roles`.
+  std::optional<policies::cluster::component_set> disabled;   ///< If unset, the saved value applies.
+  bool api_port_given = false;
 };
 
 /// Declares the flags of `troupe up` on `app`, bound to `settings`.

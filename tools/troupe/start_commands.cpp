@@ -1,5 +1,6 @@
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/background.hpp"
 #include "tools/troupe/confidential.hpp"
@@ -7,6 +8,7 @@
 #include "tools/troupe/instance.hpp"
 #include "tools/troupe/machine.hpp"
 #include "tools/troupe/node_join.hpp"
+#include "tools/troupe/node_placement.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/run.hpp"
 #include "tools/troupe/servers.hpp"
@@ -21,19 +23,50 @@ namespace troupe::tools {
 
 namespace {
 
+namespace joining = policies::joining;
 using actors::cluster::cluster_config;
+using policies::cluster::component_set;
 
-tl::expected<policies::joining::roles, std::string> roles_in(const std::string& text) {
-  policies::joining::roles out{false, false};
-  std::istringstream words(text);
+/// Returns the components that the flags request for a node that joins.
+tl::expected<component_set, std::string> requested_components(const start_settings& s) {
+  if (s.components) return *s.components;
+  component_set out;
+  std::istringstream words(s.roles);
   for (std::string word; std::getline(words, word, ',');) {
-    if (word == "control-plane") out.control_plane = true;
-    else if (word == "worker") out.worker = true;
-    else return tl::make_unexpected(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
+    if (word != "control-plane" && word != "worker")
+      return tl::make_unexpected(fmt::format("--roles: \"{}\" is neither control-plane nor worker", word));
+    out = out | policies::cluster::known_components(word);
   }
-  if (!out.control_plane && !out.worker)
-    return tl::make_unexpected("--roles: give at least one of control-plane and worker");
+  if (out.empty()) return tl::make_unexpected("--roles: give at least one of control-plane and worker");
   return out;
+}
+
+/// Completes `s.cluster` with the runtime and the components that this start will have. Returns why the node cannot
+/// start, or an empty string.
+std::string settle_components(start_settings& s, bool joins) {
+  auto& c = s.cluster;
+  set_runtime(c, s.runtime);
+  if (s.components && s.components->empty()) return "--components: give at least one component";
+  if (const auto saved = load_instance(c.data_dir)) {
+    c.place(saved->components());
+    c.disabled = saved->disabled;
+    c.disabled_in_cluster = saved->disabled_in_cluster;
+    // The usual port may belong to another node on this machine. Port 0 keeps the saved port while it is free.
+    const auto assigned = assigned_placement(*saved);
+    if (!s.api_port_given && (assigned.generation > 1 || !joining::is_role_placement(assigned.components())))
+      c.api_port = 0;
+  } else if (joins) {
+    const auto requested = requested_components(s);
+    if (!requested) return requested.error();
+    c.place(*requested);
+  } else if (s.components) {
+    if (!s.components->has_all(policies::cluster::trusted_components))
+      return "--components: the first node of a cluster needs store and apiserver; after other hosts have joined, you "
+             "can move them with 'troupe component move'";
+    c.place(*s.components);
+  }
+  c.disabled = s.disabled.value_or(c.disabled);
+  return start_error(s);
 }
 
 /// Returns the join token from the flags, or else searches the LAN for the cluster.
@@ -58,17 +91,19 @@ std::string join_string_of(const start_settings& s) {
 }
 
 tl::expected<cluster_config, std::string> join_now(const start_settings& s) try {
-  const auto roles = unwrap(roles_in(s.roles));
-  auto wanted = s.cluster;
-  wanted.control_plane = roles.control_plane;
-  if (auto error = etcd_refusal(wanted); !error.empty()) return tl::make_unexpected(error);
+  const auto components = s.components.value_or(s.cluster.components());
+  if (auto error = etcd_refusal(s.cluster); !error.empty()) return tl::make_unexpected(error);
   auto prepared = unwrap(prepare_node(s.cluster));
   // A node whose certificate has expired joins again and keeps its saved options.
   if (auto known = load_instance(prepared.data_dir)) {
     unwrap(update_options(*known, s.cluster));
     prepared.options = known->options;
   }
-  return join_cluster(std::move(prepared), {.join = join_string_of(s), .roles = roles, .link_port = s.link_port});
+  return join_cluster(std::move(prepared),
+                      {.join = join_string_of(s),
+                       .components = components,
+                       .link_port = s.link_port,
+                       .api_port_may_differ = !s.api_port_given && !joining::is_role_placement(components)});
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
 }
@@ -82,16 +117,18 @@ tl::expected<cluster_config, std::string> return_to(const start_settings& s) {
   auto config = complete_joined(std::move(*known), s.cluster);
   if (!config) return config;
   if (s.link_port) config->link_port = *s.link_port;
-  if (auto ok = check_in(*config); !ok) return tl::make_unexpected(ok.error());
   return config;
 }
 
-void warn_about_ignored_roles(const start_settings& s, const cluster_config& config) {
-  // The default is "worker", so only a request for the control plane is known to be explicit.
-  const auto roles = roles_in(s.roles);
-  if (!roles || !roles->control_plane || (config.control_plane && roles->worker == config.worker)) return;
-  fmt::print(stderr, "troupe: warning: --roles is ignored, because roles are fixed when a node joins; to change them, "
-                     "run 'troupe node remove {}' and 'troupe node reset', and join again\n", config.node_name);
+void warn_about_ignored_components(const start_settings& s, const cluster_config& config) {
+  // The default role is "worker", so only a request for the control plane is known to be explicit.
+  const auto requested = requested_components(s);
+  if (!requested || (!s.components && !requested->has(joining::component::store))) return;
+  if (const auto assigned = assigned_placement(config).components(); assigned != *requested)
+    fmt::print(stderr,
+               "troupe: warning: {} is ignored, because the cluster has assigned {} to this node; to change that, use "
+               "'troupe component'\n",
+               s.components ? "--components" : "--roles", joining::short_text(assigned));
 }
 
 constexpr int process_limit_ms = 20'000;
@@ -121,8 +158,7 @@ bool is_joined_node(const start_settings& s) {
 
 int run_node(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
-  set_runtime(s.cluster, s.runtime);
-  if (auto why = start_error(s); !why.empty()) return fail(s, why);
+  if (auto why = settle_components(s, true); !why.empty()) return fail(s, why);
   bool member = std::filesystem::exists(std::filesystem::path(s.cluster.data_dir) / "cluster.json");
   // Joining comes before the program goes to the background, so that what is wrong is said here.
   if (member && s.joins())
@@ -132,7 +168,7 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
   if (!config) return turned_away(s, config.error());
   if (s.ready_fd < 0) {
     warn_about_overlaps(*config);
-    warn_about_ignored_roles(s, *config);
+    warn_about_ignored_components(s, *config);
   }
   if (s.detach) return detach(config->data_dir, arguments);
   set_up_logging(s);
@@ -141,16 +177,13 @@ int run_node(start_settings s, const std::vector<std::string>& arguments) {
 
 int run_up(start_settings s, const std::vector<std::string>& arguments) {
   auto began = std::chrono::steady_clock::now();
-  set_runtime(s.cluster, s.runtime);
-  if (auto why = start_error(s); !why.empty()) return fail(s, why);
+  if (auto why = settle_components(s, false); !why.empty()) return fail(s, why);
   auto config = complete(s.cluster, s.link_port);
   if (!config) return fail(s, config.error());
   if (s.ready_fd < 0) warn_about_overlaps(*config);
+  if (s.ready_fd < 0 && s.components) warn_about_ignored_components(s, *config);
   if (s.detach) return detach(config->data_dir, arguments);
   set_up_logging(s);
-  // The others learn where it is now, and it learns whether it still belongs to them.
-  if (std::filesystem::exists(config->data_dir + "/roster.json"))
-    if (auto ok = check_in(*config); !ok) return turned_away(s, ok.error());
   return run_member(s, *config, began);
 }
 

@@ -1,5 +1,6 @@
 #include "net/certificates/files.hpp"
 #include "net/discovery/secret.hpp"
+#include "policies/cluster/join/placement_fields.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/master.hpp"
@@ -17,6 +18,7 @@ namespace joining = policies::joining;
 
 struct token_settings : cluster_choice {
   std::string roles = "worker", ttl = "24h", description;
+  std::optional<std::string> components;
   std::int64_t uses = 0;
   std::vector<std::string> ids;
   std::string out; ///< file for a discovery secret; empty: it is printed
@@ -27,10 +29,14 @@ int create_token(const token_settings& s) {
   joining::token_wish request;
   request.control_plane = roles.control_plane;
   request.worker = roles.worker;
+  if (s.components) request.components = unwrap(policies::cluster::parse_components(*s.components));
   request.ttl_seconds = unwrap(joining::parse_ttl(s.ttl));
   request.uses = s.uses;
   request.description = s.description;
-  const auto created = unwrap(connect_cluster(s)->post("/troupe/v1/tokens", joining::encode(request)));
+  const auto cluster = connect_cluster(s);
+  if (!joining::is_role_placement(request.allowed()) && !unwrap(cluster->get("/troupe/v1/ca")).contains("placement"))
+    return complain("--components: the API server runs a release without component placement; upgrade it first");
+  const auto created = unwrap(cluster->post("/troupe/v1/tokens", joining::encode(request)));
   if (s.json()) print_document(created, s.format);
   else fmt::print("{}\n", api::string_at(created, {"joinString"}));
   return 0;
@@ -38,11 +44,14 @@ int create_token(const token_settings& s) {
 
 int list_tokens(const token_settings& s) {
   const auto found = unwrap(connect_cluster(s)->get("/troupe/v1/tokens"));
-  if (s.json())
+  if (s.json()) {
     print_document(found, s.format);
-  else
-    print_objects(objects_at(found, "items"), {{"ID", "id"}, {"ROLES", "roles"}, {"USES-LEFT", "usesLeft", "any"},
-                                               {"EXPIRES", "expires", "never"}, {"DESCRIPTION", "description"}});
+    return 0;
+  }
+  auto tokens = objects_at(found, "items");
+  for (auto& token : tokens) token["roles"] = roles_cell(token);
+  print_objects(tokens, {{"ID", "id"}, {"ROLES", "roles"}, {"USES-LEFT", "usesLeft", "any"},
+                         {"EXPIRES", "expires", "never"}, {"DESCRIPTION", "description"}});
   return 0;
 }
 
@@ -102,16 +111,22 @@ command_runner declare_token(CLI::App& app) {
   declare_choice(*making, s);
   add_with_default(*making, "--roles", s->roles,
                    "Roles that the token allows: worker, control-plane, or both separated by a comma");
+  making
+      ->add_option("--components", s->components,
+                   "Components or roles that the token allows, separated by commas. A node may run any subset of them")
+      ->type_name("LIST")
+      ->excludes("--roles");
   add_with_default(*making, "--ttl", s->ttl,
                    "How long the token is valid, such as 90s, 15m, 24h or 7d. 0 means that it never expires");
   add_with_default(*making, "--uses", s->uses, "Number of nodes that can join with the token, or 0 for no limit",
                    CLI::Range(0, 1'000'000));
   making->add_option("--description", s->description, "Description to show in the token list");
   making->footer("The join string is a secret. It is shown once and stored as a hash. A host with the string can join\n"
-                 "the cluster. A host that joins the control plane also receives the cluster's keys.\n\n"
+                 "the cluster. A host that joins with an API server also receives the cluster's keys.\n\n"
                  "Examples:\n"
                  "  troupe token create\n"
                  "  troupe token create --roles control-plane,worker --ttl 1h --uses 1\n"
+                 "  troupe token create --components scheduler,dns\n"
                  "  troupe token create | ssh host2 troupe node --detach --join -");
 
   auto* listing = command->add_subcommand("list", "List valid join tokens");

@@ -1,5 +1,6 @@
 #include "tools/troupe/late_network.hpp"
 #include "tools/troupe/machine.hpp"
+#include "tools/troupe/restart.hpp"
 #include <gtest/gtest.h>
 
 namespace troupe::tools {

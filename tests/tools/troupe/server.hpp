@@ -4,6 +4,7 @@
 #include "net/certificates/signing_request.hpp"
 #include "net/http/server.hpp"
 #include "policies/cluster/join/messages.hpp"
+#include "policies/framework/identity.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/version.hpp"
 #include <filesystem>
@@ -58,6 +59,16 @@ public:
     code_ = code;
     message_ = std::move(message);
   }
+  /// Makes it behave like a release without placement.
+  void downgrade() {
+    std::scoped_lock hold(mutex_);
+    older_ = true;
+  }
+  /// Sets the components in the record that renewals return.
+  void assign(std::string_view components) {
+    std::scoped_lock hold(mutex_);
+    assigned_ = {policies::cluster::known_components(components), {}, assigned_.generation + 1};
+  }
 
 private:
   void serve(const net::http::request& r, const net::http::responder& to) {
@@ -65,6 +76,7 @@ private:
     seen_.push_back({r.path, r.body, r.peer->certificate.common_name});
     if (r.path == "/troupe/v1/ca") {
       api::json::object face{{"authority", ca_.certificate_pem}, {"clock", std::time(nullptr)}, {"program", "0.1.0"}};
+      if (!older_) face["placement"] = true;
       to.respond(200, {}, api::json::serialize(face));
     } else if (code_ != 200) {
       to.respond(code_, {}, api::json::serialize(api::json::object{{"kind", "Status"}, {"message", message_}}));
@@ -74,8 +86,10 @@ private:
   }
   [[nodiscard]] std::string sign(const std::string& asked, const policies::cluster::node_record& n) const {
     auto key = certificates::verify_signing_request(asked).value();
-    return certificates::issue_for(ca_, key, {.common_name = "system:node:" + n.name, .client = true}, now_on(),
-                                   certificates::system_random())
+    const auto subject = policies::cluster::subject_of({n.id, n.name, n.control_plane});
+    return certificates::issue_for(ca_, key,
+                                   {subject.common_name, subject.organizations, subject.dns_names, {}, false, true},
+                                   now_on(), certificates::system_random())
         .value();
   }
   [[nodiscard]] policies::cluster::node_record first() const {
@@ -85,6 +99,7 @@ private:
     auto r = joining::decode_join_request(body).value();
     policies::cluster::node_record node{7,          r.name,        r.control_plane, r.worker, r.address, r.link_port,
                                         r.api_port, "10.9.1.0/24", r.program,       1,        false};
+    if (r.placed && !older_) node.place(r.components());
     joining::join_reply reply{node,
                               {"id", "10.9.0.0/16", "10.8.0.0/16", "10.8.0.10", "cluster.local"},
                               sign(r.signing_request, node),
@@ -92,7 +107,7 @@ private:
                               {},
                               {},
                               {first(), node}};
-    if (r.control_plane) {
+    if (node.has(policies::cluster::component::apiserver)) {
       reply.authority_key = ca_.key.private_pem();
       reply.service_account_key = "SA";
     }
@@ -102,15 +117,23 @@ private:
     auto r = joining::decode_renew_request(body).value();
     auto node = first();
     node.id = 7;
+    node.place(assigned_.components);
+    node.placed = older_ ? std::nullopt : std::optional(assigned_);
     joining::renew_reply reply{node, {}, ca_.certificate_pem, {first(), node}};
     reply.nodes[0].address = "127.0.0.2";
     if (!r.signing_request.empty()) reply.certificate = sign(r.signing_request, node);
+    if (r.wants_keys && node.has(policies::cluster::component::apiserver)) {
+      reply.authority_key = ca_.key.private_pem();
+      reply.service_account_key = "SA";
+    }
     return joining::encode(reply);
   }
 
   certificates::credential ca_;
   std::mutex mutex_;
   std::vector<request> seen_;
+  bool older_ = false;
+  policies::cluster::placement assigned_{policies::cluster::worker_components};
   int code_ = 200;
   std::string message_;
   std::unique_ptr<net::http::server> server_;
@@ -141,7 +164,7 @@ struct machine {
   join(const std::string& text, std::string_view roles = "worker") const {
     join_options o;
     o.join = text;
-    o.roles = joining::parse_roles(roles).value();
+    o.components = policies::cluster::parse_components(roles).value();
     o.limit = std::chrono::seconds(2);
     return join_cluster(config, o);
   }

@@ -43,6 +43,17 @@ TEST_F(settings_test, only_sysctls_that_each_pod_has_for_itself_can_be_allowed) 
   EXPECT_THROW(read({"--config", file("allowed-unsafe-sysctls: '*'\n")}), CLI::ParseError);
 }
 
+TEST_F(settings_test, components_are_lists_and_an_empty_one_clears_disable) {
+  using policies::cluster::known_components;
+  EXPECT_EQ(read({"--components", "store,apiserver", "--components", "worker"}).components,
+            known_components("store,apiserver,worker"));
+  EXPECT_EQ(read({"--config", file("disable: [proxy, network]\n")}).disabled, known_components("proxy,network"));
+  EXPECT_EQ(read({"--disable", ""}).disabled, known_components(""));
+  EXPECT_FALSE(read({}).disabled);
+  EXPECT_THROW(read({"--disable", "store"}), CLI::ValidationError);
+  EXPECT_THROW(read({"--components", "network"}), CLI::ValidationError);
+}
+
 TEST_F(settings_test, static_pods_and_swap_are_settings_of_a_node) {
   EXPECT_EQ(read({}).cluster.pod_manifest_path, "");
   EXPECT_EQ(read({"--config", file("pod-manifest-path: /etc/troupe/../pods\nswap-behavior: limitedswap\n")})

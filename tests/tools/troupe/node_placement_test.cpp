@@ -1,0 +1,81 @@
+#include "tests/tools/troupe/server.hpp"
+#include "tools/troupe/instance.hpp"
+#include "tools/troupe/node_placement.hpp"
+
+namespace troupe::tools {
+namespace {
+
+using policies::cluster::known_components;
+
+struct node_placement_test : testing::Test {
+  node_placement_test() { host.config.runtime = actors::cluster::runtime_kind::hollow; }
+
+  void join(std::string_view components) { config = host.join(cluster.string_for(ca), components).value(); }
+  void reassign(std::string_view components) {
+    cluster.assign(components);
+    ASSERT_TRUE(ask_standing(config) == actors::join::standing::member);
+  }
+  [[nodiscard]] bool has_file(const std::string& name) const {
+    return std::filesystem::exists(config.data_dir + "/" + name);
+  }
+  [[nodiscard]] std::int64_t saved_version() const {
+    return api::int_at(api::json::parse(host.file("cluster.json")), {"version"});
+  }
+
+  certificates::credential ca = make_ca();
+  fake_control_plane cluster{ca, ca};
+  machine host;
+  actors::cluster::cluster_config config;
+};
+
+TEST_F(node_placement_test, older_releases_reject_only_a_directory_that_roles_cannot_describe) {
+  join("worker");
+  EXPECT_EQ(saved_version(), 2);
+  placement_watch watch(config);
+  cluster.assign("worker,scheduler");
+  ASSERT_TRUE(check_in(config));
+  EXPECT_FALSE(watch.restart_due(false));
+  EXPECT_EQ(saved_version(), 3);
+  EXPECT_EQ(load_instance(config.data_dir)->components(), known_components("worker,scheduler"));
+}
+
+TEST_F(node_placement_test, an_older_cluster_does_not_get_a_request_for_components) {
+  cluster.downgrade();
+  EXPECT_NE(host.join(cluster.string_for(ca), "scheduler").error().find("upgrade the cluster"), std::string::npos);
+  EXPECT_TRUE(cluster.seen("/troupe/v1/join").empty());
+  join("worker");
+  EXPECT_EQ(ask_standing(config), actors::join::standing::unrecorded);
+}
+
+TEST_F(node_placement_test, a_new_api_server_gets_its_keys_before_the_restart) {
+  join("store");
+  EXPECT_FALSE(has_file("pki/ca.key"));
+  reassign("store,apiserver");
+  EXPECT_TRUE(placement_watch(config).restart_due(false));
+  EXPECT_EQ(host.file("pki/ca.key"), ca.key.private_pem());
+}
+
+TEST_F(node_placement_test, a_node_keeps_its_placement_while_it_cannot_get_the_credentials) {
+  join("scheduler");
+  reassign("scheduler,store");
+  cluster.refuse(503, "starting");
+  EXPECT_FALSE(placement_watch(config).restart_due(true));
+  EXPECT_EQ(adopt_placement(config)->components(), known_components("scheduler"));
+}
+
+TEST_F(node_placement_test, a_node_deletes_the_secrets_of_components_that_it_lost) {
+  join("control-plane");
+  config.founder = true;
+  std::filesystem::create_directories(config.data_dir + "/store-1");
+  for (const auto* name : {"/pki/admin.key", "/kubeconfig"})
+    ASSERT_TRUE(certificates::save_private(config.data_dir + name, "secret"));
+  reassign("scheduler");
+  const auto adopted = adopt_placement(config).value();
+  EXPECT_FALSE(adopted.control_plane || adopted.founder);
+  EXPECT_TRUE(has_credentials_for(adopted));
+  for (const auto* name : {"pki/ca.key", "pki/sa.key", "pki/admin.key", "kubeconfig", "store-1"})
+    EXPECT_FALSE(has_file(name)) << name;
+}
+
+} // namespace
+} // namespace troupe::tools

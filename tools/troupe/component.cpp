@@ -1,0 +1,207 @@
+#include "policies/cluster/join/token.hpp"
+#include "tools/troupe/flag_group.hpp"
+#include "tools/troupe/placement_client.hpp"
+#include "tools/troupe/subcommands.hpp"
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <map>
+
+namespace troupe::tools {
+
+namespace {
+
+namespace json = api::json;
+namespace joining = policies::joining;
+using policies::cluster::component;
+using policies::cluster::component_info;
+using policies::cluster::component_set;
+
+struct component_settings : cluster_choice {
+  std::vector<std::string> names;
+  std::string to, from, timeout = "5m";
+  bool wait = true;
+
+  [[nodiscard]] component_set components() const {
+    const auto named = unwrap(policies::cluster::parse_components(fmt::format("{}", fmt::join(names, ","))));
+    if (named.empty()) throw command_error("name at least one component; 'troupe component list' shows them");
+    return named;
+  }
+  [[nodiscard]] std::chrono::seconds wait_timeout() const {
+    return std::chrono::seconds(unwrap(joining::parse_ttl(timeout)));
+  }
+};
+
+/// Returns a row of the table: the component, how many hosts run it, and its hosts.
+std::vector<std::string> component_row(const component_info& row, const json::object& listing) {
+  if (joining::components_at(listing, "disabled").has(row.id)) return {std::string(row.name), "-", "<disabled>"};
+  std::vector<std::string> hosts;
+  int running = 0, enabled = 0;
+  for (const auto& host : objects_at(listing, "items")) {
+    const bool assigned = joining::components_at(host, "components").has(row.id);
+    const bool runs = joining::components_at(host, "running").has(row.id);
+    if (!assigned && !runs) continue;
+    const auto name = cell(host, "name");
+    std::string_view state;
+    if (!assigned)
+      state = "stopping";
+    else if (joining::components_at(host, "disabled").has(row.id))
+      state = "disabled";
+    else if (!api::bool_at(host, {"reachable"}))
+      state = "unreachable";
+    else if (!api::bool_at(host, {"upgraded"}))
+      state = "older release";
+    else if (!runs)
+      state = "starting";
+    else if (api::string_at(listing, {"leaders", row.name}) == name)
+      state = "leader";
+    enabled += assigned && state != "disabled";
+    running += assigned && (runs || state == "older release");
+    hosts.push_back(state.empty() ? name : fmt::format("{} ({})", name, state));
+  }
+  return {std::string(row.name), fmt::format("{}/{}", running, enabled),
+          hosts.empty() ? "<none>" : fmt::format("{}", fmt::join(hosts, ", "))};
+}
+
+void print_components(const component_settings& s, const json::object& listing) {
+  if (s.json()) return print_document(listing, s.format);
+  std::vector<std::vector<std::string>> rows{{"COMPONENT", "RUNNING", "HOSTS"}};
+  const auto shown = policies::cluster::placeable_components | joining::components_at(listing, "disabled");
+  for (const auto& row : policies::cluster::component_table())
+    if (shown.has(row.id)) rows.push_back(component_row(row, listing));
+  fmt::print("{}", table_of(rows));
+}
+
+json::object host_named(const json::object& listing, const std::string& name) {
+  for (auto& host : objects_at(listing, "items"))
+    if (cell(host, "name") == name) return std::move(host);
+  throw command_error(fmt::format("there is no host \"{}\"; 'troupe node list' shows the hosts", name));
+}
+
+void add_components(placement_client& cluster, const component_settings& s, component_set added) {
+  const auto before = joining::components_at(host_named(cluster.list(), s.to), "components");
+  const auto generation = cluster.change({.node = s.to, .add = added});
+  if (s.wait) cluster.wait_for(s.to, generation, s.wait_timeout());
+  if (s.json()) return;
+  if (before.has_all(added))
+    fmt::print("{} already has {}\n", s.to, joining::short_text(added));
+  else
+    fmt::print("{} added to {}\n", joining::short_text(added - before), s.to);
+}
+
+void remove_components(placement_client& cluster, const component_settings& s, const std::string& from,
+                       component_set removed) {
+  const auto host = host_named(cluster.list(), from);
+  const auto present = joining::components_at(host, "components") & removed;
+  const joining::placement_change change{.node = from, .remove = removed};
+  const auto generation = cluster.change(change);
+  const bool reachable = api::bool_at(host, {"reachable"});
+  if (s.wait && reachable) cluster.wait_for(from, generation, s.wait_timeout());
+  // A kubelet beside an API server can register its Node again until it stops. The repeated request deletes that Node.
+  if (s.wait && reachable && present.has(component::kubelet)) cluster.change(change);
+  if (s.json()) return;
+  if (present.empty()) return fmt::print("{} does not have {}\n", from, joining::short_text(removed));
+  fmt::print("{} removed from {}{}\n", joining::short_text(present), from,
+             reachable ? "" : ", which is unreachable and applies the change when it returns");
+  if (present.has(component::apiserver))
+    fmt::print("Kubeconfigs that point to {} no longer work. Each API server host has one in its data directory.\n",
+               from);
+}
+
+/// Returns what to remove from each host.
+std::map<std::string, component_set> move_sources(const component_settings& s, const json::object& listing) {
+  const auto moved = s.components();
+  if (s.from == s.to) throw command_error("--from and --to name the same host");
+  if (!s.from.empty()) {
+    const auto missing = moved - joining::components_at(host_named(listing, s.from), "components");
+    if (!missing.empty()) throw command_error(fmt::format("{} does not have {}", s.from, joining::short_text(missing)));
+    return {{s.from, moved}};
+  }
+  std::map<std::string, component_set> sources;
+  for (const auto& row : policies::cluster::component_table()) {
+    if (!moved.has(row.id)) continue;
+    std::vector<std::string> hosts;
+    for (const auto& host : objects_at(listing, "items"))
+      if (cell(host, "name") != s.to && joining::components_at(host, "components").has(row.id))
+        hosts.push_back(cell(host, "name"));
+    if (hosts.size() > 1 && row.lease.empty())
+      throw command_error(fmt::format("{} runs on {}; choose one with --from", row.name, fmt::join(hosts, ", ")));
+    for (const auto& host : hosts)
+      sources[host] = sources[host] | component_set{row.id};
+  }
+  return sources;
+}
+
+void move_components(placement_client& cluster, const component_settings& s) {
+  const auto sources = move_sources(s, cluster.list());
+  add_components(cluster, s, s.components());
+  for (const auto& [host, removed] : sources) {
+    try {
+      remove_components(cluster, s, host, removed);
+    } catch (const command_error& error) {
+      throw command_error(fmt::format("{} now runs on {}, but its removal from {} failed: {}",
+                                      joining::short_text(removed), s.to, host, error.what()));
+    }
+  }
+}
+
+CLI::App* declare_component_change(CLI::App& parent, const std::shared_ptr<component_settings>& s, const char* name,
+                                   const char* description) {
+  auto* command = parent.add_subcommand(name, description);
+  command->add_option("name", s->names, "Components or roles, as shown by 'troupe component list'")->required();
+  add_with_default(*command, "--timeout", s->timeout, "How long to wait for a host to apply the change")
+      ->type_name("DURATION")
+      ->check([](const std::string& text) {
+        return joining::parse_ttl(text).value_or(0) > 0 ? std::string() : text + " is not a duration such as 90s";
+      });
+  declare_choice(*command, s);
+  return command;
+}
+
+} // namespace
+
+command_runner declare_component(CLI::App& app) {
+  auto s = std::make_shared<component_settings>();
+  auto* command = app.add_subcommand("component", "Show and change which hosts run which components");
+  command->require_subcommand(1);
+  command->footer("The components are store, apiserver, scheduler, controller-manager, cloud-controller, metrics,\n"
+                  "dns, kubelet, proxy and ingress. A change of store, apiserver or kubelet restarts the host's\n"
+                  "process. Its containers keep running unless the kubelet is removed.\n\n"
+                  "Examples:\n  troupe component list\n  troupe component move scheduler --to host3");
+
+  auto* listing = command->add_subcommand("list", "List the components and their hosts");
+  declare_choice(*listing, s);
+  listing->footer("Examples:\n  troupe component list\n  troupe component list -o yaml");
+
+  auto* adding = declare_component_change(*command, s, "add", "Start components on a host");
+  adding->add_option("--to", s->to, "Host that gets the components")->type_name("HOST")->required();
+  adding->footer("A host that gets apiserver also receives the cluster's keys.\n\n"
+                 "Examples:\n  troupe component add dns --to host3\n  troupe component add store apiserver --to host2");
+
+  auto* removing = declare_component_change(*command, s, "remove", "Stop components on a host");
+  removing->add_option("--from", s->from, "Host that loses the components")->type_name("HOST")->required();
+  removing->footer("The command fails if the cluster needs a component and no other host has it. Drain a node before\n"
+                   "you remove its kubelet.\n\nExamples:\n  troupe component remove ingress --from host2");
+  for (auto* each : {adding, removing})
+    each->add_flag("--wait,!--no-wait", s->wait, "Wait until the host has applied the change");
+
+  auto* moving = declare_component_change(*command, s, "move", "Move components to another host");
+  moving->add_option("--to", s->to, "Host that gets the components")->type_name("HOST")->required();
+  moving->add_option("--from", s->from, "Host that loses the components (default: the only other host that has them)")
+      ->type_name("HOST");
+  moving->footer("The components start on the new host before they stop on the old one. Without --from, scheduler,\n"
+                 "controller-manager and cloud-controller are removed from all other hosts.\n\n"
+                 "Examples:\n  troupe component move scheduler --to host3\n"
+                 "  troupe component move store --from host1 --to host4");
+  return [=]() -> std::optional<int> {
+    if (!*command) return std::nullopt;
+    const auto named = *listing ? component_set{} : s->components();
+    placement_client cluster(*s);
+    if (*adding) add_components(cluster, *s, named);
+    if (*removing) remove_components(cluster, *s, s->from, named);
+    if (*moving) move_components(cluster, *s);
+    if (*listing || s->json()) print_components(*s, cluster.list());
+    return 0;
+  };
+}
+
+} // namespace troupe::tools

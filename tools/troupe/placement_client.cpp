@@ -1,0 +1,77 @@
+#include "tools/troupe/placement_client.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <thread>
+
+namespace troupe::tools {
+
+namespace {
+
+constexpr auto placement_poll_interval = std::chrono::milliseconds(200);
+/// Removing a store waits up to 30 seconds for its votes to move.
+constexpr auto placement_request_timeout = std::chrono::seconds(45);
+
+} // namespace
+
+placement_client::placement_client(const cluster_choice& choice)
+    : client_(unwrap(open_cluster(choice, placement_request_timeout))), servers_{client_->to()} {}
+
+api::json::object placement_client::request(const std::string& body) {
+  const std::string path = "/troupe/v1/components";
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  for (;;) {
+    auto response = body.empty() ? client_->get(path) : client_->post(path, body);
+    if (response) return std::move(*response);
+    const auto& error = response.error();
+    if (error.code == 404 && body.empty())
+      throw command_error("the API server runs a release without component placement; upgrade troupe there first");
+    if ((error.code != 0 && error.code != 503) || std::chrono::steady_clock::now() > deadline)
+      throw command_error(error.message);
+    std::this_thread::sleep_for(placement_poll_interval);
+    current_ = (current_ + 1) % servers_.size();
+    client_ = unwrap(api_client::open(servers_[current_], placement_request_timeout));
+  }
+}
+
+api::json::object placement_client::list() {
+  auto listing = request({});
+  // Without verification, the credentials must go only to the server that the user named.
+  if (!servers_.front().tls || !servers_.front().verify) return listing;
+  servers_.resize(1);
+  for (const auto& host : objects_at(listing, "items")) {
+    const auto port = api::int_at(host, {"apiPort"});
+    if (port == 0 || !api::bool_at(host, {"reachable"})) continue;
+    auto server = servers_.front();
+    server.host = api::string_at(host, {"address"});
+    server.port = static_cast<std::uint16_t>(port);
+    server.path.clear();
+    server.server_name = "kubernetes";
+    server.server = server.url();
+    servers_.push_back(std::move(server));
+  }
+  return listing;
+}
+
+std::int64_t placement_client::change(const policies::joining::placement_change& change) {
+  return api::int_at(request(policies::joining::encode(change)), {"generation"});
+}
+
+void placement_client::wait_for(const std::string& node, std::int64_t generation, std::chrono::seconds timeout) {
+  const auto started = std::chrono::steady_clock::now();
+  for (std::string_view reported;; std::this_thread::sleep_for(placement_poll_interval)) {
+    const auto hosts = objects_at(list(), "items");
+    const auto host = std::ranges::find(hosts, node, [](const auto& each) { return cell(each, "name"); });
+    if (host == hosts.end()) throw command_error(node + " was removed from the cluster");
+    if (api::int_at(*host, {"appliedGeneration"}) >= generation) return;
+    const std::string_view step = api::bool_at(*host, {"reachable"}) ? "apply the change" : "reconnect";
+    const auto waited = std::chrono::steady_clock::now() - started;
+    if (waited > timeout)
+      throw command_error(fmt::format("{} did not {} within {} s; the change stays in effect, so check that node's "
+                                      "log and run this command again",
+                                      node, step, timeout.count()));
+    if (waited > placement_poll_interval && std::exchange(reported, step) != step)
+      fmt::print(stderr, "waiting for {} to {}\n", node, step);
+  }
+}
+
+} // namespace troupe::tools

@@ -1,0 +1,29 @@
+#pragma once
+#include "policies/cluster/join/placement_change.hpp"
+#include "tools/troupe/master.hpp"
+#include <cstdint>
+
+namespace troupe::tools {
+
+/// Calls /troupe/v1/components. A change may restart or remove the API server that it talks to, so it retries, and
+/// fails over to the cluster's other API servers. Its methods throw a `command_error`.
+class placement_client {
+public:
+  explicit placement_client(const cluster_choice& choice);
+
+  [[nodiscard]] api::json::object list();
+  /// Returns the node's new generation.
+  std::int64_t change(const policies::joining::placement_change& change);
+  /// Waits until the node has applied the generation, and reports progress on standard error.
+  void wait_for(const std::string& node, std::int64_t generation, std::chrono::seconds timeout);
+
+private:
+  /// Sends a GET if `body` is empty, and otherwise a POST.
+  [[nodiscard]] api::json::object request(const std::string& body);
+
+  std::unique_ptr<api_client> client_;
+  std::vector<endpoint> servers_; ///< The first is the one that the user chose.
+  std::size_t current_ = 0;
+};
+
+} // namespace troupe::tools

@@ -1,0 +1,53 @@
+#include "tools/troupe/restart.hpp"
+#include "tools/troupe/confidential.hpp"
+#include "tools/troupe/discovery.hpp"
+#include "tools/troupe/run.hpp"
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fstream>
+#include <iterator>
+#include <unistd.h>
+
+namespace troupe::tools {
+
+restarter::restarter() {
+  for (const char* name : {discovery_variable, "NOTIFY_SOCKET"})
+    if (const char* value = std::getenv(name)) variables_.emplace_back(name, value);
+}
+
+int restarter::restart(int ready_fd) const {
+  for (const auto& [name, value] : variables_)
+    ::setenv(name, value.c_str(), 1);
+  std::ifstream file("/proc/self/cmdline");
+  auto words = arguments_to_start_again(std::string{std::istreambuf_iterator<char>(file), {}});
+  file.close();
+  if (ready_fd >= 0 && ::fcntl(ready_fd, F_SETFD, 0) == 0)
+    words.insert(words.end(), {"--ready-fd", std::to_string(ready_fd)});
+  std::vector<char*> argv;
+  argv.reserve(words.size() + 1);
+  for (auto& word : words)
+    argv.push_back(word.data());
+  argv.push_back(nullptr);
+  std::fflush(nullptr);
+  ::execv("/proc/self/exe", argv.data());
+  return complain(fmt::format("cannot restart the node: {}", std::strerror(errno)));
+}
+
+std::vector<std::string> arguments_to_start_again(std::string_view command_line) {
+  std::vector<std::string> out;
+  bool value = false; // of the option that is left out
+  while (!command_line.empty()) {
+    auto word = command_line.substr(0, command_line.find('\0'));
+    command_line.remove_prefix(std::min(word.size() + 1, command_line.size()));
+    if (!value && word != "--ready-fd") out.emplace_back(word);
+    value = !value && word == "--ready-fd";
+  }
+  return arguments_to_stay(out);
+}
+
+} // namespace troupe::tools

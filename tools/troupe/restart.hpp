@@ -1,0 +1,25 @@
+#pragma once
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::tools {
+
+/// Restarts a node by replacing its process image. The process ID stays, so systemd notices nothing, and containers
+/// keep running.
+class restarter {
+public:
+  /// Must run before the start removes the discovery secret and systemd's socket from the environment.
+  restarter();
+  /// Returns only on failure, with the exit status. Unless `ready_fd` is -1, the new image reports to it.
+  [[nodiscard]] int restart(int ready_fd) const;
+
+private:
+  std::vector<std::pair<const char*, std::string>> variables_;
+};
+
+/// Splits /proc/self/cmdline, and drops the arguments that only the first start needs: those for joining, and the pipe
+/// to the waiting parent.
+[[nodiscard]] std::vector<std::string> arguments_to_start_again(std::string_view command_line);
+
+} // namespace troupe::tools
