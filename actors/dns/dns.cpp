@@ -3,56 +3,144 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "net/dns/loopback_address.hpp"
+#include "policies/api/services/serving_hosts.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <spdlog/spdlog.h>
 
 namespace troupe::actors::dns {
 
+namespace {
+
+constexpr std::string_view record_types[] = {"services", "endpointslices.discovery.k8s.io", "namespaces"};
+
+} // namespace
+
 void dns_state::changed(const informer::update& u) {
+  if (phase == dns_phase::off) return;
   auto& kind = u.type.resource;
+  if (kind == "nodes") {
+    informer::apply(nodes, u);
+    const auto moved = [](const informer::change& c) {
+      using policies::services::node_addresses;
+      return node_addresses(c.before.pointer().get()) != node_addresses(c.after.pointer().get());
+    };
+    if (u.replace || std::ranges::any_of(u.changes, moved)) admit_clients();
+    return;
+  }
   informer::apply(kind == "services" ? services : kind == "namespaces" ? namespaces : slices, u);
   synced.insert(kind);
-  if (armed || synced.size() < 3) return;
+  if (armed || synced.size() < std::size(record_types)) return;
   armed = true;
   self->delayed_send(self, config.settle, tick_atom::value);
 }
 
+void dns_state::members_changed(const node_list& now) {
+  members = now;
+  if (config.placement_of)
+    if (const auto next = config.placement_of(members); next != config.placement) place(next);
+  admit_clients();
+}
+
+void dns_state::admit_clients() {
+  if (server.admit) server.admit(policies::services::dns_clients_of(config.client_cidrs, members, nodes));
+}
+
+void dns_state::place(dns_placement next) {
+  config.placement = next;
+  if (next.assigned) {
+    ++drain;
+    if (std::exchange(phase, dns_phase::serving) == dns_phase::off) {
+      const dependencies needs(self, directory);
+      for (const auto type : record_types) needs.follow(type);
+      needs.follow("nodes");
+    }
+    open();
+    announce();
+  } else if (phase == dns_phase::serving) {
+    spdlog::info("dns: draining");
+    phase = dns_phase::draining;
+    if (proxy) self->send(proxy, open_atom::value, std::uint16_t{0});
+    self->delayed_send(self, config.drain, stop_atom::value, ++drain);
+  } else if (phase == dns_phase::off) {
+    close();
+  }
+  if (!next.with_proxy && phase != dns_phase::off && config.release_address) config.release_address(server.port);
+}
+
+void dns_state::continue_drain() {
+  if (phase != dns_phase::draining) {
+    spdlog::info("dns: stopped");
+    return close();
+  }
+  phase = dns_phase::withdrawn;
+  announce();
+  self->delayed_send(self, config.linger, stop_atom::value, drain);
+}
+
+void dns_state::close() {
+  phase = dns_phase::off;
+  const dependencies needs(self, directory);
+  for (const auto type : record_types) needs.forget("informer/" + std::string(type));
+  needs.forget("informer/nodes");
+  for (auto* table : {&services, &slices, &namespaces, &nodes}) table->clear();
+  synced.clear();
+  index.reset();
+  server = {};
+  if (config.release_address) config.release_address(0);
+  unavailable.clear();
+  announce();
+}
+
 void dns_state::rebuild() {
   armed = false;
+  if (synced.size() < std::size(record_types)) return;
+  const bool first = !index;
   index = policies::services::make_dns_index(config.domain, services, slices, namespaces);
   if (server.publish) server.publish(index);
+  if (first) announce();
 }
 
 void dns_state::open() {
+  if (phase != dns_phase::serving) return;
   tl::expected<void, std::string> result;
-  if (!server.publish)
-    result = start().map([this](running_server started) {
-      server = std::move(started);
-      if (index) server.publish(index);
-      announce_port();
-    });
-  else if (server.restore_address)
-    result = server.restore_address();
+  const bool starting = !server.publish;
+  if (starting) result = start().map([this](running_server started) { server = std::move(started); });
+  if (config.placement.with_proxy && server.restore_address) result = server.restore_address();
+  if (starting && server.publish) {
+    if (index) server.publish(index);
+    admit_clients();
+    announce();
+  }
   if (result) {
     unavailable.clear();
   } else {
     spdlog::error("dns: listen_failed address={} error=\"{}\"", config.address, result.error());
     unavailable.set("ListenFailed", fmt::format("the cluster DNS cannot use {}: {}", config.address, result.error()));
   }
-  if (!result || server.restore_address) self->delayed_send(self, config.retry, retry_atom::value);
+  if ((!result || server.restore_address) && !std::exchange(checking, true))
+    self->delayed_send(self, config.retry, retry_atom::value);
 }
 
-void dns_state::announce_port() {
-  if (proxy && server.port != 0) self->send(proxy, open_atom::value, server.port);
+/// Queries go to a server only when it has its records. Until then, the report of the previous process stays.
+void dns_state::announce() {
+  const bool listed = phase == dns_phase::serving || phase == dns_phase::draining;
+  if (listed && !index) return;
+  if (proxy && phase == dns_phase::serving && server.port != 0) self->send(proxy, open_atom::value, server.port);
+  const auto port = listed && server.cluster_port != 0 ? std::to_string(server.cluster_port) : std::string();
+  if (annotator) self->send(annotator, write_atom::value, port);
 }
 
 namespace {
 
 api::json::object describe(const dns_state& s) {
+  constexpr std::string_view phases[] = {"off", "serving", "draining", "withdrawn"};
   return {{"domain", s.config.domain},
           {"address", s.config.address},
+          {"phase", phases[static_cast<std::size_t>(s.phase)]},
           {"listening", bool(s.server.publish)},
           {"port", s.server.port},
+          {"clusterPort", s.server.cluster_port},
           {"synced", listed(s.synced, [](auto& type) { return type; })},
           {"services", s.services.size()},
           {"endpointSlices", s.slices.size()},
@@ -60,46 +148,68 @@ api::json::object describe(const dns_state& s) {
           {"addressesWithNames", s.index ? s.index->names.size() : 0}};
 }
 
+tl::expected<running_server, std::string> start_server(const dns_config& config, std::uint64_t seed) {
+  auto address = policies::services::parse_ipv4(config.address);
+  if (!address) return tl::unexpected("invalid IP address: " + config.address);
+  service_config how{.address = *address, .port = 0, .own_address = false};
+  how.node_address = policies::services::parse_ipv4(config.node_ip).value_or(0);
+  how.cluster_port = policies::services::cluster_dns_port;
+  if (config.resolv_conf) {
+    how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
+    how.upstreams = how.look();
+  }
+  auto made = service::start(how, seed);
+  if (!made) return tl::unexpected(made.error());
+  const std::shared_ptr<service> running = std::move(*made);
+  spdlog::info("dns: listening address={} port={} cluster_port={}", config.address, running->port(),
+               running->cluster_port());
+  return running_server{[running](auto index) { running->publish(std::move(index)); }, running->port(),
+                        [own = *address] { return net::dns::add_loopback_address(own); }, running->cluster_port(),
+                        [running](policies::services::dns_clients clients) { running->admit(std::move(clients)); }};
+}
+
 } // namespace
 
 caf::behavior dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config,
                   starter start) {
-  self->state.config = std::move(config);
-  self->state.start = std::move(start);
+  auto& s = self->state;
+  s.config = std::move(config);
+  s.start = std::move(start);
+  s.directory = directory;
   const dependencies needs(self, directory);
-  for (auto* type : {"services", "endpointslices.discovery.k8s.io", "namespaces"})
-    needs.follow(type);
-  needs.bind("service_proxy", self->state.proxy, [self] { self->state.announce_port(); });
-  needs.watch(events::node_conditions_role, [self](const caf::strong_actor_ptr& reporter) {
-    self->state.unavailable.connect(reporter);
-  });
-  self->state.open();
-  tell_state(self, [self] { return describe(self->state); });
+  needs.bind("service_proxy", s.proxy, [&s] { s.announce(); });
+  needs.watch(events::node_conditions_role,
+              [&s](const caf::strong_actor_ptr& reporter) { s.unavailable.connect(reporter); });
+  needs.subscribe("membership");
+  if (!s.config.host.name.empty()) {
+    s.annotator = events::spawn_annotator(*self, directory, s.config.host, policies::services::dns_port_annotation);
+    self->link_to(s.annotator);
+  }
+  s.place(s.config.placement);
+  tell_state(self, [&s] { return describe(s); });
   return {
-      [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
-      [self](tick_atom) { self->state.rebuild(); },
-      [self](retry_atom) { self->state.open(); },
+      [&s](changed_atom, const shared<informer::update>& u) { s.changed(*u); },
+      [&s](nodes_atom, const shared<node_list>& members) { s.members_changed(*members); },
+      [&s](tick_atom) { s.rebuild(); },
+      [&s](retry_atom) {
+        s.checking = false;
+        s.open();
+      },
+      [&s](stop_atom, std::uint64_t drain) {
+        if (drain == s.drain) s.continue_drain();
+      },
   };
 }
 
 caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env, const directory::directory_actor& directory,
-                     const dns_config& config) {
-  auto seed = env->random()();
-  return parent.spawn(dns, directory, config, [config, seed]() -> tl::expected<running_server, std::string> {
-    auto address = policies::services::parse_ipv4(config.address);
-    if (!address) return tl::unexpected("invalid IP address: " + config.address);
-    service_config how{.address = *address, .port = 0};
-    if (config.resolv_conf) {
-      how.look = [read = config.resolv_conf, self = *address] { return upstreams_of(read(), self); };
-      how.upstreams = how.look();
-    }
-    auto made = service::start(how, seed);
-    if (!made) return tl::unexpected(made.error());
-    const std::shared_ptr<service> running = std::move(*made);
-    spdlog::info("dns: listening address={} port={}", config.address, running->port());
-    return running_server{[running](auto index) { running->publish(std::move(index)); }, running->port(),
-                          [own = *address] { return net::dns::add_loopback_address(own); }};
-  });
+                     dns_config config) {
+  if (const auto address = policies::services::parse_ipv4(config.address))
+    config.release_address = [own = *address](std::uint16_t port) {
+      if (auto done = net::dns::release_loopback_address(own, port); !done)
+        spdlog::debug("dns: address_not_removed error=\"{}\"", done.error());
+    };
+  const starter start = [config, seed = env->random()()] { return start_server(config, seed); };
+  return parent.spawn(dns, directory, std::move(config), start);
 }
 
 } // namespace troupe::actors::dns

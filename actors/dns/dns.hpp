@@ -3,6 +3,8 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/informer/interface.hpp"
 #include "policies/api/object_table.hpp"
@@ -10,12 +12,28 @@
 
 namespace troupe::actors::dns {
 
+/// What the host's placement means for its DNS server.
+struct dns_placement {
+  bool assigned = true;
+  bool with_proxy = true; ///< This process also runs the proxy, which sends local queries to `dns_config::address`.
+  bool operator==(const dns_placement&) const = default;
+};
+
 struct dns_config {
   std::string domain = "cluster.local";
   std::string address;         ///< of the cluster's DNS service
   std::function<std::string()> resolv_conf; ///< its text now: these servers are asked for other names; null: none are
   caf::timespan settle = std::chrono::milliseconds(20); ///< changes that come within it make one new index
   caf::timespan retry = std::chrono::seconds(5);        ///< between attempts to listen, and address checks
+  std::string node_ip{};                   ///< Other hosts send their queries here. If empty, the server is only local.
+  std::vector<std::string> client_cidrs{}; ///< May send queries to `node_ip`, like the hosts of the cluster
+  events::host_identity host{};            ///< Reports the port for other hosts, unless its name is empty
+  dns_placement placement{};
+  std::function<dns_placement(const node_list&)> placement_of{}; ///< If null, the placement never changes.
+  /// A server that is removed stays an endpoint for `drain`, and then responds for `linger` while proxies catch up.
+  caf::timespan drain = std::chrono::seconds(6), linger = std::chrono::seconds(6);
+  /// Removes `address` from the host, given the port of this server or 0. May be null.
+  std::function<void(std::uint16_t)> release_address{};
 };
 
 /// Takes each new index.
@@ -25,9 +43,13 @@ struct running_server {
   std::uint16_t port = 0; ///< the Service proxy sends port 53 here; 0: no translation
   /// Adds the server's address to the host again if it was removed. May be null.
   std::function<tl::expected<void, std::string>()> restore_address{};
+  std::uint16_t cluster_port = 0; ///< On the node's address; 0: none
+  std::function<void(policies::services::dns_clients)> admit{}; ///< Sets the clients of that port. May be null.
 };
 /// Starts the server; called again after `retry` if it fails.
 using starter = std::function<tl::expected<running_server, std::string>()>;
+
+enum class dns_phase : std::uint8_t { off, serving, draining, withdrawn };
 
 struct dns_state {
   static inline const char* name = "dns";
@@ -35,28 +57,40 @@ struct dns_state {
   explicit dns_state(self_pointer s) : self(s) {}
 
   void changed(const informer::update& u);
+  void members_changed(const node_list& now);
+  void admit_clients();
+  void place(dns_placement next);
+  void continue_drain();
+  void close();
   void rebuild();
   void open();
-  void announce_port();
+  void announce();
 
   self_pointer self;
   dns_config config;
   starter start;
   running_server server;
-  caf::actor proxy;
+  directory::directory_actor directory;
+  caf::actor proxy, annotator;
+  dns_phase phase = dns_phase::off;
+  std::uint64_t drain = 0; ///< Identifies the current drain. Timers of earlier ones are ignored.
+  node_list members;
   events::node_condition unavailable{"ClusterDNSUnavailable"};
-  api::object_table services, slices, namespaces;
+  api::object_table services, slices, namespaces, nodes;
   std::set<std::string> synced; ///< resources of which a first list came
   bool armed = false; ///< a timer for `rebuild` runs
+  bool checking = false; ///< a timer for `open` runs
   std::shared_ptr<const policies::services::dns_index> index;
 };
 
-/// Keeps the names of the cluster's DNS server like its services, endpoint slices and namespaces.
+/// Keeps the names of the cluster's DNS server like its services, endpoint slices and namespaces. It follows the
+/// host's placement itself, because a server that is removed must keep responding until its clients have moved.
 caf::behavior dns(dns_state::self_pointer self, directory::directory_actor directory, dns_config config, starter start);
 
 /// The DNS of a node, below `parent`: listens on the DNS service's address, which it adds to the loopback interface.
-/// It uses a free port, so that port 53 stays available to DNS servers of the host.
+/// It uses a free port there and `cluster_dns_port` on the node's address, so that port 53 stays available to DNS
+/// servers of the host.
 [[nodiscard]] caf::actor spawn_dns(caf::local_actor& parent, const environment_ptr& env,
-                                   const directory::directory_actor& directory, const dns_config& config);
+                                   const directory::directory_actor& directory, dns_config config);
 
 } // namespace troupe::actors::dns

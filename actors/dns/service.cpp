@@ -78,16 +78,41 @@ void service::look_at_upstreams() {
   });
 }
 
+tl::expected<void, std::string> service::listen(const service_config& config) {
+  const auto resolver = [this](const wire::message& asked, bool stream, reply done) {
+    resolve(asked, stream, std::move(done));
+  };
+  auto local =
+      wire::server::listen(context_, {.address = config.address, .port = config.port, .free_bind = true}, resolver);
+  if (!local) return tl::unexpected(local.error());
+  server_ = std::move(*local);
+  if (config.node_address == 0) return {};
+  // One client address stands for all pods of a node here, because they are masqueraded.
+  wire::server_config shared{.address = config.node_address,
+                             .port = config.cluster_port,
+                             .connections_max = 512,
+                             .client_in_flight_max = 1000,
+                             .client_connections_max = 128,
+                             .free_bind = true};
+  shared.admits = [this](std::uint32_t client) {
+    const auto clients = clients_.load();
+    return clients && clients->admits(client);
+  };
+  auto remote = wire::server::listen(context_, shared, resolver);
+  if (!remote) {
+    shared.port = 0;
+    remote = wire::server::listen(context_, shared, resolver);
+  }
+  if (!remote) return tl::unexpected(remote.error());
+  cluster_server_ = std::move(*remote);
+  return {};
+}
+
 tl::expected<std::unique_ptr<service>, std::string> service::start(const service_config& config, std::uint64_t seed) {
   if (config.own_address)
     if (auto done = wire::add_loopback_address(config.address); !done) return tl::unexpected(done.error());
   std::unique_ptr<service> out(new service(config, seed));
-  auto server = wire::server::listen(out->context_, {.address = config.address, .port = config.port},
-                                     [raw = out.get()](const wire::message& asked, bool stream, reply done) {
-                                       raw->resolve(asked, stream, std::move(done));
-                                     });
-  if (!server) return tl::unexpected(server.error());
-  out->server_ = std::move(*server);
+  if (auto done = out->listen(config); !done) return tl::unexpected(done.error());
   if (out->look_) out->look_at_upstreams();
   out->thread_ = std::thread([raw = out.get()] { net::run_guarded("dns", raw->context_); });
   return out;

@@ -3,6 +3,7 @@
 #include "net/dns/message.hpp"
 #include "net/dns/server.hpp"
 #include "policies/dns/dns_answer.hpp"
+#include "policies/dns/dns_clients.hpp"
 #include "policies/dns/dns_index.hpp"
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
@@ -26,12 +27,14 @@ inline constexpr std::uint32_t ttl = 30;
 struct service_config {
   std::uint32_t address = 0; ///< where it listens; added to the loopback interface
   std::uint16_t port = 53;
-  bool own_address = true;              ///< false: the address is there already
+  bool own_address = true;              ///< false: the caller adds the address
   net::dns::upstream_list upstreams;    ///< for names outside the cluster
   /// Who they are by now: asked from time to time on the service's thread. Null: they stay.
   std::function<net::dns::upstream_list()> look;
   std::chrono::milliseconds look_every{5000};
   std::uint16_t upstream_port = 53;
+  std::uint32_t node_address = 0; ///< A second listener for other hosts; 0: none
+  std::uint16_t cluster_port = 0; ///< Of that listener. If it is in use, a free one is taken.
 };
 
 /// The name servers of a resolv.conf's text, without `except`, which would be asked in a circle.
@@ -50,10 +53,16 @@ public:
   /// From any thread.
   void publish(std::shared_ptr<const policies::services::dns_index> index) { index_.store(std::move(index)); }
   [[nodiscard]] std::uint16_t port() const { return server_->port(); }
+  /// Sets the clients of the second listener, which has none at first. Any thread may call it.
+  void admit(policies::services::dns_clients clients) {
+    clients_.store(std::make_shared<const policies::services::dns_clients>(std::move(clients)));
+  }
+  [[nodiscard]] std::uint16_t cluster_port() const { return cluster_server_ ? cluster_server_->port() : 0; }
 
 private:
   using reply = std::function<void(net::dns::message)>;
   service(const service_config& config, std::uint64_t seed);
+  tl::expected<void, std::string> listen(const service_config& config);
   void look_at_upstreams();
   void resolve(const net::dns::message& asked, bool stream, reply done);
   void forward(const net::dns::message& asked, bool stream, reply done);
@@ -61,13 +70,14 @@ private:
               reply done);
 
   std::atomic<std::shared_ptr<const policies::services::dns_index>> index_;
+  std::atomic<std::shared_ptr<const policies::services::dns_clients>> clients_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   net::dns::forwarder forwarder_;
   std::function<net::dns::upstream_list()> look_;
   std::chrono::milliseconds look_every_;
   boost::asio::steady_timer timer_;
-  std::optional<net::dns::server> server_;
+  std::optional<net::dns::server> server_, cluster_server_;
   std::thread thread_;
 };
 

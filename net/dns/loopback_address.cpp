@@ -2,6 +2,8 @@
 #include "net/netlink/request.hpp"
 #include <arpa/inet.h>
 #include <cerrno>
+#include <fmt/format.h>
+#include <fstream>
 #include <linux/if_addr.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -22,6 +24,19 @@ int change_address(std::uint16_t type, int flags, std::uint32_t address) {
   return netlink::exchange(m.header);
 }
 
+/// A node's server is bound to a port other than 53, unlike a dnsmasq of the host that binds every address it finds.
+bool has_other_server(std::uint32_t address, std::uint16_t own_port) {
+  const auto prefix = fmt::format("{:08X}:", htonl(address)), own = fmt::format(":{:04X}", own_port);
+  std::ifstream sockets("/proc/thread-self/net/tcp");
+  for (std::string slot, local, remote, state, rest; sockets >> slot >> local >> remote >> state;
+       std::getline(sockets, rest)) {
+    constexpr std::string_view listening = "0A", port_53 = ":0035";
+    if (state == listening && local.starts_with(prefix) && !local.ends_with(port_53) && !local.ends_with(own))
+      return true;
+  }
+  return false;
+}
+
 } // namespace
 
 tl::expected<void, std::string> add_loopback_address(std::uint32_t address) {
@@ -34,6 +49,11 @@ tl::expected<void, std::string> remove_loopback_address(std::uint32_t address) {
   auto error = change_address(RTM_DELADDR, 0, address);
   if (error == 0 || error == EADDRNOTAVAIL) return {};
   return netlink::failure("cannot remove the address", error);
+}
+
+tl::expected<void, std::string> release_loopback_address(std::uint32_t address, std::uint16_t own_port) {
+  if (has_other_server(address, own_port)) return {};
+  return remove_loopback_address(address);
 }
 
 } // namespace troupe::net::dns

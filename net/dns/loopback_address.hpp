@@ -10,5 +10,8 @@ namespace troupe::net::dns {
 [[nodiscard]] tl::expected<void, std::string> add_loopback_address(std::uint32_t address);
 /// Fine if it is not there.
 [[nodiscard]] tl::expected<void, std::string> remove_loopback_address(std::uint32_t address);
+/// Removes the cluster's DNS address unless another node's server on this machine listens on it. `own_port` is the port
+/// of the caller's server, or 0.
+[[nodiscard]] tl::expected<void, std::string> release_loopback_address(std::uint32_t address, std::uint16_t own_port);
 
 } // namespace troupe::net::dns

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/udp.hpp>
+#include <netinet/in.h>
 #include <set>
 
 namespace troupe::net::dns {
@@ -36,6 +37,7 @@ struct server::core : std::enable_shared_from_this<core> {
         asking(c.client_in_flight_max), connected(c.client_connections_max) {}
 
   error_code open();
+  [[nodiscard]] bool admits(std::uint32_t client) const { return !config.admits || config.admits(client); }
   void receive();
   void datagram(std::size_t size);
   void accept();
@@ -117,13 +119,16 @@ std::size_t datagram_room(const message& asked) {
 error_code server::core::open() {
   error_code e;
   auto address = asio::ip::address_v4(config.address);
+  const asio::detail::socket_option::boolean<IPPROTO_IP, IP_FREEBIND> free_bind(config.free_bind);
   socket.open(udp::v4(), e);
+  if (!e) socket.set_option(free_bind, e);
   if (!e) socket.bind({address, config.port}, e);
   if (!e) socket.non_blocking(true, e); // An answer that finds no room is lost, as on the way.
   if (e) return e;
   auto port = socket.local_endpoint().port();
   acceptor.open(tcp::v4(), e);
   if (!e) acceptor.set_option(tcp::acceptor::reuse_address(true), e);
+  if (!e) acceptor.set_option(free_bind, e);
   if (!e) acceptor.bind({address, port}, e);
   if (!e) acceptor.listen(asio::socket_base::max_listen_connections, e);
   return e;
@@ -138,6 +143,8 @@ void server::core::receive() {
 }
 
 void server::core::datagram(std::size_t size) {
+  const auto client = from.address().to_v4().to_uint();
+  if (!admits(client)) return;
   auto asked = decode({buffer.data(), size});
   if (!asked || asked->response) return; // Nobody to answer safely: it may be forged, or an answer itself.
   auto reply = [self = shared_from_this(), to = from, room = datagram_room(*asked)](const message& m) {
@@ -147,7 +154,6 @@ void server::core::datagram(std::size_t size) {
   };
   if (auto bad = refusal(*asked)) return reply(reply_to(*asked, *bad));
   if (in_flight >= config.in_flight_max) return;
-  auto client = from.address().to_v4().to_uint();
   if (!asking.take(client)) return reply(reply_to(*asked, rcode::refused));
   ++in_flight;
   resolve(*asked, false, [self = shared_from_this(), reply, client](message m) {
@@ -164,7 +170,7 @@ void server::core::accept() {
     auto peer = e ? tcp::endpoint() : s.remote_endpoint(gone);
     auto client = !e && !gone ? peer.address().to_v4().to_uint() : 0;
     bool room = !e && !gone && self->connections.size() < self->config.connections_max;
-    if (room && self->connected.take(client)) {
+    if (room && self->admits(client) && self->connected.take(client)) {
       auto c = std::make_shared<connection>(self, std::move(s), client);
       self->connections.insert(c);
       c->read();

@@ -35,6 +35,9 @@ struct server_config {
   /// Of one client: datagrams that wait, beyond which it is refused, and connections, beyond which they are closed.
   std::size_t client_in_flight_max = 200, client_connections_max = 32;
   std::chrono::milliseconds idle{10'000}; ///< of a connection
+  bool free_bind = false;                 ///< The host need not have the address yet.
+  /// Clients for which it returns false get no response at all. If null, all clients are served.
+  std::function<bool(std::uint32_t client)> admits{};
 };
 
 /// Answers DNS over UDP and TCP. All of it runs on the thread of its context.

@@ -61,6 +61,21 @@ tl::unexpected<std::string> failed(const char* what) {
   return tl::unexpected(std::string(what) + ": " + std::strerror(errno));
 }
 
+template <class Change>
+tl::expected<std::size_t, std::string> for_each_entry(const std::set<udp_flow>& flows, const udp_targets& targets,
+                                                      Change change_entry) {
+  if (flows.empty() && targets.empty()) return 0;
+  handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
+  if (!reader || !writer) return failed("cannot open the conntrack table");
+  search s{flows, targets, local_ipv4_addresses(), {}};
+  nfct_callback_register(reader.get(), NFCT_T_ALL, visit, &s);
+  std::uint32_t family = AF_INET;
+  if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) return failed("cannot read the conntrack table");
+  for (auto& e : s.found)
+    if (change_entry(writer.get(), e.get()) != 0 && errno != ENOENT) return failed("cannot change a conntrack entry");
+  return s.found.size();
+}
+
 } // namespace
 
 std::set<udp_flow> cut_flows(const change& c) {
@@ -87,17 +102,21 @@ udp_targets first_targets(const change& c) {
 }
 
 tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows, const udp_targets& targets) {
-  if (flows.empty() && targets.empty()) return 0;
-  handle reader(nfct_open(CONNTRACK, 0)), writer(nfct_open(CONNTRACK, 0));
-  if (!reader || !writer) return failed("cannot open the conntrack table");
-  search s{flows, targets, local_ipv4_addresses(), {}};
-  nfct_callback_register(reader.get(), NFCT_T_ALL, visit, &s);
-  std::uint32_t family = AF_INET;
-  if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) return failed("cannot read the conntrack table");
-  for (auto& e : s.found)
-    if (nfct_query(writer.get(), NFCT_Q_DESTROY, e.get()) != 0 && errno != ENOENT)
-      return failed("cannot delete a conntrack entry");
-  return s.found.size();
+  return for_each_entry(flows, targets, [](nfct_handle* writer, const nf_conntrack* found) {
+    return nfct_query(writer, NFCT_Q_DESTROY, found);
+  });
+}
+
+tl::expected<std::size_t, std::string> expire(const std::set<udp_flow>& flows, std::chrono::seconds idle) {
+  const auto seconds = static_cast<std::uint32_t>(idle.count());
+  return for_each_entry(flows, {}, [seconds](nfct_handle* writer, const nf_conntrack* found) {
+    if (nfct_get_attr_u32(found, ATTR_TIMEOUT) <= seconds) return 0;
+    const entry update(nfct_new());
+    if (!update) return -1;
+    nfct_copy(update.get(), found, NFCT_CP_ORIG);
+    nfct_set_attr_u32(update.get(), ATTR_TIMEOUT, seconds);
+    return nfct_query(writer, NFCT_Q_UPDATE, update.get());
+  });
 }
 
 } // namespace troupe::net::nftables

@@ -1,5 +1,6 @@
 #pragma once
 #include "net/nftables/ruleset.hpp"
+#include <chrono>
 #include <set>
 #include <tl/expected.hpp>
 
@@ -28,5 +29,9 @@ using udp_targets = std::map<std::pair<std::uint32_t, std::uint16_t>, std::set<e
 /// table. Returns the number of deleted entries.
 [[nodiscard]] tl::expected<std::size_t, std::string> forget(const std::set<udp_flow>& flows,
                                                             const udp_targets& targets = {});
+
+/// Lets the conntrack entries of `flows` expire after `idle`, unless a packet renews them. Unlike `forget`, this loses
+/// no response that is in flight. Blocks for one scan. Returns the number of entries found.
+[[nodiscard]] tl::expected<std::size_t, std::string> expire(const std::set<udp_flow>& flows, std::chrono::seconds idle);
 
 } // namespace troupe::net::nftables

@@ -36,12 +36,15 @@ json::object finalizer_patch(const api::object& service, bool present) {
 std::optional<json::object> balancer_node(corev1::node node) {
   auto excluded = node.labels().find("node.kubernetes.io/exclude-from-external-load-balancers").value_or("false");
   if (excluded != "false" || node.deleting() || has_taint(node, "ToBeDeletedByClusterAutoscaler")) return std::nullopt;
+  const auto not_serving = node.annotations()[services::not_serving_annotation];
+  if (not_serving == services::no_services) return std::nullopt;
   json::object out{{"name", node.name()},
                    {"providerID", node.spec().provider_id()},
                    {"address", internal_address(node)},
                    {"kubeletPort", node.status().daemon_endpoints().kubelet_endpoint().port()},
                    {"ready", api::is_node_ready(node)}};
   if (node.labels().contains("troupe.dev/hollow")) out["hollow"] = true;
+  if (not_serving == services::no_gateways) out["noGateways"] = true;
   if (auto ports = services::ingress_ports_of(node); !ports.empty()) {
     auto& list = out["ingressPorts"].emplace_array();
     for (auto port : ports)

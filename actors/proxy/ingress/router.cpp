@@ -1,10 +1,10 @@
 #include "actors/proxy/ingress/router.hpp"
-#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/node_conditions.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/apply.hpp"
@@ -43,11 +43,12 @@ struct router_state {
   void check();
   [[nodiscard]] std::uint16_t taken_port();
   void report();
-  void announce();
+  [[nodiscard]] events::host_identity host() const { return {config.node_name, config.has_node}; }
+  [[nodiscard]] api::object_ptr machine_node();
 
   self_pointer self;
   router_config config;
-  apiserver::apiserver_actor server;
+  caf::actor annotator;
   events::recorder_actor recorder;
   events::node_condition unavailable{"IngressProxyUnavailable"};
   driver_actor driver;                                     ///< null while no proxy is to run
@@ -63,7 +64,6 @@ struct router_state {
   bool asking = false;     ///< the driver has a request: the next one waits
   bool armed = false;      ///< a timer for `write` runs
   bool watching = false;   ///< one for `check` does
-  bool announcing = false; ///< the Node was written a moment ago
   caf::timespan retry_after{0};
 };
 
@@ -80,7 +80,6 @@ bool router_state::concerns_routes(const informer::update& u) const {
 
 void router_state::changed(const informer::update& u) {
   informer::apply(tables[u.type], u);
-  if (u.type == node_type) announce();
   dirty = dirty || concerns_routes(u);
   settle();
 }
@@ -91,9 +90,15 @@ void router_state::settle() {
   self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
 }
 
+api::object_ptr router_state::machine_node() {
+  auto& nodes = tables[node_type];
+  return config.has_node ? nodes.find({"", config.node_name})
+                         : policies::services::node_on_machine(nodes, config.node_ip);
+}
+
 void router_state::translate() {
   const policies::gateway::node_view view{
-      tables[service_type], tables[slice_type], tables[node_type].find({"", config.node_name}),
+      tables[service_type], tables[slice_type], machine_node(),
       [](std::string_view text) { return text::decode_base64_strict(text).value_or(""); }};
   auto& served = tables[model::served_type];
   auto ingresses = served;
@@ -132,6 +137,8 @@ void router_state::written(net::haproxy::outcome result) {
     spdlog::error("ingress: proxy_failed error=\"{}\"", result.error);
   retry_after = known ? caf::timespan{0} : std::clamp(retry_after * 2, config.retry_min, config.retry_max);
   if (given && (known || !outcome)) has_ports = given->has_routes && (known || given->frontends.empty());
+  const auto ports =
+      result.running && has_ports ? model::ports_text(config.http_port, config.https_port) : std::string();
   outcome = std::move(result);
   if (known && !given) {
     self->unlink_from(driver);
@@ -139,7 +146,7 @@ void router_state::written(net::haproxy::outcome result) {
   }
   if (driver && !std::exchange(watching, true)) self->delayed_send(self, config.check, status_atom::value);
   report();
-  announce();
+  self->send(annotator, write_atom::value, ports);
   settle();
 }
 
@@ -163,7 +170,7 @@ void router_state::check() {
 }
 
 std::uint16_t router_state::taken_port() {
-  auto node = tables[node_type].find({"", config.node_name});
+  auto node = machine_node();
   if (!node || !wanted.table.has_routes || !given) return 0;
   for (auto& service : tables[service_type])
     if (auto port = model::port_taken_by(*service, *node, {config.http_port, config.https_port})) return port;
@@ -200,29 +207,12 @@ void router_state::report() {
       what.resource_version.clear(); // That of the node's copy is not the ingress's.
       if (about->kind() == "Gateway") what.name.erase(0, policies::gateway::copy_prefix.size());
       actors::notify(recorder, event_atom::value,
-                     share(events::report{apiserver::node(config.node_name),
+                     share(events::report{host().user(),
                                           {std::move(what), true, reason, message, "ingress", config.node_name}}));
     }
     present.insert(std::move(mark));
   }
   told = std::move(present);
-}
-
-/// The informer shows what has become of the write by the time that it looks again.
-void router_state::announce() {
-  if (!outcome || !server || announcing) return;
-  auto node = tables[node_type].find({"", config.node_name});
-  auto ports = outcome->running && has_ports ? model::ports_text(config.http_port, config.https_port) : std::string();
-  if (!node || api::string_map(node->annotations())[model::ports_annotation] == ports) return;
-  api::json::object patch;
-  api::set_at(patch, {"metadata", "annotations", model::ports_annotation},
-              ports.empty() ? api::json::value() : api::json::value(ports));
-  announcing = true;
-  auto call = apiserver::merge_patch(apiserver::node(config.node_name), {"", "v1", "nodes"}, node->key(), patch);
-  auto look_again = [this](caf::timespan after) { self->delayed_send(self, after, retry_atom::value); };
-  self->request(server, config.retry_max, call_atom::value, call)
-      .then([=, this](const shared<apiserver::reply>& r) { look_again(r->ok() ? config.retry_min : config.retry_max); },
-            [=, this](caf::error&) { look_again(config.retry_min); });
 }
 
 api::json::object describe(const router_state& s) {
@@ -240,7 +230,8 @@ caf::behavior router(router_state::self_pointer self, directory::directory_actor
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
   needs.bind("events", self->state.recorder);
-  needs.bind("apiserver", self->state.server, [self] { self->state.announce(); });
+  self->state.annotator = events::spawn_annotator(*self, directory, self->state.host(), model::ports_annotation);
+  self->link_to(self->state.annotator);
   needs.watch(events::node_conditions_role,
               [self](const caf::strong_actor_ptr& reporter) { self->state.unavailable.connect(reporter); });
   for (auto& type : {model::served_type, service_type, slice_type, node_type})
@@ -250,10 +241,6 @@ caf::behavior router(router_state::self_pointer self, directory::directory_actor
       [self](changed_atom, const shared<informer::update>& u) { self->state.changed(*u); },
       [self](tick_atom) { self->state.write(); },
       [self](status_atom) { self->state.check(); },
-      [self](retry_atom) {
-        self->state.announcing = false;
-        self->state.announce();
-      },
   };
 }
 

@@ -5,27 +5,46 @@
 
 namespace troupe::actors::ingress {
 
-controller::binding status_controller() {
-  using policies::ingress::classes_type, policies::ingress::ingresses_type;
-  static const api::group_resource nodes{"", "nodes"};
-  controller::binding out;
-  out.name = "ingress-status";
-  out.types = {ingresses_type, classes_type, nodes};
-  out.keys = [](const api::group_resource& type, const informer::change& c, const controller::tables& view,
-                const controller::enqueue& add) {
-    if (type == ingresses_type) return add((c.after ? c.after : c.before)->key());
-    auto entry = [](const object_handle& node) {
-      return node ? policies::ingress::status_entry(*node) : api::json::value();
-    };
-    if (type == nodes && entry(c.before) == entry(c.after)) return;
-    for (auto& each : view.of(ingresses_type))
-      add(each->key());
+namespace {
+
+using policies::ingress::classes_type, policies::ingress::ingresses_type;
+using policies::traffic::component, policies::traffic::leases_type, policies::traffic::nodes_type;
+
+void add_all_keys(const controller::tables& view, const controller::enqueue& add) {
+  for (auto& each : view.of(ingresses_type))
+    add(each->key());
+}
+
+void add_keys(const api::group_resource& type, const informer::change& c, const controller::tables& view,
+              const controller::enqueue& add) {
+  if (type == ingresses_type) return add((c.after ? c.after : c.before)->key());
+  auto entry = [](const object_handle& node) {
+    return node ? policies::ingress::status_entry(*node) : api::json::value();
   };
-  out.plan = [](const controller::tables& view, const api::object_key& key, api::time_point) {
+  if (type == nodes_type && entry(c.before) == entry(c.after)) return;
+  if (type == leases_type && !traffic::changes_report(c, policies::ingress::ports_annotation)) return;
+  add_all_keys(view, add);
+}
+
+} // namespace
+
+traffic::host_binding status_controller() {
+  traffic::host_binding out;
+  out.what.name = "ingress-status";
+  out.what.types = {ingresses_type, classes_type, nodes_type, leases_type};
+  out.what.keys = add_keys;
+  out.all_keys = add_all_keys;
+  out.watches = [](const policies::cluster::node_record& member) {
+    return member.has(component::ingress) && !member.has(component::kubelet);
+  };
+  out.what.plan = [known = out.hosts](const controller::tables& view, const api::object_key& key, api::time_point) {
     policies::controllers::plan plan;
+    const auto& hosts = *known;
     auto object = view.of(ingresses_type).find(key);
+    if (!object || !hosts) return plan;
     auto next =
-        object ? policies::ingress::next_addresses(*object, view.of(classes_type), view.of(nodes)) : std::nullopt;
+        policies::ingress::next_addresses(*object, view.of(classes_type), view.of(nodes_type),
+                                          policies::traffic::nodeless_ingress_entries(*hosts, traffic::reports_in(view)));
     if (!next) return plan;
     auto body = policies::controllers::editable(*object);
     const auto balancer = networkingv1::ingress_editor(body).status().set_load_balancer({}).load_balancer();

@@ -107,7 +107,7 @@ std::map<api::object_key, api::json::object> gateway_copies::make() {
 }
 
 /// There is one key, as nearly every object may concern every other; changes that come during a plan make one more.
-controller::binding gateway_controller() {
+controller::binding gateway_controller(bool enabled) {
   using policies::controllers::definitions_type;
   auto resolver = make_resolver();
   controller::binding out;
@@ -122,8 +122,11 @@ controller::binding gateway_controller() {
                                  : resolver->depends_on(type, object))
       add({"", std::string(policies::gateway::own_class_name)});
   };
-  out.plan = [resolver](const controller::tables& view, const api::object_key&, api::time_point now) {
-    return plan_gateways(*resolver, view, now);
+  out.plan = [=](const controller::tables& view, const api::object_key&, api::time_point now) {
+    if (enabled) return plan_gateways(*resolver, view, now);
+    policies::controllers::plan plan;
+    plan.then(policies::gateway::withdraw(*resolver, [&](const auto& type) -> auto& { return view.of(type); }, now));
+    return plan;
   };
   return out;
 }

@@ -8,8 +8,9 @@ class resolver;
 
 namespace troupe::actors::ingress {
 
-/// The controller of the Gateway API: our class, the statuses, and a Service for each Gateway.
-[[nodiscard]] controller::binding gateway_controller();
+/// The controller of the Gateway API: our class, the statuses, and a Service for each Gateway. If it is not
+/// `enabled`, it only removes these.
+[[nodiscard]] controller::binding gateway_controller(bool enabled);
 
 /// Builds the copies of Gateways that nodes receive among the served Ingresses, while the CRDs are added and removed.
 class gateway_copies {

@@ -12,10 +12,11 @@ struct proxy_config {
   std::string service_cidr;
   std::string cluster_cidr;
   std::string pod_cidr;     ///< of this node's pods, whose masquerading is kept; empty: nobody's is
-  std::string dns_address;  ///< the node answers it itself while its service has no endpoints
+  std::string dns_address;  ///< goes to this process's DNS server, if it has one and no other server replaces it
   std::string node_ip{};
   std::vector<std::uint16_t> own_ports{}; ///< TCP ports of this process, which no Service may capture
   bool answers_health_checks = false;     ///< it listens at the `healthCheckNodePort`s of services
+  bool has_node = true; ///< false: `node_name` has no Node, and the pods of the Node at `node_ip` are the local ones
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
   caf::timespan check = std::chrono::seconds(5);        ///< how often it looks whether the tables are still there

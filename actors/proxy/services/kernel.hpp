@@ -4,6 +4,7 @@
 #include "actors/proxy/services/config.hpp"
 #include "actors/proxy/services/messages.hpp"
 #include "net/nftables/client.hpp"
+#include "net/nftables/conntrack.hpp"
 #include "net/nftables/script.hpp"
 #include <caf/typed_event_based_actor.hpp>
 #include <string>
@@ -11,14 +12,18 @@
 
 namespace troupe::actors::proxy {
 
+using real_kernel_actor = kernel_actor::extend<caf::reacts_to<tick_atom>>;
+
 struct kernel_state {
   static inline const char* name = "proxy_kernel";
-  using self_pointer = stateful<kernel_state, kernel_actor::base>*;
+  using self_pointer = stateful<kernel_state, real_kernel_actor::base>*;
   explicit kernel_state(self_pointer s) : self(s) {}
 
   caf::result<std::uint64_t> write(const kernel_job& job);
   bool check();
   void forget_clients(const net::nftables::change& c);
+  std::set<net::nftables::udp_flow> postpone_dns_flows(std::set<net::nftables::udp_flow> flows);
+  void fade();
 
   self_pointer self;
   proxy_config config;
@@ -26,10 +31,11 @@ struct kernel_state {
   std::uint32_t generation = 0; ///< of the packet filter when both tables were seen; 0: never
   std::unique_ptr<net::nftables::client> client; ///< made on the actor's thread, at its first job
   std::unique_ptr<net::nftables::script_writer> writer;
+  std::map<net::nftables::udp_flow, int> fading; ///< Flows to former DNS endpoints, and their remaining seconds
 };
 
 /// Programs the kernel of the calling thread's network namespace. Must be spawned with `spawn_blocking`.
-kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config);
+real_kernel_actor::behavior_type kernel(kernel_state::self_pointer self, proxy_config config);
 
 struct hollow_kernel_state {
   static inline const char* name = "proxy_hollow_kernel";
@@ -39,6 +45,9 @@ kernel_actor::behavior_type hollow_kernel(stateful<hollow_kernel_state, kernel_a
 
 /// The kernel's programmer that the configuration asks for.
 [[nodiscard]] kernel_actor spawn_kernel(caf::local_actor& parent, const environment& env, const proxy_config& config);
+
+/// Removes the Service rules of an instance that no longer runs the proxy. Blocks. Returns what could not be removed.
+[[nodiscard]] std::vector<std::string> remove_rules(const std::string& instance);
 
 /// Removes what proxy and DNS of a stopped instance have left in the kernel: the packet filter table and the DNS
 /// address on the loopback interface. Blocks; fine if nothing is there. What could not be removed, one sentence each.

@@ -10,6 +10,7 @@ namespace {
 
 api::json::object describe(const proxy_state& s) {
   return {{"synced", s.services_synced && s.slices_synced},
+          {"localNode", s.local_node},
           {"services", s.services.size()},
           {"endpointSlices", s.slices.size()},
           {"changed", listed(s.dirty, [](auto& key) { return key.text(); })},
@@ -27,6 +28,7 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   s.env = std::move(env);
   s.config = std::move(config);
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
+  if (s.config.has_node) s.local_node = s.config.node_name;
   s.kernel = std::move(kernel);
   // They end together: without its kernel actor a proxy does not know what the table holds, and the kernel actor has a
   // thread that nobody else would end.

@@ -37,11 +37,13 @@ struct proxy_state {
   events::recorder_actor recorder;
   events::node_condition unavailable{"ServiceProxyUnavailable"};
   api::object_table services, slices, nodes;
+  std::string local_node; ///< the Node whose pods run on this machine; empty if there is none
+  bool local_dns = false; ///< this process has a DNS server
   node_list members; ///< includes control-plane nodes that have no Node object
   policies::services::reserved_addresses reserved;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
   std::map<api::object_key, std::map<std::string, std::string>> problems; ///< those that already have an event
-  bool services_synced = false, slices_synced = false;
+  bool services_synced = false, slices_synced = false, nodes_synced = false;
   std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; exactly the labelled ones of `slices`
   std::set<api::object_key> dirty; ///< services whose rules may have changed
   policies::services::route_table routes;
@@ -62,7 +64,8 @@ private:
 };
 
 /// Keeps the kernel's rules for services like the cluster's services and endpoint slices. Under the directory role
-/// "service_proxy" it accepts `(nodes_atom, shared<node_list>)` and `(open_atom, port of the node's DNS server)`.
+/// "service_proxy" it accepts `(nodes_atom, shared<node_list>)` and `(open_atom, port of the node's DNS server)`,
+/// where 0 means that it has none.
 caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directory::directory_actor directory,
                     proxy_config config, kernel_actor kernel);
 

@@ -1,8 +1,9 @@
-#include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
+#include "actors/framework/events/annotator.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/services/proxy.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
 #include <charconv>
 #include <spdlog/spdlog.h>
@@ -70,6 +71,14 @@ void proxy_state::nodes_changed(const informer::update& u) {
   // Most updates of a Node only report its health.
   auto matters = [&](const informer::change& c) { return reserved_by(c.before) != reserved_by(c.after); };
   if (!u.replace && std::ranges::none_of(u.changes, matters)) return;
+  nodes_synced = true;
+  if (!config.has_node) {
+    const auto node = services_policy::node_on_machine(nodes, config.node_ip);
+    const std::string found(node ? node->name() : "");
+    if (std::exchange(local_node, found) != found)
+      for (auto& service : services)
+        dirty.insert(service->key());
+  }
   reserved_stale = true;
   settle();
 }
@@ -84,7 +93,11 @@ void proxy_state::dns_port_changed(std::uint16_t port) {
   auto address = services_policy::parse_ipv4(config.dns_address);
   if (!address) return;
   // No Service has an empty namespace.
-  routes.replace({"", "dns"}, services_policy::dns_routes(*address, port));
+  local_dns = port != 0;
+  routes.replace({"", "dns"},
+                 local_dns ? services_policy::dns_routes(*address, port) : services_policy::service_routes{});
+  for (auto& service : services)
+    if (corev1::service(*service).spec().cluster_ip() == config.dns_address) dirty.insert(service->key());
   settle();
 }
 
@@ -104,7 +117,7 @@ void proxy_state::changed(const informer::update& u) {
 }
 
 void proxy_state::settle() {
-  if (armed || writing || !services_synced || !slices_synced) return;
+  if (armed || writing || !services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
   armed = true;
   self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
 }
@@ -137,8 +150,9 @@ void proxy_state::update_reserved() {
 
 /// Returns the number of kernel entries that the Service needs.
 std::size_t proxy_state::plan_service(const api::object_key& key) {
-  const services_policy::routes_view view{config.node_name, services_policy::parse_ipv4(config.dns_address).value_or(0),
-                                          services_policy::parse_ipv4(config.node_ip).value_or(0), &reserved};
+  const services_policy::routes_view view{local_node, services_policy::parse_ipv4(config.dns_address).value_or(0),
+                                          services_policy::parse_ipv4(config.node_ip).value_or(0), &reserved,
+                                          local_dns};
   services_policy::service_routes next;
   std::optional<services_policy::health_check> check;
   auto service = services.find(key);
@@ -154,8 +168,8 @@ std::size_t proxy_state::plan_service(const api::object_key& key) {
     problems.erase(key);
   } else if (recorder && std::exchange(problems[key], next.problems) != next.problems) {
     for (auto& [reason, message] : next.problems)
-      events::record(recorder, apiserver::node(config.node_name), "service-proxy", config.node_name, *service, true,
-                     reason, message);
+      events::record(recorder, events::host_identity{config.node_name, config.has_node}.user(), "service-proxy",
+                     config.node_name, *service, true, reason, message);
   }
   std::size_t entries = 0;
   for (auto& [front, route] : next.routes)

@@ -6,17 +6,19 @@ namespace troupe::policies::services {
 
 std::set<std::uint16_t> ingress_ports_of(corev1::node node) {
   std::set<std::uint16_t> out;
-  for (auto word : comma_separated(node.annotations()[ingress_ports_annotation])) {
-    std::uint16_t port = 0;
-    std::from_chars(word.data(), word.data() + word.size(), port);
-    if (port != 0) out.insert(port);
-  }
+  for (auto annotation : {ingress_ports_annotation, machine_ingress_ports_annotation})
+    for (auto word : comma_separated(node.annotations()[annotation])) {
+      std::uint16_t port = 0;
+      std::from_chars(word.data(), word.data() + word.size(), port);
+      if (port != 0) out.insert(port);
+    }
   return out;
 }
 
 std::string_view fixed_port_use(bool tcp, std::int64_t port) noexcept {
   constexpr std::int64_t node_ports_first = 30'000, node_ports_last = 32'767, ssh = 22;
-  if (!tcp && std::ranges::count(cluster_udp_ports, port) > 0) return "is in use by the cluster itself";
+  if (tcp ? port == cluster_dns_port : std::ranges::count(cluster_udp_ports, port) > 0)
+    return "is in use by the cluster itself";
   if (port >= node_ports_first && port <= node_ports_last) return "is reserved for node ports";
   if (tcp && port == ssh) return "is reserved for SSH";
   return {};

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/services/serving_hosts.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/text/address_span.hpp"
 #include <array>
@@ -9,10 +10,11 @@ namespace troupe::policies::services {
 
 /// A Node has this annotation while it serves Ingresses. The value is a comma-separated list of the ports.
 inline constexpr std::string_view ingress_ports_annotation = "troupe.dev/ingress-ports";
+/// Includes the ports of other processes on the Node's machine.
 [[nodiscard]] std::set<std::uint16_t> ingress_ports_of(corev1::node node);
 
-/// VXLAN and LAN discovery.
-inline constexpr std::array<std::uint16_t, 2> cluster_udp_ports{8472, 6442};
+/// VXLAN, LAN discovery and DNS.
+inline constexpr std::array<std::uint16_t, 3> cluster_udp_ports{8472, 6442, cluster_dns_port};
 
 /// Why a Service cannot have this port on a node address, such as "is reserved for SSH", or empty. Covers the
 /// ports that are the same in every cluster.

@@ -2,6 +2,7 @@
 #include "policies/api/services/balanced_service.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/served_ports.hpp"
+#include "policies/proxy/interface/routes.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <utility>
@@ -200,6 +201,7 @@ address_book::outcome address_book::from_nodes(corev1::service service, const ap
       auto text = api::string_at(node, {"address"});
       auto address = services::parse_any_ip(text);
       if (!address || api::bool_at(node, {"hollow"}) || !api::bool_at(node, {"ready"})) continue;
+      if (api::bool_at(node, {"noGateways"}) && service.labels().contains(services::node_proxy_label)) continue;
       if ((!asked.empty() && text != asked) || (with_endpoints && api::int_at(node, {"endpoints"}) == 0)) continue;
       if (wanted.addresses.size() < node_addresses_max && std::ranges::count(wanted.addresses, *address) == 0)
         wanted.addresses.push_back(*address);

@@ -14,6 +14,7 @@ struct candidate {
   std::string_view name;
   std::uint64_t id = 0;
   bool ready = false;
+  bool serves_gateways = true;
 };
 
 /// Keeps those that pass the test, unless none does.
@@ -55,13 +56,16 @@ std::map<services::any_ip, announcement> announcements_of(const speaker_view& vi
   std::vector<candidate> usable;
   for (auto& node : view.nodes) {
     if (auto told = cloud::balancer_node(*node); told && !told->contains("hollow"))
-      usable.push_back({node->name(), speaker_id(view.cluster_id, node->name()), api::bool_at(*told, {"ready"})});
+      usable.push_back({node->name(), speaker_id(view.cluster_id, node->name()), api::bool_at(*told, {"ready"}),
+                        !told->contains("noGateways")});
   }
   prefer(usable, [](auto& each) { return each.ready; });
   const auto self = speaker_id(view.cluster_id, view.node);
   for (auto& [address, what] : out) {
     auto candidates = usable;
     for (auto& service : what.services) {
+      if (service->labels().contains(services::node_proxy_label))
+        prefer(candidates, [](auto& each) { return each.serves_gateways; });
       if (!services::keeps_client_addresses(*service)) continue;
       auto counts = services::ready_endpoints_by_node(services::slices_of(view.slices, service->key()));
       prefer(candidates, [&](auto& each) { return counts.contains(each.name); });

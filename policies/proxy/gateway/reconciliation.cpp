@@ -1,6 +1,7 @@
 #include "policies/proxy/gateway/reconciliation.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/proxy/gateway/entrance.hpp"
+#include "policies/proxy/interface/routes.hpp"
 #include <algorithm>
 
 namespace troupe::policies::gateway {
@@ -249,6 +250,24 @@ controllers::batch reconcile(const resolution& resolved, api::time_point now) {
     status["parents"] = parent_statuses(route, now);
     write_status(route.kind.type(), *route.object, std::move(status), out);
   }
+  return out;
+}
+
+controllers::batch withdraw(resolver& with, const cluster_view& view, api::time_point now) {
+  const api::object_table none;
+  auto resolved = with.resolve([&](const api::group_resource& type) -> const api::object_table& {
+    return type == classes_type ? none : view(type);
+  });
+  resolved.abandoned.clear();
+  for (const auto& gateway : view(gateways_type)) {
+    const auto service = view(services_type).find(service_key(*gateway));
+    if (service && !service->deleting() && service->labels().contains(services::node_proxy_label))
+      resolved.abandoned.push_back(service);
+  }
+  auto out = reconcile(resolved, now);
+  const auto own = view(classes_type).find({"", std::string(own_class_name)});
+  if (own && !own->deleting() && api::string_at(own->spec(), {"controllerName"}) == controller_name)
+    out.push_back(controllers::remove(classes_type, *own));
   return out;
 }
 

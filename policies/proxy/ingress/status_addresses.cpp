@@ -41,6 +41,10 @@ api::json::value status_entry(const api::object& node) {
   if (text.empty() || !api::is_node_ready(node)) return nullptr;
   auto address = node_address(node, "ExternalIP");
   if (address.empty()) address = node_address(node, "InternalIP");
+  return status_entry(address, text);
+}
+
+api::json::value status_entry(std::string_view address, std::string_view text) {
   api::json::array ports;
   while (!text.empty() && ports.size() < 2) {
     std::uint16_t port = 0;
@@ -51,12 +55,12 @@ api::json::value status_entry(const api::object& node) {
     text.remove_prefix(std::min(word.size() + 1, text.size()));
   }
   // One node must not make the whole list invalid.
-  if (!services::parse_ipv4(address)) return nullptr;
+  if (ports.empty() || !services::parse_ipv4(address)) return nullptr;
   return api::json::object{{"ip", address}, {"ports", std::move(ports)}};
 }
 
 std::optional<api::json::array> next_addresses(const api::object& ingress, const api::object_table& classes,
-                                               const api::object_table& nodes) {
+                                               const api::object_table& nodes, const api::json::array& others) {
   const auto present = networkingv1::ingress(ingress).status().load_balancer().ingress();
   if (std::ranges::any_of(present, [](auto entry) { return entry.ports().empty(); })) return std::nullopt;
   if (!is_served(ingress, classes))
@@ -64,6 +68,7 @@ std::optional<api::json::array> next_addresses(const api::object& ingress, const
   api::json::array ours;
   for (auto& node : nodes)
     if (auto entry = status_entry(*node); !entry.is_null()) ours.push_back(std::move(entry));
+  ours.insert(ours.end(), others.begin(), others.end());
   if (present.document() == ours) return std::nullopt;
   return ours;
 }

@@ -3,6 +3,7 @@
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/api/services/rule_limits.hpp"
 #include "policies/api/services/served_ports.hpp"
+#include "policies/api/services/serving_hosts.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -79,6 +80,18 @@ std::vector<port_rules> ports_of(corev1::service service) {
                    static_cast<std::uint16_t>(node_port), p.name()});
   }
   return out;
+}
+
+/// Another DNS server replaces the built-in ones, and the server in this process replaces those of other hosts.
+std::vector<api::object_ptr> dns_slices_to_use(std::vector<api::object_ptr> slices, bool local_dns) {
+  const auto builtin = [](const api::object_ptr& slice) { return is_builtin_dns_slice(*slice); };
+  if (local_dns || !std::ranges::all_of(slices, builtin)) std::erase_if(slices, builtin);
+  return slices;
+}
+
+void prefer_machine(std::vector<endpoint>& endpoints, ipv4 address) {
+  if (std::ranges::count(endpoints, address, &endpoint::address) > 0)
+    std::erase_if(endpoints, [=](const endpoint& each) { return each.address != address; });
 }
 
 /// The frontends of a Service for clients outside the cluster: external IPs, load balancer addresses and node ports.
@@ -163,13 +176,16 @@ service_routes routes_of(const api::object& service, const std::vector<api::obje
   for (auto& p : ports)
     frontends += 1 + outside.count(p);
   const auto endpoints_each = std::clamp<std::size_t>(service_entries_max / frontends, 1, endpoints_max);
-  const backend_index index(slices, view.node);
+  const bool is_dns = *vip == view.dns_address;
+  const auto index =
+      is_dns ? backend_index(dns_slices_to_use(slices, view.local_dns), view.node) : backend_index(slices, view.node);
   for (auto& p : ports) {
     p.to = index.of(p.name, p.protocol_name(), endpoints_each);
+    if (is_dns) prefer_machine(p.to.cluster, view.node_address);
     if (service.labels().contains(node_proxy_label) && p.node_port != 0 && view.node_address != 0)
       p.to.cluster = p.to.local = {{view.node_address, p.node_port}};
     auto inner = inside_local ? local_only(p.to, sticky) : to(p.to.cluster, sticky, false);
-    if (*vip != view.dns_address || !inner.endpoints.empty())
+    if (!is_dns || !inner.endpoints.empty())
       out.routes.emplace(frontend{p.proto, client::any, *vip, p.port}, std::move(inner));
     outside.add(p);
     for (auto& e : p.to.local)

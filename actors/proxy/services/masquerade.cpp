@@ -1,0 +1,53 @@
+#include "actors/proxy/services/masquerade.hpp"
+#include "actors/framework/base/atoms.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "net/nftables/generation.hpp"
+#include "net/nftables/masquerade.hpp"
+#include "net/nftables/ruleset.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::proxy {
+
+namespace {
+
+namespace nft = net::nftables;
+
+struct masquerade_state {
+  static inline const char* name = "masquerade";
+  std::uint32_t generation = 0; ///< Of nftables when the table was last seen; 0: never
+};
+
+caf::behavior masquerade(stateful<masquerade_state>* self, const proxy_config& config) {
+  tell_state(self, [self, pods = config.pod_cidr] {
+    return api::json::object{{"pods", pods}, {"tableSeen", self->state.generation != 0}};
+  });
+  self->send(self, tick_atom::value);
+  return {[self, config](tick_atom) {
+    self->delayed_send(self, config.check, tick_atom::value);
+    const auto now = nft::generation();
+    if (now != 0 && now == self->state.generation) return;
+    nft::client client;
+    const auto listing = client.list_rules();
+    self->state.generation = listing && keep_masquerade(client, *listing, config) ? now : 0;
+  }};
+}
+
+} // namespace
+
+bool keep_masquerade(nft::client& client, std::string_view listing, const proxy_config& config) {
+  if (nft::has_rule(listing, nft::masquerade_table(config.instance), "masquerade")) return true;
+  const auto done =
+      client.run(nft::masquerade(config.instance, config.pod_cidr, {config.cluster_cidr, config.service_cidr}));
+  if (done)
+    spdlog::info("proxy: masquerading_written pods={}", config.pod_cidr);
+  else
+    spdlog::error("proxy: masquerading_failed error=\"{}\"", done.error());
+  return false;
+}
+
+caf::actor spawn_masquerade(caf::local_actor& parent, const environment& env, const proxy_config& config) {
+  return spawn_blocking(parent, env, masquerade, config);
+}
+
+} // namespace troupe::actors::proxy

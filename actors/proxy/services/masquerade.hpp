@@ -1,0 +1,16 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "actors/proxy/services/config.hpp"
+#include "net/nftables/client.hpp"
+#include <caf/actor.hpp>
+
+namespace troupe::actors::proxy {
+
+/// Writes the table that masquerades the traffic of this node's pods, unless `listing` from `client::list_rules` has
+/// it. Returns whether it was there. Blocks.
+bool keep_masquerade(net::nftables::client& client, std::string_view listing, const proxy_config& config);
+
+/// Spawns an actor that keeps this table for a kubelet whose process has no proxy to do so.
+[[nodiscard]] caf::actor spawn_masquerade(caf::local_actor& parent, const environment& env, const proxy_config& config);
+
+} // namespace troupe::actors::proxy

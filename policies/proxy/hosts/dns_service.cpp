@@ -1,0 +1,126 @@
+#include "policies/proxy/hosts/dns_service.hpp"
+#include "policies/api/editors/discovery_v1.hpp"
+#include "policies/api/services/backends.hpp"
+#include "policies/api/services/serving_hosts.hpp"
+#include <algorithm>
+#include <charconv>
+
+namespace troupe::policies::traffic {
+
+namespace {
+
+namespace json = api::json;
+
+struct server {
+  std::string_view address;
+  std::uint16_t port = 0;
+  bool draining = false, live = true;
+};
+
+/// An older proxy prefers endpoints to its own DNS server, which host firewalls and NetworkPolicies may not allow. So
+/// during an upgrade, endpoints appear only if some node depends on them.
+bool may_publish(const host_table& hosts) {
+  bool upgraded = true, needed = false;
+  for (const auto& [address, each] : hosts.by_address) {
+    upgraded = upgraded && each.upgraded;
+    needed = needed || (each.running.has(component::kubelet) && !each.running.has_all({component::dns, component::proxy}));
+  }
+  return upgraded || needed;
+}
+
+std::vector<server> servers_of(const host_table& hosts, const host_reports& reports) {
+  std::vector<server> out;
+  for (const auto& [address, each] : hosts.by_address) {
+    const auto text = reports.of(each, services::dns_port_annotation);
+    std::uint16_t port = 0;
+    std::from_chars(text.data(), text.data() + text.size(), port);
+    // The API rejects a slice with a loopback address.
+    if (port != 0 && services::parse_ipv4(address) && !address.starts_with("127."))
+      out.push_back({address, port, !each.running.has(component::dns), each.live});
+  }
+  // If all servers seem lost, the fault is more likely in the controller's own links.
+  if (std::ranges::any_of(out, &server::live)) std::erase_if(out, [](const auto& each) { return !each.live; });
+  std::ranges::stable_sort(out, {}, &server::draining);
+  out.resize(std::min(out.size(), dns_endpoints_max));
+  return out;
+}
+
+json::object empty_slice(std::uint16_t port) {
+  json::object out{{"apiVersion", "discovery.k8s.io/v1"}, {"kind", "EndpointSlice"}};
+  const discoveryv1::endpoint_slice_editor slice(out);
+  slice.metadata().set_namespace(dns_service_key.ns).set_name(dns_service_key.name + "-" + std::to_string(port));
+  slice.metadata().set_in_labels(services::service_name_label, dns_service_key.name);
+  slice.metadata().set_in_labels(services::slice_manager_label, services::builtin_dns_manager);
+  slice.set_address_type("IPv4");
+  slice.add_to_ports().set_name("dns").set_protocol("UDP").set_port(port);
+  slice.add_to_ports().set_name("dns-tcp").set_protocol("TCP").set_port(port);
+  return out;
+}
+
+bool is_builtin(corev1::service service) {
+  return service.spec().selector().empty() && std::ranges::all_of(service.metadata().managed_fields(), [](auto entry) {
+           return entry.manager() == "kube-apiserver" || entry.manager() == "kube-controller-manager";
+         });
+}
+
+bool same_member(const json::object& a, const json::object& b, std::string_view name) {
+  const auto *x = a.if_contains(name), *y = b.if_contains(name);
+  return x && y && api::semantically_equal(*x, *y);
+}
+
+} // namespace
+
+json::object dns_service(std::string_view address) {
+  json::object metadata{{"name", dns_service_key.name}, {"namespace", dns_service_key.ns}};
+  metadata["labels"] = {
+      {"k8s-app", "kube-dns"}, {"kubernetes.io/cluster-service", "true"}, {"kubernetes.io/name", "CoreDNS"}};
+  json::object spec{{"type", "ClusterIP"}, {"clusterIP", address}};
+  spec["ports"] = json::array{json::object{{"name", "dns"}, {"port", 53}, {"protocol", "UDP"}},
+                              json::object{{"name", "dns-tcp"}, {"port", 53}, {"protocol", "TCP"}}};
+  return {{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", std::move(metadata)}, {"spec", std::move(spec)}};
+}
+
+std::vector<json::object> dns_slices(const host_table& hosts, const host_reports& reports) {
+  if (!may_publish(hosts)) return {};
+  std::map<std::uint16_t, json::object> by_port;
+  for (const auto& each : servers_of(hosts, reports)) {
+    auto& slice = by_port[each.port];
+    if (slice.empty()) slice = empty_slice(each.port);
+    const auto endpoint = discoveryv1::endpoint_slice_editor(slice).add_to_endpoints();
+    endpoint.add_to_addresses(each.address);
+    endpoint.conditions().set_ready(!each.draining).set_serving(true).set_terminating(each.draining);
+  }
+  std::vector<json::object> out;
+  out.reserve(by_port.size());
+  for (auto& [port, slice] : by_port) out.push_back(std::move(slice));
+  return out;
+}
+
+controllers::plan plan_dns_service(const api::object_ptr& service, const api::object_table& slices,
+                                   const host_table& hosts, const host_reports& reports) {
+  const bool disabled = hosts.disabled.has(component::dns);
+  std::map<std::string_view, api::object_ptr> present;
+  for (const auto& slice : slices.in_namespace(dns_service_key.ns))
+    if (services::is_builtin_dns_slice(*slice)) present.emplace(slice->name(), slice);
+  controllers::batch writes, deletions;
+  if (service && !disabled && corev1::service(*service).spec().selector().empty())
+    for (auto& slice : dns_slices(hosts, reports)) {
+      const auto found = present.extract(api::string_at(slice, {"metadata", "name"}));
+      if (!found)
+        writes.push_back(controllers::create(slices_type, std::move(slice)));
+      else if (const auto& body = found.mapped()->body();
+               !same_member(body, slice, "endpoints") || !same_member(body, slice, "ports"))
+        writes.push_back(controllers::update(slices_type, std::move(slice)));
+    }
+  for (const auto& [name, slice] : present) deletions.push_back(controllers::remove(slices_type, *slice));
+  if (service && disabled && !service->deleting() && is_builtin(*service)) {
+    deletions.push_back(controllers::remove(services_type, *service));
+    deletions.back().resource_version = std::to_string(service->revision());
+  }
+  controllers::plan out;
+  out.then(std::move(writes));
+  out.then(std::move(deletions));
+  return out;
+}
+
+} // namespace troupe::policies::traffic
