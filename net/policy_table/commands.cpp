@@ -90,6 +90,12 @@ void script::make_table() {
                  fmt::format("ip daddr {0} meta l4proto {1} ct original ip daddr {0} ct original proto-dst 53 accept",
                              config_.dns_address, transport));
     }
+    // The built-in DNS servers of other processes and hosts have node addresses, which no selector can match.
+    if (way == "egress" && !config_.cluster_cidr.empty())
+      for (auto transport : {"tcp", "udp"})
+        add_rule(name,
+                 fmt::format("ip daddr != {} meta l4proto {} ct original ip daddr {} ct original proto-dst 53 accept",
+                             config_.cluster_cidr, transport, config_.dns_address));
     add_rule(name, fmt::format("ip {} vmap @{}", address, way));
     add_rule(name, fmt::format("jump unknown_{}", way));
   }

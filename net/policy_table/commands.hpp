@@ -18,6 +18,7 @@ struct table_config {
   std::string bridge;      ///< of the node's pods
   std::string pod_cidr;    ///< of the node's pods; empty if unknown
   std::string dns_address; ///< the node answers there, to every pod
+  std::string cluster_cidr{}; ///< DNS servers in pods are subject to policies; empty: only the node's own is exempt
 };
 
 [[nodiscard]] std::string table_name(std::string_view instance);

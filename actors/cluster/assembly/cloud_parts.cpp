@@ -17,7 +17,7 @@ std::vector<supervisor::child_spec> cloud_controllers(const cluster_config& conf
     const cloud::remote_config remote{*url, config.cloud.ca_file, config.cloud.token_file};
     provider.make = [=](auto* parent) { return cloud::spawn_remote_provider(*parent, directory, remote); };
   } else if (config.cloud.provider == policies::cloud::builtin_provider &&
-             !config.disables(component::load_balancer)) {
+             !disables_for_cluster(config, component::load_balancer)) {
     const auto pool =
         policies::load_balancer::parse_pool(config.cloud.pool).value_or(policies::load_balancer::address_pool{});
     provider.make = [=](auto* parent) { return caf::actor(parent->spawn(load_balancer::provider, directory, pool)); };

@@ -5,6 +5,11 @@
 
 namespace troupe::actors::cluster {
 
+/// Unlike `config.disables`, this ignores the flag of a node that is not part of the control plane.
+[[nodiscard]] inline bool disables_for_cluster(const cluster_config& config, component c) {
+  return config.control_plane ? config.disables(c) : config.disabled_in_cluster.has(c);
+}
+
 /// The cloud controller and its provider, to run where the other controllers do; none without a provider.
 [[nodiscard]] std::vector<supervisor::child_spec> cloud_controllers(const cluster_config& config,
                                                                     const environment_ptr& env,

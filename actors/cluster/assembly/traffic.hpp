@@ -11,7 +11,8 @@ namespace troupe::actors::cluster {
 /// Returns the TCP ports on which this process listens. 0 stands for none.
 [[nodiscard]] std::vector<std::uint16_t> own_tcp_ports(const cluster_config& c);
 
-/// Returns the children for those of the proxy, DNS, ingress and load balancer that this host runs.
+/// Returns the children for those of the proxy, DNS, ingress and load balancer that this host runs, and children
+/// that clean up after the others.
 [[nodiscard]] std::vector<supervisor::child_spec> traffic_children(const cluster_config& c, const environment_ptr& env,
                                                                    const directory::directory_actor& directory);
 

@@ -1,0 +1,15 @@
+#pragma once
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/supervisor/supervisor.hpp"
+#include <functional>
+
+namespace troupe::actors::cluster {
+
+/// Removes what a component has left on the machine. It may block. Returns an error for each thing that remains.
+using cleanup_function = std::function<std::vector<std::string>()>;
+
+/// Returns a child that calls the function and exits. After an error, its supervisor starts it again.
+[[nodiscard]] supervisor::child_spec cleanup_child(const std::string& component, const environment_ptr& env,
+                                                   const cleanup_function& remove);
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,69 @@
+#include "actors/cluster/assembly/pod_routes.hpp"
+#include "actors/cluster/assembly/cleanup.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/proxy/network/machine.hpp"
+#include "actors/proxy/network/routes.hpp"
+#include "policies/proxy/hosts/host_table.hpp"
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+/// Runs either the routes actor or its cleanup, never both at once.
+struct pod_routes_state {
+  static inline const char* name = "pod_routes";
+  using self_pointer = stateful<pod_routes_state>*;
+  explicit pod_routes_state(self_pointer s) : self(s) {}
+
+  void advance() {
+    if (child && written && !wanted) self->send_exit(child, caf::exit_reason::user_shutdown);
+    if (child || written == wanted) return;
+    written = wanted;
+    child = wanted ? start_routes(self) : start_cleanup(self);
+    self->link_to(child);
+  }
+
+  void exited(const caf::exit_msg& message) {
+    if (!child || message.source != child.address() || (written && wanted)) return self->quit(message.reason);
+    child = nullptr;
+    advance();
+  }
+
+  self_pointer self;
+  std::function<caf::actor(caf::event_based_actor*)> start_routes, start_cleanup;
+  caf::actor child;
+  bool wanted = false;
+  bool written = false; ///< The kernel may have routes of this host.
+};
+
+caf::behavior pod_routes_actor(pod_routes_state::self_pointer self, const cluster_config& c, const environment_ptr& env,
+                               const directory::directory_actor& directory) {
+  auto& s = self->state;
+  const network::routes_config routes{.instance = c.instance,
+                                      .cluster_id = c.cluster_id,
+                                      .node_name = c.node_name,
+                                      .node_ip = c.node_ip,
+                                      .pod_cidr = c.pod_cidr,
+                                      .cluster_cidr = c.cluster_cidr,
+                                      .service_cidr = c.service_cidr};
+  s.start_routes = [=](auto* parent) { return network::spawn_routes(*parent, env, directory, routes); };
+  s.start_cleanup = cleanup_child("routes", env, [instance = c.instance] { return network::purge(instance); }).make;
+  self->set_exit_handler([&s](const caf::exit_msg& message) { s.exited(message); });
+  dependencies(self, directory).subscribe("membership");
+  tell_state(self, [&s] { return api::json::object{{"writesRoutes", s.wanted}}; });
+  return {[&s, id = c.node_id](nodes_atom, const shared<node_list>& members) {
+    s.wanted = policies::traffic::writes_pod_routes(*members, id);
+    s.advance();
+  }};
+}
+
+} // namespace
+
+supervisor::child_spec pod_routes_child(const cluster_config& config, const environment_ptr& env,
+                                        const directory::directory_actor& directory) {
+  return supervisor::child_of("pod_routes", pod_routes_actor, config, env, directory);
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,51 @@
+#include "actors/cluster/assembly/traffic_controllers.hpp"
+#include "actors/cluster/assembly/cloud_parts.hpp"
+#include "actors/cluster/assembly/controllers.hpp"
+#include "actors/proxy/hosts/serving_hosts.hpp"
+#include "actors/proxy/ingress/status.hpp"
+#include "actors/proxy/interface/gateways.hpp"
+#include "policies/cloud_controller/load_balancer/withdrawal.hpp"
+#include "policies/cloud_controller/protocol.hpp"
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+controller::binding load_balancer_withdrawal() {
+  using policies::traffic::services_type;
+  controller::binding out;
+  out.name = "load-balancer-withdrawal";
+  out.types = {services_type};
+  out.keys = [](const api::group_resource&, const informer::change& c, const controller::tables&,
+                const controller::enqueue& add) {
+    if (c.after) add(c.after->key());
+  };
+  out.plan = [](const controller::tables& view, const api::object_key& key, api::time_point) {
+    const auto service = view.of(services_type).find(key);
+    return service ? policies::load_balancer::plan_withdrawal(*service) : policies::controllers::plan{};
+  };
+  return out;
+}
+
+} // namespace
+
+std::vector<supervisor::child_spec> traffic_controllers(const cluster_config& config, const environment_ptr& env,
+                                                        const directory::directory_actor& directory) {
+  std::vector<supervisor::child_spec> out;
+  const auto add = [&](const std::function<traffic::host_binding()>& make) {
+    out.push_back({.name = "controller/" + make().what.name,
+                   .make = [=, id = config.node_id](caf::event_based_actor* parent) {
+                     return traffic::spawn_host_controller(*parent, env, directory, id, make());
+                   }});
+  };
+  add([address = config.dns_address] { return traffic::serving_hosts_controller(address); });
+  add(ingress::status_controller);
+  const bool gateways = !disables_for_cluster(config, component::ingress);
+  out.push_back(controller_child(env, directory, [gateways] { return ingress::gateway_controller(gateways); }));
+  if (disables_for_cluster(config, component::load_balancer) &&
+      config.cloud.provider == policies::cloud::builtin_provider)
+    out.push_back(controller_child(env, directory, load_balancer_withdrawal));
+  return out;
+}
+
+} // namespace troupe::actors::cluster
