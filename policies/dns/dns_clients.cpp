@@ -21,7 +21,8 @@ dns_clients dns_clients_of(const std::vector<std::string>& cidrs, const std::vec
   }
   for (const auto& member : members)
     if (const auto address = parse_ipv4(member.address); address && !member.removed) out.hosts.insert(*address);
-  for (const auto& node : nodes) out.hosts.merge(node_addresses(node.get()));
+  for (const auto& node : nodes)
+    out.hosts.merge(node_addresses(node.get()));
   return out;
 }
 

@@ -26,7 +26,7 @@ constexpr std::string_view scheduler_types[] = {leases,
                                                 "resourceslices.resource.k8s.io",
                                                 "deviceclasses.resource.k8s.io"};
 constexpr std::string_view cloud_types[] = {leases, "services", "nodes", endpoint_slices, "servedports.troupe.dev"};
-constexpr std::string_view dns_types[] = {"services", endpoint_slices, "namespaces"};
+constexpr std::string_view dns_types[] = {"services", endpoint_slices, "namespaces", "nodes"};
 // A kubelet also sees its own pods and the objects that they use.
 constexpr std::string_view kubelet_types[] = {
     "services", "nodes", "namespaces", endpoint_slices, "networkpolicies.networking.k8s.io", "podpeers.troupe.dev"};
@@ -88,7 +88,8 @@ tl::expected<component_set, std::string> parse_components(std::string_view list,
 
 component_set known_components(std::string_view list) {
   component_set out;
-  for (const auto name : text::split(list, ',')) out = out | components_named(name);
+  for (const auto name : text::split(list, ','))
+    out = out | components_named(name);
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/cluster/api_servers.hpp"
+#include "policies/proxy/hosts/dns_service.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include <algorithm>
@@ -35,16 +36,6 @@ json::object namespace_named(std::string_view name) {
 std::string first_address(std::string_view cidr) {
   // The first address of the range belongs to the `kubernetes` service: "10.96.0.0/16" gives 10.96.0.1.
   return policies::services::to_text(policies::network::parse_subnet(cidr).value().first_host());
-}
-
-json::object dns_service(const cluster_config& c) {
-  auto metadata = meta("kube-dns", "kube-system");
-  metadata["labels"] = {
-      {"k8s-app", "kube-dns"}, {"kubernetes.io/cluster-service", "true"}, {"kubernetes.io/name", "CoreDNS"}};
-  return {{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", std::move(metadata)},
-          {"spec", {{"type", "ClusterIP"}, {"clusterIP", c.dns_address},
-                    {"ports", {{{"name", "dns"}, {"port", 53}, {"protocol", "UDP"}},
-                               {{"name", "dns-tcp"}, {"port", 53}, {"protocol", "TCP"}}}}}}};
 }
 
 json::object priority_class(std::string_view name, std::int64_t value, std::string_view description) {
@@ -96,9 +87,9 @@ std::deque<shared<apiserver::call>> calls_of(const cluster_config& c, const trus
     "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.")));
   out.push_back(create(who, service_ranges, service_range(c)));
   if (!c.disables(component::local_storage)) out.push_back(create(who, storage_classes, local_class()));
-  out.push_back(create(who, ingress_classes, policies::ingress::own_class(true)));
+  if (!c.disables(component::ingress)) out.push_back(create(who, ingress_classes, policies::ingress::own_class(true)));
   out.push_back(create(who, services, kubernetes_service(c)));
-  out.push_back(create(who, services, dns_service(c)));
+  if (!c.disables(component::dns)) out.push_back(create(who, services, policies::traffic::dns_service(c.dns_address)));
   if (!trusted.front_proxy.empty())
     out.push_back(create(who, {"", "v1", "configmaps"}, extension_authentication(trusted)));
   // The first ones; `api_endpoints` keeps them.

@@ -2,14 +2,13 @@
 #include "actors/cluster/assembly/api_endpoints.hpp"
 #include "actors/cluster/assembly/bootstrap.hpp"
 #include "actors/cluster/assembly/cloud_parts.hpp"
+#include "actors/cluster/assembly/traffic_controllers.hpp"
 #include "actors/controller_manager/autoscaler.hpp"
 #include "actors/controller_manager/bindings.hpp"
 #include "actors/controller_manager/garbage.hpp"
 #include "actors/controller_manager/stock_nodes.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/election/election.hpp"
-#include "actors/proxy/ingress/status.hpp"
-#include "actors/proxy/interface/gateways.hpp"
 #include "actors/scheduler/scheduler.hpp"
 
 namespace troupe::actors::cluster {
@@ -62,11 +61,11 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
                     controller::resource_claims,
                     controller::service_addresses})
     add(make);
-  add(ingress::status_controller);
   add(controller::flow_configuration);
   add([env] { return controller::namespace_deletion(env); });
   add([env] { return controller::policy_status(env); });
-  add(ingress::gateway_controller);
+  for (auto& child : traffic_controllers(config, env, directory))
+    out.push_back(std::move(child));
   add([nodes = node_control(config.node_loss)] { return controller::node_lifecycle(nodes); });
   add([nodes = node_control(config.node_loss)] { return controller::taint_eviction(nodes.lifecycle); });
   add([pem = parts.authority_pem] { return controller::root_certificate(pem); });

@@ -263,6 +263,7 @@ child_spec routes_of(const cluster_config& c, const node_parts& p) {
 
 child_spec network_policies_of(const cluster_config& c, const node_parts& p) {
   net::policy_table::table_config table{c.instance, net::cni::bridge_name(c.instance), c.pod_cidr, c.dns_address};
+  table.cluster_cidr = c.cluster_cidr;
   if (c.disables(component::network)) {
     table.bridge = "cni0";  // The default of Flannel and of the bridge plugin
     table.pod_cidr.clear(); // A plugin with its own IPAM may use these addresses on other nodes.

@@ -33,10 +33,10 @@ std::vector<supervisor::child_spec> traffic_controllers(const cluster_config& co
                                                         const directory::directory_actor& directory) {
   std::vector<supervisor::child_spec> out;
   const auto add = [&](const std::function<traffic::host_binding()>& make) {
-    out.push_back({.name = "controller/" + make().what.name,
-                   .make = [=, id = config.node_id](caf::event_based_actor* parent) {
-                     return traffic::spawn_host_controller(*parent, env, directory, id, make());
-                   }});
+    out.push_back(
+        {.name = "controller/" + make().what.name, .make = [=, id = config.node_id](caf::event_based_actor* parent) {
+           return traffic::spawn_host_controller(*parent, env, directory, id, make());
+         }});
   };
   add([address = config.dns_address] { return traffic::serving_hosts_controller(address); });
   add(ingress::status_controller);

@@ -56,7 +56,8 @@ void annotator_state::write() {
                     : apiserver::merge_patch(host.user(), {"coordination.k8s.io", "v1", "leases"},
                                              {std::string(policies::services::host_lease_namespace), host.name}, patch);
   self->request(server, delay_max, call_atom::value, call)
-      .then([this, value](const shared<apiserver::reply>& r) { written(value, r->ok() || (value.empty() && r->code == 404)); },
+      .then([this, value](
+                const shared<apiserver::reply>& r) { written(value, r->ok() || (value.empty() && r->code == 404)); },
             [this, value](caf::error&) { written(value, false); });
 }
 

@@ -68,8 +68,10 @@ struct planner {
 };
 
 void add_all_keys(const controller::tables& view, const controller::enqueue& add) {
-  for (const auto& key : {policy::dns_service_key, leases_key, class_key}) add(key);
-  for (const auto& node : view.of(policy::nodes_type)) add(node->key());
+  for (const auto& key : {policy::dns_service_key, leases_key, class_key})
+    add(key);
+  for (const auto& node : view.of(policy::nodes_type))
+    add(node->key());
 }
 
 void add_keys(const api::group_resource& type, const informer::change& c, const controller::tables& view,

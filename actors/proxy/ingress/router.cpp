@@ -58,12 +58,12 @@ struct router_state {
   std::optional<net::haproxy::outcome> outcome;                      ///< of the last job
   std::set<std::string> told;                                        ///< problems that have their event
   caf::actor_clock::time_point told_since;
-  bool known = false;      ///< the proxy has `given`
-  bool has_ports = false;  ///< if it runs, it listens on the ports of ingresses
-  bool dirty = false;      ///< `wanted` may be out of date
-  bool asking = false;     ///< the driver has a request: the next one waits
-  bool armed = false;      ///< a timer for `write` runs
-  bool watching = false;   ///< one for `check` does
+  bool known = false;     ///< the proxy has `given`
+  bool has_ports = false; ///< if it runs, it listens on the ports of ingresses
+  bool dirty = false;     ///< `wanted` may be out of date
+  bool asking = false;    ///< the driver has a request: the next one waits
+  bool armed = false;     ///< a timer for `write` runs
+  bool watching = false;  ///< one for `check` does
   caf::timespan retry_after{0};
 };
 
@@ -206,9 +206,9 @@ void router_state::report() {
       auto what = policies::node::reference_to(*about);
       what.resource_version.clear(); // That of the node's copy is not the ingress's.
       if (about->kind() == "Gateway") what.name.erase(0, policies::gateway::copy_prefix.size());
-      actors::notify(recorder, event_atom::value,
-                     share(events::report{host().user(),
-                                          {std::move(what), true, reason, message, "ingress", config.node_name}}));
+      actors::notify(
+          recorder, event_atom::value,
+          share(events::report{host().user(), {std::move(what), true, reason, message, "ingress", config.node_name}}));
     }
     present.insert(std::move(mark));
   }

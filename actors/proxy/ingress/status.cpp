@@ -42,9 +42,9 @@ traffic::host_binding status_controller() {
     const auto& hosts = *known;
     auto object = view.of(ingresses_type).find(key);
     if (!object || !hosts) return plan;
-    auto next =
-        policies::ingress::next_addresses(*object, view.of(classes_type), view.of(nodes_type),
-                                          policies::traffic::nodeless_ingress_entries(*hosts, traffic::reports_in(view)));
+    auto next = policies::ingress::next_addresses(
+        *object, view.of(classes_type), view.of(nodes_type),
+        policies::traffic::nodeless_ingress_entries(*hosts, traffic::reports_in(view)));
     if (!next) return plan;
     auto body = policies::controllers::editable(*object);
     const auto balancer = networkingv1::ingress_editor(body).status().set_load_balancer({}).load_balancer();

@@ -1,5 +1,6 @@
 #include "policies/apiserver/authorization/authorizer.hpp"
 #include "policies/apiserver/authorization/default_roles.hpp"
+#include "policies/apiserver/authorization/host_rules.hpp"
 #include <algorithm>
 #include <array>
 
@@ -22,6 +23,7 @@ std::string joined(std::string first, const std::string& second) {
 
 verdict authorize(const attributes& request, const authorization_view& view, reasons wanted) {
   if (request.who.in_group("system:masters")) return {decision::allow, ""};
+  if (is_allowed_for_host(request)) return {decision::allow, ""};
   auto node = authorize_node(request, view.references);
   if (node.outcome != decision::no_opinion) return node;
   for (auto* roles : roles_of(view))

@@ -23,7 +23,8 @@ bool may_publish(const host_table& hosts) {
   bool upgraded = true, needed = false;
   for (const auto& [address, each] : hosts.by_address) {
     upgraded = upgraded && each.upgraded;
-    needed = needed || (each.running.has(component::kubelet) && !each.running.has_all({component::dns, component::proxy}));
+    needed =
+        needed || (each.running.has(component::kubelet) && !each.running.has_all({component::dns, component::proxy}));
   }
   return upgraded || needed;
 }
@@ -92,7 +93,8 @@ std::vector<json::object> dns_slices(const host_table& hosts, const host_reports
   }
   std::vector<json::object> out;
   out.reserve(by_port.size());
-  for (auto& [port, slice] : by_port) out.push_back(std::move(slice));
+  for (auto& [port, slice] : by_port)
+    out.push_back(std::move(slice));
   return out;
 }
 
@@ -112,7 +114,8 @@ controllers::plan plan_dns_service(const api::object_ptr& service, const api::ob
                !same_member(body, slice, "endpoints") || !same_member(body, slice, "ports"))
         writes.push_back(controllers::update(slices_type, std::move(slice)));
     }
-  for (const auto& [name, slice] : present) deletions.push_back(controllers::remove(slices_type, *slice));
+  for (const auto& [name, slice] : present)
+    deletions.push_back(controllers::remove(slices_type, *slice));
   if (service && disabled && !service->deleting() && is_builtin(*service)) {
     deletions.push_back(controllers::remove(services_type, *service));
     deletions.back().resource_version = std::to_string(service->revision());

@@ -17,9 +17,10 @@ api::object_ptr service_named(const std::string& name) {
 struct dns_test : actor_fixture {
   std::vector<std::shared_ptr<const policies::services::dns_index>> published;
   int failures = 0;
+  dns_config config;
   caf::actor d;
   void start() {
-    d = own(sys.spawn(dns, dir, dns_config{}, [this]() -> tl::expected<running_server, std::string> {
+    d = own(sys.spawn(dns, dir, config, [this]() -> tl::expected<running_server, std::string> {
       if (failures > 0) {
         --failures;
         return tl::unexpected(std::string("address in use"));
@@ -87,9 +88,35 @@ TEST_F(dns_test, reports_a_failure_then_its_port_and_its_recovery) {
     actors::notify(dir, offer_atom::value, std::string(role), peer);
   failures = 2;
   start();
+  for (auto& t : {services, slices, namespaces})
+    update(t, true, {});
   pass(11s);
   EXPECT_EQ(*received,
             (std::vector<std::string>{"ClusterDNSUnavailable=ListenFailed", "40053", "ClusterDNSUnavailable="}));
+}
+
+TEST_F(dns_test, gets_queries_only_when_it_has_records_and_drains_when_it_is_removed) {
+  auto received = std::make_shared<std::vector<std::string>>();
+  actors::notify(dir, offer_atom::value, std::string("service_proxy"),
+                 caf::actor_cast<caf::strong_actor_ptr>(own(sys.spawn(dns_peer, received))));
+  config.placement.assigned = false;
+  config.placement_of = [](const node_list& members) { return dns_placement{!members.empty()}; };
+  config.release_address = [=](std::uint16_t) { received->push_back("closed"); };
+  start();
+  for (int round = 0; round < 2; ++round) {
+    received->clear();
+    actors::notify(d, nodes_atom::value, share(node_list(1)));
+    pass(100ms);
+    EXPECT_TRUE(received->empty());
+    for (auto& t : {services, slices, namespaces})
+      update(t, true, {});
+    pass(100ms);
+    actors::notify(d, nodes_atom::value, share(node_list()));
+    pass(11s);
+    EXPECT_EQ(*received, (std::vector<std::string>{"40053", "0"}));
+    pass(2s);
+    EXPECT_EQ(received->back(), "closed");
+  }
 }
 
 } // namespace

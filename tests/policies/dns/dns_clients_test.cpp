@@ -1,0 +1,23 @@
+#include "policies/dns/dns_clients.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::services {
+namespace {
+
+TEST(dns_clients, are_pods_members_and_nodes_but_not_the_rest_of_the_lan) {
+  api::object_table nodes;
+  nodes.put(api::object::parse(
+      R"({"metadata": {"name": "stock"}, "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.7"}]}})"));
+  std::vector<cluster::node_record> members(2);
+  members[0].address = "192.0.2.1";
+  members[1].address = "192.0.2.2";
+  members[1].removed = true;
+  const auto clients = dns_clients_of({"10.244.0.0/16"}, members, nodes);
+  for (const auto* address : {"10.244.0.1", "10.244.255.254", "192.0.2.1", "192.0.2.7"})
+    EXPECT_TRUE(clients.admits(parse_ipv4(address).value_or(0))) << address;
+  for (const auto* address : {"10.245.0.1", "192.0.2.2", "192.0.2.3"})
+    EXPECT_FALSE(clients.admits(parse_ipv4(address).value_or(0))) << address;
+}
+
+} // namespace
+} // namespace troupe::policies::services
