@@ -15,9 +15,9 @@ namespace troupe::net::policy_table {
 
 struct table_config {
   std::string instance;
-  std::string bridge;      ///< of the node's pods
-  std::string pod_cidr;    ///< of the node's pods; empty if unknown
-  std::string dns_address; ///< the node answers there, to every pod
+  std::string bridge;         ///< of the node's pods
+  std::string pod_cidr;       ///< of the node's pods; empty if unknown
+  std::string dns_address;    ///< the node answers there, to every pod
   std::string cluster_cidr{}; ///< DNS servers in pods are subject to policies; empty: only the node's own is exempt
 };
 

@@ -14,7 +14,8 @@ struct dns_service_test : sample_cluster {
   }
   void publish() {
     slices.clear();
-    for (auto& slice : dns_slices(hosts(), reports())) slices.put(api::object::make(std::move(slice)));
+    for (auto& slice : dns_slices(hosts(), reports()))
+      slices.put(api::object::make(std::move(slice)));
   }
   /// Returns where the proxy of a machine sends queries.
   std::string targets(int machine = 99, bool local_dns = false) {
