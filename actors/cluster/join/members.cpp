@@ -35,6 +35,15 @@ void note_key(store::mvcc::txn_request& txn, const registry& all, std::uint64_t 
     replace(txn, joined_key(key), there == all.joined.end() ? 0 : there->second.revision, std::to_string(node));
 }
 
+bool can_read_shard_map(const policies::cluster::node_record& node, const registry& all) {
+  return !all.has_placed_shards || !node.control_plane || node.placed;
+}
+
+api::status too_old_for_placed_shards() {
+  return api::bad_request("troupe on this host is too old for a control-plane node of this cluster, whose shards are "
+                          "placed on chosen hosts: install the version that the cluster runs");
+}
+
 } // namespace
 
 void registrar_state::authority(const job_ptr& j) {
@@ -88,6 +97,7 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
                              {all.records(), all.last_id.value, config.settings.cluster_cidr, config.program, now()},
                              known ? &known->value : nullptr);
   if (!node) return j->done(refusal(node.error()));
+  if (!can_read_shard_map(*node, all)) return j->done(refusal(too_old_for_placed_shards()));
   if (all.encrypted && node->control_plane && !r.encryption)
     return j->done(refusal(api::bad_request(
       "troupe on this host is too old for a control-plane node of this cluster, whose Secrets are encrypted: install "
@@ -137,6 +147,7 @@ void registrar_state::judge_renewal(const job_ptr& j, const joining::renew_reque
   const auto updated = joining::renewed_record(found->value, r);
   if (!updated) return j->done(refusal(updated.error()));
   const auto& node = *updated;
+  if (!can_read_shard_map(node, all)) return j->done(refusal(too_old_for_placed_shards()));
   joining::renew_reply reply{node, {}, config.authority.certificate_pem, all.records()};
   if (r.wants_keys && node.has(joining::component::apiserver)) {
     reply.authority_key = config.authority.key.private_pem();

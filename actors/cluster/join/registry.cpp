@@ -81,6 +81,7 @@ registry read_registry(const mvcc::range_response& found) {
     } else if (key == cluster::shard_map_key) {
       auto map = cluster::decode_shard_map(value);
       out.encrypted = map && map->encrypted;
+      out.has_placed_shards = map && std::ranges::any_of(map->shards, [](auto& s) { return !s.hosts.empty(); });
     } else if (key == cluster::wanted_voters_key) {
       out.wanted_voters = {cluster::parse_wanted_voters(value).value_or(out.wanted_voters.value), kv->mod_revision};
     }

@@ -24,6 +24,7 @@ struct registry {
   entry<std::uint64_t> last_id;                                      ///< the highest one given
   entry<std::uint32_t> wanted_voters{3, 0};                          ///< of the store
   bool encrypted = false; ///< the store has values that programs without encryption can't read
+  bool has_placed_shards = false; ///< Releases without placement cannot read the shard map.
 
   [[nodiscard]] std::vector<policies::cluster::node_record> records() const;
   [[nodiscard]] const entry<policies::cluster::node_record>* node(std::uint64_t id) const;

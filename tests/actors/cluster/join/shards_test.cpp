@@ -47,6 +47,20 @@ TEST_F(join_shards, are_shown_added_and_given_types) {
   EXPECT_EQ(api::array_at(large, {"moves"})->size(), 3U);
 }
 
+TEST_F(join_shards, on_chosen_hosts_keep_older_control_plane_nodes_out) {
+  begin();
+  node_record first{.id = 1, .name = "host1", .address = "10.0.0.1", .api_port = 6443, .pod_cidr = "10.244.0.0/24"};
+  first.place(policies::cluster::placeable_components);
+  put_record(first);
+  const auto added = told(as_master("POST", "store/shards", R"({"hosts":["host1"]})"));
+  EXPECT_EQ(json::serialize(added.at("shards").at(1).at("hosts")), R"(["host1"])");
+  auto older = request(token(), "host2", key);
+  older.control_plane = true;
+  EXPECT_NE(message(as_nobody("POST", "join", joining::encode(older))).find("placed on chosen"), std::string::npos);
+  told(as_master("POST", "store/shards/hosts", R"({"shard":1,"hosts":[]})"));
+  EXPECT_EQ(joined(older).node.name, "host2");
+}
+
 TEST_F(join_shards, refuse_what_cannot_be) {
   begin();
   struct row {
