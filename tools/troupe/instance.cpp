@@ -200,6 +200,7 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   c.unsafe_sysctls = wanted.unsafe_sysctls;
   c.ingress_http_port = wanted.ingress_http_port;
   c.ingress_https_port = wanted.ingress_https_port;
+  c.offline_autonomy = wanted.offline_autonomy;
   c.limited_swap = wanted.limited_swap;
   c.pod_manifest_path = wanted.pod_manifest_path;
   c.cni_conf_dir = wanted.cni_conf_dir;

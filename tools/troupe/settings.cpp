@@ -208,6 +208,9 @@ void declare_pod_flags(CLI::App& app, cluster_config& c) {
         const auto is_absolute = [](std::string_view path) { return path.starts_with('/'); };
         return std::string(std::ranges::all_of(text::split(list, ':'), is_absolute) ? "" : "use absolute paths");
       });
+  group.add_switch("--offline-autonomy", c.offline_autonomy,
+                   "Start all of a worker's pods after a reboot without the control plane, even those that may have "
+                   "been rescheduled");
   group
       .add("--allowed-unsafe-sysctls", "LIST", c.unsafe_sysctls,
            "Unsafe sysctls that pods may set, such as kernel.msg*,net.core.somaxconn")
