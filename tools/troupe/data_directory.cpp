@@ -1,4 +1,5 @@
 #include "tools/troupe/data_directory.hpp"
+#include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "net/certificates/files.hpp"
 #include "net/owned/directory.hpp"
@@ -41,7 +42,8 @@ tl::expected<void, std::string> delete_data_entries(const fs::path& directory,
 bool is_membership_state(const std::string& name) {
   constexpr std::string_view names[] = {"store", "pki",  "roster.json", "removed.json",   "restoring",
                                         "pods",  "logs", "kubeconfig",  "kubeconfig.path"};
-  return (name.starts_with("store-") && is_troupe_entry(name)) || std::ranges::find(names, name) != std::end(names);
+  const bool has_suffixes = name.starts_with("store-") || name.starts_with(actors::kubelet::offline_state_file);
+  return (has_suffixes && is_troupe_entry(name)) || std::ranges::find(names, name) != std::end(names);
 }
 
 constexpr mode_t others = S_IRWXO, group_writes = S_IWGRP;
@@ -72,7 +74,7 @@ bool is_troupe_entry(const std::string& name) {
     return name.starts_with(prefix) && name.find_first_of("0123456789") == prefix.size();
   };
   return std::ranges::find(directories, name) != std::end(directories) || std::ranges::any_of(files, is_version_of) ||
-         is_numbered("store-") || is_numbered("replaced-");
+         is_version_of(actors::kubelet::offline_state_file) || is_numbered("store-") || is_numbered("replaced-");
 }
 
 bool is_data_dir(const std::string& data_dir) {

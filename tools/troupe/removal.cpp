@@ -1,4 +1,5 @@
 #include "tools/troupe/removal.hpp"
+#include "actors/kubelet/offline/state_disk.hpp"
 #include "net/certificates/files.hpp"
 #include "policies/api/json.hpp"
 #include "policies/api/time.hpp"
@@ -62,6 +63,7 @@ int leave_cluster(const actors::cluster::cluster_config& config) {
   note_removal(config.data_dir);
   spdlog::error("troupe: removed node={} name={} why=\"this node was removed from the cluster\"", config.node_id,
                 config.node_name);
+  actors::kubelet::state_file_in(config.data_dir)->remove();
   for (auto& what : clear_machine(config, false))
     spdlog::warn("troupe: could not remove {}", what);
   complain(removed_text(config.data_dir));

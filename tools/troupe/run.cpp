@@ -191,6 +191,17 @@ private:
   bool api_was_ready_ = false;
 };
 
+/// Neither the user nor the boot waits for a control plane that may stay unreachable for days.
+void report_offline(const cluster_config& c, starter& to, service_manager& manager) {
+  const auto headline =
+      fmt::format("the control plane is unreachable, so node {} is running from its saved state", c.node_name);
+  complain(headline);
+  manager.ready(headline);
+  to.later(fmt::format("{}\nIt keeps trying to connect. Its log is {}/troupe.log\n"
+                       "Stop it with: troupe down --data-dir {}",
+                       headline, c.data_dir, shell_word(c.data_dir)));
+}
+
 /// Returns the node's warnings once it is ready, or else the exit status. Resets `s.ready_fd` when the foreground
 /// process stops waiting.
 tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cluster, const std::atomic<bool>& ready,
@@ -198,11 +209,13 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
                                                              start_settings& s, service_manager& manager) {
   patience reporter;
   starter to(s.ready_fd);
+  bool offline = false;
   for (start_progress progress;;) {
     const timespec limit{0, std::chrono::nanoseconds(progress.poll_interval).count()};
     int got = sigtimedwait(&signals, nullptr, &limit);
     // A node may serve the API for a long time without being Ready. Stopping it is then not a failure.
-    if (ready && is_stop_signal(got)) return tl::make_unexpected(stop_on_signal(cluster));
+    const bool serving = ready || cluster.started_offline();
+    if (serving && is_stop_signal(got)) return tl::make_unexpected(stop_on_signal(cluster));
     if (got == SIGINT || got == SIGTERM)
       return tl::make_unexpected(fail(s, "stopped by a signal before the node was ready"));
     if (cluster.failed()) return tl::make_unexpected(fail(s, "a component failed during startup; see the log"));
@@ -211,12 +224,13 @@ tl::expected<std::vector<std::string>, int> wait_until_ready(cluster_process& cl
       return tl::make_unexpected(leave(cluster));
     }
     if (progress.update(cluster, ready)) return std::move(progress.node.warnings);
+    if (serving && !ready && !std::exchange(offline, true)) report_offline(cluster.config(), to, manager);
     reporter.look(progress.waited, progress.missing, to, cluster.config().data_dir);
     // The boot must continue, because the node may be waiting for a service that starts after this one.
-    if (!progress.missing.empty() && patience::is_over(progress.waited))
+    if (!offline && !progress.missing.empty() && patience::is_over(progress.waited))
       manager.ready("waiting for " + progress.missing);
     if (!to.listens()) s.ready_fd = -1;
-    if (const auto status = triggers.restart_if_due(cluster, ready && !to.listens(), s.ready_fd))
+    if (const auto status = triggers.restart_if_due(cluster, serving && !to.listens(), s.ready_fd))
       return tl::make_unexpected(*status);
   }
 }
