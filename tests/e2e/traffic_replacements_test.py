@@ -71,7 +71,11 @@ def coredns(binary: str) -> list[Document]:
     ports = [{"name": "dns", "port": 53, "protocol": "UDP"}, {"name": "dns-tcp", "port": 53}]
     return [
         named("ServiceAccount"),
-        named("ClusterRole", f"{rbac}/v1", rules=[{"apiGroups": ["", "discovery.k8s.io"], "resources": resources, "verbs": ["list", "watch"]}]),
+        named(
+            "ClusterRole",
+            f"{rbac}/v1",
+            rules=[{"apiGroups": ["", "discovery.k8s.io"], "resources": resources, "verbs": ["list", "watch"]}],
+        ),
         named(
             "ClusterRoleBinding",
             f"{rbac}/v1",
