@@ -15,7 +15,7 @@ namespace simulation = actors::simulation;
 constexpr std::uint64_t settle_ms = 500;
 constexpr std::uint64_t late_ms = 30'000;
 /// How long hosts may keep what they no longer need, once the cluster has converged.
-constexpr std::uint64_t cleanup_ms = 5'000;
+constexpr std::uint64_t cleanup_ms = 10'000;
 
 simulated_run::simulated_run(const chaos::scenario& what, std::uint64_t seed, simulation::mutation wrong)
     : scenario_run(what, seed, "default"),

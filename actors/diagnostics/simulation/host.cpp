@@ -118,8 +118,10 @@ host::host(network& wires, host_config config) : config_(std::move(config)), net
 }
 
 void host::spawn_links() {
-  auto links = system_->spawn(link::links, env_, directory_, std::shared_ptr<link::transport>(transport_),
-                              cluster::links_of(config_.cluster, directory_));
+  auto settings = cluster::links_of(config_.cluster, directory_);
+  settings.linked = [this](bool is) { linked_ = is; };
+  auto links =
+      system_->spawn(link::links, env_, directory_, std::shared_ptr<link::transport>(transport_), std::move(settings));
   actors::notify(links, nodes_atom::value, share(node_list(*config_.roster)));
 }
 
@@ -138,16 +140,18 @@ void host::spawn_cluster() {
   parts.authority_pem = "simulated";
   parts.traffic = [this](const cluster::cluster_config& c) { return node_network(env_, directory_, c, services_); };
   parts.ready = [this] { ready_ = true; };
-  parts.restart = [this](const node_list& nodes) { restart(nodes); };
+  parts.restart = [this](const node_list& nodes) {
+    remember(*config_.roster, nodes);
+    must_restart_ = true;
+  };
   supervisor::supervisor_config top{"cluster", cluster::assemble(config_.cluster, std::move(parts))};
   root_ = system_->spawn(supervisor::supervisor, std::move(top));
   root_->attach_functor([this] { ended_ = true; });
   keep_roster(*system_, directory_, id(), config_.roster, [this](const auto& report) { applied_ = report; });
 }
 
-void host::restart(const node_list& nodes) {
-  remember(*config_.roster, nodes);
-  if (std::exchange(restarts_, true) || !root_) return;
+void host::stop_for_restart() {
+  restarts_ = true;
   const auto stop = [this] {
     if (root_) actors::notify(root_, stop_atom::value);
   };

@@ -49,7 +49,6 @@ public:
   [[nodiscard]] std::uint64_t id() const noexcept { return config_.cluster.node_id; }
   [[nodiscard]] const std::string& name() const noexcept { return config_.cluster.node_name; }
   [[nodiscard]] bool control_plane() const noexcept { return config_.cluster.control_plane; }
-  [[nodiscard]] const cluster::cluster_config& started_with() const noexcept { return config_.cluster; }
   /// Returns the last report of the host's placement actor. Its generation is 0 before the first.
   [[nodiscard]] const policies::cluster::placement& applied() const noexcept { return applied_; }
   /// Returns the names of the actors that are alive.
@@ -63,6 +62,12 @@ public:
   [[nodiscard]] bool ended() const noexcept { return ended_; }
   /// Whether the process is stopping, or has stopped, in order to start with another placement.
   [[nodiscard]] bool restarts() const noexcept { return restarts_; }
+  /// Whether the placement actor has asked for a restart.
+  [[nodiscard]] bool must_restart() const noexcept { return must_restart_; }
+  /// Whether it has a link to another control-plane node.
+  [[nodiscard]] bool linked() const noexcept { return linked_; }
+  /// Begins to stop gracefully.
+  void stop_for_restart();
 
   /// Some actor has something to do, and is not held back by being slow.
   [[nodiscard]] bool busy();
@@ -95,7 +100,6 @@ private:
   };
   void spawn_links();
   void spawn_cluster();
-  void restart(const node_list& nodes);
   void kill_all();
 
   host_config config_;
@@ -121,7 +125,7 @@ private:
   [[nodiscard]] bool held_back(caf::resumable* job) { return free_at(job) > now_; }
   std::map<std::string, slowness, std::less<>> slow_; ///< by name
   network::moment now_{0};
-  bool ready_ = false, ended_ = false, restarts_ = false;
+  bool ready_ = false, ended_ = false, must_restart_ = false, restarts_ = false, linked_ = false;
   policies::cluster::placement applied_{.components = {}, .generation = 0};
 };
 

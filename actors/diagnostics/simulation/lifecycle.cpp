@@ -1,5 +1,6 @@
 #include "actors/diagnostics/simulation/lifecycle.hpp"
 #include "actors/cluster/interface/placement.hpp"
+#include "actors/cluster/link/messages.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/interface/interface.hpp"
@@ -31,7 +32,7 @@ caf::behavior roster_keeper(stateful<roster_keeper_state>* self, const directory
     if (!std::exchange(self->state.polling, true)) self->delayed_send(self, poll_interval, tick_atom::value);
   };
   const dependencies needs(self, directory);
-  needs.subscribe("membership");
+  needs.subscribe(link::roster_role);
   needs.bind(cluster::placement_role(node), self->state.placement, poll);
   return {[=](nodes_atom, const shared<node_list>& nodes) {
             remember(*roster, *nodes);

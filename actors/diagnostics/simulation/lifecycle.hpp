@@ -14,8 +14,8 @@ using roster_file = std::shared_ptr<node_list>;
 /// Updates the roster with received records. No placement is replaced by an older one.
 void remember(node_list& roster, const node_list& received);
 
-/// Spawns an actor that saves each membership in `roster`. When the node's placement changes, the actor calls `applied`
-/// with the reports of the host's placement actor until that has caught up.
+/// Spawns an actor that saves the node records in `roster`. When the node's placement changes, the actor calls
+/// `applied` with the reports of the host's placement actor until that has caught up.
 void keep_roster(caf::actor_system& system, const directory::directory_actor& directory, std::uint64_t node,
                  roster_file roster, std::function<void(const policies::cluster::placement&)> applied);
 

@@ -1,5 +1,4 @@
 #include "actors/diagnostics/simulation/world.hpp"
-#include "actors/cluster/assembly/host.hpp"
 #include "actors/framework/base/spawn.hpp"
 #include "actors/store/interface/interface.hpp"
 #include <caf/actor_cast.hpp>
@@ -14,6 +13,7 @@ namespace {
 
 constexpr auto step = moment{milliseconds(1)};
 constexpr auto admission_interval = moment{milliseconds(100)};
+constexpr auto placement_interval = moment{milliseconds(250)};
 constexpr auto restart_delay = moment{seconds(5)}; ///< what a service manager leaves between two starts
 constexpr auto exec_delay = moment{milliseconds(200)}; ///< until a process that restarts itself has checked in
 const auto begin_of_time = *api::parse_time("2026-01-01T00:00:00Z");
@@ -119,6 +119,7 @@ void world::install(const policies::cluster::node_record& record) {
   n.config.founder = record.id == 1;
   n.config.cluster_id = "simulated";
   n.config.place(record.components());
+  n.certified = record.components() & policies::cluster::trusted_components;
   n.config.node_name = record.name;
   n.config.node_ip = record.address;
   n.config.pod_cidr = record.pod_cidr;
@@ -148,7 +149,7 @@ void world::start(std::uint64_t id) {
     n.restart = now_ + restart_delay;
     return;
   }
-  n.config = cluster::with_placement(n.config, *n.roster);
+  adopt_placement(id);
   if (!n.config.runs(cluster::component::store)) {
     // If the node gets the store again, it joins with an empty member.
     n.disk = nullptr;
@@ -270,6 +271,7 @@ moment world::next_step(moment end) const {
     if (!n.process) continue;
     if (n.process->ended()) return now_ + step;
     if (!n.process->port()->paused) sooner(n.process->next());
+    if (n.process->must_restart() || !n.process->linked()) sooner((now_ / placement_interval + 1) * placement_interval);
   }
   if (!admitted_ && !admitting_ && at(1)) sooner((now_ / admission_interval + 1) * admission_interval);
   if (due_ && next > now_ + step) sooner(due_());
@@ -285,6 +287,7 @@ void world::pass(moment duration) {
       if (n.process && !n.process->port()->paused) n.process->advance(now_);
     network_.deliver(now_);
     restart_ended();
+    if (now_ % placement_interval == moment{0}) watch_placements();
     admit();
     if (each_step_) each_step_();
   }

@@ -104,6 +104,7 @@ private:
   struct machine {
     cluster::cluster_config config;            ///< of its last start
     roster_file roster;
+    cluster::component_set certified;          ///< The trusted components that its certificate and keys allow
     std::unique_ptr<member_disk> disk;         ///< of a node with the store
     kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
     std::unique_ptr<host> process;             ///< null: down
@@ -115,6 +116,13 @@ private:
   };
   void install(const policies::cluster::node_record& record);
   void restart_ended();
+  // check_in.cpp: what a process does over HTTPS
+  /// Returns the node records that an API server would send to the node, or null if the node can reach none.
+  [[nodiscard]] const node_list* check_in(std::uint64_t node) const;
+  /// Gets the credentials for the placement in the node's roster. Returns false if that is not possible now.
+  [[nodiscard]] bool prepare_placement(std::uint64_t node);
+  void adopt_placement(std::uint64_t node);
+  void watch_placements();
   void settle();
   void admit();
   [[nodiscard]] moment next_step(moment end) const;

@@ -117,6 +117,9 @@ bool is_granted(component_set components, std::string_view role, bool remote) {
   const auto slash = role.find('/');
   const auto kind = role.substr(0, slash);
   if (kind == "watch_cache" || kind == "informer") return sees(components, role.substr(slash + 1));
+  constexpr component_set elected{component::scheduler, component::controller_manager, component::cloud_controller};
+  if (kind == "full_cache") return sees(components & elected, role.substr(slash + 1));
+  if (kind == "type_set") return components.has(component::controller_manager);
   if (kind == "store") return components.has(component::store);
   if (!remote) return kind != "apiserver" && kind != "references" && kind != "registrar";
   if (kind == "apiserver" || kind == "node" || components.has(component::store)) return true;

@@ -80,7 +80,8 @@ TEST(chaos_placement, invalid_scenarios_are_rejected) {
 }
 
 TEST(chaos_placement, a_host_is_granted_only_what_its_components_need) {
-  EXPECT_TRUE(is_granted({component::scheduler}, "watch_cache/pods", true));
+  EXPECT_TRUE(is_granted({component::scheduler}, "full_cache/pods", true));
+  EXPECT_FALSE(is_granted({component::scheduler, component::kubelet}, "full_cache/secrets", true));
   EXPECT_FALSE(is_granted({component::scheduler}, "watch_cache/secrets", true));
   EXPECT_FALSE(is_granted({component::scheduler}, "informer/secrets", false));
   EXPECT_FALSE(is_granted({component::scheduler}, "kubelet/worker4", true));
