@@ -26,9 +26,13 @@ mount --make-rshared /
 """
 
 
-def program(name):
+def nightly():
     if not os.environ.get("TROUPE_NIGHTLY"):
         raise Skipped("runs with TROUPE_NIGHTLY=1")
+
+
+def program(name):
+    nightly()
     path = shutil.which(name)
     if not path:
         raise Skipped(f"{name} is not on the PATH")
@@ -220,3 +224,48 @@ def test_kube_scheduler_replaces_the_scheduler(c):
         k.run("rollout", "status", "deployment/web", "--timeout=90s")
         second = holder(k, "kube-scheduler")
         expect("forbidden" not in processes[second].text(), processes[second].tail())
+
+
+def claim(name):
+    spec = {"storageClassName": "local", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name}, "spec": spec}
+
+
+def mounting(name):
+    return {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name}}]}
+
+
+def test_metrics_and_local_storage_can_be_disabled(c):
+    nightly()
+    with Hosts(1) as hosts:
+        server = hosts[0]
+        fleet = Fleet(c, hosts)
+        process = fleet.up(server, "--disable", "local-storage")
+        k = fleet.kubectl(server)
+        expect_equal(k.names("storageclasses"), [])
+
+        def restart(disabled):
+            nonlocal process
+            process.stop()
+            process = fleet.up(server, "--disable", disabled)
+
+        restart("metrics")
+        k.apply(claim("old"), pod("old", spec=mounting("old")))
+        k.ready("old")
+        expect_in("no host runs the metrics component", k.fails("top", "nodes"))
+        target = {"service": {"namespace": "default", "name": "absent"}, "insecureSkipTLSVerify": True}
+        version = {"group": "metrics.k8s.io", "version": "v1beta1", "groupPriorityMinimum": 100, "versionPriority": 100}
+        name = {"name": "v1beta1.metrics.k8s.io"}
+        k.apply({"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": name, "spec": target | version})
+        usage = ["get", "--raw", "/apis/metrics.k8s.io/v1beta1/nodes"]
+        wait_for("the APIService to take over", lambda: "no host runs" not in k.fails(*usage))
+        k.run("delete", "apiservice", name["name"])
+
+        restart("local-storage")
+        wait_for("no default class", lambda: "(default)" not in k.run("get", "storageclasses"))
+        k.apply(claim("new"), pod("new", spec=mounting("new")), pod("again", spec=mounting("old")))
+        k.ready("again")
+        wait_for("the event", lambda: "--disable local-storage" in k.run("get", "events"))
+        restart("")
+        k.ready("new")
+        wait_for("the default class", lambda: "(default)" in k.run("get", "storageclasses"))
