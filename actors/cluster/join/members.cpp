@@ -1,4 +1,6 @@
 #include "actors/cluster/join/registrar.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
 #include "net/certificates/digest.hpp"
 #include "net/certificates/signing_request.hpp"
 #include "policies/cluster/join/admission.hpp"
@@ -81,12 +83,30 @@ void registrar_state::join(const job_ptr& j) {
   start(j, [this, r = std::move(*r)](const job_ptr& same, const registry& all) { judge_join(same, r, all); });
 }
 
+/// A new member must not take the name or the pod CIDR of a stock kubelet.
+void registrar_state::list_node_objects(const job_ptr& j) {
+  const auto fail = [j](std::string_view reason) {
+    j->done(refusal(api::service_unavailable(fmt::format("cannot list the cluster's Nodes: {}; try again", reason))));
+  };
+  self->request(api, config.timeout, call_atom::value, apiserver::list(apiserver::admin(), {"", "v1", "nodes"}))
+      .then(
+          [=, this](const shared<apiserver::reply>& listed) {
+            if (!listed->ok()) return fail(listed->message());
+            auto& objects = j->node_objects.emplace();
+            for (const auto& node : listed->items)
+              objects.push_back(node.pointer());
+            load(j);
+          },
+          [=](caf::error& e) { fail(text_of(e)); });
+}
+
 void registrar_state::judge_join(const job_ptr& j, const joining::join_request& r, const registry& all) {
   auto* token = token_of(all, r);
   if (auto ok = joining::check_token(token ? &token->value : nullptr, now()); !ok) return j->done(refusal(ok.error()));
   if (!all.node(config.node_id)) return j->done(refusal(api::service_unavailable("the cluster is starting")));
   if (auto conflict = joining::network_conflict(r.expected, config.settings); !conflict.empty())
     return j->done(refusal(api::bad_request(std::move(conflict))));
+  if (api && !j->node_objects) return list_node_objects(j);
   auto holder = certificates::verify_signing_request(r.signing_request);
   if (!holder)
     return j->done(refusal(api::bad_request("invalid certificate signing request: " + holder.error().message)));
@@ -94,7 +114,8 @@ void registrar_state::judge_join(const job_ptr& j, const joining::join_request& 
   auto before = all.joined.find(key);
   auto* known = before == all.joined.end() ? nullptr : all.node(before->second.value);
   auto node = joining::admit(r, &token->value,
-                             {all.records(), all.last_id.value, config.settings.cluster_cidr, config.program, now()},
+                             {all.records(), all.last_id.value, config.settings.cluster_cidr, config.program, now(),
+                              j->node_objects.value_or(std::vector<api::object_ptr>())},
                              known ? &known->value : nullptr);
   if (!node) return j->done(refusal(node.error()));
   if (!can_read_shard_map(*node, all)) return j->done(refusal(too_old_for_placed_shards()));

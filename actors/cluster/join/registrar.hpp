@@ -49,6 +49,7 @@ struct registrar_state {
     bool stale = false;               ///< what this process knows is enough, also without a majority of the store
     std::optional<caf::actor_clock::time_point> until; ///< of a removal that waits
     bool led = false;                 ///< for it this process was to take the leadership over
+    std::optional<std::vector<api::object_ptr>> node_objects; ///< Of a join, once they have been listed
     std::function<void(const std::shared_ptr<job>&, const registry&)> decide;
   };
   using job_ptr = std::shared_ptr<job>;
@@ -65,6 +66,7 @@ struct registrar_state {
   // members.cpp
   void authority(const job_ptr& j);
   void join(const job_ptr& j);
+  void list_node_objects(const job_ptr& j);
   void judge_join(const job_ptr& j, const policies::joining::join_request& r, const registry& all);
   void renew(const job_ptr& j);
   void judge_renewal(const job_ptr& j, const policies::joining::renew_request& r, const registry& all);

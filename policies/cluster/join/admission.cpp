@@ -1,5 +1,6 @@
 #include "policies/cluster/join/admission.hpp"
 #include "policies/api/time.hpp"
+#include "policies/api/views/core_v1.hpp"
 #include "policies/cluster/join/placement_change.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include "policies/text/formats.hpp"
@@ -65,6 +66,17 @@ api::result<void> check_releases(const join_request& r, const cluster_view& c) {
   return {};
 }
 
+/// Returns the name and pod CIDR of each Node that does not come from a present or former member.
+std::vector<node_record> stock_nodes_in(const cluster_view& c) {
+  std::vector<node_record> out;
+  for (const auto& object : c.node_objects) {
+    const auto cidr = corev1::node(*object).spec().pod_cidr();
+    if (std::ranges::none_of(c.nodes, [&](const auto& n) { return n.name == object->name() && n.pod_cidr == cidr; }))
+      out.push_back({.name = std::string(object->name()), .pod_cidr = std::string(cidr)});
+  }
+  return out;
+}
+
 api::result<void> check_name(const join_request& r, const cluster_view& c) {
   if (auto error = node_name_error(r.name); !error.empty()) return refused(api::bad_request(std::move(error)));
   for (auto& n : c.nodes)
@@ -72,6 +84,10 @@ api::result<void> check_name(const join_request& r, const cluster_view& c) {
       return refused(taken(fmt::format("the name {0} is taken by a node of the cluster (id {1}, {2}): choose another "
                                        "with --node-name, or remove the old node with 'troupe node remove {0}'",
                                        r.name, n.id, n.address)));
+  if (std::ranges::count(stock_nodes_in(c), r.name, &node_record::name) > 0)
+    return refused(taken(fmt::format("the name {0} is taken by a Node that does not run Troupe: choose another with "
+                                     "--node-name, or stop its kubelet and run 'kubectl delete node {0}'",
+                                     r.name)));
   return {};
 }
 
@@ -180,7 +196,9 @@ api::result<node_record> admit(const join_request& r, const token_record* token,
   const bool serves_api = r.components().has(component::apiserver);
   if (r.link_port == 0 || (serves_api && r.api_port == 0))
     return refused(api::bad_request("the node did not report its link port"));
-  auto range = free_pod_range(c.cluster_cidr, c.nodes);
+  auto holders = stock_nodes_in(c);
+  holders.insert(holders.end(), c.nodes.begin(), c.nodes.end());
+  auto range = free_pod_range(c.cluster_cidr, holders);
   if (!range)
     return refused(api::service_unavailable(
         fmt::format("all pod CIDRs in the cluster's {} are allocated: remove unused nodes with 'troupe node remove'",

@@ -1,4 +1,5 @@
 #pragma once
+#include "policies/api/object.hpp"
 #include "policies/api/status.hpp"
 #include "policies/cluster/join/messages.hpp"
 #include "policies/cluster/join/token.hpp"
@@ -19,6 +20,7 @@ struct cluster_view {
   std::string cluster_cidr;
   std::string program;        ///< version of the control-plane node that judges
   std::int64_t now = 0;       ///< Unix seconds
+  std::vector<api::object_ptr> node_objects{}; ///< Stock kubelets have a Node, but no record.
 };
 
 /// Whether a token lets its bearer in. Null: there is no such token, or the secret was wrong; the two look the same to

@@ -42,6 +42,16 @@ TEST(admission, a_node_gets_the_next_id_and_the_next_range) {
   EXPECT_EQ(w.admit()->api_port, 6443);
 }
 
+TEST(admission, stock_nodes_keep_their_name_and_pod_cidr) {
+  world w;
+  w.cluster.node_objects = {api::object::parse(R"({"metadata":{"name":"stock"},"spec":{"podCIDR":"10.244.1.0/24"}})")};
+  EXPECT_EQ(w.admit().value().pod_cidr, "10.244.2.0/24");
+  w.request.name = "stock";
+  EXPECT_NE(w.admit().error().message.find("kubectl delete node stock"), std::string::npos);
+  w.cluster.nodes.push_back({.id = 2, .name = "stock", .pod_cidr = "10.244.1.0/24", .removed = true});
+  EXPECT_EQ(w.admit().value().pod_cidr, "10.244.1.0/24") << "a removed member has left this Node behind";
+}
+
 TEST(admission, ids_are_never_given_twice) {
   world w;
   auto gone = first();
