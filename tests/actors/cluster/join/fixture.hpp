@@ -102,6 +102,7 @@ struct join_fixture : actor_fixture {
   joining::join_reply joined(const joining::join_request& r) {
     auto a = as_nobody("POST", "join", joining::encode(r));
     EXPECT_EQ(a.code, 200) << a.body;
+    log.calls.clear(); // A join lists the Nodes.
     auto reply = joining::decode_join_reply(a.body);
     EXPECT_TRUE(reply.has_value()) << reply.error();
     return reply ? *reply : joining::join_reply{};
