@@ -147,7 +147,7 @@ std::map<std::uint32_t, mvcc::txn_request> changes(content& c, std::uint64_t own
   return out;
 }
 
-/// A running API server host may have cached writes that this replica lacks. Without the history, it must reload.
+/// A running node or client may have seen writes that this replica lacks. Without the history, it must list again.
 void discard_history(const std::string& path, std::uint64_t own) {
   constexpr mvcc::revision revisions_ahead = 1'000'000'000;
   const auto files = unwrap(open_shard_of(path, own));
@@ -173,7 +173,7 @@ tl::expected<survivor, std::string> recover_store(const std::string& store, std:
     if (!s.in_memory) vote_alone(path_of(store, s.id), own);
   auto now = read_content(store, own);
   for (auto& s : now.map.shards)
-    if (!s.in_memory && now.keeps_api_hosts) discard_history(path_of(store, s.id), own);
+    if (!s.in_memory) discard_history(path_of(store, s.id), own);
   auto wanted = changes(now, own);
   // Shard 0 is changed last, because a second attempt reads the lost nodes from it.
   for (auto s = wanted.rbegin(); s != wanted.rend(); ++s) {

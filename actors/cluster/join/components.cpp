@@ -53,8 +53,9 @@ void ask_host(registrar_state& r, const survey_ptr& s, const node_record& node) 
 
 void ask_leader(registrar_state& r, const survey_ptr& s, const policies::cluster::component_info& row) {
   ++s->pending;
+  const auto owner = policies::cluster::lease_owner(row.id, s->view.nodes);
   const auto call = apiserver::get(apiserver::admin(), {"coordination.k8s.io", "v1", "leases"},
-                                   {"kube-system", std::string(row.lease)});
+                                   {"kube-system", std::string(policies::cluster::info_of(owner).lease)});
   r.self->request(r.api, survey_timeout, call_atom::value, call)
       .then(
           [s, name = row.name](const shared<apiserver::reply>& lease) {
