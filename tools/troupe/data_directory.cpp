@@ -117,11 +117,6 @@ tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_co
   return delete_data_path(directory / "cluster.json");
 }
 
-tl::expected<void, std::string> delete_store_data(const std::string& data_dir) {
-  return delete_data_entries(
-      data_dir, [](const std::string& name) { return name.starts_with("store") && is_troupe_entry(name); });
-}
-
 tl::expected<void, std::string> delete_api_credentials(const std::string& data_dir) {
   // A worker may hold a kubeconfig that the user copied there. Only one beside the admin key is the node's own.
   std::error_code error;

@@ -28,9 +28,6 @@ inline constexpr const char* reset_marker = "reset-node-name";
 /// Deletes the node's identity, store and pod directories. Volumes, images and files of the user stay.
 [[nodiscard]] tl::expected<void, std::string> reset_data_dir(const actors::cluster::cluster_config& config);
 
-/// Deletes the node's members of all store shards.
-[[nodiscard]] tl::expected<void, std::string> delete_store_data(const std::string& data_dir);
-
 /// Deletes what only an API server host may have: the cluster's keys, and the server and admin credentials.
 [[nodiscard]] tl::expected<void, std::string> delete_api_credentials(const std::string& data_dir);
 

@@ -69,16 +69,11 @@ tl::expected<cluster_config, std::string> adopt_placement(const cluster_config& 
   if (next.components() != saved.components())
     spdlog::info("troupe: placement_applied components={}", policies::cluster::to_text(next.components()));
   if (saved.worker && !next.worker) remove_kubelet_state(saved);
-  const bool had_store = saved.components().has(component::store), has_store = next.components().has(component::store);
   // If the store returns to this node, it must join the existing members instead of creating a new cluster.
-  if (!has_store) next.founder = false;
-  // Deletions follow the save, so that a crash never leaves a placement without its files.
-  tl::expected<void, std::string> done;
-  if (has_store && !had_store) done = delete_store_data(next.data_dir);
-  if (done) done = save_instance(next);
-  const bool reassigned = next.generation > 1;
-  if (done && reassigned && !has_store) done = delete_store_data(next.data_dir);
-  if (done && reassigned && !next.components().has(component::apiserver)) done = remove_api_credentials(next);
+  if (!next.components().has(component::store)) next.founder = false;
+  // The deletion follows the save, so that a crash never leaves a placement without its keys.
+  auto done = save_instance(next);
+  if (done && next.generation > 1 && !next.components().has(component::apiserver)) done = remove_api_credentials(next);
   if (!done) return tl::make_unexpected(done.error());
   return next;
 }

@@ -19,7 +19,7 @@ namespace troupe::tools {
 [[nodiscard]] bool needs_root(const actors::cluster::cluster_config& config);
 
 /// Applies the assigned placement to a stopped node and saves it: gets the credentials that it needs, and deletes the
-/// credentials, store and pods of components that it has lost. If the new credentials are not available, the node keeps
+/// credentials and pods of components that it has lost. If the new credentials are not available, the node keeps
 /// its placement for now. The caller must hold the lock of the data directory.
 [[nodiscard]] tl::expected<actors::cluster::cluster_config, std::string>
 adopt_placement(const actors::cluster::cluster_config& saved);

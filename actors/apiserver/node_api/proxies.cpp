@@ -5,6 +5,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/framework/events/annotator.hpp"
 #include "policies/framework/grants.hpp"
 #include <caf/actor_cast.hpp>
 
@@ -33,8 +34,7 @@ api::json::object describe(const api_proxy_state& s) {
 apiserver::user identity_of(const std::string& node, policies::cluster::component_set components,
                             const apiserver::user& claimed) {
   if (policies::cluster::may_act_as(components, claimed.name)) return apiserver::component(claimed.name);
-  if (components.has(policies::cluster::component::kubelet)) return apiserver::node(node);
-  return {"troupe:host:" + node, "", {"troupe:hosts", "system:authenticated"}, {}};
+  return events::host_identity{node, components.has(policies::cluster::component::kubelet)}.user();
 }
 
 caf::error refused(const char* what) { return make_error(errc::invalid_argument, what); }

@@ -72,7 +72,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
   add([pem = parts.authority_pem] { return controller::cluster_info(pem); });
   add([cidr = config.cluster_cidr] { return controller::pod_cidrs(cidr); });
   for (auto make : {controller::persistent_volumes, controller::local_class})
-    add([make, enabled = !config.disables(component::local_storage)] { return make(enabled); });
+    add([make, enabled = !disables_for_cluster(config, component::local_storage)] { return make(enabled); });
   out.push_back({.name = "api_endpoints", .make = [directory, config](caf::event_based_actor* parent) {
                    api_endpoints_config c{.node_id = config.node_id, .service = kubernetes_service(config)};
                    return caf::actor(parent->spawn(api_endpoints, directory, std::move(c)));
