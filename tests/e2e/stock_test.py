@@ -5,7 +5,7 @@ import os
 import pathlib
 import shutil
 
-from bootstrap_token_test import create_token
+from bootstrap_test import create_token
 from containerd import CONFIG, PAUSE_IMAGE, pause_image
 from fleet import API_PORT, Fleet, holder
 from harness import IMAGE, Skipped, deployment, expect, expect_equal, expect_in, free_port, pod, service, wait_for
