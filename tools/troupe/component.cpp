@@ -92,8 +92,9 @@ void remove_components(placement_client& cluster, const component_settings& s, c
                        component_set removed) {
   const auto host = host_named(cluster.list(), from);
   const auto present = joining::components_at(host, "components") & removed;
-  const joining::placement_change change{.node = from, .remove = removed};
-  const auto generation = cluster.change(change);
+  const joining::placement_change change{.node = from, .remove = present};
+  // A request to remove an absent kubelet would delete a Node of the same name, which may belong to a stock kubelet.
+  const auto generation = present.empty() ? api::int_at(host, {"generation"}) : cluster.change(change);
   const bool reachable = api::bool_at(host, {"reachable"});
   if (s.wait && reachable) cluster.wait_for(from, generation, s.wait_timeout());
   // A kubelet beside an API server can register its Node again until it stops. The repeated request deletes that Node.
