@@ -67,7 +67,7 @@ def web_pod(name, host, **spec):
         if [ -d /data ]; then echo start >>/data/starts; cp /data/starts .; fi
         httpd -p 8080
         while :; do
-          for s in daemon movable closed; do timeout 1 wget -qO- http://$s/ >/dev/null 2>&1 && echo $s; done >next
+          for s in daemon movable closed; do timeout 1 wget -qO- http://$s.default/ >/dev/null 2>&1 && echo $s; done >next
           mv next reached; sleep 0.5
         done"""
     volumes = [{"name": "secret", "secret": {"secretName": "used"}}, {"name": "config", "configMap": {"name": "settings"}},
