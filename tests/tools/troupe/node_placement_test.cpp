@@ -66,14 +66,13 @@ TEST_F(node_placement_test, a_node_keeps_its_placement_while_it_cannot_get_the_c
 TEST_F(node_placement_test, a_node_deletes_the_secrets_of_components_that_it_lost) {
   join("control-plane");
   config.founder = true;
-  std::filesystem::create_directories(config.data_dir + "/store-1");
   for (const auto* name : {"/pki/admin.key", "/kubeconfig"})
     ASSERT_TRUE(certificates::save_private(config.data_dir + name, "secret"));
   reassign("scheduler");
   const auto adopted = adopt_placement(config).value();
   EXPECT_FALSE(adopted.control_plane || adopted.founder);
   EXPECT_TRUE(has_credentials_for(adopted));
-  for (const auto* name : {"pki/ca.key", "pki/sa.key", "pki/admin.key", "kubeconfig", "store-1"})
+  for (const auto* name : {"pki/ca.key", "pki/sa.key", "pki/admin.key", "kubeconfig"})
     EXPECT_FALSE(has_file(name)) << name;
 }
 

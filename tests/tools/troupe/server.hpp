@@ -120,7 +120,7 @@ private:
     node.place(assigned_.components);
     node.placed = older_ ? std::nullopt : std::optional(assigned_);
     joining::renew_reply reply{node, {}, ca_.certificate_pem, {first(), node}};
-    reply.nodes[0].address = "127.0.0.2";
+    if (assigned_.generation == 1) reply.nodes[0].address = "127.0.0.2"; // A reassigned node must reach it again.
     if (!r.signing_request.empty()) reply.certificate = sign(r.signing_request, node);
     if (r.wants_keys && node.has(policies::cluster::component::apiserver)) {
       reply.authority_key = ca_.key.private_pem();
