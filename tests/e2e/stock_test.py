@@ -104,12 +104,12 @@ def start_kubelet(kubelet, host, server, socket, bootstrap, serving_certificate)
     )
 
 
-def connect_pod_network(k, host, server):
+def connect_pod_network(k, host):
     cidr = wait_for("the pod CIDR", lambda: k.json("get", "node", host.name)["spec"]["podCIDR"])
     ipam = {"type": "host-local", "subnet": cidr}
     bridge = {"type": "bridge", "bridge": "cni0", "isDefaultGateway": True, "hairpinMode": True, "ipam": ipam}
     write(host, "net.d/10-bridge.conflist", {"cniVersion": "1.0.0", "name": "pods", "plugins": [bridge]})
-    host.run("ip", "route", "add", k.json("get", "node", server.name)["spec"]["podCIDR"], "via", server.address)
+    host.run("iptables", "-t", "nat", "-A", "POSTROUTING", "-s", cidr, "!", "-d", "10.244.0.0/16", "-j", "MASQUERADE")
     return cidr
 
 
@@ -140,7 +140,7 @@ def check_streams(k, server):
 
 def test_a_stock_kubelet_joins(c):
     kubelet = program("kubelet")
-    with Hosts(3) as hosts:
+    with Hosts(3, subnets=2) as hosts:  # The stock node is behind the router, so its pods use the tunnel.
         server, stock, later = hosts
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(server)
@@ -150,8 +150,8 @@ def test_a_stock_kubelet_joins(c):
         socket = start_containerd(stock, c.image())
         bootstrap = bootstrap_kubeconfig(k, stock, server, create_token(k, "stock1"))
         process = start_kubelet(kubelet, stock, server, socket, bootstrap, serving_certificate=False)
-        expect_equal(connect_pod_network(k, stock, server), "10.244.255.0/24")
-        expect_in("name", fleet.refused(later, "--join", fleet.token(), "--node-name", stock.name))
+        expect_equal(connect_pod_network(k, stock), "10.244.255.0/24")
+        expect_in("kubectl delete node", fleet.refused(later, "--join", fleet.token(), "--node-name", stock.name))
         components = ["--components", "proxy,dns", "--node-name", "stock-network"]
         fleet.start(stock, "node", "--join", fleet.token(), *components).says("ready in")
 
@@ -178,10 +178,22 @@ def test_a_stock_kubelet_joins(c):
         for caller, target in (("stock", "native"), ("native", "stock"), ("shell", "stock")):
             get = ["exec", caller, "--", "timeout", "5", "wget", "-qO-", f"http://{target}/"]
             wait_for(f"{caller} to reach {target}", lambda get=get, target=target: f"Hello from {target}" in k.run(*get))
+        later.start("busybox", "httpd", "-f", "-p", "8080", "-h", f"{later.folder}/etc")
+        get = ["exec", "stock", "--", "timeout", "5", "wget", "-qO-", f"http://{later.address}:8080/hostname"]
+        wait_for("a server outside the cluster", lambda: later.name in k.run(*get))
+        large = ["exec", "native", "--", "sh", "-c", "timeout 20 wget -qO- http://stock/large | wc -c"]
+        k.run("exec", "stock", "--", "sh", "-c", "head -c 1000000 /dev/zero >/tmp/large")
+        expect_equal(k.run(*large).strip(), "1000000")
         stock.start("busybox", "httpd", "-f", "-p", "8080", "-h", f"{stock.folder}/etc")
         wait_for("a port of the node", lambda: stock.name in k.run("get", "--raw", f"/api/v1/nodes/{stock.name}:8080/proxy/hostname"))
         wait_for("the node's metrics", lambda: "Mi" in k.run("top", "node", stock.name))
         wait_for("the pod's metrics", lambda: "Mi" in k.run("top", "pod", "stock"))
+
+        # A restricted host reaches the kubelet through an API server's relay.
+        token = fleet.token("--components", "metrics")
+        fleet.start(later, "node", "--join", token, "--components", "metrics").says("ready in")
+        fleet.of(server, "component", "move", "metrics", "--to", later.name)
+        wait_for("the metrics from another host", lambda: "Mi" in k.run("top", "pod", "stock"))
         k.run("delete", "pod", "stock", "shell", "native")
 
 
