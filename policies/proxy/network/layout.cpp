@@ -94,6 +94,8 @@ node_list nodes_of(const api::object_table& nodes, const node& self, const subne
     auto address = internal_address(*object);
     auto pods = pod_range(*object);
     if (!address || !pods || !cluster.contains(*pods)) continue;
+    // A host without a Node shares its machine with this one, such as a stock kubelet, whose pods need no route.
+    if (*address == self.address && !nodes.find({"", self.name})) continue;
     node fresh{std::string(object->name()), *address, *pods};
     std::string problem;
     auto after = by_range.upper_bound(fresh.pods.base);

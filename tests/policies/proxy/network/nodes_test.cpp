@@ -82,9 +82,10 @@ TEST(nodes, of_two_that_claim_the_same_the_first_by_name_has_it) {
        {"b"},
        {"node c: its address 192.168.1.2 is also used by node b"}},
       {"this node's address",
-       {node_object("c", "192.168.1.1", "10.244.3.0/24")},
+       {node_object("a", "192.168.1.1", "10.244.1.0/24"), node_object("c", "192.168.1.1", "10.244.3.0/24")},
        {},
        {"node c: its address 192.168.1.1 is also used by node a"}},
+      {"a Node on the machine of a host without one", {node_object("c", "192.168.1.1", "10.244.3.0/24")}, {}, {}},
       {"neighbours", {b, node_object("c", "192.168.1.3", "10.244.3.0/24")}, {"b", "c"}, {}},
   };
   for (auto& r : rows) {
