@@ -63,14 +63,16 @@ def address(k, name):
 
 
 def fetch(k, caller, target):
-    return k.call("exec", caller, "--", "timeout", "2", "wget", "-qO-", f"http://{target}/").stdout
+    done = k.call("exec", caller, "--", "timeout", "2", "wget", "-qO-", f"http://{target}/")
+    return done.stdout + done.stderr
 
 
 def reaches(k, caller, name, target=None):
-    wait_for(
-        f"{caller} to reach {name}",
-        lambda: f"Hello from {name}" in fetch(k, caller, target or f"{address(k, name)}:8080"),
-    )
+    def responds():
+        expect_in(f"Hello from {name}", fetch(k, caller, target or f"{address(k, name)}:8080"))
+        return True
+
+    wait_for(f"{caller} to reach {target or name}", responds)
 
 
 def serves(host, target):
@@ -295,7 +297,7 @@ def test_flannel_connects_three_hosts(c):
         spec = {"podSelector": {"matchLabels": {"app": "host1"}}, "ingress": only_host2}
         k.apply({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "p"}, "spec": spec})
         target = f"{address(k, 'host1')}:8080"
-        wait_for("the policy", lambda: not fetch(k, "neighbor", target) and not fetch(k, "host3", target))
+        wait_for("the policy", lambda: all("Hello" not in fetch(k, caller, target) for caller in ("neighbor", "host3")))
         reaches(k, "host2", "host1", "to-host1")
         for host in reversed(list(hosts)):
             run(fleet, host, "down", "--purge")
