@@ -230,7 +230,8 @@ def flannel_objects(binaries, hosts, cluster_cidr):
         "type": "flannel",
         "dataDir": "FOLDER/flannel",
         "ipam": {"dataDir": "FOLDER/leases"},
-        "delegate": {"hairpinMode": True, "isDefaultGateway": True},
+        # Without --ip-masq, the bridge would masquerade traffic to other nodes, and policies would not see the sender.
+        "delegate": {"hairpinMode": True, "isDefaultGateway": True, "ipMasq": False},
     }
     network = json.dumps({"name": "cbr0", "cniVersion": "0.3.1", "plugins": [flannel, PORTMAP]})
     # The sample image has no iptables, so flanneld cannot write firewall rules.
