@@ -113,6 +113,7 @@ def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
         entrance = start_alone(fleet, edge, "ingress")
         wait_for("the Ingress's address", lambda: addresses(k, "ingress", "shop") == [edge.address])
         wait_for("an Ingress on a machine without pods", lambda: responds(hosts.outside, edge.address))
+        fleet.of(one, "component", "add", "dns", "--to", entrance.name)  # A host must keep one component.
         fleet.of(one, "component", "move", "ingress", "--from", entrance.name, "--to", proxy.name)
         wait_for("the Ingress's new address", lambda: addresses(k, "ingress", "shop") == [node.address])
         wait_for("the Ingress on the node's machine", lambda: responds(hosts.outside, node.address))

@@ -6,6 +6,7 @@
 #include "actors/proxy/network/machine.hpp"
 #include "actors/proxy/network/routes.hpp"
 #include "policies/proxy/hosts/host_table.hpp"
+#include <caf/send.hpp>
 
 namespace troupe::actors::cluster {
 
@@ -18,7 +19,8 @@ struct pod_routes_state {
   explicit pod_routes_state(self_pointer s) : self(s) {}
 
   void advance() {
-    if (child && written && !wanted) self->send_exit(child, caf::exit_reason::user_shutdown);
+    // An exit message from this actor would remove the link, which must report the child's exit.
+    if (child && written && !wanted) caf::anon_send_exit(child, caf::exit_reason::user_shutdown);
     if (child || written == wanted) return;
     written = wanted;
     child = wanted ? start_routes(self) : start_cleanup(self);

@@ -5,12 +5,15 @@ namespace troupe::policies::load_balancer {
 namespace {
 
 api::object_ptr balanced_by(const std::string& manager) {
-  return api::object::parse(R"({"metadata": {"namespace": "a", "name": "web",
-    "finalizers": ["example.com/keep", "service.kubernetes.io/load-balancer-cleanup"],
-    "managedFields": [{"manager": ")" +
-                            manager + R"(", "fieldsV1": {"f:status": {"f:loadBalancer": {"f:ingress": {}}},
-      "f:metadata": {"f:finalizers": {"v:\"service.kubernetes.io/load-balancer-cleanup\"": {}}}}}]},
+  const api::json::value fields = R"({"f:status": {"f:loadBalancer": {"f:ingress": {}}},
+    "f:metadata": {"f:finalizers": {"v:\"service.kubernetes.io/load-balancer-cleanup\"": {}}}})";
+  auto body = api::json::parse(R"({"metadata": {"namespace": "a", "name": "web",
+    "finalizers": ["example.com/keep", "service.kubernetes.io/load-balancer-cleanup"]},
     "spec": {"type": "LoadBalancer"}, "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}})");
+  api::json::array entries;
+  entries.push_back(api::json::object{{"manager", manager}, {"fieldsV1", fields}});
+  api::set_at(body.as_object(), {"metadata", "managedFields"}, entries);
+  return api::object::make(body.as_object());
 }
 
 TEST(withdrawal, removes_our_addresses_and_then_our_finalizer) {
