@@ -66,7 +66,10 @@ shard_actor::behavior_type shard::make_behavior() {
         return serve<mvcc::txn_response>([&](asker caller) { write(request, std::move(caller), origin::client); });
       },
       [this](list_atom, const range& request) {
-        return serve<mvcc::range_response>([&](asker caller) { reads_.read_range(request, std::move(caller)); });
+        const auto& sender = self_->current_sender(); // Making the promise moves it out of the message.
+        const bool is_remote = sender && sender->node() != self_->node();
+        return serve<mvcc::range_response>(
+            [&](asker caller) { reads_.read_range(request, std::move(caller), is_remote); });
       },
       [this](write_atom, const write_group& group) {
         return serve_group(group, [this](const txn& r, asker caller) { write(r, std::move(caller), origin::client); });

@@ -26,15 +26,13 @@ caf::result<mvcc::revision> read_queue::read_revision() {
   return promise;
 }
 
-void read_queue::read_range(const shared<mvcc::range_request>& request, asker caller) {
+void read_queue::read_range(const shared<mvcc::range_request>& request, asker caller, bool is_remote) {
   if (!request) return caller.deliver(make_error(errc::invalid_argument, "the request is empty"));
   if (member_.stopped()) return caller.deliver(store_stopped());
   if (auto ok = check(*request); !ok) return caller.deliver(to_error(ok.error()));
   // A past revision never changes, so any member that has it can respond.
   const bool historical = request->at > 0 && request->at <= member_.kv().current();
-  read pending{std::move(caller), request, member_.now()};
-  const auto& sender = member_.self()->current_sender();
-  pending.is_remote_page = request->limit > 0 && sender && sender->node() != member_.self()->node();
+  read pending{std::move(caller), request, member_.now(), is_remote && request->limit > 0};
   if (historical || !request->linearizable) return respond(pending);
   if (queued_.size() >= config_.waiting_max)
     return pending.caller.deliver(make_error(errc::overloaded, "too many pending reads"));

@@ -11,7 +11,8 @@ public:
   read_queue(replica& member, const store_config& config) : member_(member), config_(config) {}
 
   caf::result<mvcc::revision> read_revision();
-  void read_range(const shared<mvcc::range_request>& request, asker caller);
+  /// For a caller on another host, a request with a limit may return fewer keys, so that they fit into a frame.
+  void read_range(const shared<mvcc::range_request>& request, asker caller, bool is_remote = false);
 
   /// Sends one ReadIndex request for all reads that arrived since the last turn.
   void request_index();
