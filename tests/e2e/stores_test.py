@@ -6,7 +6,7 @@ import os
 import pathlib
 import types
 
-from harness import Kubectl, Skipped, config_map, expect, expect_equal, expect_in, wait_for
+from harness import Kubectl, Skipped, config_map, expect, expect_equal, expect_in, free_port, wait_for
 from members_test import Nodes
 
 RUNS = "clusters"
@@ -14,6 +14,12 @@ RUNS = "clusters"
 
 class PlacedNodes(Nodes):
     """The first node `a` has all components. Commands go to the API server of `api`, which has no store."""
+
+    def start(self, name, *command):
+        # Without a quorum, a node cannot announce a new port, so it keeps its first one.
+        ports = () if name in self.there else ("--api-port", str(free_port()), "--link-port", str(free_port()))
+        self.there.add(name)
+        self.command(*command, "--detach", "--runtime", "hollow", "--node-name", name, *ports, by=name)
 
     def add(self, name, components):
         token = self.run("token", "create", "--data-dir", self.dir("a"), "--components", components).split()[-1]
