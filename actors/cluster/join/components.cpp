@@ -118,13 +118,16 @@ void finish_change(registrar_state& r, const registrar_state::job_ptr& j, const 
 }
 
 void apply_change(registrar_state& r, const registrar_state::job_ptr& j, const joining::placement_change& change,
-                  joining::placement_view view, const registry& all, bool store_released) {
+                  joining::placement_view view, const registry& all, bool store_is_ready) {
   view.nodes = all.records();
   const auto planned = joining::plan_change(change, view);
   if (!planned) return j->done(refusal(planned.error()));
   const auto& entry = *all.node(planned->id);
   if (*planned == entry.value) return finish_change(r, j, change, *planned);
-  if (!store_released && entry.value.has(component::store) && !planned->has(component::store))
+  if (!store_is_ready && !entry.value.has(component::store) && planned->has(component::store))
+    return r.await_former_member(j, entry.value,
+                                 [&r, j, change, view, all] { apply_change(r, j, change, view, all, true); });
+  if (!store_is_ready && entry.value.has(component::store) && !planned->has(component::store))
     return r.release_store(j, entry, [&r, change, view](const registrar_state::job_ptr& same, const registry& fresh) {
       apply_change(r, same, change, view, fresh, true);
     });

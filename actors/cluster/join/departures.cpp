@@ -20,7 +20,7 @@ constexpr std::int64_t renew_after_seconds = 30;
 joining::shard_votes votes_of(std::uint32_t shard, const store::store_status& s) {
   joining::shard_votes out{shard, node_of(s.leader), s.changing, {}};
   for (auto& m : s.members)
-    if (m.voter) out.voters.insert(node_of(m.id));
+    (m.voter ? out.voters : out.learners).insert(node_of(m.id));
   return out;
 }
 
@@ -61,6 +61,28 @@ void registrar_state::hand_over_store(const job_ptr& j, const node_entry& node, 
     const auto own = std::ranges::find(records, config.node_id, &policies::cluster::node_record::id);
     if (node.value.id != config.node_id && own != records.end() && own->has(component::store)) take_lead(j);
     await_vote(j, node);
+  });
+}
+
+/// A node that gets the store back starts empty. A leader that still has it as a member would expect its old log.
+void registrar_state::await_former_member(const job_ptr& j, const policies::cluster::node_record& node,
+                                          std::function<void()> then) {
+  look_at_votes([=, this, then = std::move(then)](const std::vector<joining::shard_votes>& votes) {
+    const bool remains = std::ranges::any_of(votes, [&](const joining::shard_votes& s) {
+      return s.learners.contains(node.id) || (s.shard == 0 && (s.leader == 0 || s.changing));
+    });
+    if (!remains) return then();
+    const auto until = j->until.value_or(self->clock().now() + config.vote_patience);
+    j->until = until;
+    if (self->clock().now() >= until)
+      return j->done(refusal(api::service_unavailable(
+          fmt::format("the store was not added to {}, because its members are still changing; check 'troupe store "
+                      "members' and try again",
+                      node.name))));
+    later(config.vote_interval, [=, this] {
+      j->attempts = 0;
+      load(j);
+    });
   });
 }
 

@@ -16,6 +16,7 @@ struct shard_votes {
   bool changing = false;    ///< a change of the members is not committed yet
   std::set<std::uint64_t> voters;
   std::set<std::uint64_t> hosts{}; ///< Empty if the shard is on all nodes with the store
+  std::set<std::uint64_t> learners{};
 };
 
 struct departure_view {
