@@ -95,6 +95,19 @@ TEST(simulated_run, seeds_that_found_bugs_hold) {
   }
 }
 
+/// The second change arrives when the node has dropped its data, but is still a learner.
+TEST(simulated_run, a_node_can_get_the_store_back_at_once) {
+  quiet q;
+  using policies::chaos::fault_kind;
+  constexpr auto store = policies::cluster::component::store;
+  policies::chaos::scenario what{.cluster = {.control_plane = 3, .workers = 0}, .run_ms = 3'000, .converge_ms = 20'000};
+  what.schedule = {{.at_ms = 1'000, .what = fault_kind::remove_component, .node = 2, .component = store},
+                   {.at_ms = 1'900, .what = fault_kind::add_component, .node = 2, .component = store}};
+  const auto r = simulated_run(what, 1).run();
+  EXPECT_EQ(r.violation, "");
+  EXPECT_EQ(r.placement_changes, 2u);
+}
+
 TEST(simulated_run, a_seed_is_the_same_story_each_time) {
   quiet q;
   auto seeds = number_from_environment("TROUPE_TWICE", 20);
