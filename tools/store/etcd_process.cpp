@@ -43,7 +43,7 @@ unsigned worker_count() { return std::max(1u, std::thread::hardware_concurrency(
 
 struct system_config : caf::actor_system_config {
   system_config() {
-    load<actors::scheduler>();
+    load<actors::handover_scheduler>();
     set("scheduler.max-threads", std::size_t{worker_count()});
     set("scheduler.max-throughput", 300);
   }

@@ -51,7 +51,7 @@ using policies::inspection::sync_metrics;
 
 struct system_config : caf::actor_system_config {
   system_config() {
-    load<actors::scheduler>();
+    load<actors::handover_scheduler>();
     set("scheduler.max-threads", std::max<std::size_t>(2, std::thread::hardware_concurrency()));
     set("scheduler.max-throughput", std::size_t{300});
     actors::link::configure(*this);

@@ -80,6 +80,6 @@ private:
   }
 };
 
-using scheduler = caf::scheduler::coordinator<handover>;
+using handover_scheduler = caf::scheduler::coordinator<handover>;
 
 } // namespace troupe::actors

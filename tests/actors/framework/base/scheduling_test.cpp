@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 struct settings : caf::actor_system_config {
   explicit settings(std::size_t threads) {
-    load<scheduler>();
+    load<handover_scheduler>();
     set("scheduler.max-threads", threads);
   }
 };
