@@ -42,6 +42,7 @@ struct node_api_state {
   void offer_caches();
   void offer_types();
   void nodes_changed(const informer::update& update);
+  void offer_kubelet(const std::string& role, const caf::strong_actor_ptr& target);
   void relay(const std::string& role);
   void end_relay(const std::string& role);
   /// Replaces the actor that is offered under the role. A null actor withdraws the offer.
@@ -58,7 +59,8 @@ struct node_api_state {
   std::uint64_t changes = 0; ///< Identifies the timer of the last assignment
   std::map<std::string, caf::actor> offered;
   std::set<std::string> cache_roles, relayed_roles;
-  bool knows_types = false; ///< `types` includes the custom resources.
+  std::map<std::string, caf::strong_actor_ptr> kubelets; ///< The provider of each relayed kubelet role, or null
+  bool knows_types = false;                              ///< `types` includes the custom resources.
   bool follows_types = false, follows_nodes = false, follows_members = false;
 };
 
@@ -76,10 +78,13 @@ void node_api_state::grant(component_set components) {
             caf::actor_cast<caf::actor>(self->spawn(api_proxy, node, granted_components(granted), config, directory)));
   offer_caches();
   if (components.has(component::controller_manager) != before.has(component::controller_manager)) offer_types();
+  if (components.has_any(kubelet_clients) != before.has_any(kubelet_clients))
+    for (const auto& [role, target] : kubelets)
+      offer_kubelet(role, target);
   const dependencies needs(self, directory);
   if (components.has(component::controller_manager) && !std::exchange(follows_types, true))
     needs.subscribe(actors::types::types_role);
-  // These subscriptions stay, because the relays check the node's current rights.
+  // These subscriptions stay, so that the relays can return with the components.
   if (components.has_any(kubelet_clients) && !std::exchange(follows_nodes, true)) needs.follow("nodes");
   if (components.has_any(elected) && !std::exchange(follows_members, true)) needs.subscribe("membership");
 }
@@ -116,21 +121,24 @@ void node_api_state::nodes_changed(const informer::update& update) {
   }
 }
 
+void node_api_state::offer_kubelet(const std::string& role, const caf::strong_actor_ptr& target) {
+  if (!target || !granted->load().has_any(kubelet_clients)) return replace(role, nullptr);
+  replace(role, spawn_kubelet_relay(*self, caf::actor_cast<kubelet::kubelet_actor>(target), granted, config));
+}
+
 void node_api_state::relay(const std::string& role) {
   if (!relayed_roles.insert(role).second) return;
   dependencies(self, directory).watch(role, [this, role](const caf::strong_actor_ptr& target) {
-    if (!target)
-      replace(role, nullptr);
-    else if (role.starts_with("node/"))
-      replace(role, spawn_presence_relay(*self));
-    else
-      replace(role, spawn_kubelet_relay(*self, caf::actor_cast<kubelet::kubelet_actor>(target), granted, config));
+    if (role.starts_with("node/")) return replace(role, target ? spawn_presence_relay(*self) : nullptr);
+    kubelets[role] = target;
+    offer_kubelet(role, target);
   });
 }
 
 void node_api_state::end_relay(const std::string& role) {
   if (relayed_roles.erase(role) == 0) return;
   dependencies(self, directory).forget(role);
+  kubelets.erase(role);
   replace(role, nullptr);
 }
 

@@ -83,6 +83,10 @@ TEST_F(node_api_test, only_the_metrics_component_reads_another_kubelets_usage) {
   assign("metrics");
   EXPECT_EQ(ask<std::string>(relay, stats_atom::value), "usage");
   EXPECT_FALSE(ask<int>(relay, read_atom::value, std::string("/pods")));
+  assign("dns");
+  pass(6s);
+  EXPECT_FALSE(offered->contains("kubelet/n2"));
+  EXPECT_TRUE(assign("metrics").contains("kubelet/n2"));
   kill(kubelet);
   EXPECT_FALSE(offered->contains("kubelet/n2"));
 }
