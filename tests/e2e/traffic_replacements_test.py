@@ -23,6 +23,7 @@ COREFILE = """.:53 {
   kubernetes cluster.local
   hosts {
     192.0.2.53 coredns.test
+    fallthrough
   }
 }
 """
