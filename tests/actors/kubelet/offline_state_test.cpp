@@ -20,6 +20,11 @@ constexpr auto own_pod = R"({"spec":{"nodeName":"n1","imagePullSecrets":[{"name"
 /// A host with real informers. Its caches stand for the link to the control plane.
 struct offline_state_test : actor_fixture {
   offline_state_test() { start_store(); }
+  /// The fixture would kill the supervisor, which leaves its children running.
+  ~offline_state_test() override {
+    caf::anon_send_exit(host, caf::exit_reason::user_shutdown);
+    run();
+  }
 
   void start_host() {
     supervisor::supervisor_config config{.name = "host", .children = {}};
