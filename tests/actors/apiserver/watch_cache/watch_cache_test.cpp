@@ -89,6 +89,7 @@ caf::behavior silent_store(caf::event_based_actor* self, store::store_actor real
       else question.deliver(store::mvcc::revision{1});
     },
     [](credit_atom, std::uint64_t, std::uint32_t) {},
+    [](cancel_atom, std::uint64_t) {},
   };
 }
 
