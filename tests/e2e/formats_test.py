@@ -16,12 +16,14 @@ RUNS = "clusters"
 ARCHIVES = sorted((pathlib.Path(__file__).resolve().parents[1] / "data/releases").glob("*.tar.xz"))
 
 
-def look(k, folder):
+def look(k, folder, is_restored=False):
     """What tests/support/keep_data.py made is all there, and the controllers go on with it."""
     cluster = types.SimpleNamespace(kubeconfig=os.path.join(folder, "kubeconfig"))
     client = Kubectl(k.binary, k.minor, cluster, k.env["HOME"], "default")
     expect_equal(client.json("get", "configmap", "kept")["data"], {"word": "of long ago"})
     expect_equal(base64.b64decode(client.json("get", "secret", "kept")["data"]["word"]), b"hidden long ago")
+    if is_restored:  # The Leases of the former node would take 15 seconds to expire.
+        client.within("kube-system").run("delete", "leases", "--all", "--wait=false")
     client.run("scale", "deployment", "kept", "--replicas=3")
     client.run("rollout", "status", "deployment/kept", "--timeout=90s")
     return client
@@ -47,10 +49,10 @@ def goes_on(k, archive):
         wait_for("the new node", lambda: client.names("nodes") == ["kept", "new"])
         nodes.run("store", "snapshot", "restore", "--data-dir", nodes.dir("back"), nodes.dir("cluster.backup"))
         nodes.start("back", "up")
-        look(k, nodes.dir("back"))
+        look(k, nodes.dir("back"), is_restored=True)
 
 
 def test_what_an_earlier_release_wrote_is_taken_over(k):
-    expect(len(ARCHIVES) >= 3, "no data of earlier releases")
+    expect(len(ARCHIVES) >= 4, "no data of earlier releases")
     for archive in ARCHIVES:
         goes_on(k, archive)
