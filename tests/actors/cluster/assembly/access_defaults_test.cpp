@@ -39,7 +39,7 @@ TEST_F(access_defaults_test, all_objects_are_made_and_repaired_at_the_next_start
   pass(3s);
   EXPECT_GT(count(cluster_roles), 60U);
   EXPECT_GT(count(cluster_bindings), 40U);
-  EXPECT_EQ(call(apiserver::list(admin, roles, "kube-public")).items.size(), 1U);
+  EXPECT_EQ(call(apiserver::list(admin, roles, "kube-public")).items.size(), 2U);
   auto revision = call(apiserver::list(admin, cluster_roles)).revision;
   bring();
   EXPECT_EQ(call(apiserver::list(admin, cluster_roles)).revision, revision) << "nothing is written again";
