@@ -33,18 +33,20 @@ protected:
     return !message.load(source); // `source(message)` hides the error and leaves the message empty.
   }
 
-  /// Also checks that a link rejects the message, and that the decoder rejects a truncated one.
+  /// Also checks whether a link accepts the message, and that the decoder rejects a truncated one.
   caf::message transfer(caf::message sent) {
     std::vector<char> bytes;
     caf::binary_serializer sink(all_types_, bytes);
     EXPECT_FALSE(sink(sent));
     caf::message received, rejected;
     EXPECT_TRUE(decodes(all_types_, bytes, received));
-    EXPECT_FALSE(decodes(link_types_, bytes, rejected));
+    EXPECT_EQ(decodes(link_types_, bytes, rejected), crosses_links_);
     bytes.resize(bytes.size() / 4 * 3);
     EXPECT_FALSE(decodes(all_types_, bytes, rejected));
     return received;
   }
+
+  bool crosses_links_ = false;
 
   template <class T> T round_trip(const T& value) {
     const caf::message received = transfer(make_envelope(value));
@@ -119,6 +121,7 @@ TEST_F(wire_types, type_set) {
 }
 
 TEST_F(wire_types, metrics_request_and_response) {
+  crosses_links_ = true;
   const std::vector<std::string> names{"a", "b"};
   EXPECT_EQ(*round_trip(share(names)), names);
   auto busy = std::make_shared<metrics::node_figures>();

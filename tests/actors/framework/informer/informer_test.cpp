@@ -78,10 +78,14 @@ TEST_F(informer_test, a_subscriber_gets_the_difference_when_the_cache_starts_ane
   put(pods, "a", "y");
   subscribe();
   auto before = updates.size();
-  // A store that comes back under the same name, with other contents.
+  // A store that comes back with other contents. As after a restore, its revisions are higher and have no history.
   caf::anon_send_exit(caf::actor_cast<caf::actor>(shard), caf::exit_reason::kill);
   run();
-  start_store();
+  store::store_config restored;
+  restored.begin_revision = 1000;
+  shard = own(sys.spawn(store::store, store::store_dependencies{env, *store::open_shard(restored), {}}, restored));
+  actors::notify(dir, offer_atom::value, std::string("store/0"), caf::actor_cast<caf::strong_actor_ptr>(shard));
+  pass(50ms);
   put(pods, "a", "z");
   pass(1s);
   receive_all();
