@@ -28,8 +28,8 @@ TEST(token, refuses_what_it_does_not_know) {
                     changed("\"usesLeft\":3", "\"usesLeft\":-2"), changed("\"worker\"", "\"king\""),
                     changed("bcd246", "../x"), changed("\"expires\":200", "\"expires\":-1")})
     EXPECT_FALSE(decode_token_record(bad).has_value()) << bad;
-  EXPECT_EQ(decode_token_record(changed("\"version\":1", "\"version\":2")).error(),
-            "token record: format 2 is not supported by this version");
+  EXPECT_EQ(decode_token_record(changed("\"version\":1", "\"version\":3")).error(),
+            "token record: format 3 is not supported by this version");
 }
 
 TEST(token, takes_any_bytes) {
