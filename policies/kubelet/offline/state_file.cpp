@@ -24,6 +24,16 @@ std::string commit_line(std::string_view batch) {
   return fmt::format("commit {:08x}\n", crc.checksum());
 }
 
+/// Whether an intact batch follows the start of `bytes`. A damaged commit line would otherwise join two batches.
+bool ends_with_intact_batch(std::string_view bytes) {
+  constexpr std::string_view type_mark = "\ntype ";
+  const auto end = bytes.rfind(commit_mark);
+  if (end == bytes.npos) return false;
+  for (auto start = bytes.find(type_mark); start < end; start = bytes.find(type_mark, start + 1))
+    if (bytes.substr(end + 1) == commit_line(bytes.substr(start + 1, end - start))) return true;
+  return false;
+}
+
 auto position(const api::object_ptr& object) { return std::pair(object->ns(), object->name()); }
 
 /// Walks both tables in key order. Unchanged objects usually have the same address, so they are not compared.
@@ -122,7 +132,8 @@ tl::expected<decoded_file, std::string> decode_file(std::string_view owner, std:
     const auto commit = commit_line(batch);
     if (!rest.substr(batch.size()).starts_with(commit)) {
       // Each batch is synced before the next one is written, so a crash can affect only the last.
-      if (offset == 0 || rest.size() > batch.size() + commit.size()) return damaged(offset);
+      if (offset == 0 || rest.size() > batch.size() + commit.size() || ends_with_intact_batch(rest))
+        return damaged(offset);
       out.torn = true;
       break;
     }
