@@ -96,13 +96,14 @@ void actor_core::delayed_send(caf::abstract_actor* to, caf::timespan delay, caf:
 caf::message_id actor_core::request(caf::abstract_actor* to, caf::timespan timeout, caf::message_priority priority,
                                     caf::message message) {
   const auto id = self_.new_request_id(priority);
+  const bool remote = to && to->node() != self_.node();
   if (to) {
     to->enqueue(caf::make_mailbox_element(self_.ctrl(), id, {}, std::move(message)), self_.context());
-    probe_.asks(to->node() == self_.node() ? to->id() : probe::elsewhere);
+    probe_.asks(remote ? probe::elsewhere : to->id());
   } else {
     self_.eq_impl(id.response_id(), self_.ctrl(), self_.context(), caf::make_error(caf::sec::invalid_argument));
   }
-  deadlines_.add(self_, id.response_id(), self_.clock().now() + timeout);
+  deadlines_.add(self_, id.response_id(), self_.clock().now() + timeout, remote ? to : nullptr);
   return id.response_id();
 }
 

@@ -3,6 +3,7 @@
 #include <caf/fwd.hpp>
 #include <caf/message_id.hpp>
 #include <cstddef>
+#include <memory>
 #include <vector>
 
 namespace troupe::actors {
@@ -14,16 +15,22 @@ class deadlines {
 public:
   using time_point = caf::actor_clock::time_point;
 
-  /// `answer` is the id that the answer will have, the newest of the actor.
-  void add(caf::scheduled_actor& self, caf::message_id answer, time_point until);
+  deadlines();
+  ~deadlines();
+
+  /// `answer` is the id that the answer will have, the newest of the actor. `remote` is the receiver if that is on
+  /// another host. The request then times out as soon as the receiver or the link to it is lost.
+  void add(caf::scheduled_actor& self, caf::message_id answer, time_point until, caf::abstract_actor* remote);
   /// Something with the id of an answer has come. True if it was the alarm, which is then dealt with: the actor gets
   /// the error `request_timeout` for every request that has run out.
   [[nodiscard]] bool arrived(caf::scheduled_actor& self, caf::message_id answer);
 
 private:
+  class remote_monitor;
   struct open_request {
     caf::message_id answer;
     time_point until; ///< `never` once it is answered
+    std::unique_ptr<remote_monitor> monitor;
   };
   static constexpr auto never = time_point::max();
 

@@ -37,6 +37,31 @@ TEST(links, what_a_node_offered_goes_with_it_and_comes_back_with_its_next_proces
   EXPECT_EQ(ask(a, a.find("kubelet/b")), 42);
 }
 
+TEST(links, a_request_fails_as_soon_as_the_host_of_its_receiver_is_lost) {
+  std::atomic<bool> received = false, timed_out = false;
+  host a(first);
+  auto b = std::make_unique<host>(second);
+  const auto never_responds = [&](stateful<doubler_state>* self) -> caf::behavior {
+    return {[&received, self](int) {
+      received = true;
+      return self->make_response_promise();
+    }};
+  };
+  b->offer("kubelet/b", b->owned.emplace_back(b->sys.spawn(never_responds)));
+  a.knows({a.record(), b->record()});
+  b->knows({a.record(), b->record()});
+  ASSERT_TRUE(a.finds("kubelet/b"));
+  const auto requester = [&timed_out, remote = a.find("kubelet/b")](stateful<doubler_state>* self) -> caf::behavior {
+    self->request(remote, 1h, 21).then([](int) {}, [&](caf::error& e) { timed_out = e == caf::sec::request_timeout; });
+    return {[](int) {}};
+  };
+  a.owned.push_back(a.sys.spawn(requester));
+  ASSERT_TRUE(eventually([&] { return received.load(); }));
+  EXPECT_FALSE(timed_out);
+  b.reset();
+  EXPECT_TRUE(eventually([&] { return timed_out.load(); }));
+}
+
 TEST(links, a_worker_sees_its_gate_and_nothing_else) {
   caf::actor api;
   host a(first, [&](caf::actor_system& system, const node_identity& who, const auto& offer) {
