@@ -23,7 +23,7 @@ def join(fleet, host, components):
 
 def running(fleet):
     items = json.loads(fleet.of(fleet.first, "component", "list", "-o", "json"))["items"]
-    return {item["name"]: set(item.get("running", [])) for item in items}
+    return {item["name"]: set(item["running"]) for item in items if "running" in item}
 
 
 class Rollouts:
@@ -95,8 +95,6 @@ def test_components_move_under_load(c):
         moves = [("scheduler", alone), ("controller-manager", worker), ("scheduler", worker)]
         with Rollouts(fleet.api(first)) as load:
             for component, target in moves:
-                if component == "scheduler" and target is worker:
-                    fleet.of(first, "component", "add", "metrics", "--to", alone.name)
                 load.continues()
                 fleet.of(first, "component", "move", component, "--to", target.name)
                 wait_for(f"{component} to lead", lambda c=component, t=target: holder(k, f"kube-{c}") == t.name)
@@ -107,11 +105,15 @@ def test_components_move_under_load(c):
         last = first.call(c.troupe, "component", "remove", "scheduler", "--from", worker.name, "--data-dir", first.data)
         expect(last.returncode != 0 and "scheduler" in last.stderr, f"the last scheduler was removed: {last.stderr}")
 
-        for host in (first, worker):
+        for host in hosts:
             fleet.processes[host].kill()
-        for host in (first, worker):
+        for host in hosts:
             fleet.again(host)
-        wait_for("the same placement", lambda: {"scheduler", "controller-manager"} <= running(fleet)[worker.name])
-        expect_equal(running(fleet)[first.name] & {"scheduler", "controller-manager"}, set())
+        moved = {"scheduler", "controller-manager"}
+        wait_for("the same placement", lambda: moved <= running(fleet).get(worker.name, set()))
+        expect_equal(running(fleet)[first.name] & moved, set())
+        # The last move has left this host without components.
+        wait_for("the idle host", lambda: running(fleet).get(alone.name) == set())
+        fleet.of(first, "component", "move", "metrics", "--to", alone.name)
         k.apply(deployment("after", 2))
         k.run("rollout", "status", "deploy/after", "--timeout=90s")

@@ -143,9 +143,6 @@ api::result<node_record> plan_change(const placement_change& change, const place
   const auto& node = *found;
   const auto before = node.components(), after = (before | change.add) - change.remove;
   if (after == before) return node;
-  if (after.empty())
-    return rejected(
-        fmt::format("{0} would have no component; to remove the host, run 'troupe node remove {0}'", node.name));
   const auto added = after - before, removed = before - after;
   auto changed = node;
   changed.place(after);

@@ -18,6 +18,7 @@ api::json::array exact_roles(component_set components) {
 }
 
 std::string short_text(component_set components) {
+  if (components.empty()) return "<none>";
   std::vector<std::string> names;
   for (const auto& [role, members] : {std::pair("control-plane", cluster::control_plane_components),
                                       std::pair("worker", cluster::worker_components)}) {

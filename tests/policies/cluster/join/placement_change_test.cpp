@@ -89,7 +89,10 @@ TEST_F(placement_change_test, an_unreachable_host_can_lose_components_but_gets_n
   view.reports.erase(2);
   EXPECT_TRUE(mentions(plan("host2", "scheduler", ""), "host2 is unreachable"));
   EXPECT_EQ(plan("host2", "", "ingress"), "dns,kubelet,proxy");
-  EXPECT_TRUE(mentions(plan("host2", "", "worker"), "troupe node remove host2"));
+}
+
+TEST_F(placement_change_test, a_host_can_give_up_its_last_component) {
+  EXPECT_EQ(plan("host2", "", "worker"), "<none>");
 }
 
 TEST_F(placement_change_test, a_kubelet_must_be_drained) {
