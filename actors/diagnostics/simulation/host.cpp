@@ -131,6 +131,7 @@ void host::spawn_cluster() {
   parts.node.directory = directory_;
   parts.node.hollow_pods = config_.pods;
   parts.node.hollow_volumes = config_.volumes;
+  parts.offline.disk = config_.offline_state;
   parts.store = {config_.files, config_.store};
   if (config_.cluster.runs(cluster::component::apiserver)) {
     parts.api.context = context_of(env_, config_.cluster);

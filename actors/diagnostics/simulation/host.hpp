@@ -8,6 +8,7 @@
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/directory/nodes.hpp"
+#include "actors/kubelet/offline/state_disk.hpp"
 #include "actors/store/member/shard_files.hpp"
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -32,6 +33,7 @@ struct host_config {
   store::store_config store;
   runtime::pod_listener pods = nullptr; ///< told by the runtime of a worker
   kubelet::volume_names volumes = nullptr; ///< what a worker has made for claims; outlives the process
+  std::shared_ptr<kubelet::state_disk> offline_state = nullptr; ///< Outlives the process
   bool registrar = false;              ///< there is one, so that nodes come and go as in production
 };
 

@@ -169,6 +169,7 @@ void world::start(std::uint64_t id) {
   c.store = store_of(id);
   c.registrar = registrar_;
   c.volumes = n.volumes;
+  c.offline_state = n.offline_state;
   if (pods_)
     c.pods = [this, id](const runtime::sandbox_config& pod, bool started) { pods_(id, &pod, started); };
   n.process = std::make_unique<host>(network_, std::move(c));

@@ -107,6 +107,7 @@ private:
     cluster::component_set certified;          ///< The trusted components that its certificate and keys allow
     std::unique_ptr<member_disk> disk;         ///< of a node with the store
     kubelet::volume_names volumes = std::make_shared<std::set<std::string>>();
+    std::shared_ptr<kubelet::state_disk> offline_state = std::make_shared<kubelet::memory_state_disk>();
     std::unique_ptr<host> process;             ///< null: down
     std::uint64_t life = 0;
     bool gone = false;                         ///< for ever
