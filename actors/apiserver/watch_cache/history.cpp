@@ -98,15 +98,20 @@ std::pair<std::vector<object_handle>, std::size_t> history::list(const scope& wh
   return {std::move(out), static_cast<std::size_t>(more)};
 }
 
-std::vector<cached_event_ptr> history::after(std::int64_t& revision, const scope& where, std::size_t limit) const {
+std::vector<cached_event_ptr> history::after(std::int64_t& revision, const scope& where, std::size_t limit,
+                                             std::size_t bytes_max) const {
   std::vector<cached_event_ptr> out;
+  std::size_t bytes = 0;
   auto at = std::upper_bound(events_.begin(), events_.end(), revision,
                              [](std::int64_t r, const kept_event& e) { return r < e.event->revision; });
   for (; at != events_.end(); ++at) {
     // A transaction may change several objects: its events leave together, or a watch resumed between them loses some.
-    if (out.size() >= limit && at->event->revision != revision) return out;
+    const bool is_full = out.size() >= limit || (bytes_max > 0 && bytes >= bytes_max);
+    if (is_full && at->event->revision != revision) return out;
     revision = at->event->revision;
-    if (where.contains(*at->event->after)) out.push_back(at->event);
+    if (!where.contains(*at->event->after)) continue;
+    out.push_back(at->event);
+    if (bytes_max > 0) bytes += at->event->after->encoded()->size();
   }
   revision = std::max(revision, revision_);
   return out;

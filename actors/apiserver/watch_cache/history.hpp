@@ -38,9 +38,9 @@ public:
   [[nodiscard]] std::pair<std::vector<object_handle>, std::size_t> list(const scope& where,
                                                                         std::size_t limit = 0) const;
   /// Up to `limit` events after `revision` in scope. Moves `revision` to that of the last event looked at, or to
-  /// the newest one if all were.
-  [[nodiscard]] std::vector<cached_event_ptr> after(std::int64_t& revision, const scope& where,
-                                                    std::size_t limit) const;
+  /// the newest one if all were. Unless `bytes_max` is 0, the events also end once their objects reach that size.
+  [[nodiscard]] std::vector<cached_event_ptr> after(std::int64_t& revision, const scope& where, std::size_t limit,
+                                                    std::size_t bytes_max = 0) const;
 
 private:
   struct stored {

@@ -12,6 +12,8 @@ namespace {
 using policies::mutations::bug;
 /// Events of one batch: enough to amortize the message, small enough to spread the work.
 constexpr std::size_t batch_limit = 256;
+/// A batch for another host must fit into a frame of a link. Otherwise, each attempt to resume would close the link.
+constexpr std::size_t remote_batch_bytes = 4 << 20;
 constexpr auto tick_interval = caf::timespan{std::chrono::milliseconds(250)};
 } // namespace
 
@@ -113,7 +115,7 @@ void watch_cache_state::send_events(subscription& s) {
     event_batch batch;
     batch.id = s.id;
     auto sent = s.sent;
-    batch.events = data.after(sent, s.where, batch_limit);
+    batch.events = data.after(sent, s.where, batch_limit, s.subscriber.node() == self->node() ? 0 : remote_batch_bytes);
     s.sent = sent;
     if (batch.events.empty()) return; // Nothing in scope: told with the next batch, or when it is asked for.
     batch.revision = sent;

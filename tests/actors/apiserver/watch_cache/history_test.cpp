@@ -42,6 +42,15 @@ TEST(history, keeps_few_earlier_versions_of_large_objects_but_all_of_the_last_ba
   EXPECT_EQ(h.oldest(), 71 - std::int64_t(h.events()));
 }
 
+TEST(history, a_batch_ends_at_its_size_limit_but_not_within_a_transaction) {
+  history h(pods, 10);
+  h.apply({put("a", "x", 1), put("a", "y", 1), put("a", "z", 2)}, 2);
+  std::int64_t at = 0;
+  EXPECT_EQ(h.after(at, {}, 100, 1).size(), 2u);
+  EXPECT_EQ(h.after(at, {}, 100, 1).size(), 1u);
+  EXPECT_EQ(at, 2);
+}
+
 TEST(history, tells_additions_from_changes_and_shows_the_last_state_of_what_is_gone) {
   history h(pods, 10);
   h.load({kv("a", "old", 3)}, 5);
