@@ -35,6 +35,9 @@ component_set leading_on(const node_sample& node) {
     if (election != node.actors.end() && std::ranges::count(node.actors, election->id, &actor_sample::parent) > 0)
       out = out | component_set{info.id};
   }
+  // The cloud controller may run under the Lease of the controller manager.
+  if (std::ranges::count(node.actors, "controller/cloud", &actor_sample::label) > 0)
+    out = out | component_set{component::cloud_controller};
   return out;
 }
 

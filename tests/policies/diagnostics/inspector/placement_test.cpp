@@ -37,6 +37,14 @@ TEST(inspected_placement, the_table_marks_the_components_that_a_node_leads) {
             R"({"node":"b","components":["store"],"error":"the node is not connected"})");
 }
 
+TEST(inspected_placement, the_cloud_controller_is_active_without_a_lease_of_its_own) {
+  auto a = node("a", {component::controller_manager, component::cloud_controller});
+  a.actors = {{.id = 1, .label = "election/kube-controller-manager"},
+              {.id = 2, .parent = 1},
+              {.id = 3, .parent = 2, .label = "controller/cloud"}};
+  EXPECT_EQ(components_text(a), "controller-manager*,cloud-controller*");
+}
+
 TEST(inspected_placement, survives_the_trip_through_json_also_for_an_unreachable_node) {
   auto sample = node("a", {component::dns}, "the node is not connected");
   sample.disabled = {component::proxy};
