@@ -30,7 +30,8 @@ class component_set {
 public:
   constexpr component_set() = default;
   constexpr component_set(std::initializer_list<component> members) {
-    for (const auto member : members) bits_ |= 1U << static_cast<unsigned>(member);
+    for (const auto member : members)
+      bits_ |= 1U << static_cast<unsigned>(member);
   }
 
   [[nodiscard]] constexpr bool empty() const { return bits_ == 0; }

@@ -85,7 +85,13 @@ def test_cluster_info_is_public_and_signed(k):
 
 def test_node_certificates_are_approved_after_a_review(k):
     other = create_token(k, "csr002", "system:bootstrappers:other")
-    k.run("create", "clusterrolebinding", "may-request", "--clusterrole=system:node-bootstrapper", "--group=system:bootstrappers:other")
+    k.run(
+        "create",
+        "clusterrolebinding",
+        "may-request",
+        "--clusterrole=system:node-bootstrapper",
+        "--group=system:bootstrappers:other",
+    )
     request_certificate(k, other, "not-allowed", "stock-2")
     token = create_token(k, "csr001")
     request_certificate(k, token, "new-node", "stock-1")

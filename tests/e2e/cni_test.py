@@ -9,7 +9,19 @@ import pathlib
 
 from containerd import Containerd
 from fleet import Fleet
-from harness import IMAGE, Skipped, container, expect, expect_equal, expect_in, expect_not_in, pod, service, wait_for
+from harness import (
+    IMAGE,
+    Skipped,
+    container,
+    expect,
+    expect_equal,
+    expect_in,
+    expect_not_in,
+    pod,
+    require_nightly,
+    service,
+    wait_for,
+)
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -17,11 +29,6 @@ NEEDS = ("node", "token")
 DISABLE = ("--disable", "network")
 PLUGINS = "/usr/lib/cni"
 PORTMAP = {"type": "portmap", "capabilities": {"portMappings": True}}
-
-
-def nightly():
-    if not os.environ.get("TROUPE_NIGHTLY"):
-        raise Skipped("set TROUPE_NIGHTLY=1")
 
 
 def conf_dir(host):
@@ -44,7 +51,7 @@ def start(fleet, host, *command, plugins=PLUGINS):
     flags = ("--cni-conf-dir", str(conf_dir(host)), "--cni-bin-dir", plugins) if fleet.runtime == "embedded" else ()
     process = fleet.up(host, *command[1:], *flags) if command[0] == "up" else fleet.start(host, *command, *flags)
     process.says("ready in", 90)
-    run(fleet, host, "image", "load", fleet.bench.image())
+    fleet.load_image(host)
     return process
 
 
@@ -81,7 +88,7 @@ def serves(host, target):
 
 
 def ready_condition(k, host):
-    return next(c for c in k.json("get", "node", host.name)["status"]["conditions"] if c["type"] == "Ready")
+    return {c["type"]: c for c in k.json("get", "node", host.name)["status"]["conditions"]}["Ready"]
 
 
 def daemon_set(name, host_paths, main, **spec):
@@ -109,7 +116,7 @@ def test_a_daemon_set_installs_the_network(c):
         fleet = Fleet(c, hosts, "embedded")
         start(fleet, host, "up", *DISABLE).says("is NotReady until it has a pod network: no CNI configuration in")
         k = fleet.kubectl(host)
-        expect_in("NetworkPluginNotReady", ready_condition(k, host)["message"])
+        wait_for("NotReady", lambda: "NetworkPluginNotReady" in ready_condition(k, host)["message"])
         subnet = k.json("get", "node", host.name)["spec"]["podCIDR"]
         network = bridge_network(host, subnet, PORTMAP)
         installer = container(f"echo '{network}' >/net.d/10-test.conflist; exec serve", env=[{"name": "PORT", "value": "81"}])
@@ -135,7 +142,7 @@ def test_a_daemon_set_installs_the_network(c):
 
 
 def test_failures_leak_no_addresses(c):
-    nightly()
+    require_nightly()
     with Hosts(1) as hosts:
         (host,) = hosts
         fleet = Fleet(c, hosts, "embedded")
@@ -206,14 +213,14 @@ def switch_both_ways(fleet, host):
 
 
 def test_a_node_switches_between_networks(c):
-    nightly()
+    require_nightly()
     with Hosts(1) as hosts:
         switch_both_ways(Fleet(c, hosts, "embedded"), hosts[0])
         expect_equal(leases(hosts[0]), set())
 
 
 def test_a_containerd_node_switches_between_networks(c):
-    nightly()
+    require_nightly()
     with Hosts(1) as hosts:
         (host,) = hosts
         runtime = Containerd(host.folder)
@@ -266,7 +273,7 @@ def flannel_objects(binaries, hosts, cluster_cidr):
 
 
 def test_flannel_connects_three_hosts(c):
-    nightly()
+    require_nightly()
     binaries = os.environ.get("TROUPE_FLANNEL_DIR")
     if not binaries:
         raise Skipped("set TROUPE_FLANNEL_DIR to a directory with flanneld and flannel")

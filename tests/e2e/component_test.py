@@ -5,17 +5,12 @@ import os
 import pathlib
 
 from fleet import Fleet
-from harness import Skipped, deployment, expect, expect_equal, expect_in, expect_not_in, pod, wait_for
+from harness import deployment, expect, expect_equal, expect_in, expect_not_in, pod, require_nightly, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
 API_SECRETS = {"pki/ca.key", "pki/sa.key", "pki/admin.key", "kubeconfig"}
-
-
-def nightly():
-    if not os.environ.get("TROUPE_NIGHTLY"):
-        raise Skipped("set TROUPE_NIGHTLY=1")
 
 
 def secrets_of(host):
@@ -34,7 +29,7 @@ def rejection(fleet, host, *args):
 
 
 def test_the_store_and_the_api_server_move_away_and_back(c):
-    nightly()
+    require_nightly()
     with Hosts(2) as hosts:
         a, b = hosts
         fleet = Fleet(c, hosts)
@@ -62,7 +57,7 @@ def test_the_store_and_the_api_server_move_away_and_back(c):
 
 
 def test_a_host_applies_what_changed_while_it_was_down(c):
-    nightly()
+    require_nightly()
     with Hosts(2) as hosts:
         a, b = hosts
         fleet = Fleet(c, hosts)
@@ -82,7 +77,7 @@ def test_a_host_applies_what_changed_while_it_was_down(c):
 
 
 def test_the_kubelet_runs_in_a_second_process_on_one_machine(c):
-    nightly()
+    require_nightly()
     with Hosts(1) as hosts:
         (host,) = hosts
         fleet = Fleet(c, hosts, runtime="embedded")

@@ -66,6 +66,18 @@ class Fleet:
         self.ready(host)
         return process
 
+    def add(self, host, components, *flags):
+        """Joins a node that runs exactly these components. Returns when the node says that it is ready."""
+        token = self.token("--components", components)
+        process = self.start(host, "node", "--join", token, "--components", components, *flags)
+        process.says("ready in", 120)
+        return process
+
+    def load_image(self, host):
+        """Loads the sample image into the host's data directory."""
+        process = host.start(self.bench.troupe, "image", "load", "--data-dir", host.data, self.bench.image())
+        expect(process.wait(180) == 0, process.text())
+
     def refused(self, host, *flags, seconds=90):
         """What `troupe node` says that must not become one."""
         program = self.programs.get(host, self.bench.troupe)

@@ -135,17 +135,21 @@ def test_placement_and_hops_of_a_spread_cluster(c):
         expect_equal([(m["node"], m["role"]) for m in inspect(fleet, nodes[api], "store")], [(store, "leader")])
         expect_equal(fleet.of(nodes[api], "inspect", "snapshot").split(":")[0], store)
 
-        hops = {(s["from"], s["node"]) for s in inspect(fleet, nodes[api], "follow", "deploy/web") if s["from"]}
-        others = (store, scheduler, controllers, "host1")
-        expect_equal(hops, {(api, other) for other in others} | {(other, api) for other in others})
-        expect_in("no problem found", fleet.of(nodes[api], "inspect", "why", "deploy/web"))
+        def has_all_hops():  # The steps of a node that responds too late are missing.
+            hops = {(s["from"], s["node"]) for s in inspect(fleet, nodes[api], "follow", "deploy/web") if s["from"]}
+            others = (store, scheduler, controllers, "host1")
+            expect_equal(hops, {(api, other) for other in others} | {(other, api) for other in others})
+            return True
+        wait_for("all hops", has_all_hops, 30)
+        wait_for("no problem", lambda: "no problem found" in fleet.of(nodes[api], "inspect", "why", "deploy/web"))
 
         for name in (scheduler, controllers):
             fleet.processes[nodes[name]].kill()
         k.apply(pod("late"))
         k.run("scale", "deployment/web", "--replicas=2")
         for what, name in (("pod/late", scheduler), ("deploy/web", controllers)):
-            expect_in(f"runs only on unreachable nodes: {name}", fleet.of(nodes[api], "inspect", "why", what))
+            reason = f"runs only on unreachable nodes: {name}"
+            wait_for(reason, lambda: reason in fleet.of(nodes[api], "inspect", "why", what))
 
 
 def test_who_is_no_administrator_sees_nothing(c):

@@ -1,10 +1,10 @@
 """A worker that restarts without its control plane. TROUPE_NIGHTLY=1 adds reboots with containers."""
-import os
+
 import pathlib
 import stat
 
 from fleet import Fleet
-from harness import IMAGE, Skipped, expect, expect_equal, expect_in, expect_not_in, pod, service, wait_for
+from harness import IMAGE, expect, expect_equal, expect_in, expect_not_in, pod, require_nightly, service, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -35,12 +35,16 @@ def test_a_worker_starts_from_its_saved_state(c):
         fleet.join(worker, roles="worker")
         k = fleet.kubectl(server)
         here = {"nodeName": worker.name}
-        k.apply(secret("used"), secret("unrelated"), pod("daemon", spec={**here, **FOREVER}),
-                pod("movable", spec={**here, "imagePullSecrets": [{"name": "used"}]}))
+        k.apply(
+            secret("used"),
+            secret("unrelated"),
+            pod("daemon", spec={**here, **FOREVER}),
+            pod("movable", spec={**here, "imagePullSecrets": [{"name": "used"}]}),
+        )
         k.ready("daemon", "movable")
+        wait_for("the saved Secret", lambda: state_file(worker).exists() and '"kind":"Secret"' in state_file(worker).read_text())
         expect_equal(fleet.processes[worker].stop(), 0)
         expect_equal(stat.S_IMODE(state_file(worker).stat().st_mode), 0o600)
-        expect_in('"kind":"Secret"', state_file(worker).read_text())
         expect_not_in("unrelated", state_file(worker).read_text())
         expect(not state_file(server).exists(), "a host with an API server saves no state")
 
@@ -70,41 +74,58 @@ def web_pod(name, host, **spec):
           for s in daemon movable closed; do timeout 1 wget -qO- http://$s.default/ >/dev/null 2>&1 && echo $s; done >next
           mv next reached; sleep 0.5
         done"""
-    volumes = [{"name": "secret", "secret": {"secretName": "used"}}, {"name": "config", "configMap": {"name": "settings"}},
-               *spec.pop("volumes", [])]
+    volumes = [
+        {"name": "secret", "secret": {"secretName": "used"}},
+        {"name": "config", "configMap": {"name": "settings"}},
+        *spec.pop("volumes", []),
+    ]
     mounts = [{"name": v["name"], "mountPath": "/" + v["name"]} for v in volumes]
-    main = {"name": "main", "image": IMAGE, "command": ["sh", "-c", script], "volumeMounts": mounts,
-            "readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 1}}
+    main = {
+        "name": "main",
+        "image": IMAGE,
+        "command": ["sh", "-c", script],
+        "volumeMounts": mounts,
+        "readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 1},
+    }
     on_host = {"nodeSelector": {"kubernetes.io/hostname": host.name}}
     return pod(name, containers=[main], spec={**on_host, "volumes": volumes, **spec})
 
 
 def create_workload(k, worker):
-    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
-             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}}
-    deny = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "closed"},
-            "spec": {"podSelector": {"matchLabels": {"app": "closed"}}, "policyTypes": ["Ingress"]}}
+    claim = {
+        "apiVersion": "v1",
+        "kind": "PersistentVolumeClaim",
+        "metadata": {"name": "data"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}},
+    }
+    deny = {
+        "apiVersion": "networking.k8s.io/v1",
+        "kind": "NetworkPolicy",
+        "metadata": {"name": "closed"},
+        "spec": {"podSelector": {"matchLabels": {"app": "closed"}}, "policyTypes": ["Ingress"]},
+    }
     names = ("daemon", "closed", "movable")
     k.run("create", "configmap", "settings", "--from-literal=key=+setting")
     k.apply(secret("used"), claim, deny, *(service(name, name) for name in names))
     # The pod that waits after a reboot takes the lowest address, so that another pod gets that address then.
     k.apply(web_pod("movable", worker))
     k.ready("movable")
-    k.apply(web_pod("closed", worker, **FOREVER),
-            web_pod("daemon", worker, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}], **FOREVER))
+    k.apply(
+        web_pod("closed", worker, **FOREVER),
+        web_pod("daemon", worker, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}], **FOREVER),
+    )
     k.ready(*names)
     return {name: k.json("get", "service", name)["spec"]["clusterIP"] for name in names}
 
 
 def test_pods_services_and_policies_survive_reboots(c):
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("set TROUPE_NIGHTLY=1")
+    require_nightly()
     with Hosts(2) as hosts:
         server, worker = hosts
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(server)
         fleet.join(worker, roles="worker")
-        expect_equal(worker.start(c.troupe, "image", "load", "--data-dir", worker.data, c.image()).wait(180), 0)
+        fleet.load_image(worker)
         k = fleet.kubectl(server)
         addresses = create_workload(k, worker)
 
@@ -115,7 +136,7 @@ def test_pods_services_and_policies_survive_reboots(c):
             wait_for(f"the daemon's start {starts}", lambda: len(get("daemon", "starts")) == starts)
             wait_for(f"the daemon to reach {names} by name", lambda: get("daemon", "reached") == names)
             for name in (*names, "closed"):
-                wait_for(f"the page of {name}", lambda: get(name)[:2] == [name, "value-of-used+setting"])
+                wait_for(f"the page of {name}", lambda name=name: get(name)[:2] == [name, "value-of-used+setting"])
             expect(int(get("daemon")[2]) > 100, "the pod has a service account token")
             # With all pods up, the policy still blocks one of them.
             wait_for("the next round of requests", lambda: get("daemon", "reached") == names)
@@ -142,8 +163,10 @@ def test_pods_services_and_policies_survive_reboots(c):
         hosts.network.heal()
         fleet.ready(worker)
         wait_for("the deleted pod to stop", lambda: "closed" not in k.run("get", "pods", "-o", "name"))
-        wait_for("the restarts to be reported",
-                 lambda: (status(k, "daemon"), status(k, "movable")) == (("Running", True, 2), ("Running", True, 1)))
+        wait_for(
+            "the restarts to be reported",
+            lambda: (status(k, "daemon"), status(k, "movable")) == (("Running", True, 2), ("Running", True, 1)),
+        )
         wait_for("the same containers to serve", lambda: len(get("daemon", "starts")) == 3)
 
         fleet.of(server, "node", "remove", worker.name)

@@ -12,13 +12,9 @@ from hosts import Hosts
 
 RUNS = "hosts"
 NEEDS = ("node", "token")
-# The goal is one second. The default run shares its processors with compilers and other clusters.
-PAUSE_MAX = 1.0 if os.environ.get("TROUPE_NIGHTLY") == "1" else 5.0
-
-
-def join(fleet, host, components):
-    token = fleet.token("--components", components)
-    fleet.start(host, "node", "--components", components, "--join", token).says("ready in", 120)
+# The goal is one second. The default run shares its processors with compilers and other clusters, so it only
+# checks that no move waits for a Lease to expire. The simulation checks the second in virtual time.
+PAUSE_MAX = 1.0 if os.environ.get("TROUPE_NIGHTLY") == "1" else 10.0
 
 
 def running(fleet):
@@ -85,7 +81,7 @@ def test_components_move_under_load(c):
         fleet.join(worker, roles="worker")
         limited = fleet.token("--components", "scheduler")
         expect_in("scheduler", fleet.refused(alone, "--components", "scheduler,kubelet", "--join", limited))
-        join(fleet, alone, "scheduler")
+        fleet.add(alone, "scheduler")
         k = fleet.kubectl(first)
 
         expect_equal(sorted(p.name for p in pathlib.Path(alone.data, "pki").glob("*.key")), ["node.key"])

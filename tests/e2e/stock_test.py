@@ -1,14 +1,25 @@
 """Kubernetes' own kubelet, kubeadm and kube-scheduler in a Troupe cluster. They must be on the PATH. Nightly."""
 
 import json
-import os
 import pathlib
 import shutil
 
 from bootstrap_test import create_token
 from containerd import CONFIG, PAUSE_IMAGE, pause_image
 from fleet import API_PORT, Fleet, holder
-from harness import IMAGE, Skipped, deployment, expect, expect_equal, expect_in, free_port, pod, service, wait_for
+from harness import (
+    IMAGE,
+    Skipped,
+    deployment,
+    expect,
+    expect_equal,
+    expect_in,
+    free_port,
+    pod,
+    require_nightly,
+    service,
+    wait_for,
+)
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -26,13 +37,8 @@ mount --make-rshared /
 """
 
 
-def nightly():
-    if not os.environ.get("TROUPE_NIGHTLY"):
-        raise Skipped("runs with TROUPE_NIGHTLY=1")
-
-
 def program(name):
-    nightly()
+    require_nightly()
     path = shutil.which(name)
     if not path:
         raise Skipped(f"{name} is not on the PATH")
@@ -144,7 +150,7 @@ def test_a_stock_kubelet_joins(c):
         server, stock, later = hosts
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(server)
-        finish(server.start(c.troupe, "image", "load", "--data-dir", server.data, c.image()))
+        fleet.load_image(server)
         k = fleet.kubectl(server)
         finish(stock.start("sh", "-c", ISOLATE))
         socket = start_containerd(stock, c.image())
@@ -185,13 +191,14 @@ def test_a_stock_kubelet_joins(c):
         k.run("exec", "stock", "--", "sh", "-c", "head -c 1000000 /dev/zero >/tmp/large")
         expect_equal(k.run(*large).strip(), "1000000")
         stock.start("busybox", "httpd", "-f", "-p", "8080", "-h", f"{stock.folder}/etc")
-        wait_for("a port of the node", lambda: stock.name in k.run("get", "--raw", f"/api/v1/nodes/{stock.name}:8080/proxy/hostname"))
+        wait_for(
+            "a port of the node", lambda: stock.name in k.run("get", "--raw", f"/api/v1/nodes/{stock.name}:8080/proxy/hostname")
+        )
         wait_for("the node's metrics", lambda: "Mi" in k.run("top", "node", stock.name))
         wait_for("the pod's metrics", lambda: "Mi" in k.run("top", "pod", "stock"))
 
         # A restricted host reaches the kubelet through an API server's relay.
-        token = fleet.token("--components", "metrics")
-        fleet.start(later, "node", "--join", token, "--components", "metrics").says("ready in")
+        fleet.add(later, "metrics")
         fleet.of(server, "component", "move", "metrics", "--to", later.name)
         wait_for("the metrics from another host", lambda: "Mi" in k.run("top", "pod", "stock"))
         k.run("delete", "pod", "stock", "shell", "native")
@@ -248,7 +255,7 @@ def mounting(name):
 
 
 def test_metrics_and_local_storage_can_be_disabled(c):
-    nightly()
+    require_nightly()
     with Hosts(1) as hosts:
         server = hosts[0]
         fleet = Fleet(c, hosts)

@@ -6,7 +6,7 @@ import os
 import pathlib
 import types
 
-from harness import Kubectl, Skipped, config_map, expect, expect_equal, expect_in, free_port, wait_for
+from harness import Kubectl, config_map, expect, expect_equal, expect_in, free_port, require_nightly, wait_for
 from members_test import Nodes
 
 RUNS = "clusters"
@@ -52,11 +52,6 @@ def placed_nodes(k):
         yield nodes
 
 
-def only_nightly():
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("set TROUPE_NIGHTLY=1")
-
-
 def test_a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member(k):
     with placed_nodes(k) as nodes:
         expect(not os.path.exists(f"{nodes.dir('api')}/store"), "the API host has a store")
@@ -92,7 +87,7 @@ def test_a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member(k):
 
 
 def test_the_store_leaves_a_host_and_returns(k):
-    only_nightly()
+    require_nightly()
     with placed_nodes(k) as nodes:
         nodes.command("store", "shards", "add")
         nodes.command("store", "move", "configmaps", "--to", "1")
@@ -110,7 +105,7 @@ def test_the_store_leaves_a_host_and_returns(k):
 
 
 def test_an_api_host_loads_a_type_that_is_larger_than_a_frame(k):
-    only_nightly()
+    require_nightly()
     with placed_nodes(k) as nodes:
         for number in range(80):
             large = json.dumps(config_map(f"large-{number}", {"size": "large"}, text="x" * 1_000_000))
@@ -124,7 +119,7 @@ def test_an_api_host_loads_a_type_that_is_larger_than_a_frame(k):
 
 
 def test_a_store_only_survivor_recovers_with_the_api_host(k):
-    only_nightly()
+    require_nightly()
     with placed_nodes(k) as nodes:
         expect(nodes.write(k, "api", "before"), "the write failed")
         nodes.command("store", "check")

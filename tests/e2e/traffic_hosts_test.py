@@ -1,13 +1,12 @@
 """DNS, the proxy and ingress in processes of their own. The tests with pods run only with TROUPE_NIGHTLY=1."""
 
 import contextlib
-import os
 import socket
 from typing import Any
 
 from dns_client import API_ADDRESS, QueryLoad, dns_endpoints, resolve, resolves
 from fleet import Fleet
-from harness import Skipped, expect, expect_equal, expect_not_in, service, wait_for
+from harness import expect, expect_equal, expect_not_in, require_nightly, service, wait_for
 from hosts import Host, Hosts
 from ingress_test import ingress, proxies, rule, serve
 from pod_sockets import Pod, socket_in
@@ -18,22 +17,15 @@ NEEDS = ("node", "token", "component")
 CONTROL_PLANE = "store,apiserver,scheduler,controller-manager,cloud-controller"
 
 
-def only_nightly() -> None:
-    if os.environ.get("TROUPE_NIGHTLY") != "1":
-        raise Skipped("runs with TROUPE_NIGHTLY=1")
-
-
 def start_alone(fleet: Fleet, host: Host, component: str) -> Any:
     node = node_of(component, host)
     link_port = 6500 + len(fleet.processes)
-    flags = ("--components", component, "--node-name", node.name, "--link-port", str(link_port))
-    fleet.start(node, "node", "--join", fleet.token("--components", component), *flags).says("ready in", 120)
+    fleet.add(node, component, "--node-name", node.name, "--link-port", str(link_port))
     return node
 
 
 def start_pods(fleet: Fleet, host: Host, *pods: Pod) -> None:
-    loading = host.start(fleet.bench.troupe, "image", "load", "--data-dir", host.data, fleet.bench.image())
-    expect(loading.wait(180) == 0, loading.text())
+    fleet.load_image(host)
     k = fleet.kubectl(fleet.first)
     k.apply(*(pod.manifest for pod in pods))
     for pod in pods:
@@ -61,7 +53,7 @@ def test_a_proxy_uses_the_dns_of_another_host(c: Any) -> None:
         start_alone(fleet, two, "proxy")
         wait_for("DNS through the proxy", lambda: resolves(two))
         expect_equal(dns_endpoints(fleet.kubectl(one)), [one.address])
-        expect_equal(resolve(two, server=(one.address, 6353)), API_ADDRESS)
+        wait_for("a direct query", lambda: resolve(two, server=(one.address, 6353)) == API_ADDRESS)
         for tcp in (False, True):
             outside = resolve(hosts.outside, server=(one.address, 6353), tcp=tcp, seconds=0.3)
             expect(outside.startswith("failed"), "a host outside the cluster gets no response")
@@ -70,7 +62,7 @@ def test_a_proxy_uses_the_dns_of_another_host(c: Any) -> None:
 
 
 def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
-    only_nightly()
+    require_nightly()
     with Hosts(3) as hosts, contextlib.ExitStack() as stack:
         one, node, edge = hosts
         fleet = Fleet(c, hosts, "embedded")
@@ -113,7 +105,6 @@ def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
         entrance = start_alone(fleet, edge, "ingress")
         wait_for("the Ingress's address", lambda: addresses(k, "ingress", "shop") == [edge.address])
         wait_for("an Ingress on a machine without pods", lambda: responds(hosts.outside, edge.address))
-        fleet.of(one, "component", "add", "dns", "--to", entrance.name)  # A host must keep one component.
         fleet.of(one, "component", "move", "ingress", "--from", entrance.name, "--to", proxy.name)
         wait_for("the Ingress's new address", lambda: addresses(k, "ingress", "shop") == [node.address])
         wait_for("the Ingress on the node's machine", lambda: responds(hosts.outside, node.address))
@@ -124,14 +115,13 @@ def test_separate_processes_serve_a_bare_kubelet(c: Any) -> None:
 
 
 def test_dns_moves_under_load_and_fails_over(c: Any) -> None:
-    only_nightly()
+    require_nightly()
     with Hosts(3) as hosts:
         one, node, other = hosts
         fleet = Fleet(c, hosts, "embedded")
         fleet.up(one, "--components", f"{CONTROL_PLANE},dns")
         k = fleet.kubectl(one)
-        token = fleet.token("--components", "kubelet,proxy")
-        fleet.start(node, "node", "--join", token, "--components", "kubelet,proxy")
+        fleet.add(node, "kubelet,proxy")
         fleet.ready(node)
         spare = start_alone(fleet, other, "proxy")
         client = Pod("client", node, "client")

@@ -11,11 +11,11 @@ from typing import Any
 from dns_client import dns_endpoints, resolve, resolves
 from fleet import API_PORT, Fleet
 from gateway_test import definition, gateway
-from harness import Skipped, container, expect, expect_equal, expect_not_in, pod, service, wait_for
+from harness import Skipped, container, expect, expect_equal, expect_not_in, pod, require_nightly, service, wait_for
 from hosts import Host, Hosts
 from ingress_test import ingress, proxies, rule, serve
 from pod_sockets import Document, Pod, two_nodes
-from traffic_hosts_test import addresses, only_nightly, responds
+from traffic_hosts_test import addresses, responds
 
 RUNS = "hosts"
 NEEDS = ("node", "token", "component")
@@ -106,7 +106,7 @@ def expect_builtin_components(k: Any, hosts: Hosts, client: Pod) -> None:
 
 
 def test_kube_proxy_and_coredns_take_over_and_hand_back(c: Any) -> None:
-    only_nightly()
+    require_nightly()
     kube_proxy, coredns_binary = peer("kube-proxy", "TROUPE_KUBE_PROXY"), peer("coredns", "TROUPE_COREDNS")
     with Hosts(2) as hosts, contextlib.ExitStack() as stack:
         fleet = two_nodes(c, hosts)

@@ -57,8 +57,7 @@ def start(fleet: Any, *up_flags: str, pod_hosts: int = POD_HOSTS) -> dict[str, A
             # The second node needs an API server to join.
             fleet.up(node, "--components", "store,apiserver", *flags, *up_flags)
         else:
-            token = fleet.token("--components", component)
-            fleet.start(node, "node", "--components", component, "--join", token, *flags).says("ready in", 120)
+            fleet.add(node, component, *flags)
         if component == "apiserver":
             fleet.of(node, "component", "move", "apiserver", "--to", node.name)
             fleet.first = node

@@ -13,7 +13,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 OWN_PARSERS = ("kubectl", "import")  # Their flags are not in the reference.
 # Messages in these directories also mention the flags of kubectl, kube-apiserver or other tools.
 FOREIGN_FLAGS = ("tools/kubectl", "tools/import", "policies/api/cli", "net/nftables")
-OTHER_TOOLS = {"--endpoints", "--now", "--check", "--oidc"}  # Of etcdctl, systemctl and `troupe import`; a flag prefix.
+# Flags of etcdctl, systemctl, `troupe import`, kubectl and the kubelet, and a flag prefix.
+OTHER_TOOLS = {"--endpoints", "--now", "--check", "--ignore-daemonsets", "--hostname-override", "--oidc"}
 # Labels in binary formats that happen to look like commands.
 NOT_COMMANDS = ("troupe discovery", "troupe store value")
 INVOCATION = re.compile(r"(?:^|[`'(|&;$] ?|sudo |  )troupe ([a-z][^`'|&;)#\n]*)", re.M)
