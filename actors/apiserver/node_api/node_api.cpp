@@ -41,6 +41,7 @@ struct node_api_state {
   void grant(component_set components);
   void offer_caches();
   void offer_types();
+  void offer_presences();
   void nodes_changed(const informer::update& update);
   void offer_kubelet(const std::string& role, const caf::strong_actor_ptr& target);
   void relay(const std::string& role);
@@ -54,6 +55,7 @@ struct node_api_state {
   offer_function offer;
   node_api_config config;
   policies::schema::registry_ptr types = policies::schema::registry::shared_builtin();
+  shared<node_list> members; ///< Null until the membership has reported
   component_set assigned;
   std::shared_ptr<std::atomic<component_set>> granted = std::make_shared<std::atomic<component_set>>();
   std::uint64_t changes = 0; ///< Identifies the timer of the last assignment
@@ -77,6 +79,7 @@ void node_api_state::grant(component_set components) {
     replace("apiserver",
             caf::actor_cast<caf::actor>(self->spawn(api_proxy, node, granted_components(granted), config, directory)));
   offer_caches();
+  offer_presences();
   if (components.has(component::controller_manager) != before.has(component::controller_manager)) offer_types();
   if (components.has_any(kubelet_clients) != before.has_any(kubelet_clients))
     for (const auto& [role, target] : kubelets)
@@ -110,6 +113,21 @@ void node_api_state::offer_caches() {
 void node_api_state::offer_types() {
   const bool wanted = granted->load().has(component::controller_manager) && knows_types;
   replace(std::string(type_set_role), wanted ? spawn_type_snapshot(*self, {types}) : nullptr);
+}
+
+/// Hosts outside the control plane have no links to each other. Candidates for a Lease watch each other's processes,
+/// and the controller manager also watches the hosts that serve traffic.
+void node_api_state::offer_presences() {
+  if (!members) return;
+  const bool has_controllers = granted->load().has(component::controller_manager);
+  const auto watched = has_controllers ? elected | policies::cluster::worker_components : elected;
+  for (const auto& member : *members) {
+    const auto role = "node/" + std::to_string(member.id);
+    if (member.removed || member.control_plane)
+      end_relay(role);
+    else if (member.name != node && member.components().has_any(watched))
+      relay(role);
+  }
 }
 
 void node_api_state::nodes_changed(const informer::update& update) {
@@ -173,15 +191,9 @@ caf::behavior node_api(node_api_state::self_pointer self, const directory::direc
         s.offer_types();
       },
       [&s](changed_atom, const shared<informer::update>& update) { s.nodes_changed(*update); },
-      // Candidates for a Lease watch each other's processes, and those that are not trusted have no direct link.
       [&s](nodes_atom, const shared<node_list>& members) {
-        for (const auto& member : *members) {
-          const auto role = "node/" + std::to_string(member.id);
-          if (member.removed || member.control_plane)
-            s.end_relay(role);
-          else if (member.name != s.node && member.components().has_any(elected))
-            s.relay(role);
-        }
+        s.members = members;
+        s.offer_presences();
       },
   };
 }

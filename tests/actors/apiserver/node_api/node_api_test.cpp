@@ -1,3 +1,4 @@
+#include "actors/framework/directory/nodes.hpp"
 #include "actors/framework/node/kubelet.hpp"
 #include "tests/actors/apiserver/node_api/fixture.hpp"
 
@@ -89,6 +90,21 @@ TEST_F(node_api_test, only_the_metrics_component_reads_another_kubelets_usage) {
   EXPECT_TRUE(assign("metrics").contains("kubelet/n2"));
   kill(kubelet);
   EXPECT_FALSE(offered->contains("kubelet/n2"));
+}
+
+TEST_F(node_api_test, the_controller_manager_sees_which_hosts_that_serve_traffic_are_linked) {
+  start();
+  const auto process = own(sys.spawn(fake_kubelet));
+  actors::notify(dir, offer_atom::value, std::string("node/2"), caf::actor_cast<caf::strong_actor_ptr>(process));
+  open("n1", {}, "scheduler");
+  node_list members{{.id = 2, .name = "n2"}};
+  members[0].place({component::proxy});
+  actors::notify(provider, nodes_atom::value, share(std::move(members)));
+  run();
+  EXPECT_FALSE(offered->contains("node/2"));
+  EXPECT_TRUE(assign("controller-manager").contains("node/2"));
+  kill(process);
+  EXPECT_FALSE(offered->contains("node/2"));
 }
 
 TEST_F(node_api_test, a_large_list_arrives_in_pages) {
