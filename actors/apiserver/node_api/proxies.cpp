@@ -37,6 +37,21 @@ apiserver::user identity_of(const std::string& node, policies::cluster::componen
   return events::host_identity{node, components.has(policies::cluster::component::kubelet)}.user();
 }
 
+/// A response that exceeds the frame limit would close the link.
+shared<reply> fit_for_link(const call& request, const shared<reply>& response) {
+  constexpr std::size_t list_bytes_max = 48 << 20;
+  if (request.what == apiserver::verb::remove_collection) {
+    auto out = *response;
+    out.items.clear(); // No component reads the objects that it has deleted.
+    return share(std::move(out));
+  }
+  std::size_t bytes = 0;
+  for (const auto& item : response->items)
+    bytes += item->encoded()->size();
+  if (bytes <= list_bytes_max) return response;
+  return failed(api::bad_request("the list is larger than 48 MiB; request it with a limit"));
+}
+
 caf::error refused(const char* what) { return make_error(errc::invalid_argument, what); }
 
 /// Asks the filtered cache and passes the answer on, so that the asking node learns of no actor but the proxy.
@@ -90,7 +105,7 @@ void api_proxy_state::find_api(const shared<call>& c, answer promise) {
 
 void api_proxy_state::forward(const shared<call>& c, answer promise) {
   self->request(api, limits.call_timeout, call_atom::value, c)
-      .then([=, this](const shared<reply>& r) mutable { finish(promise, r); },
+      .then([=, this](const shared<reply>& r) mutable { finish(promise, fit_for_link(*c, r)); },
             [=, this](caf::error& e) mutable {
               bool late = e == caf::sec::request_timeout;
               finish(promise, failed(late ? api::timeout("request did not complete within the allotted timeout")

@@ -134,6 +134,7 @@ using fake_api_actor = apiserver::apiserver_actor::extend<caf::reacts_to<tick_at
 struct fake_api_state {
   static inline const char* name = "fake_api";
   std::vector<apiserver::call> calls;
+  apiserver::reply response;
   std::deque<caf::typed_response_promise<shared<apiserver::reply>>> open;
 };
 
@@ -156,7 +157,7 @@ struct api_proxy_test : node_api_fixture {
                 return s->state.open.back();
               },
               [s](tick_atom) {
-                s->state.open.front().deliver(share(apiserver::reply{}));
+                s->state.open.front().deliver(share(apiserver::reply(s->state.response)));
                 s->state.open.pop_front();
               }};
     }));
@@ -210,6 +211,23 @@ TEST_F(api_proxy_test, a_host_acts_only_as_the_users_of_its_components) {
   EXPECT_EQ(seen_as("scheduler", "system:node:n1"), "troupe:host:n1");
   EXPECT_EQ(seen_as("dns", ""), "troupe:host:n1");
   EXPECT_EQ(seen_as("worker", "system:kube-scheduler"), "system:node:n1");
+}
+
+TEST_F(api_proxy_test, no_response_exceeds_the_frame_limit_of_a_link) {
+  start_api();
+  entrance = own(sys.spawn(api_proxy, std::string("n1"), granted("controller-manager"), node_api_config{}, dir));
+  const object_handle large(api::object::parse(R"({"data":")" + std::string(1'000'000, 'x') + R"("})"));
+  fake->state.response.items.assign(70, large);
+  auto request = *apiserver::list(apiserver::admin(), {"", "v1", "configmaps"});
+  send(share(apiserver::call(request)));
+  answer();
+  EXPECT_EQ(code(), 400);
+  request.what = apiserver::verb::remove_collection;
+  send(share(std::move(request)));
+  answer();
+  bool is_empty = false;
+  self->receive([&](shared<apiserver::reply>& r) { is_empty = r->ok() && r->items.empty(); }, caf::after(0ms) >> [] {});
+  EXPECT_TRUE(is_empty);
 }
 
 TEST_F(api_proxy_test, calls_under_way_are_bounded) {
