@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/store/interface/transport.hpp"
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <caf/actor_clock.hpp>
 #include <set>
@@ -20,6 +21,12 @@ std::string_view verb_of(policies::cluster::member_step_kind k) {
 std::uint32_t wanted_voters_in(const mvcc::range_response& found) {
   auto wanted = found.kvs.empty() ? std::nullopt : policies::cluster::parse_wanted_voters(*found.kvs.front()->value);
   return wanted.value_or(policies::cluster::autopilot_config{}.voters);
+}
+
+/// Returns 0 unless the group has exactly one voter.
+std::uint64_t only_voter(const store_status& s) {
+  if (s.changing || std::ranges::count(s.members, true, &store_member::voter) != 1) return 0;
+  return std::ranges::find(s.members, true, &store_member::voter)->id;
 }
 
 policies::cluster::ballot ballot_for(const store_status& s, const autopilot_state::steps& wanted) {
@@ -60,7 +67,12 @@ task<> autopilot_state::look() {
       for (auto& n : *nodes)
         if (n.has(policies::cluster::component::store)) allowed.push_back(n.id);
     }
-    const auto wanted = decide(status, std::move(allowed));
+    std::uint64_t preferred_voter = 0;
+    if (follows_shard_0(status)) {
+      const auto first = co_await self->request(shard_0, config.timeout, status_atom::value);
+      preferred_voter = only_voter(first);
+    }
+    const auto wanted = decide(status, std::move(allowed), preferred_voter);
     if (config.ballots) {
       // A volatile shard records its voters before they change, so that the loss of a majority can be detected.
       const auto ballot = ballot_for(status, wanted);
@@ -73,6 +85,12 @@ task<> autopilot_state::look() {
   } catch (const request_error&) {
     again();
   }
+}
+
+/// Shards with one voter each keep it on the same node. Otherwise, the failure of any of those nodes stops the cluster.
+bool autopilot_state::follows_shard_0(const store_status& s) const {
+  const auto* own = map ? map->find(config.shard) : nullptr;
+  return own && !own->in_memory && own->hosts.empty() && s.members.size() > 1 && only_voter(s) != 0;
 }
 
 /// The nodes that are being taken out.
@@ -126,9 +144,10 @@ policies::cluster::group_view autopilot_state::on_hosts(policies::cluster::group
   return cluster::restricted_to(std::move(view), hosts, action);
 }
 
-autopilot_state::steps autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed) {
+autopilot_state::steps autopilot_state::decide(const store_status& s, std::vector<std::uint64_t> allowed,
+                                               std::uint64_t preferred_voter) {
   auto now = self->clock().now();
-  policies::cluster::group_view view{s.self, s.last_index, {}, std::move(allowed), {}};
+  policies::cluster::group_view view{s.self, s.last_index, {}, std::move(allowed), {}, preferred_voter};
   const auto going = leaving();
   for (auto member : view.control_plane)
     if (going.contains(policies::cluster::node_of(member))) view.leaving.insert(member);

@@ -35,7 +35,8 @@ struct autopilot_state {
   using steps = std::vector<policies::cluster::member_step>;
   task<> look();
   /// `allowed` has the IDs that may be members.
-  [[nodiscard]] steps decide(const store_status& s, std::vector<std::uint64_t> allowed);
+  [[nodiscard]] steps decide(const store_status& s, std::vector<std::uint64_t> allowed, std::uint64_t preferred_voter);
+  [[nodiscard]] bool follows_shard_0(const store_status& s) const;
   void carry_out(std::uint64_t term, const steps& wanted);
   void again();
   [[nodiscard]] std::set<std::uint64_t> leaving();

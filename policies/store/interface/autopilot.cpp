@@ -81,7 +81,9 @@ std::vector<member_step> next_voters(const group_view& view, const autopilot_con
     sort_by_merit(view, heirs);
     if (!heirs.empty()) return {{member_step_kind::hand_over, heirs.front().id}};
   }
-  auto next = electorate(view, config, std::move(staying), std::move(ready));
+  const auto preferred = std::ranges::find(ready, view.preferred_voter, &group_member::id);
+  auto next = electorate(view, config, std::move(staying), ready);
+  if (voters.size() == 1 && next.size() == 1 && preferred != ready.end()) next = {*preferred};
   if (next.empty() || !majority_lives(next)) return {};
   return revote(view, voters, next);
 }

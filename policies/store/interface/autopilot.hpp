@@ -29,6 +29,7 @@ struct group_view {
   std::vector<group_member> members;
   std::vector<std::uint64_t> control_plane;   ///< nodes that belong to the cluster and may be members
   std::set<std::uint64_t> leaving;            ///< of these: who is being taken out, and must not vote any more
+  std::uint64_t preferred_voter = 0;          ///< If the group has one voter, it should be this one. 0 means any.
 };
 
 struct autopilot_config {

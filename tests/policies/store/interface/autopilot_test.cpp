@@ -111,6 +111,22 @@ TEST(autopilot, shrinks_to_the_wanted_number_without_risk) {
   }
 }
 
+TEST(autopilot, moves_a_single_vote_to_the_preferred_member) {
+  using steps = std::vector<member_step>;
+  group_view view{.leader = 1, .last_index = 5'100, .control_plane = {1, 2}, .preferred_voter = 2};
+  const auto change_for = [&](std::vector<group_member> members) {
+    view.members = std::move(members);
+    return next_change(view);
+  };
+  EXPECT_EQ(change_for({voter(1), learner(2)}), (steps{{add_voter, 2}, {add_learner, 1}}));
+  EXPECT_EQ(change_for({voter(1), learner(2, 10)}), steps{});
+  EXPECT_EQ(change_for({voter(1), learner(2, 5'000, false)}), steps{});
+  view.control_plane = {1, 2, 3};
+  EXPECT_EQ(change_for({voter(1), learner(2), learner(3)}), (steps{{add_voter, 2}, {add_voter, 3}}));
+  view.leaving = {2};
+  EXPECT_EQ(change_for({voter(1), learner(2), learner(3)}), steps{});
+}
+
 TEST(autopilot, knows_which_numbers_can_be_wanted) {
   EXPECT_EQ(parse_wanted_voters("5"), 5U);
   for (auto* bad : {"", "0", "2", "4", "7", "05", "5 ", "five"}) EXPECT_FALSE(parse_wanted_voters(bad)) << bad;
