@@ -51,6 +51,9 @@ cluster_config node_for(const snapshot_settings& s, const cluster_facts& known) 
   node.node_name = s.node_name;
   node = unwrap(prepare_node(std::move(node)));
   node.node_id = joining::restored_id(known.nodes, known.last_id, node.node_name);
+  // A node that replaces a dedicated control-plane host must not start to run pods.
+  for (const auto& former : known.nodes)
+    if (former.id == node.node_id && former.placed) node.place(former.components());
   node.cluster_id = c.settings.id;
   node.cluster_cidr = c.settings.cluster_cidr;
   node.service_cidr = c.settings.service_cidr;

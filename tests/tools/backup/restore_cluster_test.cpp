@@ -45,9 +45,10 @@ protected:
     put("/registry/leases.coordination.k8s.io/kube-node-lease/host2", "{}");
     for (auto* node : {"host1", "host2", "host3"}) put(std::string("/registry/nodes/") + node, "{}");
     auto node = [&](std::uint64_t id, bool control_plane) {
-      put(policies::cluster::node_record_key(id),
-          encode(node_record{.id = id, .name = "host" + std::to_string(id), .control_plane = control_plane,
-                             .pod_cidr = "10.200." + std::to_string(id - 1) + ".0/24"}));
+      node_record record{.id = id, .name = "host" + std::to_string(id), .control_plane = control_plane,
+                         .pod_cidr = "10.200." + std::to_string(id - 1) + ".0/24"};
+      if (id == 2) record.place(policies::cluster::trusted_components);
+      put(policies::cluster::node_record_key(id), encode(record));
     };
     node(1, true), node(2, true), node(3, false);
     put("/troupe/shards", shard_map);
@@ -110,6 +111,14 @@ TEST_F(restore_cluster_test, can_put_all_into_one_shard_where_the_map_of_shards_
   EXPECT_EQ(content(dir / "new/store"), "/configmaps/default/c@2 /nodes/host1@4 /nodes/host3@6 /pods/default/p@70 " +
                                           records + "71");
   EXPECT_FALSE(fs::exists(dir / "new/store-2"));
+}
+
+TEST_F(restore_cluster_test, a_node_that_replaces_a_dedicated_host_runs_no_pods) {
+  ASSERT_EQ(restore({.data_dir = dir / "new", .node_name = "host2"}), 0) << err.str();
+  const auto made = load_instance(dir / "new");
+  ASSERT_TRUE(made.has_value()) << made.error();
+  EXPECT_FALSE(made->worker);
+  EXPECT_TRUE(made->components().has_all(policies::cluster::control_plane_components));
 }
 
 TEST_F(restore_cluster_test, a_host_with_another_name_is_another_node) {
