@@ -56,6 +56,7 @@ def test_a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member(k):
     with placed_nodes(k) as nodes:
         expect(not os.path.exists(f"{nodes.dir('api')}/store"), "the API host has a store")
         expect(not os.path.exists(f"{nodes.dir('s1')}/pki/ca.key"), "a store host has the CA key")
+        expect_in("no API server", nodes.call("component", "list", "--data-dir", nodes.dir("s1")).stderr)
         client = nodes.kubectl(k)
         client.run("create", "configmap", "first")
         with client.stream("get", "configmaps", "--watch", "-o", "name") as watch:
@@ -95,6 +96,7 @@ def test_the_store_leaves_a_host_and_returns(k):
         nodes.command("store", "encryption", "rotate")
         nodes.command("component", "remove", "store", "--from", "a")
         wait_for("two members", lambda: all(s.get("members") == ["s1", "s2"] for s in nodes.shards()))
+        wait_for("one voter for both shards", lambda: len({tuple(s["voters"]) for s in nodes.shards()}) == 1)
         wait_for("a write without a local member", lambda: nodes.write(k, "a", "remote"))
         expect_equal(len(list(pathlib.Path(nodes.dir("a")).glob("replaced-*/store*"))), 2)
         nodes.command("component", "add", "store", "--to", "a")

@@ -1,3 +1,4 @@
+#include "policies/cluster/join/placement_warnings.hpp"
 #include "policies/cluster/join/token.hpp"
 #include "tools/troupe/flag_group.hpp"
 #include "tools/troupe/placement_client.hpp"
@@ -77,9 +78,18 @@ json::object host_named(const json::object& listing, const std::string& name) {
   throw command_error(fmt::format("there is no host \"{}\"; 'troupe node list' shows the hosts", name));
 }
 
+/// Requests the change and prints its warnings. Returns the host's new generation.
+auto apply_change(placement_client& cluster, const joining::placement_change& change, const json::object& listing) {
+  const auto generation = cluster.change(change);
+  for (const auto& warning : joining::placement_warnings(change, listing))
+    fmt::print(stderr, "troupe: warning: {}\n", warning);
+  return generation;
+}
+
 void add_components(placement_client& cluster, const component_settings& s, component_set added) {
-  const auto before = joining::components_at(host_named(cluster.list(), s.to), "components");
-  const auto generation = cluster.change({.node = s.to, .add = added});
+  const auto listing = cluster.list();
+  const auto before = joining::components_at(host_named(listing, s.to), "components");
+  const auto generation = apply_change(cluster, {.node = s.to, .add = added}, listing);
   if (s.wait) cluster.wait_for(s.to, generation, s.wait_timeout());
   if (s.json()) return;
   if (before.has_all(added))
@@ -90,11 +100,12 @@ void add_components(placement_client& cluster, const component_settings& s, comp
 
 void remove_components(placement_client& cluster, const component_settings& s, const std::string& from,
                        component_set removed) {
-  const auto host = host_named(cluster.list(), from);
+  const auto listing = cluster.list();
+  const auto host = host_named(listing, from);
   const auto present = joining::components_at(host, "components") & removed;
   const joining::placement_change change{.node = from, .remove = present};
   // A request to remove an absent kubelet would delete a Node of the same name, which may belong to a stock kubelet.
-  const auto generation = present.empty() ? api::int_at(host, {"generation"}) : cluster.change(change);
+  const auto generation = present.empty() ? api::int_at(host, {"generation"}) : apply_change(cluster, change, listing);
   const bool reachable = api::bool_at(host, {"reachable"});
   if (s.wait && reachable) cluster.wait_for(from, generation, s.wait_timeout());
   // A kubelet beside an API server can register its Node again until it stops. The repeated request deletes that Node.

@@ -34,8 +34,19 @@ std::string kubeconfig_of(const cluster_choice& c) {
 }
 
 tl::expected<endpoint, std::string> find_cluster(const cluster_choice& c) {
-  return resolve(
+  auto found = resolve(
       {.kubeconfig = kubeconfig_of(c), .context = c.context, .last_resort = local_data_dir() + "/kubeconfig"});
+  if (found || !c.kubeconfig.empty()) return found;
+  const std::filesystem::path directory = c.data_dir.empty() ? local_data_dir() : c.data_dir;
+  std::error_code error;
+  if (!std::filesystem::exists(directory / "pki/node.crt", error) ||
+      std::filesystem::exists(directory / "pki/ca.key", error) ||
+      std::filesystem::exists(directory / "kubeconfig", error))
+    return found;
+  return tl::make_unexpected(fmt::format("{}\nThis node has no API server, so it has no kubeconfig. Run the command on "
+                                         "a host with an API server, or copy <data-dir>/kubeconfig from there and set "
+                                         "its server to that host's address.",
+                                         found.error()));
 }
 
 api_client::opened open_cluster(const cluster_choice& c, std::chrono::milliseconds timeout) {

@@ -66,9 +66,16 @@ json::array host_names(const shard_settings& s) {
   return out;
 }
 
+void require_shard_placement(api_client& cluster) {
+  const auto existing = objects_at(unwrap(cluster.get(shards_path)), "shards");
+  if (existing.empty() || !existing.front().contains("hosts"))
+    throw command_error("the cluster runs a release that cannot place shards on hosts; upgrade it first");
+}
+
 /// Changes the hosts of a shard. With --wait, it reports each change of the members until they are those hosts.
 int place_shard(const shard_settings& s) {
   const auto cluster = connect_cluster(s);
+  require_shard_placement(*cluster);
   const json::object request{{"shard", s.shard}, {"hosts", host_names(s)}};
   auto found = unwrap(cluster->post(std::string(shards_path) + "/hosts", json::serialize(request)));
   for (std::string reported; s.wait;) {
@@ -91,11 +98,7 @@ int add_shard(const shard_settings& s) {
   const auto cluster = connect_cluster(s);
   const auto hosts = host_names(s);
   // An older release would ignore the hosts and add the shard to all nodes.
-  if (!hosts.empty()) {
-    const auto existing = objects_at(unwrap(cluster->get(shards_path)), "shards");
-    if (existing.empty() || !existing.front().contains("hosts"))
-      return complain("the cluster runs a release that cannot place shards on hosts; upgrade it first");
-  }
+  if (!hosts.empty()) require_shard_placement(*cluster);
   const json::object request{{"volatile", s.in_memory}, {"hosts", hosts}};
   return show_shards(s, unwrap(cluster->post(shards_path, json::serialize(request))));
 }
