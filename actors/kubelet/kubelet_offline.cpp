@@ -49,7 +49,10 @@ void kubelet_state::adopt_saved_pods() {
       spawn_pod(pod, inventory);
       continue;
     }
-    spdlog::info("kubelet: pod_not_started_offline node={} pod={}", ctx->config.facts.name, pod->key().text());
+    if (offline::may_start_offline(*latest, true))
+      spdlog::info("kubelet: pod_not_started_offline node={} pod={} reason=\"it may have been rescheduled; use "
+                   "--offline-autonomy to start it anyway\"",
+                   ctx->config.facts.name, pod->key().text());
     saved.status = offline::local_status(latest->status(), false);
     save_checkpoint(offline::to_object(pod->uid(), saved));
   }

@@ -42,6 +42,7 @@ struct offline_state_state {
   void on_update(const informer::update& update);
   bool apply_nodes(const informer::update& update);
   void on_checkpoint(const object_handle& checkpoint);
+  void record_ended_pod();
   void schedule_write();
   void write();
   void schedule_erase();
@@ -100,10 +101,14 @@ void offline_state_state::on_update(const informer::update& update) {
   informer::apply(known[update.type], update);
   if (!update.replace && update.changes.empty()) return;
   schedule_write();
-  // The cluster may replace such a pod within milliseconds. It must not start here again after a power failure.
+  // The cluster may replace such a pod within milliseconds.
   const auto ends_pod = [](const informer::change& c) { return is_active(c.before) && !is_active(c.after); };
-  if (update.type == offline::pods_type && write_error.empty() && std::ranges::any_of(update.changes, ends_pod))
-    write();
+  if (update.type == offline::pods_type && std::ranges::any_of(update.changes, ends_pod)) record_ended_pod();
+}
+
+/// Writes at once, so that the pod does not start again after a power failure. Only a file that exists can start it.
+void offline_state_state::record_ended_pod() {
+  if (write_error.empty() || log.bytes() > 0) write();
 }
 
 /// Returns false if only heartbeats have changed.
@@ -123,8 +128,11 @@ bool offline_state_state::apply_nodes(const informer::update& update) {
 }
 
 void offline_state_state::on_checkpoint(const object_handle& checkpoint) {
-  known[offline::checkpoints_type].put(checkpoint);
+  auto& checkpoints = known[offline::checkpoints_type];
+  const auto before = checkpoints.find(checkpoint->key());
+  checkpoints.put(checkpoint);
   schedule_write();
+  if (api::is_terminal(*checkpoint) && !(before && api::is_terminal(*before))) record_ended_pod();
   if (restoring && !std::exchange(publish_scheduled, true)) self->delayed_send(self, republish_delay, run_atom::value);
 }
 

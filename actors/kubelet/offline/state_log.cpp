@@ -1,4 +1,5 @@
 #include "actors/kubelet/offline/state_log.hpp"
+#include "policies/kubelet/offline/saved_objects.hpp"
 #include <algorithm>
 #include <spdlog/spdlog.h>
 
@@ -32,22 +33,21 @@ state_log::tables state_log::load(const std::vector<api::group_resource>& types)
 
 state_disk::outcome state_log::save(tables state) {
   auto bytes = appendable_ ? offline::encode_changes(written_, state) : std::string();
+  const bool rewrite = !appendable_ || bytes_ + bytes.size() > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes);
+  if (rewrite) bytes = offline::encode_file(owner_, state);
   state_disk::outcome done;
-  if (!appendable_ || bytes_ + bytes.size() > std::max(2 * bytes_after_rewrite_, rewrite_min_bytes)) {
-    bytes = offline::encode_file(owner_, state);
-    done = disk_->replace(bytes);
-    bytes_ = bytes_after_rewrite_ = bytes.size();
-    obsolete_secret_ = false;
-  } else if (!bytes.empty()) {
-    done = disk_->append(bytes);
-    bytes_ += bytes.size();
-    obsolete_secret_ = obsolete_secret_ || offline::has_obsolete_secret(written_, state);
-  }
-  written_ = std::move(state);
+  if (!bytes.empty()) done = rewrite ? disk_->replace(bytes) : disk_->append(bytes);
   appendable_ = done.has_value();
-  if (!done) {
+  if (done) {
+    bytes_ = rewrite ? bytes.size() : bytes_ + bytes.size();
+    if (rewrite) bytes_after_rewrite_ = bytes_;
+    obsolete_secret_ = !rewrite && (obsolete_secret_ || offline::has_obsolete_secret(written_, state));
+    written_ = std::move(state);
+  } else if (!offline::may_keep_saved(written_, std::move(state))) {
     disk_->remove();
+    written_.clear();
     bytes_ = 0;
+    obsolete_secret_ = false;
   }
   return done;
 }

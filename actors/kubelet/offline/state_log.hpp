@@ -15,7 +15,7 @@ public:
 
   /// Returns the saved objects of `types`. A file that cannot be used is logged, and the next write replaces it.
   [[nodiscard]] tables load(const std::vector<api::group_resource>& types);
-  /// Removes the file after a failure, because outdated state could start pods that were deleted.
+  /// After a failure, removes the file if it is outdated, because it could start pods that were deleted.
   [[nodiscard]] state_disk::outcome save(tables state);
   /// Makes the next `save` rewrite the file.
   void request_rewrite() { appendable_ = false; }

@@ -55,4 +55,17 @@ tables objects_to_save(tables known) {
   return known;
 }
 
+bool may_keep_saved(tables saved, tables current) {
+  const auto before = table_of(saved, checkpoints_type), after = table_of(current, checkpoints_type);
+  for (const auto& pod : table_of(saved, pods_type)) {
+    const auto starts = [&](const api::object_table& checkpoints) {
+      return may_start_offline(*with_local_status(pod, checkpoint_of(*pod, checkpoints)), true);
+    };
+    if (starts(before) && !starts(after)) return false;
+  }
+  saved.erase(checkpoints_type);
+  current.erase(checkpoints_type);
+  return encode_changes(saved, current).empty();
+}
+
 } // namespace troupe::policies::offline

@@ -10,4 +10,8 @@ namespace troupe::policies::offline {
 /// in `known` use are kept, whatever else the host can see.
 [[nodiscard]] tables objects_to_save(tables known);
 
+/// Whether `saved` is still safe to start from if `current` cannot be written. That is so while only checkpoints have
+/// changed, as they do on a node that is offline, and no pod has finished.
+[[nodiscard]] bool may_keep_saved(tables saved, tables current);
+
 } // namespace troupe::policies::offline

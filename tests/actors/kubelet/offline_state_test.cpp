@@ -79,6 +79,21 @@ struct offline_state_test : actor_fixture {
           caf::after(0ms) >> [&] { more = false; });
     return out;
   }
+  void checkpoint(api::json::object status) {
+    const auto saver = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string(offline_state_role));
+    actors::notify(caf::actor_cast<caf::actor>(saver.value_or(nullptr)), write_atom::value,
+                   object_handle(policies::offline::to_object("u1", {{}, {}, std::move(status)})));
+    pass(100ms);
+  }
+  void restart_offline() {
+    run_online();
+    put(pods_type, "a", "web",
+        R"({"metadata":{"name":"web","namespace":"a","uid":"u1"},"spec":{"nodeName":"n1"},
+            "status":{"podIP":"10.0.0.2"}})");
+    stop_host_and_link();
+    start_host();
+    pass(2100ms);
+  }
   [[nodiscard]] bool on_disk(std::string_view text) const { return disk->content.find(text) != std::string::npos; }
   [[nodiscard]] std::size_t saved_pods() const {
     return policies::offline::decode_file("me", disk->content).value().state.at(pods_type).size();
@@ -120,19 +135,29 @@ TEST_F(offline_state_test, a_host_that_can_list_neither_restores_nor_writes) {
 }
 
 TEST_F(offline_state_test, a_new_pod_address_is_published_while_offline) {
-  run_online();
-  put(pods_type, "a", "web",
-      R"({"metadata":{"name":"web","namespace":"a","uid":"u1"},"spec":{"nodeName":"n1"},"status":{"podIP":"10.0.0.2"}})");
-  stop_host_and_link();
-  start_host();
-  pass(2100ms);
+  restart_offline();
   EXPECT_EQ(updates(), "saved:web10.0.0.2 ");
-  const auto saver = ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string(offline_state_role));
-  const policies::offline::checkpoint moved{{}, {}, api::json::object{{"podIP", "10.0.0.7"}}};
-  actors::notify(caf::actor_cast<caf::actor>(saver.value_or(nullptr)), write_atom::value,
-                 object_handle(policies::offline::to_object("u1", moved)));
-  pass(100ms);
+  checkpoint({{"podIP", "10.0.0.7"}});
   EXPECT_EQ(updates(), "saved:web10.0.0.7 ");
+}
+
+TEST_F(offline_state_test, a_pod_that_finishes_offline_is_recorded_at_once) {
+  restart_offline();
+  checkpoint({{"phase", "Succeeded"}});
+  EXPECT_TRUE(on_disk("Succeeded"));
+}
+
+TEST_F(offline_state_test, a_full_disk_keeps_the_file_of_an_offline_host_until_a_pod_finishes) {
+  restart_offline();
+  disk->full = true;
+  checkpoint({{"podIP", "10.0.0.7"}});
+  pass(5s);
+  EXPECT_EQ(saved_pods(), 1u);
+  checkpoint({{"phase", "Succeeded"}});
+  EXPECT_EQ(disk->content, "");
+  disk->full = false;
+  pass(3100ms);
+  EXPECT_TRUE(on_disk("Succeeded"));
 }
 
 TEST_F(offline_state_test, heartbeats_and_the_data_of_other_nodes_are_not_written) {
