@@ -1,4 +1,5 @@
 #include "net/cni/chain.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 
 namespace troupe::net::cni {
@@ -9,6 +10,8 @@ using std::chrono::steady_clock;
 
 namespace {
 
+constexpr std::chrono::seconds cni_version_timeout{2};
+
 milliseconds time_until(steady_clock::time_point deadline) {
   return std::chrono::ceil<milliseconds>(deadline - steady_clock::now());
 }
@@ -17,6 +20,16 @@ milliseconds time_until(steady_clock::time_point deadline) {
 bool is_already_deleted(std::string_view error, const attachment& to) {
   return error.find("not found") != error.npos ||
          (to.netns.empty() && error.find("no such file or directory") != error.npos);
+}
+
+/// Returns false only if the plugin lists its versions and `version` is not among them.
+bool may_support(const plugins& binaries, const json::object& config, std::string_view version) {
+  boost::system::error_code error;
+  const auto info = json::parse(binaries.call("VERSION", {}, config, cni_version_timeout).value_or(""), error);
+  const auto* versions = error ? nullptr : api::array_at(info, {"supportedVersions"});
+  return !versions || std::ranges::any_of(*versions, [&](const json::value& each) {
+    return each.is_string() && each.get_string() == version;
+  });
 }
 
 } // namespace
@@ -61,8 +74,13 @@ tl::expected<void, std::string> chain_status(const plugins& binaries, const plug
   const auto deadline = steady_clock::now() + timeout;
   for (const auto& config : chain) {
     if (api::string_at(config, {"cniVersion"}) != "1.1.0") continue;
-    if (const auto done = binaries.call("STATUS", {}, config, time_until(deadline)); !done)
-      return tl::make_unexpected(done.error());
+    const auto done = binaries.call("STATUS", {}, config, time_until(deadline));
+    if (done) continue;
+    // An older plugin reports an unrelated error, such as "missing containerID".
+    if (may_support(binaries, config, "1.1.0")) return tl::make_unexpected(done.error());
+    return tl::make_unexpected(
+        fmt::format("the CNI plugin \"{}\" does not support version 1.1.0; upgrade it or lower \"cniVersion\"",
+                    api::string_at(config, {"type"})));
   }
   return {};
 }

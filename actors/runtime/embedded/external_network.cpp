@@ -4,6 +4,7 @@
 #include "net/owned/directory.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -93,13 +94,17 @@ backend::outcome external_network::detach(const std::string& id, const std::stri
   return net::owned::directory(where_.attachments()).remove(id);
 }
 
-std::vector<std::string> external_network::detach_orphans() {
+std::vector<std::string> external_network::detach_orphans(bool last_attempt) {
   std::vector<std::string> errors;
   for (const auto& id : files::names(where_.attachments())) {
     if (files::exists(where_.sandbox(id))) continue;
     if (const auto done = detach(id, {}); !done) {
-      errors.push_back(done.error());
-      if (files::exists(where_.attachment(id) + "/result.json") || ++failures_[id] < unfinished_deletes_max) continue;
+      const bool added = files::exists(where_.attachment(id) + "/result.json");
+      if (added || !last_attempt)
+        errors.push_back(done.error());
+      else
+        spdlog::warn("runtime: network_cleanup_abandoned error=\"{}\"", done.error());
+      if (added || (!last_attempt && ++failures_[id] < unfinished_deletes_max)) continue;
       (void)net::owned::directory(where_.attachments()).remove(id);
     }
     failures_.erase(id);

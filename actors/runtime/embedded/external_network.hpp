@@ -22,8 +22,8 @@ public:
   /// Succeeds if the sandbox is not attached. `netns` is empty if the namespace is gone.
   [[nodiscard]] backend::outcome detach(const std::string& id, const std::string& netns) const;
   /// Detaches sandboxes that no longer exist, because the host rebooted or DEL failed. Returns the errors. Only one
-  /// thread may call this.
-  [[nodiscard]] std::vector<std::string> detach_orphans();
+  /// thread may call this. With `last_attempt`, a failed DEL after an unfinished ADD is only logged and not retried.
+  [[nodiscard]] std::vector<std::string> detach_orphans(bool last_attempt = false);
 
 private:
   [[nodiscard]] backend::result<net::cni::plugin_chain> load() const;

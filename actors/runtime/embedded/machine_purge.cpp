@@ -49,7 +49,7 @@ std::vector<std::string> machine::purge_everything(bool images) {
   for (auto& conmon : watchers)
     if (!conmon.wait(kill_timeout)) conmon.signal(SIGKILL);
   for (auto& c : found.containers) note(remove_container(c));
-  for (auto& error : external_.detach_orphans()) left.push_back(std::move(error));
+  for (auto& error : external_.detach_orphans(true)) left.push_back("a CNI attachment: " + error);
   for (auto& s : found.sandboxes) {
     note(stop_sandbox(s));
     note(remove_sandbox(s));

@@ -97,6 +97,15 @@ TEST_F(external_network_test, a_failed_add_whose_del_fails_too_is_eventually_dro
   EXPECT_FALSE(is_saved());
 }
 
+TEST_F(external_network_test, the_last_attempt_fails_only_for_a_pod_that_was_attached) {
+  fail("a.DEL");
+  ASSERT_TRUE(external_network(config).attach(pod, "/ns"));
+  EXPECT_EQ(external_network(config).detach_orphans(true).size(), 1u);
+  std::filesystem::remove(layout(config).attachment("s1") + "/result.json");
+  EXPECT_TRUE(external_network(config).detach_orphans(true).empty());
+  EXPECT_FALSE(is_saved());
+}
+
 TEST_F(external_network_test, a_result_needs_an_address) {
   write("b.ADD.sh", "echo {}; exit 0");
   EXPECT_EQ(external_network(config).attach(pod, "/ns").error(), "the plugins assigned no IP address to eth0");
@@ -117,6 +126,8 @@ TEST_F(external_network_test, readiness_needs_the_binaries_and_from_version_1_1_
   EXPECT_EQ(network.problem(), "");
   use_version("1.1.0");
   EXPECT_EQ(network.problem(), "plugin type=\"b\" failed: broken");
+  write("b.VERSION.sh", R"(echo '{"supportedVersions":["1.0.0"]}'; exit 0)");
+  EXPECT_TRUE(network.problem().starts_with("the CNI plugin \"b\" does not support version 1.1.0"));
   std::filesystem::remove(dir + "/b");
   EXPECT_EQ(network.problem(), "the CNI plugin \"b\" is not installed in " + dir);
   EXPECT_FALSE(network.attach(pod, "/ns"));
