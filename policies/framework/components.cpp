@@ -58,6 +58,14 @@ constexpr component_info table[] = {
     {component::local_storage, "local-storage", {}, {}, {}, {}},
 };
 
+/// Returns the component that a value of k3s's --disable stands for, or else the value itself.
+std::string_view from_k3s_name(std::string_view name) {
+  if (name == "coredns") return "dns";
+  if (name == "traefik") return "ingress";
+  if (name == "servicelb") return "load-balancer";
+  return name == "metrics-server" ? "metrics" : name;
+}
+
 /// Returns the empty set for an unknown name.
 component_set components_named(std::string_view name) {
   if (name == "control-plane") return control_plane_components;
@@ -77,7 +85,7 @@ tl::expected<component_set, std::string> parse_components(std::string_view list,
   for (const auto item : text::split(list, ',')) {
     const auto name = text::trim(item);
     if (name.empty()) continue;
-    const auto named = components_named(name);
+    const auto named = components_named(allowed == replaceable_components ? from_k3s_name(name) : name);
     if (named.empty() || !allowed.has_all(named))
       return tl::make_unexpected(
           fmt::format("\"{}\" is not one of: {}", name, text::replace_all(to_text(allowed), ",", ", ")));

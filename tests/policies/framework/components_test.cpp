@@ -19,6 +19,12 @@ TEST(components, a_list_may_have_roles_blanks_and_repetitions) {
   EXPECT_TRUE(parse_components("").value().empty());
 }
 
+TEST(components, k3s_names_work_only_for_disabling) {
+  EXPECT_EQ(to_text(parse_components("traefik,servicelb,coredns,metrics-server", replaceable_components).value()),
+            "metrics,dns,ingress,load-balancer");
+  EXPECT_FALSE(parse_components("traefik"));
+}
+
 TEST(components, an_error_lists_the_allowed_names) {
   EXPECT_EQ(parse_components("dns,kubelet", {component::dns, component::proxy}).error(),
             "\"kubelet\" is not one of: dns, proxy");
