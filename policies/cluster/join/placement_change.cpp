@@ -160,6 +160,14 @@ api::result<node_record> plan_change(const placement_change& change, const place
 
 api::json::object describe_placement(const placement_view& view, const api::json::object& leaders) {
   api::json::array items;
+  api::json::object active;
+  // A Lease keeps the name of a failed holder until another host takes it over.
+  for (const auto& entry : leaders) {
+    const auto has_failed = [&](const node_record& node) {
+      return !node.removed && node.name == api::string_at(leaders, {entry.key()}) && !view.reports.contains(node.id);
+    };
+    if (std::ranges::none_of(view.nodes, has_failed)) active[entry.key()] = entry.value();
+  }
   for (const auto& node : view.nodes) {
     if (node.removed) continue;
     const auto report = view.reports.find(node.id);
@@ -179,7 +187,7 @@ api::json::object describe_placement(const placement_view& view, const api::json
     items.push_back(std::move(item));
   }
   return {{"disabled", component_names(cluster::disabled_in(view.nodes))},
-          {"leaders", leaders},
+          {"leaders", std::move(active)},
           {"items", std::move(items)}};
 }
 

@@ -53,6 +53,12 @@ testing::AssertionResult mentions(const std::string& text, std::string_view part
   return text.find(part) != std::string::npos ? testing::AssertionSuccess() : testing::AssertionFailure() << text;
 }
 
+TEST_F(placement_change_test, an_unreachable_host_is_not_listed_as_a_leader) {
+  view.reports.erase(2);
+  const auto listing = describe_placement(view, {{"scheduler", "host2"}, {"controller-manager", "host1"}});
+  EXPECT_EQ(api::json::serialize(listing.at("leaders")), R"({"controller-manager":"host1"})");
+}
+
 TEST_F(placement_change_test, a_change_raises_the_generation_and_updates_the_trust) {
   const auto changed = plan_change({"host2", {component::store}, {component::ingress}}, view).value();
   EXPECT_EQ(changed.placed, (cluster::placement{known_components("store,dns,kubelet,proxy"), {}, 2}));
