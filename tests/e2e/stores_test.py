@@ -73,7 +73,7 @@ def test_a_watch_on_an_api_host_survives_a_shard_move_and_a_lost_member(k):
             nodes.command("store", "check")
 
             nodes.command("store", "shards", "place", "1", "--hosts", "")
-            wait_for("three voters", lambda: nodes.shards()[1]["voters"] == ["a", "s1", "s2"])
+            expect_equal(nodes.shards()[1]["voters"], ["a", "s1", "s2"])
             store = nodes.store("api")
             nodes.kill(next(member["name"] for member in store["members"] if member["id"] == store["self"]))
             wait_for("a write", lambda: nodes.write(k, "api", "failed-over"))

@@ -34,7 +34,15 @@ json::object describe_shard(const cluster::shard_map& map, const cluster::shard&
   return out;
 }
 
-void add_status(json::object& to, const cluster::shard* shard, const store::store_status& s, const registry& all) {
+std::uint32_t voters_of_shard_0(const shards::shards_status& found) {
+  for (const auto& [id, status] : found.members)
+    if (id == 0)
+      return static_cast<std::uint32_t>(std::ranges::count(status.members, true, &store::store_member::voter));
+  return 0;
+}
+
+void add_status(json::object& to, const cluster::shard* shard, const store::store_status& s, const registry& all,
+                std::uint32_t voters_max) {
   json::array voters;
   // One that has forgotten what it knew votes again when it has been taken in anew.
   auto forgot = [&](std::uint64_t id) { return shard && shard->in_memory && gone(*shard->in_memory, id); };
@@ -46,7 +54,9 @@ void add_status(json::object& to, const cluster::shard* shard, const store::stor
     if (!forgot(m.id) && member_nodes.insert(cluster::node_of(m.id)).second)
       members.push_back(json::value(name_of(all, m.id)));
   to["members"] = std::move(members);
-  to["placing"] = s.changing || (shard && member_nodes != cluster::hosts_of(*shard, all.records()));
+  // New members are learners at first, so the shard has not moved until they vote.
+  to["placing"] = s.changing || (shard && member_nodes != cluster::hosts_of(*shard, all.records())) ||
+                  voters.size() < cluster::voters_at_rest(member_nodes.size(), voters_max);
   to["leader"] = s.leader == 0 ? json::value() : json::value(name_of(all, s.leader));
   to["voters"] = std::move(voters);
   to["revision"] = s.revision;
@@ -59,7 +69,7 @@ json::object describe(const shards::shards_status& found, const registry& all) {
   for (auto& s : found.map.shards) {
     auto one = describe_shard(found.map, s, all);
     for (auto& [id, status] : found.members)
-      if (id == s.id) add_status(one, &s, status, all);
+      if (id == s.id) add_status(one, &s, status, all, voters_of_shard_0(found));
     out.push_back(std::move(one));
   }
   for (auto& m : found.map.moves)
