@@ -30,6 +30,10 @@ int show_shards(const shard_settings& s, const json::object& found) {
                 {{"ID", "id"}, {"LEADER", "leader", "<none>"}, {"VOTERS", "voters", "<none>"},
                  {"REVISION", "revision", "-"}, {"VOLATILE", "volatile"}, {"HOSTS", "hosts", "<all>"},
                  {"TYPES", "types"}});
+  for (const auto& shard : objects_at(found, "shards"))
+    if (api::string_at(shard, {"leader"}).empty() && !cell(shard, "types").empty())
+      fmt::print("\nShard {} has no leader, so its types are unavailable. Check its hosts with 'troupe node list'.\n",
+                 cell(shard, "id"));
   if (const auto moves = objects_at(found, "moves"); !moves.empty()) {
     fmt::print("\n");
     print_objects(moves, {{"MOVES", "type"}, {"FROM", "from"}, {"TO", "to"}, {"PHASE", "phase"}});

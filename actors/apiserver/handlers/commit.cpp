@@ -5,6 +5,7 @@
 #include "policies/apiserver/interface/custom_definition.hpp"
 #include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/framework/mutations.hpp"
+#include "policies/store/interface/shard_hosts.hpp"
 #include <caf/actor_clock.hpp>
 
 namespace troupe::actors::apiserver {
@@ -250,7 +251,7 @@ void committer::attempt(const commitment_ptr& c) {
   auto to = stores_.of(op->type->storage);
   // The shard map says which types are encrypted.
   if (!to || (env_.config().cipher && !stores_.map()))
-    return on_error(c, make_error(errc::unavailable, "the store is not available"));
+    return on_error(c, make_error(errc::unavailable, policies::cluster::shard_problem(shard, "is not available")));
   const bool housed = intent.namespace_revision > 0, together = housed && stores_.shard_of(namespaces_type) == shard;
   auto home = together ? api::storage_key(namespaces_type, {"", intent.key.ns}) : std::string();
   auto txn = transaction({env_.config().cipher, stores_.map()}, op->type->storage, intent, op->also, home);

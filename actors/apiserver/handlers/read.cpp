@@ -3,6 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "policies/apiserver/custom_resources/version_conversion.hpp"
 #include "policies/apiserver/pipeline/paging.hpp"
+#include "policies/store/interface/shard_hosts.hpp"
 #include <algorithm>
 #include <charconv>
 #include <fmt/format.h>
@@ -77,7 +78,9 @@ void object_reader::take_chunk(const operation_ptr& op, const std::shared_ptr<pa
 void object_reader::read_chunk(const operation_ptr& op, const std::shared_ptr<page_walk>& p) {
   constexpr std::int64_t chunk = 500;
   auto from = stores_.of(op->type->storage);
-  if (!from) return op->fail(api::service_unavailable("the store is not available"));
+  if (!from)
+    return op->fail(api::service_unavailable(
+        policies::cluster::shard_problem(stores_.shard_of(op->type->storage), "is not available")));
   store::mvcc::range_request range;
   range.keys = {p->next, p->end};
   range.at = p->r.revision;

@@ -1,5 +1,6 @@
 #include "actors/store/member/forwarding.hpp"
 #include "actors/store/interface/error.hpp"
+#include "policies/store/interface/shard_hosts.hpp"
 #include <fmt/format.h>
 
 namespace troupe::actors::store {
@@ -100,7 +101,8 @@ void forwarder::check_leader() {
 
 void forwarder::expire_held() {
   while (!held_.empty() && held_.front().deadline <= member_.now()) {
-    held_.front().caller.deliver(make_error(errc::unavailable, "the store has no leader"));
+    held_.front().caller.deliver(
+        make_error(errc::unavailable, policies::cluster::shard_problem(config_.shard, "has no leader")));
     held_.pop_front();
   }
   retry_held();

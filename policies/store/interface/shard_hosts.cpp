@@ -14,6 +14,11 @@ node_ids hosts_of(const shard& s, std::span<const node_record> nodes) {
   return chosen.empty() ? all : chosen;
 }
 
+std::string shard_problem(std::uint32_t shard, std::string_view problem) {
+  if (shard == 0) return fmt::format("the store {}", problem);
+  return fmt::format("shard {} of the store {}; 'troupe store shards' shows its hosts", shard, problem);
+}
+
 tl::expected<node_ids, std::string> resolve_hosts(const std::vector<std::string>& names,
                                                   std::span<const node_record> nodes, const node_ids& reachable) {
   node_ids out;

@@ -27,6 +27,9 @@ enum class former_hosts : std::uint8_t { keep, demote, remove };
 /// Returns the view with which `next_change` moves the group to `hosts`.
 [[nodiscard]] group_view restricted_to(group_view view, const node_ids& hosts, former_hosts action);
 
+/// Returns an error message such as "the store has no leader", which names the shard unless it is shard 0.
+[[nodiscard]] std::string shard_problem(std::uint32_t shard, std::string_view problem);
+
 /// How well a member can serve requests, from worst to best.
 enum class member_fitness : std::uint8_t {
   unreachable,
