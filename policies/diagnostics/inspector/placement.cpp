@@ -94,13 +94,6 @@ std::optional<component> awaited_component(const json::object& object) {
 }
 
 std::optional<reason> outage_of(component awaited, const json::object& object, const std::vector<node_sample>& nodes) {
-  const auto lacks_balancer = [](const node_sample& node) {
-    return node.components && node.components->has(component::cloud_controller) &&
-           node.disabled.has(component::load_balancer);
-  };
-  if (awaited == component::cloud_controller && std::ranges::any_of(nodes, lacks_balancer))
-    return reason{name_of(object), "NoController",
-                  "the built-in load balancer is disabled with --disable; check that its replacement is running"};
   std::vector<std::string> unreachable;
   bool disabled = false;
   for (const auto& node : nodes) {

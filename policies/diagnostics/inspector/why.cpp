@@ -195,7 +195,8 @@ void service(witness& w) {
     for (const auto port : spec.ports())
       named_target_port(w, port.target_port().string(), services::port_protocol(port));
   if (spec.type() == "LoadBalancer" && o.status().load_balancer().ingress().empty())
-    w.say("NoAddress", "no load balancer has assigned it an address");
+    w.say("NoAddress", "no load balancer has assigned it an address; 'troupe component list' shows whether the "
+                       "built-in one is disabled");
   w.say_warning();
 }
 

@@ -83,14 +83,6 @@ TEST(inspected_placement, an_outage_names_its_cause) {
   EXPECT_EQ(outage({}), "");
 }
 
-TEST(inspected_placement, a_disabled_load_balancer_is_a_cause) {
-  auto server = node("a", {component::cloud_controller});
-  const auto service = parsed(R"({"kind": "Service"})");
-  EXPECT_FALSE(outage_of(component::cloud_controller, service, {server}));
-  server.disabled = {component::load_balancer};
-  EXPECT_TRUE(outage_of(component::cloud_controller, service, {server}));
-}
-
 TEST(inspected_placement, a_disabled_scheduler_is_a_cause_only_until_its_replacement_acts) {
   auto api = node("api", {component::apiserver});
   api.disabled = {component::scheduler};
