@@ -88,9 +88,6 @@ api::result<void> check_addition(const node_record& node, component_set added, c
   if (!view.reports.contains(node.id))
     return rejected(fmt::format("{} is unreachable; start troupe there, or choose another host", node.name));
   if (node.leaving != 0) return rejected(fmt::format("{} is leaving the store; try again later", node.name));
-  if ((cluster::disabled_in(view.nodes) | disabled_by(node)).has_all(added))
-    return rejected(fmt::format("{} is disabled on {}; remove it from --disable there and on the control-plane nodes",
-                                cluster::to_text(added), node.name));
   return {};
 }
 
@@ -141,6 +138,9 @@ api::result<node_record> plan_change(const placement_change& change, const place
       std::ranges::find_if(view.nodes, [&](const auto& node) { return !node.removed && node.name == change.node; });
   if (found == view.nodes.end()) return api::failure(api::not_found({"", "nodes"}, change.node));
   const auto& node = *found;
+  if (!change.add.empty() && (cluster::disabled_in(view.nodes) | disabled_by(node)).has_all(change.add))
+    return rejected(fmt::format("{} is disabled on {}; remove it from --disable there and on the control-plane nodes",
+                                cluster::to_text(change.add), node.name));
   const auto before = node.components(), after = (before | change.add) - change.remove;
   if (after == before) return node;
   const auto added = after - before, removed = before - after;

@@ -77,7 +77,8 @@ TEST_F(placement_change_test, a_needed_component_stays_unless_it_is_disabled) {
   EXPECT_TRUE(mentions(plan("host2", "", "dns"), "the cluster needs dns"));
   disable(1, "dns");
   EXPECT_EQ(plan("host2", "", "dns"), "kubelet,proxy,ingress");
-  EXPECT_TRUE(mentions(plan("host1", "dns", ""), "dns is disabled"));
+  for (const auto* host : {"host1", "host2"})
+    EXPECT_TRUE(mentions(plan(host, "dns", ""), "dns is disabled"));
 }
 
 TEST_F(placement_change_test, the_store_and_the_api_server_need_a_running_successor) {
