@@ -83,7 +83,8 @@ task<> placement_state::report(response_promise<std::uint64_t, std::string> prom
   } catch (const request_error& error) {
     spdlog::debug("placement: not_synced why=\"{}\"", error.what());
   }
-  promise.deliver(applied, to_text(checked.components));
+  // A later generation may have started meanwhile, and another report may have confirmed it.
+  promise.deliver(applied, to_text(started.components));
 }
 
 caf::behavior placement(placement_state::self_pointer self, const directory::directory_actor& directory,
