@@ -7,6 +7,7 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
 #include <caf/actor_clock.hpp>
+#include <fmt/format.h>
 
 namespace troupe::actors::apiserver {
 

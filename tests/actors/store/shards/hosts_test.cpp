@@ -11,6 +11,11 @@ using policies::cluster::component;
 using policies::cluster::node_ids;
 using directories = std::map<std::uint64_t, directory::directory_actor>;
 
+template <class T> T received(const std::optional<T>& response) {
+  if (!response) throw std::runtime_error("the request got no response");
+  return *response;
+}
+
 /// Offers the store members of one host to the others, as links do.
 caf::behavior member_exporter(caf::event_based_actor* self, std::uint64_t node, const directories& all) {
   self->send(all.at(node), watch_atom::value, caf::actor_cast<caf::actor>(self));
@@ -80,10 +85,10 @@ struct hosts_test : actor_fixture {
   }
 
   caf::actor member(std::uint32_t id) {
-    return caf::actor_cast<caf::actor>(ask<caf::strong_actor_ptr>(dir, lookup_atom::value, store_role(id)).value());
+    return caf::actor_cast<caf::actor>(received(ask<caf::strong_actor_ptr>(dir, lookup_atom::value, store_role(id))));
   }
   store::store_status status(std::uint32_t id) {
-    return ask<store::store_status>(member(id), status_atom::value).value();
+    return received(ask<store::store_status>(member(id), status_atom::value));
   }
   node_ids member_nodes(std::uint32_t id) {
     node_ids out;
@@ -94,13 +99,13 @@ struct hosts_test : actor_fixture {
   /// Returns the nodes on which a member of shard 1 runs.
   node_ids running_nodes() {
     node_ids out;
-    const auto found = ask<directory::provider_list>(dir, list_atom::value, std::string("store/1/member/")).value();
+    const auto found = received(ask<directory::provider_list>(dir, list_atom::value, std::string("store/1/member/")));
     for (const auto& each : found.items)
       out.insert(each.node);
     return out;
   }
   void change_map(const std::function<shard_map(shard_map)>& change) {
-    const auto found = ask<shared<store::mvcc::range_response>>(shard, list_atom::value, share(map_range())).value();
+    const auto found = received(ask<shared<store::mvcc::range_response>>(shard, list_atom::value, share(map_range())));
     const auto stored = stored_map_in(*found).value();
     commit(map_update(change(stored.map), stored.revision));
   }
@@ -141,7 +146,7 @@ struct hosts_test : actor_fixture {
     }
     store::mvcc::range_request count{.keys = store::mvcc::key_range::prefix("k"), .count_only = true};
     const auto found = await<shared<store::mvcc::range_response>>(member(1), list_atom::value, share(std::move(count)));
-    EXPECT_EQ(found.value()->count, written);
+    EXPECT_EQ(received(found)->count, written);
   }
 
   node_list records;

@@ -31,7 +31,7 @@ struct node_approval : testing::Test {
     if (p.batches.empty()) return p.events.empty() ? "" : p.events[0].reason;
     const auto& decision = p.batches.back()[0];
     EXPECT_EQ(decision.subresource, "approval");
-    const std::string type(api::string_at(api::array_at(decision.body, {"status", "conditions"})->at(0), {"type"}));
+    std::string type(api::string_at(api::array_at(decision.body, {"status", "conditions"})->at(0), {"type"}));
     if (type != "Approved") return type;
     const auto& review = p.batches.front()[0];
     EXPECT_EQ(review.what, action::confirm_allowed);
