@@ -103,12 +103,12 @@ def test_components_move_under_load(c):
 
         for host in hosts:
             fleet.processes[host].kill()
-        for host in hosts:
+        for host in (first, worker):
             fleet.again(host)
+        fleet.start(alone, "node").says("Components: <none>")
         moved = {"scheduler", "controller-manager"}
         wait_for("the same placement", lambda: moved <= running(fleet).get(worker.name, set()))
         expect_equal(running(fleet)[first.name] & moved, set())
-        # The last move has left this host without components.
         wait_for("the idle host", lambda: running(fleet).get(alone.name) == set())
         fleet.of(first, "component", "move", "metrics", "--to", alone.name)
         k.apply(deployment("after", 2))
