@@ -98,10 +98,10 @@ void links_state::dial(std::uint64_t node) {
 }
 
 void links_state::again(std::uint64_t node) {
+  auto& d = dials[node];
+  d.under_way = false; // Also if the node has left the control plane, because it may return.
   auto* r = record_of(node);
   if (!r || r->removed || !policies::cluster::dials(config.self, identity_of(*r))) return;
-  auto& d = dials[node];
-  d.under_way = false;
   auto limit = config.self.control_plane && r->control_plane ? config.voters_retry_max : config.retry_max;
   auto wait = std::min(limit, config.retry_min * (1 << std::min(d.failures, 10u)));
   ++d.failures;

@@ -62,6 +62,24 @@ TEST(links, a_request_fails_as_soon_as_the_host_of_its_receiver_is_lost) {
   EXPECT_TRUE(eventually([&] { return timed_out.load(); }));
 }
 
+TEST(links, a_node_that_returns_to_the_control_plane_is_dialed_again) {
+  host w(worker);
+  auto stopped = host(first).record();
+  w.knows({stopped});
+  stopped.control_plane = false;
+  w.knows({stopped});
+  ASSERT_TRUE(eventually([&] {
+    bool failed = false;
+    const caf::scoped_actor me(w.sys);
+    me->request(w.minder, 20s, status_atom::value)
+        .receive([&](const std::vector<link_view>& all) { failed = !all.at(0).error.empty(); }, [](caf::error&) {});
+    return failed;
+  }));
+  host a(first);
+  w.knows({a.record()});
+  EXPECT_TRUE(w.finds("node/1"));
+}
+
 TEST(links, a_worker_sees_its_gate_and_nothing_else) {
   caf::actor api;
   host a(first, [&](caf::actor_system& system, const node_identity& who, const auto& offer) {
