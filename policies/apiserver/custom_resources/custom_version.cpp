@@ -1,6 +1,5 @@
 #include "policies/apiserver/custom_resources/custom_version.hpp"
 #include "policies/api/list_index.hpp"
-#include "policies/api/schema/fingerprint.hpp"
 #include "policies/api/schema/version_order.hpp"
 #include "policies/apiserver/custom_resources/constraints.hpp"
 #include "policies/apiserver/custom_resources/field_types.hpp"
@@ -12,8 +11,10 @@
 #include "policies/apiserver/validation/metadata.hpp"
 #include "policies/apiserver/validation/validate.hpp"
 #include "policies/text/base64.hpp"
+#include <array>
 #include <fmt/format.h>
 #include <limits>
+#include <openssl/evp.h>
 
 namespace troupe::policies::custom_resources {
 
@@ -67,12 +68,15 @@ void add_selectable_fields(schema::descriptor& type, const json::object& declare
           {std::string(api::string_at(field, {"jsonPath"}, ".").substr(1)), path_in(field, "jsonPath")});
 }
 
-/// Clients only compare it with the one that they saw before.
-std::string storage_hash(const api::object& definition) {
-  auto hash = schema::fingerprint(definition.name());
+/// The same value as in Kubernetes: the first eight bytes of the SHA-256 of the stored group, version and kind.
+std::string storage_hash(const api::object& definition, const api::group_version_kind& kind) {
+  std::string_view stored;
   for (const auto& declared : validation::objects_in(api::array_at(definition.spec(), {"versions"})))
-    if (api::bool_at(declared, {"storage"})) hash = schema::fingerprint(api::string_at(declared, {"name"}), hash);
-  return text::encode_base64(fmt::format("{:016x}", hash).substr(8));
+    if (api::bool_at(declared, {"storage"})) stored = api::string_at(declared, {"name"});
+  const auto name = fmt::format("{}/{}/{}", kind.group, stored, kind.kind);
+  std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
+  EVP_Digest(name.data(), name.size(), sum.data(), nullptr, EVP_sha256(), nullptr);
+  return text::encode_base64({reinterpret_cast<const char*>(sum.data()), 8});
 }
 
 schema::descriptor descriptor_of(const api::object_ptr& definition, const json::object& declared) {
@@ -91,7 +95,7 @@ schema::descriptor descriptor_of(const api::object_ptr& definition, const json::
   out.custom = std::move(version);
   out.served = api::bool_at(declared, {"served"});
   out.storage_version = api::bool_at(declared, {"storage"});
-  out.storage_version_hash = storage_hash(*definition);
+  out.storage_version_hash = storage_hash(*definition, out.gvk);
   out.generation = schema::generation_rule::exact;
   out.first_generation = 1;
   out.unconditional_update = false;

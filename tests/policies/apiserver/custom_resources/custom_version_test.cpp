@@ -31,6 +31,14 @@ TEST(custom_version, a_deprecated_version_names_a_better_one) {
   EXPECT_EQ(version_of(all[1]).deprecation_warning(), "");
 }
 
+TEST(custom_version, all_versions_have_the_hash_of_the_storage_version) {
+  const auto all =
+      descriptors_of(backups_definition("[{name: v1beta1, served: true}, {name: v1, served: true, storage: true}]"));
+  ASSERT_EQ(all.size(), 2U);
+  for (const auto& type : all)
+    EXPECT_EQ(type.storage_version_hash, "esz/fR44uNw=");
+}
+
 TEST(custom_version, no_definition_takes_the_place_of_a_built_in_type) {
   auto body = backups_definition("[{name: v1}]")->body();
   api::set_at(body, {"metadata", "name"}, "ingresses.networking.k8s.io");
