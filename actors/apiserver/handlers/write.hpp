@@ -41,6 +41,7 @@ struct write {
   looked_up found;
   policies::pipeline::write_context context;
   policies::pipeline::update_outcome outcome = policies::pipeline::update_outcome::store;
+  api::result<void> creatable; ///< As in Kubernetes, this error is reported only if admission and validation pass.
 };
 using write_ptr = std::shared_ptr<write>;
 

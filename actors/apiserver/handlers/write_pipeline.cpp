@@ -2,7 +2,9 @@
 #include "actors/framework/base/inspect.hpp"
 #include "policies/apiserver/admission/optional_plugins.hpp"
 #include "policies/apiserver/authorization/escalation.hpp"
+#include "policies/apiserver/interface/service_ranges.hpp"
 #include "policies/apiserver/pod_security/existing.hpp"
+#include "policies/apiserver/strategy/strategy.hpp"
 
 namespace troupe::actors::apiserver {
 
@@ -17,6 +19,7 @@ void write_pipeline::run(const write_ptr& x, stage from) {
   const auto resume_at = [this, &x](stage next) { return [this, x = x, next] { run(x, next); }; };
   switch (from) {
   case stage::begin:
+    if (!x->current && !op.dry_run) x->creatable = policies::strategy::check_creatable(body);
     if (auto ok = pipeline::begin(x->context, body, x->old()); !ok) return op.fail(ok.error());
     if (auto missing = missing_references(*x)) return look_up(x, std::move(*missing), resume_at(stage::mutate));
     [[fallthrough]];
@@ -49,6 +52,7 @@ void write_pipeline::run(const write_ptr& x, stage from) {
     [[fallthrough]];
   }
   case stage::finish:
+    if (!x->creatable) return op.fail(x->creatable.error());
     // An unchanged object is still written if that migrates it to the current storage version.
     if (x->outcome == update_outcome::unchanged && !op.outdated)
       return op.finish(succeeded(served(*op.type, x->current)));

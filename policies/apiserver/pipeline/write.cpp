@@ -125,7 +125,7 @@ void advise(const write_context& ctx, const json::object& body, const json::obje
   if (ctx.subresource.empty()) add(coverage::told_on_write(type.kind, body, old));
 }
 
-api::result<void> begin_create(const write_context& ctx, json::object& body, json::object& metadata) {
+api::result<void> begin_create(const write_context& ctx, json::object& metadata) {
   if (ctx.type.custom && custom_resources::version_of(ctx.type).definition().deleting())
     return api::failure(api::forbidden(ctx.type.resource, ctx.name,
                                        "create not allowed while custom resource definition is terminating"));
@@ -133,9 +133,6 @@ api::result<void> begin_create(const write_context& ctx, json::object& body, jso
   // By PUT the URL names the object.
   if (!ctx.name.empty())
     if (auto ok = check_name(ctx, api::string_at(metadata, {"name"})); !ok) return ok;
-  // Only the store minds, which a dry run does not reach.
-  if (!ctx.dry_run)
-    if (auto ok = strategy::check_creatable(body); !ok) return ok;
   metadata.erase("resourceVersion");
   return {};
 }
@@ -191,7 +188,7 @@ api::result<void> take_namespace(const schema::descriptor& type, std::string_vie
 api::result<void> begin(const write_context& ctx, json::object& body, const api::object* old) {
   drop_double_owners(ctx, body);
   auto& metadata = api::ensure_object(body, {"metadata"});
-  if (auto ok = old ? begin_update(ctx, metadata, *old) : begin_create(ctx, body, metadata); !ok) return ok;
+  if (auto ok = old ? begin_update(ctx, metadata, *old) : begin_create(ctx, metadata); !ok) return ok;
   set_defaults(ctx, body);
   note_owner(ctx, old ? &old->body() : nullptr, body);
   return {};

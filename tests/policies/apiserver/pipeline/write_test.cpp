@@ -58,12 +58,6 @@ TEST_F(write_test, a_create_is_refused_with_kubernetes_words) {
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().message,
             "the namespace of the provided object does not match the namespace sent on the request");
-  auto versioned = prepared(context("a"), body(R"({"metadata":{"name":"x","resourceVersion":"5"}})"));
-  ASSERT_FALSE(versioned);
-  EXPECT_EQ(versioned.error().message, "resourceVersion should not be set on objects to be created");
-  auto dry = context("a");
-  dry.dry_run = true;
-  EXPECT_TRUE(prepared(dry, body(R"({"metadata":{"name":"x","resourceVersion":"5"}})")));
   auto nowhere = prepared(context("b"), body(R"({"metadata":{"name":"x"}})"));
   ASSERT_FALSE(nowhere);
   EXPECT_EQ(nowhere.error().message, "namespaces \"b\" not found");
