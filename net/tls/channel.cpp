@@ -4,11 +4,28 @@
 #include "policies/text/ip.hpp"
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <memory>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
 
 namespace troupe::net::tls {
+
+namespace {
+
+std::vector<std::string> uids_of(const X509_NAME* subject) {
+  static const std::unique_ptr<ASN1_OBJECT, decltype(&ASN1_OBJECT_free)> attribute(
+      OBJ_txt2obj("1.3.6.1.4.1.57683.2", 1), ASN1_OBJECT_free);
+  std::vector<std::string> out;
+  for (int at = -1; (at = X509_NAME_get_index_by_OBJ(subject, attribute.get(), at)) >= 0;) {
+    const auto* value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+    out.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
+                     static_cast<std::size_t>(ASN1_STRING_length(value)));
+  }
+  return out;
+}
+
+} // namespace
 
 channel::channel(int descriptor) noexcept : descriptor_(descriptor) {}
 
@@ -125,6 +142,8 @@ identity channel::peer() const {
   who.common_name = common_name_of(subject);
   who.organizations = organizations_of(subject);
   who.dns_names = names_of_type(alternative_names(certificate), GEN_DNS);
+  who.uids = uids_of(subject);
+  if (std::tm end{}; ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1) who.not_after = timegm(&end);
   return who;
 }
 

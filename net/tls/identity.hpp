@@ -1,4 +1,5 @@
 #pragma once
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,8 @@ struct identity {
   std::string common_name;                 ///< subject CN: the user name
   std::vector<std::string> organizations;  ///< subject O, in order: the groups
   std::vector<std::string> dns_names;      ///< subject alternative names of that kind
+  std::vector<std::string> uids{};         ///< The values of Kubernetes' subject attribute for a user's UID.
+  std::int64_t not_after = 0;              ///< The end of the validity period, in seconds since 1970.
 };
 
 } // namespace troupe::net::tls

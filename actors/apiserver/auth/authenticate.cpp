@@ -12,7 +12,9 @@ api::result<credentials> by_certificate(const net::tls::identity& certificate, c
   if (!certificate.verified) return api::failure(api::unauthorized());
   if (context.removed && context.removed->has(certificate))
     return api::failure(api::unauthorized("this node was removed from the cluster"));
-  user who{certificate.common_name, "", certificate.organizations, {}};
+  const auto& uids = certificate.uids;
+  if (uids.size() > 1 || (uids.size() == 1 && uids[0].empty())) return api::failure(api::unauthorized());
+  user who{certificate.common_name, uids.empty() ? "" : uids[0], certificate.organizations, {}};
   // As a node, a host with the scheduler could bind a pod to itself and read that pod's Secrets.
   if (const auto host = context.removed ? context.removed->restricted_host(certificate) : std::nullopt)
     who = {"troupe:host:" + *host, "", {"troupe:hosts"}, {}};

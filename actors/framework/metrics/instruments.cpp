@@ -5,7 +5,6 @@
 namespace troupe::actors::metrics {
 
 namespace {
-constexpr double second_us = 1e6;
 
 void erase_expired(auto& members) {
   std::erase_if(members, [](auto& each) { return each.second.one.expired() && each.second.many.expired(); });
@@ -23,7 +22,7 @@ auto& entry_in(auto& members, label_list labels) {
 void histogram::observe(double seconds) noexcept {
   auto at = std::lower_bound(bounds_.begin(), bounds_.end(), seconds) - bounds_.begin();
   counts_[static_cast<std::size_t>(at)].fetch_add(1, std::memory_order_relaxed);
-  sum_us_.fetch_add(static_cast<std::uint64_t>(std::max(seconds, 0.0) * second_us), std::memory_order_relaxed);
+  sum_.fetch_add(std::max(seconds, 0.0), std::memory_order_relaxed);
 }
 
 std::vector<std::uint64_t> histogram::counts() const {
@@ -33,9 +32,7 @@ std::vector<std::uint64_t> histogram::counts() const {
   return out;
 }
 
-double histogram::sum() const noexcept {
-  return static_cast<double>(sum_us_.load(std::memory_order_relaxed)) / second_us;
-}
+double histogram::sum() const noexcept { return sum_.load(std::memory_order_relaxed); }
 
 instruments& instruments::instance() {
   static instruments all;

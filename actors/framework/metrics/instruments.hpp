@@ -33,7 +33,7 @@ public:
 private:
   std::vector<double> bounds_;
   std::vector<std::atomic<std::uint64_t>> counts_;
-  std::atomic<std::uint64_t> sum_us_{0};
+  std::atomic<double> sum_{0};
 };
 
 /// All that is counted in the process. Each counter lasts as long as somebody holds it; who asks for one that is there,

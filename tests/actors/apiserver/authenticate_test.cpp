@@ -26,6 +26,7 @@ TEST_F(authenticate_test, the_first_credential_that_is_good_counts) {
   tokens = std::make_shared<one_token>();
   start_api();
   const net::tls::identity none{}, good{true, true, "", "jane", {}, {}}, foreign{true, false, "no", "jane", {}, {}};
+  const net::tls::identity two_uids{true, true, "", "jane", {}, {}, {"1", "2"}};
   struct test_case {
     const char* name;
     net::tls::identity certificate;
@@ -36,6 +37,7 @@ TEST_F(authenticate_test, the_first_credential_that_is_good_counts) {
   for (auto& c : {test_case{"nothing is shown", none, "", nobody},
                   {"a certificate of ours", good, "", "jane"},
                   {"a certificate of ours beside a wrong token", good, "Bearer wrong", "jane"},
+                  {"a certificate with two UIDs", two_uids, "", ""},
                   {"a token", none, "Bearer right", robot},
                   {"a token in other letters and spaces", none, "bearer   right", robot},
                   {"a wrong token", none, "Bearer wrong", ""},
