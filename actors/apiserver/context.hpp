@@ -69,6 +69,7 @@ struct server_context {
   int seats = 300;                ///< of one worker, which priority levels share
   std::shared_ptr<const policies::authentication::providers> providers{}; ///< null: nobody else is asked
   std::vector<std::string> admission_plugins{}; ///< the optional ones that are enabled
+  int workers = 1;                              ///< Each has `seats` seats.
 };
 /// A resource type that the server has just now; null where there is none.
 [[nodiscard]] inline policies::schema::descriptor_ptr type_of(const server_context& c, std::string_view group,

@@ -5,6 +5,7 @@
 #include "net/http/target.hpp"
 #include "policies/apiserver/authorization/product_path.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/apiserver/interface/response_text.hpp"
 #include "policies/apiserver/warnings/warnings.hpp"
 #include <caf/actor_clock.hpp>
 #include <fmt/format.h>
@@ -19,6 +20,8 @@ using policies::schema::descriptor_ptr;
 constexpr std::size_t short_response_max = 64 << 10;
 constexpr auto send_timeout = std::chrono::seconds(1);
 
+api::status timed_out() { return api::timeout("request did not complete within the allotted timeout"); }
+
 /// Returns an empty string unless the version is deprecated.
 std::string deprecation_warning(const policies::schema::descriptor& type) {
   return type.custom ? policies::custom_resources::version_of(type).deprecation_warning()
@@ -32,18 +35,23 @@ std::string list_key(const call& c) {
                      std::hash<std::string_view>{}(query(c, "fieldSelector")));
 }
 
-/// Custom resources have no protobuf encoding.
+/// Custom resources have no protobuf encoding, but their metadata has.
 api::result<void> negotiate_custom_encoding(http_call& c, const policies::schema::descriptor* type,
                                             std::string_view accept) {
   auto& form = c.how.form;
   if (!type || !type->custom || form.bytes != representation::encoding::protobuf) return {};
+  if (form.what == representation::shape::partial_metadata) return {};
   form.bytes =
       accept.find("application/yaml") == accept.npos ? representation::encoding::json : representation::encoding::yaml;
-  if (form.bytes == representation::encoding::yaml || accept.find("/*") != accept.npos ||
-      form.what != representation::shape::object)
-    return {};
+  if (form.bytes == representation::encoding::yaml || accept.find("/*") != accept.npos) return {};
   return api::failure(
       api::not_acceptable("only the following media types are accepted: application/json, application/yaml"));
+}
+
+/// A WebSocket handshake is a GET, but permission to read must not allow running a command or reaching a port.
+bool needs_create_permission(const http_call& c, const authorization::attributes& wanted) {
+  return c.what.what == verb::connect && wanted.verb == "get" && c.what.subresource != "log" &&
+         !policies::pipeline::is_proxy(c.path);
 }
 
 api::result<authorization::attributes> attributes_of_extension(const http_exchange& x, const user& who) {
@@ -74,6 +82,7 @@ filter_chain::filter_chain(worker_env& env, const dependencies& needs, provider_
 void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
   switch (from) {
   case stage::authenticate: {
+    if (x->request.peer) meter_.note_certificate(x->request.peer->certificate, env_.now());
     auto found = authenticate(x->request, env_.config());
     if (!found) return authenticate_bootstrap_token(x, found.error());
     if (found->token) return validate_token(x, *found->token, found->who);
@@ -88,7 +97,7 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     note_sender(x->trail, c.what.who);
     if (x->request.path.starts_with(extension_prefix)) return serve_extension(x, c.what.who);
     auto parsed = read_request(*x, std::move(c.what.who));
-    if (!parsed) return respond_status(x->responder, parsed.error());
+    if (!parsed) return respond_error(*x, parsed.error());
     c = std::move(*parsed);
     auto wanted = attributes_of(c.what, policies::routing::verb_of(x->request.method, c.path, c.watch));
     if (!c.path.is_resource) wanted.path = c.raw_path;
@@ -96,6 +105,7 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     note_request(x->trail, c.what, env_.config());
     c.flow = gate_.classify(wanted);
     if (!authorizer_.allow(wanted)) return authorize_by_webhook(x, std::move(c), wanted);
+    if (needs_create_permission(c, wanted)) return authorize_create(x, std::move(c), std::move(wanted));
     [[fallthrough]];
   }
   case stage::route: {
@@ -103,15 +113,15 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     if (const auto* group = remote_group_of(*types, c)) return remote_.proxy(*group, std::move(c), *x);
     const auto type = policies::schema::registry::hold(types, c.what.group, c.what.version, c.what.resource);
     // After a 404, clients would assume that the type was deleted.
-    if (!types->complete() && !type && c.raw_path.starts_with("/apis"))
-      return respond_status(x->responder, types_unread());
+    if (!types->complete() && !type && c.raw_path.starts_with("/apis")) return respond_error(*x, types_unread());
     if (!c.path.is_resource) {
-      if (!answer_static(c, *x, env_.config(), ready())) respond_status(x->responder, api::unknown_resource());
+      const policies::routing::server_health health{registry_.has_store(), authorizer_.ready(), registry_.ready()};
+      if (!answer_static(c, *x, env_.config(), health)) respond_error(*x, api::unknown_resource());
       return;
     }
     auto ok = policies::pipeline::check_route(type.get(), c.path, x->request.method);
     if (ok) ok = negotiate_custom_encoding(c, type.get(), x->request.fields.find("accept"));
-    if (!ok) return respond_status(x->responder, ok.error());
+    if (!ok) return respond_error(*x, ok.error());
     if (c.what.what != verb::watch && c.what.what != verb::connect) return await_seats(x, std::move(c), type);
     meter_.answered(type, c.what, 200, {});
     if (c.what.what == verb::connect) return sessions_.connect(std::move(c), type, x);
@@ -140,7 +150,7 @@ void filter_chain::resume_as(const http_exchange_ptr& x, user who, stage from) {
 
 void filter_chain::validate_token(const http_exchange_ptr& x, const token_identity& token, const user& who) {
   tokens_.validate(token, [this, x, who](token_state state) {
-    if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
+    if (state == token_state::unknown) return respond_error(*x, token_unknown());
     state == token_state::valid ? resume_as(x, who, stage::audit) : reject_credentials(x, api::unauthorized());
   });
 }
@@ -149,7 +159,7 @@ void filter_chain::authenticate_bootstrap_token(const http_exchange_ptr& x, cons
   const auto token = policies::authentication::parse_bootstrap_token(bearer_token(x->request));
   if (!token) return authenticate_externally(x, error);
   tokens_.identify(*token, [this, x, error](token_state state, const user& who) {
-    if (state == token_state::unknown) return respond_status(x->responder, token_unknown());
+    if (state == token_state::unknown) return respond_error(*x, token_unknown());
     state == token_state::valid ? resume_as(x, who, stage::audit) : authenticate_externally(x, error);
   });
 }
@@ -164,7 +174,7 @@ void filter_chain::authenticate_externally(const http_exchange_ptr& x, const api
 
 void filter_chain::reject_credentials(const http_exchange_ptr& x, const api::status& error) {
   note_stranger(env_.config(), x);
-  respond_status(x->responder, error);
+  respond_error(*x, error);
 }
 
 /// Impersonation needs several permissions, of which the first `granted` have already been checked.
@@ -177,26 +187,34 @@ void filter_chain::authorize_impersonation(const http_exchange_ptr& x, const use
     return ok;
   });
   if (who) return resume_as(x, std::move(*who), stage::authorize);
-  if (!denied) return respond_status(x->responder, who.error());
+  if (!denied) return respond_error(*x, who.error());
   authorizer_.decide(*denied, sender, [=, this](const api::result<void>& ok) {
-    ok ? authorize_impersonation(x, sender, checked) : respond_status(x->responder, ok.error());
+    ok ? authorize_impersonation(x, sender, checked) : respond_error(*x, ok.error());
   });
 }
 
 void filter_chain::authorize_by_webhook(const http_exchange_ptr& x, http_call&& c,
                                         const authorization::attributes& wanted) {
   const auto held = std::make_shared<http_call>(std::move(c));
-  authorizer_.decide(wanted, held->what.who, [this, x, held](const api::result<void>& ok) {
-    if (!ok) return respond_status(x->responder, ok.error());
+  authorizer_.decide(wanted, held->what.who, [this, x, held, wanted](const api::result<void>& ok) {
+    if (!ok) return respond_error(*x, ok.error());
     note_webhook_consent(x->trail);
+    if (needs_create_permission(*held, wanted)) return authorize_create(x, std::move(*held), wanted);
     run(x, std::move(*held), stage::route);
   });
+}
+
+void filter_chain::authorize_create(const http_exchange_ptr& x, http_call&& c, authorization::attributes wanted) {
+  wanted.verb = "create";
+  note_decision(x->trail, wanted, authorizer_.rules());
+  if (!authorizer_.allow(wanted)) return authorize_by_webhook(x, std::move(c), wanted);
+  run(x, std::move(c), stage::route);
 }
 
 void filter_chain::serve_extension(const http_exchange_ptr& x, const user& who) {
   auto forward = [this, x, who](api::result<void> allowed) {
     x->allowed = std::move(allowed);
-    if (!registrar_) return respond_status(x->responder, api::service_unavailable("the registrar is starting"));
+    if (!registrar_) return respond_error(*x, api::service_unavailable("the registrar is starting"));
     env_.self()->send(registrar_, http_atom::value, x, who);
   };
   const auto wanted = attributes_of_extension(*x, who);
@@ -224,6 +242,8 @@ void filter_chain::execute(const http_exchange_ptr& x, http_call&& c, const desc
     if (release_seats) name_flow(fields, flow);
     if (!r.ok()) set_retry_after(fields, r.code, api::int_at(r.object->body(), {"details", "retryAfterSeconds"}));
     auto body = render(r, type.get(), is_list && r.ok(), r.ok() ? how : rendering{}, env_.now());
+    if (how.pretty && (!r.ok() || how.form.bytes != representation::encoding::protobuf))
+      body = std::make_shared<const std::string>(policies::routing::indent_json(*body));
     const bool is_long = release_seats && body->size() > short_response_max;
     if (release_seats && is_list && r.ok()) gate_.note_length(list_key(*what), r.items.size());
     x->responder.respond(r.code, std::move(fields), is_long ? release_when_sent(body, release_seats) : std::move(body));
@@ -243,12 +263,20 @@ void filter_chain::schedule_queue_expiry() {
 
 void filter_chain::await_seats(const http_exchange_ptr& x, http_call&& c, const descriptor_ptr& type) {
   const auto begun = env_.steady_now();
+  const auto timeout = c.timeout;
+  // The first response wins, so the timer has no effect on a request that finishes in time.
+  if (timeout.count() > 0)
+    env_.after(caf::timespan{timeout}, [pending = std::weak_ptr(x)] {
+      if (const auto open = pending.lock()) respond_error(*open, timed_out());
+    });
   if (c.flow.rule->in.exempt) return execute(x, std::move(c), type, begun, {});
   const bool is_list = c.what.what == verb::list || c.what.what == verb::remove_collection;
   const auto objects = is_list ? gate_.expected_length(list_key(c.what)) : 1;
   const auto held = std::make_shared<http_call>(std::move(c));
   auto seated = [=, this](const callback& release_seats) {
-    x->responder.closed() ? release_seats() : execute(x, std::move(*held), type, begun, release_seats);
+    const bool expired = timeout.count() > 0 && env_.steady_now() - begun >= timeout;
+    if (expired) respond_error(*x, timed_out());
+    expired || x->responder.closed() ? release_seats() : execute(x, std::move(*held), type, begun, release_seats);
   };
   gate_.enter(flow_control::flow(held->flow), objects, begun, std::move(seated), [=, this] {
     const auto rejection = api::too_many_requests("Too many requests, please try again later.");

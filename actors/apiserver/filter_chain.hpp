@@ -29,6 +29,7 @@ private:
   void authenticate_externally(const http_exchange_ptr& x, const api::status& error);
   void authorize_impersonation(const http_exchange_ptr& x, const user& sender, std::size_t granted);
   void authorize_by_webhook(const http_exchange_ptr& x, http_call&& c, const authorization::attributes& wanted);
+  void authorize_create(const http_exchange_ptr& x, http_call&& c, authorization::attributes wanted);
 
   void reject_credentials(const http_exchange_ptr& x, const api::status& error);
   void serve_extension(const http_exchange_ptr& x, const user& who);

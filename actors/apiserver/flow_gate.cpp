@@ -15,7 +15,9 @@ constexpr metrics::family dispatched{"apiserver_flowcontrol_dispatched_requests_
     rejected{"apiserver_flowcontrol_rejected_requests_total", "counter",
              "[BETA] Number of requests rejected by API Priority and Fairness."},
     in_queue{"apiserver_flowcontrol_current_inqueue_requests", "gauge",
-             "[BETA] Number of requests waiting in API Priority and Fairness queues."};
+             "[BETA] Number of requests waiting in API Priority and Fairness queues."},
+    nominal_limit{"apiserver_flowcontrol_nominal_limit_seats", "gauge",
+                  "[BETA] Number of seats of a priority level, before lending and borrowing."};
 
 } // namespace
 
@@ -27,6 +29,7 @@ const std::vector<api::group_resource>& flow_gate::types() {
 void flow_gate::apply(const informer::update& update) {
   informer::apply(tables_[update.type], update);
   rules_.reset();
+  limits_.clear();
   for (auto& change : update.changes) {
     if (change.after) continue;
     std::erase_if(cells_, [&](auto& each) {
@@ -41,9 +44,18 @@ flow_control::flow flow_gate::classify(const policies::authorization::attributes
   if (!rules_) {
     rules_.emplace(tables_[flow_control::schemas_type], tables_[flow_control::levels_type], seats);
     seats_.configure(rules_->levels(), due_);
+    publish_limits(rules_->levels());
     tell_turns();
   }
   return rules_->classify(request);
+}
+
+/// The worker that serves a scrape has just classified it, so the page always has the current limits.
+void flow_gate::publish_limits(const std::vector<flow_control::level>& levels) {
+  for (const auto& level : levels) {
+    limits_.push_back(metrics::instruments::instance().count(nominal_limit, {{"priority_level", level.name}}));
+    limits_.back()->store(std::int64_t{level.seats} * workers, std::memory_order_relaxed);
+  }
 }
 
 void flow_gate::count(const metrics::family& of, const flow_control::schema_rule& rule, std::string_view reason,

@@ -35,10 +35,12 @@ public:
   void note_length(const std::string& list, std::size_t objects);
 
   int seats = 1;             ///< of all levels together
+  int workers = 1;           ///< The metrics show the seats of all workers together.
   bool expiry_armed = false; ///< its owner is going to call `expire`
 
 private:
   void tell_turns();
+  void publish_limits(const std::vector<flow_control::level>& levels);
   void count(const metrics::family& of, const flow_control::schema_rule& rule, std::string_view reason, int change = 1);
 
   std::map<api::group_resource, api::object_table> tables_;
@@ -49,6 +51,7 @@ private:
   std::map<std::string, std::size_t> lengths_;
   std::map<std::tuple<std::string_view, std::string, std::string, std::string_view>, std::shared_ptr<metrics::cell>>
       cells_;
+  std::vector<std::shared_ptr<metrics::cell>> limits_;
 };
 
 /// Clients learn from these that the server sorts their requests, and stop throttling themselves.

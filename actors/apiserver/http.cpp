@@ -1,10 +1,14 @@
 #include "actors/apiserver/http.hpp"
+#include "actors/apiserver/health_pages.hpp"
 #include "actors/apiserver/operation.hpp"
 #include "net/http/target.hpp"
+#include "policies/apiserver/interface/response_text.hpp"
 #include "policies/apiserver/managed_fields/manager_name.hpp"
 #include "policies/apiserver/pipeline/applied.hpp"
 #include "policies/apiserver/pipeline/query_options.hpp"
 #include "policies/apiserver/printing/table.hpp"
+#include "policies/framework/metrics/exposition.hpp"
+#include "policies/text/duration.hpp"
 #include <algorithm>
 
 namespace troupe::actors::apiserver {
@@ -42,18 +46,30 @@ void respond_text(const http_call& c, const http_exchange& x, int code, std::str
   x.responder.respond(code, std::move(fields), std::move(text));
 }
 
-void answer_health(const http_call& c, const http_exchange& x, bool ready) {
-  bool needs_ready = c.raw_path.starts_with("/readyz") || c.raw_path.starts_with("/healthz");
-  bool ok = ready || !needs_ready;
-  auto check = c.raw_path.substr(1, c.raw_path.find('/', 1) - 1);
-  if (!truthy(c.what, "verbose") && ok) return respond_text(c, x, 200, "ok");
-  std::string text = "[+]ping ok\n[+]log ok\n";
-  text += ok ? "[+]store ok\n" : "[-]store failed: reason withheld\n";
-  text += check + (ok ? " check passed\n" : " check failed\n");
-  respond_text(c, x, ok ? 200 : 500, std::move(text));
+/// A timeout of a minute or more needs no timer, because every step of a request has a shorter one of its own.
+api::result<void> read_timeout(http_call& c) {
+  const auto value = query(c.what, "timeout");
+  if (value.empty() || (c.path.is_resource && (c.watch || policies::pipeline::is_stream(c.path)))) return {};
+  const auto timeout = text::parse_duration(value);
+  if (!timeout)
+    return api::failure(api::bad_request(
+        fmt::format("invalid timeout specified in the request URL - time: invalid duration \"{}\"", value)));
+  if (timeout->count() > 0 && *timeout < std::chrono::minutes(1)) c.timeout = *timeout;
+  return {};
 }
 
-void answer_document(const http_exchange& x, const policies::schema::static_document& document) {
+/// Scripts in a browser, such as the dashboard, do not need the larger response.
+bool wants_indented(const call& c, const net::http::headers& fields) {
+  const auto pretty = query(c, "pretty");
+  return policies::routing::wants_indented(pretty, fields.find("user-agent")) &&
+         (!pretty.empty() || fields.find("sec-fetch-dest") != "empty");
+}
+
+std::string json_text(const http_call& c, std::string_view compact) {
+  return c.how.pretty ? policies::routing::indent_json(compact) : std::string(compact);
+}
+
+void answer_document(const http_call& c, const http_exchange& x, const policies::schema::static_document& document) {
   if (!document.etag.empty() && x.request.fields.find("if-none-match") == document.etag) {
     auto fields = answer_headers(document.content_type);
     fields.set("ETag", document.etag);
@@ -63,7 +79,11 @@ void answer_document(const http_exchange& x, const policies::schema::static_docu
   auto fields = answer_headers(document.content_type);
   fields.set("Vary", "Accept");
   if (!document.etag.empty()) fields.set("ETag", document.etag);
-  x.responder.respond(200, std::move(fields), document.body);
+  // As in Kubernetes, discovery documents are indented, but the much larger OpenAPI documents are not.
+  if (c.how.pretty && c.raw_path.starts_with("/api"))
+    x.responder.respond(200, std::move(fields), json_text(c, document.body));
+  else
+    x.responder.respond(200, std::move(fields), document.body);
 }
 
 std::string trimmed(std::string_view path) {
@@ -86,6 +106,8 @@ api::result<http_call> read_request(http_exchange& x, user who) {
   read_query(x.request.query, c);
   // With a name it is a get, whatever the query says.
   out.watch = out.path.watch_prefix || (out.path.name.empty() && truthy(c, "watch"));
+  out.how.pretty = wants_indented(c, x.request.fields);
+  if (auto ok = read_timeout(out); !ok) return api::failure(ok.error());
   if (!out.path.is_resource) return out;
   // Authorization has no verb for what browsers ask a server behind a proxy.
   const bool options = x.request.method == "OPTIONS" && policies::pipeline::is_proxy(out.path);
@@ -119,27 +141,32 @@ api::result<http_call> read_request(http_exchange& x, user who) {
   if (form) out.how.form = *form;
   // JSON is encoded once per object for all clients; every client that lists it takes it.
   if (out.how.form.bytes == policies::routing::representation::encoding::protobuf &&
+      out.how.form.what == policies::routing::representation::shape::object &&
       accept.find("application/json") != std::string_view::npos)
     out.how.form.bytes = policies::routing::representation::encoding::json;
   if (auto include = c.query.find("includeObject"); include != c.query.end()) out.how.include_object = include->second;
   if (out.how.form.what == policies::routing::representation::shape::table)
     if (auto known = policies::printing::parse_include_object(out.how.include_object); !known)
       return api::failure(known.error());
-  out.how.pretty = truthy(c, "pretty");
   return out;
 }
 
-bool answer_static(const http_call& c, const http_exchange& x, const server_context& context, bool ready) {
+bool answer_static(const http_call& c, const http_exchange& x, const server_context& context,
+                   const policies::routing::server_health& health) {
   auto accept = x.request.fields.find("accept");
   auto types = context.env->types();
   if (auto document = context.description->answer(types, c.raw_path, accept))
-    return answer_document(x, *document), true;
-  auto first = c.raw_path.substr(0, c.raw_path.find('/', 1));
-  if (first == "/healthz" || first == "/livez" || first == "/readyz") return answer_health(c, x, ready), true;
+    return answer_document(c, x, *document), true;
+  if (!policies::routing::health_endpoint_of(c.raw_path).empty()) {
+    auto page = health_page(c.raw_path, x.request.query, health);
+    return respond_text(c, x, page.code, std::move(page.text)), true;
+  }
+  if (c.raw_path == "/metrics/slis")
+    return x.responder.respond(200, answer_headers(policies::metrics::exposition_type), health_metrics(health)), true;
   if (c.raw_path == "/version") {
     auto fields = answer_headers("application/json");
     name_flow(fields, c.flow);
-    return x.responder.respond(200, std::move(fields), context.version_document), true;
+    return x.responder.respond(200, std::move(fields), json_text(c, context.version_document)), true;
   }
   if (c.raw_path == "/metrics" && context.metrics)
     return x.responder.respond(200, answer_headers("text/plain; version=0.0.4; charset=utf-8"), context.metrics()),
@@ -153,12 +180,24 @@ bool answer_static(const http_call& c, const http_exchange& x, const server_cont
     for (auto& gv : types->group_versions())
       if (!gv.group.empty()) paths.emplace_back(fmt::format("/apis/{}/{}", gv.group, gv.version));
     for (auto* path :
-         {"/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/openid/v1/jwks", "/readyz", "/version"})
+         {"/healthz", "/livez", "/metrics", "/metrics/slis", "/openapi/v2", "/openapi/v3", "/openid/v1/jwks", "/readyz",
+          "/version"})
       paths.emplace_back(path);
     return x.responder.respond(200, answer_headers("application/json"),
-                               api::json::serialize(api::json::object{{"paths", std::move(paths)}})), true;
+                               json_text(c, api::json::serialize(api::json::object{{"paths", std::move(paths)}}))),
+           true;
   }
   return false;
+}
+
+void respond_error(const http_exchange& x, const api::status& error) {
+  call c;
+  read_query(x.request.query, c);
+  if (!wants_indented(c, x.request.fields)) return respond_status(x.responder, error);
+  auto fields = answer_headers("application/json");
+  set_retry_after(fields, error.code, error.details.retry_after_seconds);
+  x.responder.respond(error.code, std::move(fields),
+                      policies::routing::indent_json(api::json::serialize(error.document())));
 }
 
 } // namespace troupe::actors::apiserver

@@ -3,6 +3,7 @@
 #include "actors/apiserver/flow_gate.hpp"
 #include "actors/apiserver/interface/http_exchange.hpp"
 #include "actors/apiserver/interface/render.hpp"
+#include "policies/apiserver/routing/health.hpp"
 #include "policies/apiserver/routing/request_path.hpp"
 
 namespace troupe::actors::apiserver {
@@ -15,6 +16,7 @@ struct http_call {
   rendering how;
   bool watch = false;
   flow_control::flow flow;
+  std::chrono::nanoseconds timeout{}; ///< Zero if the client set none, and for watches and streams.
 };
 
 /// Reads path, query and headers; the body is left to the verb. Failures are those that the client sees.
@@ -22,6 +24,9 @@ struct http_call {
 
 /// Answers discovery, OpenAPI, version, health, metrics and keys; false if the path is none of these.
 [[nodiscard]] bool answer_static(const http_call& c, const http_exchange& exchange, const server_context& context,
-                                 bool ready);
+                                 const policies::routing::server_health& health);
+
+/// Responds with a Status, which is indented if the client wants that.
+void respond_error(const http_exchange& exchange, const api::status& error);
 
 } // namespace troupe::actors::apiserver

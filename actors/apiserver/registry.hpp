@@ -22,6 +22,7 @@ public:
     admitter_view::takes(update.type) ? admission_.apply(update) : view_.apply(update);
   }
   [[nodiscard]] bool ready() const;
+  [[nodiscard]] bool has_store() const { return static_cast<bool>(stores_.first()); }
   [[nodiscard]] const admitter_view& admitters() const { return admission_.admitters(); }
   [[nodiscard]] const operation_queue& operations() const { return operations_; }
   [[nodiscard]] const write_pipeline& writes() const { return writes_; }

@@ -18,6 +18,10 @@ constexpr metrics::family service_level{
     "[ALPHA] Response latency distribution (not counting webhook duration and priority & fairness queue wait times) in "
     "seconds for each verb, group, version, resource, subresource, scope and component."};
 
+constexpr metrics::family certificate_expiration{
+    "apiserver_client_certificate_expiration_seconds", "histogram",
+    "[ALPHA] Remaining lifetime of the client certificates of requests, in seconds."};
+
 std::string_view verb_text(const call& what) {
   switch (what.what) {
   case verb::get:
@@ -47,6 +51,19 @@ std::string_view scope_of(const call& what) {
 }
 
 } // namespace
+
+void request_meter::note_certificate(const net::tls::identity& certificate, api::time_point now) {
+  // Certificates of other CAs are left out, so that unauthenticated clients cannot raise the expiration alerts.
+  if (!certificate.verified || certificate.not_after == 0) return;
+  constexpr double hour = 3600, day = 24 * hour;
+  if (!certificate_lifetimes_)
+    certificate_lifetimes_ =
+        metrics::instruments::instance().measure(certificate_expiration, {},
+                                                 {0, hour / 2, hour, 2 * hour, 6 * hour, 12 * hour, day, 2 * day,
+                                                  4 * day, 7 * day, 30 * day, 90 * day, 180 * day, 360 * day});
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count();
+  certificate_lifetimes_->observe(static_cast<double>(certificate.not_after - seconds));
+}
 
 void request_meter::forget(const std::string& type) {
   kept_.erase(type);

@@ -17,6 +17,8 @@ public:
   /// A request to a resource was answered. `took` of one that lasts as long as its client wants is zero.
   void answered(const policies::schema::descriptor_ptr& type, const call& what, int code,
                 std::chrono::steady_clock::duration took);
+  /// Records the remaining lifetime of the client certificate of a request, if it has one.
+  void note_certificate(const net::tls::identity& certificate, api::time_point now);
   /// Removes the series of a deleted type, given as "plural.group".
   void forget(const std::string& type);
 
@@ -33,6 +35,7 @@ private:
   std::map<kind, counted> all_;
   /// All instruments by type, so that they go on counting with the next types.
   std::map<std::string, std::set<std::shared_ptr<void>>> kept_;
+  std::shared_ptr<metrics::histogram> certificate_lifetimes_;
 };
 
 } // namespace troupe::actors::apiserver

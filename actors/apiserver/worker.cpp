@@ -15,6 +15,7 @@ struct worker_parts {
         sessions(env, caches, remote, registry, directory),
         filters(env, needs, providers, tokens, access, gate, meter, remote, registry, sessions) {
     gate.seats = env.config().seats;
+    gate.workers = env.config().workers;
     access.follow(needs);
     for (const auto* types : {&admission_view::types(), &admitter_view::types(), &flow_gate::types()})
       for (const auto& type : *types)

@@ -27,7 +27,15 @@ inspection::read_answer ask(api_client& cluster, const inspection::reading& r) {
   auto found = cluster.get(path);
   if (!found) return tl::make_unexpected(inspection::read_error{found.error().code, found.error().message});
   if (!r.name.empty()) return std::vector<json::object>{std::move(*found)};
-  return objects_at(*found, "items");
+  auto items = objects_at(*found, "items");
+  // The items of a built-in list have no kind of their own.
+  auto kind = api::string_at(*found, {"kind"});
+  if (kind.ends_with("List")) kind.remove_suffix(4);
+  for (auto& item : items) {
+    item.emplace("kind", kind);
+    item.emplace("apiVersion", api::string_at(*found, {"apiVersion"}));
+  }
+  return items;
 }
 
 std::optional<std::vector<inspection::node_sample>> actors(api_client& cluster) {

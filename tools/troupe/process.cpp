@@ -164,7 +164,8 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
     .cipher = cipher_of(keys),
     .seats = static_cast<int>(seats_of_a_server / std::clamp(config.workers, 1U, seats_of_a_server)),
     .providers = providers,
-    .admission_plugins = config.access.admission_plugins});
+    .admission_plugins = config.access.admission_plugins,
+    .workers = static_cast<int>(std::max(config.workers, 1U))});
 }
 
 policies::cluster::node_identity cluster_process::impl::identity() const {

@@ -2,6 +2,7 @@
 #include "policies/api/document_text.hpp"
 #include "policies/api/schema/protobuf.hpp"
 #include "policies/apiserver/custom_resources/custom_version.hpp"
+#include "policies/apiserver/interface/response_text.hpp"
 #include "policies/apiserver/printing/table.hpp"
 #include "policies/apiserver/registry/kind.hpp"
 #include <fmt/format.h>
@@ -40,7 +41,8 @@ std::shared_ptr<const std::string> table_of(const reply& r, bool is_list, const 
     request.shown = &own.heads();
     request.cells = [&own](const printing::row& of) { return own.cells(of); };
   }
-  if (!is_list) return bytes(api::table_text(printing::table_of_object(type.gvk, r.object->body(), request)));
+  const auto head = how.columns ? printing::head::with_columns : printing::head::without_columns;
+  if (!is_list) return bytes(api::table_text(printing::table_of_event(type.gvk, r.object->body(), request, head)));
   std::vector<api::object_ptr> objects(r.items.begin(), r.items.end());
   return bytes(api::table_text(printing::table_of_list(
     type.gvk, objects, {std::to_string(r.revision), r.continue_token, r.remaining}, request)));
@@ -48,7 +50,8 @@ std::shared_ptr<const std::string> table_of(const reply& r, bool is_list, const 
 
 /// A list from its members, which are encoded already.
 std::shared_ptr<const std::string> list_text(const reply& r, std::string_view kind, std::string_view api_version,
-                                             const std::vector<std::shared_ptr<const std::string>>& parts) {
+                                             const std::vector<std::shared_ptr<const std::string>>& parts,
+                                             bool items_have_kind) {
   std::size_t size = 256;
   for (auto& part : parts) size += part->size() + 1;
   std::string out;
@@ -57,7 +60,7 @@ std::shared_ptr<const std::string> list_text(const reply& r, std::string_view ki
   out += api::json::serialize(list_metadata(r)) + R"(,"items":[)";
   for (std::size_t i = 0; i < parts.size(); ++i) {
     if (i > 0) out += ',';
-    out += *parts[i];
+    items_have_kind ? void(out += *parts[i]) : policies::routing::append_list_item(out, *parts[i]);
   }
   out += "]}\n";
   return bytes(std::move(out));
@@ -67,14 +70,27 @@ std::shared_ptr<const std::string> json_list(const reply& r, const policies::sch
   std::vector<std::shared_ptr<const std::string>> parts;
   parts.reserve(r.items.size());
   for (auto& item : r.items) parts.push_back(item->encoded());
-  return list_text(r, type.list_kind, type.gvk.api_version(), parts);
+  return list_text(r, type.list_kind, type.gvk.api_version(), parts, type.custom != nullptr);
 }
 
 std::shared_ptr<const std::string> metadata_list(const reply& r, const rendering& how) {
   std::vector<std::shared_ptr<const std::string>> parts;
   parts.reserve(r.items.size());
   for (auto& item : r.items) parts.push_back(bytes(api::document_text(metadata_only(*item, how.form.beta))));
-  return list_text(r, "PartialObjectMetadataList", how.form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1", parts);
+  return list_text(r, "PartialObjectMetadataList", how.form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1", parts,
+                   true);
+}
+
+std::shared_ptr<const std::string> metadata_protobuf(const reply& r, bool is_list) {
+  api::json::array items;
+  for (auto& item : r.items) items.push_back(metadata_only(*item, false));
+  const auto document = is_list ? api::json::object{{"kind", "PartialObjectMetadataList"},
+                                                    {"apiVersion", "meta.k8s.io/v1"},
+                                                    {"metadata", list_metadata(r)},
+                                                    {"items", std::move(items)}}
+                                : metadata_only(*r.object, false);
+  const std::string_view name = is_list ? "meta.v1.PartialObjectMetadataList" : "meta.v1.PartialObjectMetadata";
+  return bytes(policies::schema::encode_protobuf(document, *policies::schema::registry::builtin().type(name)));
 }
 
 api::json::object list_document(const reply& r, const policies::schema::descriptor& type) {
@@ -96,6 +112,7 @@ std::shared_ptr<const std::string> render(const reply& r, const policies::schema
   if (how.form.what == representation::shape::table && (is_list || r.object->kind() == type->gvk.kind))
     return table_of(r, is_list, *type, how, now);
   if (how.form.what == representation::shape::partial_metadata) {
+    if (protobuf) return metadata_protobuf(r, is_list);
     if (is_list) return metadata_list(r, how);
     return bytes(api::document_text(metadata_only(*r.object, how.form.beta)));
   }

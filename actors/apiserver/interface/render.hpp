@@ -14,6 +14,7 @@ struct rendering {
   policies::routing::representation form;
   std::string include_object; ///< of a Table: "None", "Metadata", "Object", empty for the default
   bool pretty = false;
+  bool columns = true; ///< A watch sends the column definitions of a Table only with its first event.
 };
 
 /// The bytes of a reply. `type` is null for what is no resource.

@@ -177,6 +177,7 @@ void watch_session_state::give_up() {
 
 void watch_session_state::write_object(event_type seen_as, const object_handle& object) {
   auto document = render_event_object(object, *config.type, config.request.how, config.context->env->now());
+  config.request.how.columns = false;
   write(encode(watch_cache::text(seen_as), *document));
 }
 
@@ -215,16 +216,22 @@ void watch_session_state::bookmark(std::int64_t revision, bool initial_end) {
   if (initial_end) metadata["annotations"] = {{"k8s.io/initial-events-end", "true"}};
   api::json::object object{{"kind", kind.kind}, {"apiVersion", kind.api_version()}, {"metadata", std::move(metadata)}};
   using shape = policies::routing::representation::shape;
-  if (config.request.how.form.what == shape::partial_metadata) {
+  const auto& form = config.request.how.form;
+  const auto* meta_version = form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1";
+  if (form.what != shape::object) {
     object["kind"] = "PartialObjectMetadata";
-    object["apiVersion"] = config.request.how.form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1";
+    object["apiVersion"] = meta_version;
   }
-  if (config.request.how.form.what == shape::table)
+  if (form.what == shape::table) {
+    // A Table has no annotations, so the end of the initial events is marked in a row.
+    api::json::array rows;
+    if (initial_end) rows.push_back(api::json::object{{"cells", api::json::array{}}, {"object", object}});
     object = {{"kind", "Table"},
-              {"apiVersion", "meta.k8s.io/v1"},
+              {"apiVersion", meta_version},
               {"metadata", {{"resourceVersion", std::to_string(revision)}}},
-              {"columnDefinitions", api::json::array{}},
-              {"rows", api::json::array{}}};
+              {"columnDefinitions", nullptr},
+              {"rows", std::move(rows)}};
+  }
   if (!binary()) return write(encode("BOOKMARK", api::json::serialize(object)));
   auto now = config.context->env->now();
   write(encode("BOOKMARK",

@@ -63,8 +63,8 @@ std::optional<representation> accepted(const clause& c) {
     r.what = representation::shape::partial_metadata;
   else
     return std::nullopt;
-  // Tables are written as JSON only.
-  if (r.bytes == representation::encoding::protobuf) return std::nullopt;
+  // Only the metadata of meta.k8s.io/v1 has a protobuf encoding.
+  if (r.bytes == representation::encoding::protobuf && (r.beta || c.as == "Table")) return std::nullopt;
   return r;
 }
 

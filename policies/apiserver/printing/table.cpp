@@ -61,7 +61,7 @@ columns columns_of(const table_request& request) { return request.shown ? *reque
 
 bool is_pod(const api::group_version_kind& kind) { return kind.group.empty() && kind.kind == "Pod"; }
 
-json::object document(json::object metadata, json::array definitions, json::array rows, const table_request& request) {
+json::object document(json::object metadata, json::value definitions, json::array rows, const table_request& request) {
   return {{"kind", "Table"},
           {"apiVersion", "meta.k8s.io/" + request.version},
           {"metadata", std::move(metadata)},
@@ -115,7 +115,7 @@ json::object table_of_event(const api::group_version_kind& kind, const json::obj
                             head columns_wanted) {
   auto shown = columns_of(request);
   json::array rows{one_row(shown, is_pod(kind), body, request)};
-  auto definitions = columns_wanted == head::with_columns ? column_definitions(shown) : json::array();
+  auto definitions = columns_wanted == head::with_columns ? json::value(column_definitions(shown)) : json::value();
   return document(metadata_of(body), std::move(definitions), std::move(rows), request);
 }
 

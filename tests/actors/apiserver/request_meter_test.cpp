@@ -12,6 +12,18 @@ TEST(request_meter, drops_the_series_of_a_deleted_type) {
   EXPECT_THAT(metrics::instruments::instance().page(), testing::Not(testing::HasSubstr("code=\"417\"")));
 }
 
+TEST(request_meter, records_the_remaining_lifetime_of_valid_certificates) {
+  request_meter meter;
+  net::tls::identity certificate;
+  certificate.not_after = 3000;
+  meter.note_certificate(certificate, {});
+  certificate.verified = true;
+  meter.note_certificate(certificate, {});
+  const auto page = metrics::instruments::instance().page("apiserver_client_certificate");
+  EXPECT_THAT(page, testing::HasSubstr("{le=\"1800\"} 0\n"));
+  EXPECT_THAT(page, testing::HasSubstr("{le=\"3600\"} 1\n"));
+}
+
 TEST(request_meter, lets_earlier_types_go_and_counts_on) {
   using policies::schema::registry;
   request_meter meter;

@@ -123,5 +123,17 @@ TEST_F(watch_session_test, its_time_ends_it_in_order) {
   EXPECT_EQ(c.got->status, 200);
 }
 
+TEST_F(watch_session_test, a_table_has_its_columns_once_and_marks_the_end_of_the_initial_events) {
+  put_large(2);
+  watch_config w;
+  w.request.how.form.what = policies::routing::representation::shape::table;
+  w.send_initial = true;
+  w.bookmarks = true;
+  const auto c = watch(std::move(w));
+  EXPECT_EQ(count(c, R"("type":"ADDED")"), 2U);
+  EXPECT_EQ(count(c, R"("columnDefinitions":[)"), 1U);
+  EXPECT_THAT(c.got->body, HasSubstr(R"("k8s.io/initial-events-end":"true")"));
+}
+
 } // namespace
 } // namespace troupe::actors::apiserver

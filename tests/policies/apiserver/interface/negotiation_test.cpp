@@ -36,6 +36,10 @@ TEST(negotiate, takes_the_first_form_that_the_server_has) {
       {.name = "metadata only",
        .accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
        .what = shape::partial_metadata},
+      {.name = "metadata in protobuf",
+       .accept = "application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json",
+       .bytes = encoding::protobuf,
+       .what = shape::partial_metadata},
       {.name = "a table in protobuf is not had, the next one is",
        .accept = "application/vnd.kubernetes.protobuf;as=Table;v=v1;g=meta.k8s.io,application/"
                  "json;as=Table;v=v1;g=meta.k8s.io",

@@ -51,7 +51,7 @@ TEST(table, later_events_come_without_columns) {
                 .size(),
             3u);
   EXPECT_TRUE(
-      table_of_event(config_map, object->body(), {}, head::without_columns).at("columnDefinitions").as_array().empty());
+      table_of_event(config_map, object->body(), {}, head::without_columns).at("columnDefinitions").is_null());
 }
 
 TEST(table, finished_pods_are_marked) {

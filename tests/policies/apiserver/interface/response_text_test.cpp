@@ -1,0 +1,47 @@
+#include "policies/apiserver/interface/response_text.hpp"
+#include <gtest/gtest.h>
+
+namespace troupe::policies::routing {
+namespace {
+
+TEST(response_text, the_pretty_parameter_overrides_the_user_agent) {
+  EXPECT_TRUE(wants_indented("", "curl/8.14.1"));
+  EXPECT_TRUE(wants_indented("true", "kubectl/v1.36.3"));
+  EXPECT_FALSE(wants_indented("", "kubectl/v1.36.3"));
+  EXPECT_FALSE(wants_indented("false", "Mozilla/5.0"));
+}
+
+TEST(response_text, indents_json_but_not_the_content_of_strings) {
+  EXPECT_EQ(indent_json(R"({"a":[1,{"b":null}],"c":{},"d":[],"e":"{\", : [\\"})"
+                        "\n"),
+            R"({
+  "a": [
+    1,
+    {
+      "b": null
+    }
+  ],
+  "c": {},
+  "d": [],
+  "e": "{\", : [\\"
+}
+)");
+}
+
+TEST(response_text, leaves_deeply_nested_json_compact) {
+  const auto deep = std::string(1000, '[') + std::string(1000, ']');
+  EXPECT_EQ(indent_json(deep), deep);
+}
+
+TEST(response_text, list_items_lose_only_their_own_kind) {
+  for (const auto* encoded : {R"({"kind":"Pod","apiVersion":"v1","spec":{"kind":"x"}})",
+                              R"({"apiVersion":"v1","kind":"Pod","spec":{"kind":"x"}})",
+                              R"({"kind":"Pod","spec":{"kind":"x"},"apiVersion":"v1"})"}) {
+    std::string out = "[";
+    append_list_item(out, encoded);
+    EXPECT_EQ(out, R"([{"spec":{"kind":"x"}})") << encoded;
+  }
+}
+
+} // namespace
+} // namespace troupe::policies::routing
