@@ -23,10 +23,9 @@ void check_one_handler(report& out, const field_path& at, std::string_view type,
     check_http_get(out, at, handler);
   } else if (type == "sleep") {
     auto seconds = api::int_at(handler, {"seconds"});
-    if (seconds <= 0 || seconds > pod.grace_seconds)
+    if (seconds < 0 || seconds > pod.grace_seconds)
       out.invalid(at, seconds,
-                  fmt::format("must be greater than 0 and less than terminationGracePeriodSeconds ({}). Enable "
-                              "AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.",
+                  fmt::format("must be non-negative and less than terminationGracePeriodSeconds ({})",
                               pod.grace_seconds));
   } else {
     check_port_reference(out, at / "port", handler.if_contains("port"));

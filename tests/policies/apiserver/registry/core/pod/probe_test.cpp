@@ -52,12 +52,13 @@ TEST(probe, handlers_and_numbers) {
 
 TEST(probe, hooks) {
   run_rules("v1", "Pod", valid_pod,
-            {{"a sleep within the grace period",
+            {{"a sleep of zero seconds", {{"spec.containers[0].lifecycle.preStop", R"({"sleep":{"seconds":0}})"}}, {}},
+             {"a sleep within the grace period",
               {{"spec.containers[0].lifecycle.preStop", R"({"sleep":{"seconds":30}})"}},
               {}},
              {"a longer one",
               {{"spec.containers[0].lifecycle.preStop", R"({"sleep":{"seconds":31}})"}},
-              {"spec.containers[0].lifecycle.preStop.sleep: Invalid value: 31: must be greater than 0 and ..."}},
+              {"spec.containers[0].lifecycle.preStop.sleep: Invalid value: 31: must be non-negative and ..."}},
              {"nothing to do",
               {{"spec.containers[0].lifecycle.postStart", "{}"}},
               {"spec.containers[0].lifecycle.postStart: Required value: must specify a handler type"}}});
