@@ -126,7 +126,7 @@ std::string hosts_file(corev1::pod pod, const std::vector<std::string>& pod_ips,
            "fe00::0\tip6-mcastprefix\nfe00::1\tip6-allnodes\nfe00::2\tip6-allrouters\n";
     auto full = pod_fqdn(pod, domain);
     auto name = pod_hostname(pod, domain);
-    name = name.substr(0, name.find('.'));
+    if (name == full) name = name.substr(0, name.find('.'));
     for (auto& ip : pod_ips)
       out += full.empty() ? fmt::format("{}\t{}\n", ip, name) : fmt::format("{}\t{}\t{}\n", ip, full, name);
   }

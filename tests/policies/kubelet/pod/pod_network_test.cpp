@@ -68,5 +68,10 @@ TEST(pod_network, host_ports) {
           .empty());
 }
 
+TEST(pod_network, the_hosts_file_has_the_whole_hostname_override) {
+  const auto pod = make_pod(R"({"containers":[],"hostnameOverride":"db.example.test"})");
+  EXPECT_TRUE(hosts_file(*pod, {"10.0.0.5"}, "d", "").ends_with("10.0.0.5\tdb.example.test\n"));
+}
+
 } // namespace
 } // namespace troupe::policies::node
