@@ -93,6 +93,9 @@ std::shared_ptr<pump> open_attach(const std::shared_ptr<machine>& m, const sessi
   if (r.what.in) ends.in = copy_of(socket);
   ends.out = std::move(socket);
   ends.packets = ends.socket = true;
+  // If the container's stdin stays open, its output may never end, so the client is detached as in containerd.
+  if (container_record container; r.what.in && read_state(bundle, container))
+    ends.detach_on_eof = !container.status.config.in_once || container.status.config.tty;
   ends.status = [](int, const std::string&) { return success_status(); };
   ends.resize = [bundle](int width, int height) { (void)conmon_control(bundle, conmon_resize(width, height)); };
   return std::make_shared<stream_pump>(m->io().context(), s, std::move(ends));

@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <fcntl.h>
+#include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -143,6 +144,7 @@ void stream_pump::write() {
       ::shutdown(in_.native_handle(), SHUT_WR);
     else if (!ends_.terminal)
       in_.close(ignored);
+    if (ends_.detach_on_eof) wait_for_stragglers();
     return;
   }
   if (!in_.is_open()) {
@@ -220,7 +222,13 @@ void stream_pump::end_of_silence() {
   if (stopped_) return;
   // A source that waits for credit still has something to say.
   auto talks = [](source& s) { return s.open && (!s.reading || files::has_bytes(s.file.native_handle())); };
-  if (std::exchange(heard_, false) || talks(out_) || talks(err_)) return wait_for_stragglers();
+  // Closing the socket earlier could discard input.
+  auto has_unread_input = [this] {
+    int bytes = 0;
+    return ::ioctl(in_.native_handle(), SIOCOUTQ, &bytes) == 0 && bytes > 0;
+  };
+  if (ends_.detach_on_eof ? has_unread_input() : std::exchange(heard_, false) || talks(out_) || talks(err_))
+    return wait_for_stragglers();
   end_of(out_);
   end_of(err_);
 }

@@ -17,6 +17,7 @@ struct stream_ends {
   bool packets = false;      ///< `out` is conmon's attach socket: the first byte of a packet names its stream
   bool socket = false;       ///< `in` is a socket: the end of the input shuts it down for writing
   bool terminal = false;     ///< `in` and `out` are a terminal: it is resized, and its end is an error, not an end
+  bool detach_on_eof = false; ///< The session ends when the socket's peer has read all input.
   net::process::child child; ///< the program behind it; pid -1: none
   std::string started_file;  ///< appears when the command has started: what came before is an error text
   std::string remove_after;  ///< a file to remove at the end
