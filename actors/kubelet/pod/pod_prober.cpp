@@ -105,6 +105,9 @@ void pod_prober::on_result(probe_job& job, bool success, bool errored, const std
   if (!success)
     context_.event(true, errored ? "ProbeError" : "Unhealthy", node::unhealthy_text(job.kind, errored, output),
                    job.container);
+  else if (!output.empty())
+    context_.event(true, "ProbeWarning", fmt::format("{} probe warning: {}", node::probe_name(job.kind), output),
+                   job.container);
   // A check that could not be run says nothing about the container.
   const auto passed = errored ? std::nullopt : node::fold(job.fold, job.spec, success);
   if (!passed.has_value()) return schedule(job);
@@ -150,7 +153,7 @@ void pod_prober::run_check(const node::check& what, const std::string& run_id, a
             [done, command](const runtime::exec_result& r) {
               if (r.timed_out)
                 return done(false, false, fmt::format("command \"{}\" timed out", fmt::join(command, " ")));
-              done(r.exit_code == 0, false, r.out + r.err);
+              done(r.exit_code == 0, false, r.exit_code == 0 ? "" : r.out + r.err);
             },
             [done](caf::error& e) { done(false, true, user_text(e)); });
     return;
@@ -160,7 +163,7 @@ void pod_prober::run_check(const node::check& what, const std::string& run_id, a
   context_
       .request(context_.config().prober, caf::timespan(timeout) + context_.config().call_timeout, http_atom::value,
                share(network_of(what, ip, timeout)))
-      .then([done](const check_result& r) { done(r.success, false, r.output); },
+      .then([done](const check_result& r) { done(r.success, false, r.success && !r.warning ? "" : r.output); },
             [done](caf::error& e) { done(false, true, user_text(e)); });
 }
 

@@ -12,7 +12,7 @@ namespace troupe::actors::kubelet {
 class pod_prober {
 public:
   using stop_function = std::function<void(const std::string& container, std::int64_t grace, std::string message)>;
-  /// `errored` means that the check could not be run.
+  /// `errored` means that the check could not be run. After a success, `output` is empty or a warning.
   using check_done = std::function<void(bool success, bool errored, const std::string& output)>;
 
   /// `stop_container` is called for a container that has failed its startup or liveness probe.

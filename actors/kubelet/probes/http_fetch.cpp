@@ -1,6 +1,7 @@
 #include "actors/kubelet/probes/http_fetch.hpp"
 #include "actors/kubelet/probes/check_connection.hpp"
 #include "policies/api/release.hpp"
+#include "policies/kubelet/pod/probe.hpp"
 #include "policies/text/ip.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -59,11 +60,12 @@ std::string request_text(const network_check& c, const std::string& path) {
   return text + "Connection: close\r\n\r\n";
 }
 
-check_result fetch(const network_check& c, steady::time_point deadline) {
+check_result fetch(network_check c, steady::time_point deadline) {
   bool tls = c.what == network_check::kind::https;
   auto path = c.path.empty() ? std::string("/") : c.path;
-  auto url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
+  std::string url;
   for (int hop = 0; hop <= redirects_max; ++hop) {
+    url = fmt::format("{}://{}", tls ? "https" : "http", text::join_host_port(c.host, c.port));
     auto fail = [&](std::string_view why) {
       return check_result{false, fmt::format("Get \"{}{}\": {}", url, path, why)};
     };
@@ -85,11 +87,13 @@ check_result fetch(const network_check& c, steady::time_point deadline) {
     if (a.code == 0) return fail(text.empty() && n == 0 ? "EOF" : text.empty() ? timed_out : "malformed HTTP response");
     if (a.code < 200 || a.code >= 400)
       return {false, fmt::format("HTTP probe failed with statuscode: {}", a.code)};
+    if (a.code < 300) return {true, a.body};
+    auto next = policies::node::local_redirect({tls ? "https" : "http", c.host, path, c.port, {}}, a.location);
     // Redirects elsewhere count as success: the container did answer.
-    if (a.code < 300 || a.location.empty()) return {true, a.body};
-    if (a.location.starts_with(url)) a.location.erase(0, url.size());
-    if (!a.location.starts_with('/')) return {true, "Probe terminated redirects, Response body: " + a.body};
-    path = a.location;
+    if (!next) return {true, "Probe terminated redirects, Response body: " + a.body, true};
+    tls = next->scheme == "https";
+    c.port = next->port;
+    path = std::move(next->path);
   }
   return {false, fmt::format("Get \"{}{}\": stopped after 10 redirects", url, path)};
 }

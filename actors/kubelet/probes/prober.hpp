@@ -23,6 +23,7 @@ struct network_check {
 struct check_result {
   bool success = false;
   std::string output; ///< what the Unhealthy event says
+  bool warning = false; ///< The check succeeded, but `output` is worth an event.
 };
 
 /// Carries out network checks. Always answered.
@@ -39,7 +40,7 @@ template <class Inspector> typename Inspector::result_type inspect(Inspector& f,
   return f(caf::meta::type_name("check"), x.what, x.host, x.path, x.port, x.headers, x.timeout_us);
 }
 template <class Inspector> typename Inspector::result_type inspect(Inspector& f, check_result& x) {
-  return f(caf::meta::type_name("checked"), x.success, x.output);
+  return f(caf::meta::type_name("checked"), x.success, x.output, x.warning);
 }
 
 } // namespace troupe::actors::kubelet

@@ -39,6 +39,36 @@ check check_of(corev1::probe handler, corev1::container container) {
   return std::monostate{};
 }
 
+std::optional<http_check> local_redirect(http_check from, std::string_view location) {
+  location = location.substr(0, location.find('#'));
+  if (location.empty()) return std::nullopt;
+  if (const auto colon = location.find(':'); colon < location.find_first_of("/?")) {
+    from.scheme = text::lower(location.substr(0, colon));
+    location.remove_prefix(colon + 1);
+    if ((from.scheme != "http" && from.scheme != "https") || !location.starts_with("//")) return std::nullopt;
+  }
+  if (location.starts_with("//")) {
+    const auto authority = location.substr(2, location.find_first_of("/?", 2) - 2);
+    location.remove_prefix(2 + authority.size());
+    const auto host = from.host.find(':') == std::string::npos ? from.host : "[" + from.host + "]";
+    if (authority == host)
+      from.port = from.scheme == "https" ? 443 : 80;
+    else if (authority.starts_with(host + ":"))
+      from.port = valid_port(text::parse_integer<std::int64_t>(authority.substr(host.size() + 1)).value_or(0));
+    else
+      return std::nullopt;
+    if (from.port == 0) return std::nullopt;
+    from.path = "/";
+  }
+  from.path = from.path.substr(0, from.path.find('?'));
+  if (location.starts_with('/'))
+    from.path.clear();
+  else if (!location.starts_with('?'))
+    from.path.erase(from.path.rfind('/') + 1);
+  from.path += text::replace_all(location, " ", "%20");
+  return from;
+}
+
 std::optional<probe_spec> probe_of(corev1::container container, probe_kind kind) {
   const auto probe = kind == probe_kind::startup     ? container.startup_probe()
                      : kind == probe_kind::readiness ? container.readiness_probe()

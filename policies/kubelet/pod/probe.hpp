@@ -36,6 +36,9 @@ using check = std::variant<std::monostate, exec_check, http_check, tcp_check, gr
 /// Port names are looked up in the container; an unknown port becomes 0.
 [[nodiscard]] check check_of(corev1::probe handler, corev1::container container);
 
+/// The request that follows a redirect. Empty if `location` is missing or invalid, or names another host.
+[[nodiscard]] std::optional<http_check> local_redirect(http_check from, std::string_view location);
+
 /// One probe of a container with API defaults.
 struct probe_spec {
   check what;

@@ -77,7 +77,9 @@ TEST(http_fetch, redirects_to_the_same_host_are_followed_to_a_bound) {
 
 TEST(http_fetch, a_redirect_elsewhere_is_success) {
   listener l("HTTP/1.1 302 Found\r\nLocation: http://else.test/\r\n\r\n", 1);
-  EXPECT_TRUE(carry_out(get(l.port)).success);
+  const auto result = carry_out(get(l.port));
+  EXPECT_TRUE(result.success);
+  EXPECT_TRUE(result.warning);
 }
 
 TEST(http_fetch, a_refused_connection_is_told_as_go_tells_it) {

@@ -69,5 +69,19 @@ TEST(probe, texts) {
   EXPECT_EQ(probe_kill_text("web", probe_kind::startup, false), "Container web failed startup probe");
 }
 
+TEST(probe, follows_redirects_only_to_the_same_host) {
+  const auto next = [](std::string_view location) {
+    const auto to = local_redirect({"http", "10.0.0.5", "/a/b?c=/d", 8080, {}}, location);
+    return to ? fmt::format("{} {} {}", to->scheme, to->port, to->path) : "";
+  };
+  EXPECT_EQ(next("/ready#top"), "http 8080 /ready");
+  EXPECT_EQ(next("ready?at=1:2"), "http 8080 /a/ready?at=1:2");
+  EXPECT_EQ(next("?e"), "http 8080 /a/b?e");
+  EXPECT_EQ(next("https://10.0.0.5"), "https 443 /");
+  EXPECT_EQ(next("//10.0.0.5:81/x"), "http 81 /x");
+  for (const auto* other : {"", "http://10.0.0.50:8080/", "//other.test/", "http://10.0.0.5:1@other.test/", "ftp:/x"})
+    EXPECT_EQ(next(other), "") << other;
+}
+
 } // namespace
 } // namespace troupe::policies::node
