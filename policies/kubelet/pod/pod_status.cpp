@@ -106,12 +106,27 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
 
 namespace {
 
-/// A pod that is over shows no container that still waits.
+/// The number of containers, in the order of `containers_of`, that the pod may have tried to start.
+std::size_t containers_reached(const std::vector<container_ref>& all, const pod_record& record) {
+  std::size_t reached = 1;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto& run = record.of(all[i].name()).current;
+    if (!run || all[i].kind == container_kind::ephemeral) continue;
+    const bool succeeded = run->state == run_state::exited && run->exit_code == 0;
+    const bool last_init = i + 1 < all.size() && all[i + 1].kind == container_kind::app;
+    reached = i + (succeeded && last_init ? 2 : 1);
+  }
+  return reached > all.size() || all[reached - 1].kind == container_kind::app ? all.size() : reached;
+}
+
+/// In a pod that is over, only the containers behind an unfinished init container still wait.
 pod_record ended_record(corev1::pod pod, pod_record record) {
-  for (auto& c : containers_of(pod)) {
-    auto& r = record.containers[std::string(c.name())];
+  const auto all = containers_of(pod);
+  const auto reached = containers_reached(all, record);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    auto& r = record.containers[std::string(all[i].name())];
     r.waiting_reason.clear();
-    if (r.exited()) continue;
+    if (r.exited() || (i >= reached && all[i].kind != container_kind::ephemeral)) continue;
     container_run lost;
     if (r.current) lost.attempt = r.current->attempt;
     lost.mark_lost();

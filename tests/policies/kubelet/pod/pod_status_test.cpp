@@ -97,5 +97,26 @@ TEST(pod_status, a_record_is_read_back_from_a_status) {
   EXPECT_EQ(r.of("b").current->exit_code, 2);
 }
 
+TEST(pod_status, containers_behind_a_failed_init_container_still_wait_after_deletion) {
+  const auto pod = make_pod(R"({"initContainers":[{"name":"a"},{"name":"b"}],"containers":[{"name":"app"}]})");
+  auto record = sandboxed();
+  record.ending = true;
+  const auto states = [&] {
+    const auto document = pod_status(*pod, record, noon);
+    const corev1::pod_status status(document);
+    std::string out;
+    for (auto list : {status.init_container_statuses(), status.container_statuses()})
+      for (auto each : list)
+        out += each.state().terminated() ? 'T' : 'W';
+    return out;
+  };
+  EXPECT_EQ(states(), "TWW");
+  record.containers["a"].current = ran(0, 0);
+  record.containers["b"].current = ran(0, 1);
+  EXPECT_EQ(states(), "TTW");
+  record.containers["b"].current = ran(0, 0);
+  EXPECT_EQ(states(), "TTT");
+}
+
 } // namespace
 } // namespace troupe::policies::node
