@@ -3,6 +3,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/send.hpp"
 #include "actors/framework/events/recorder.hpp"
+#include "policies/api/editors/core_v1.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -25,6 +26,12 @@ node::container_run run_of(const runtime::container_status& s) {
   run.image_id = s.image_ref.empty() ? s.image_id : s.image_ref;
   run.image = s.config.image;
   run.pid = s.pid;
+  if (s.uid >= 0) {
+    const auto user = corev1::container_user_editor(run.user).linux_();
+    user.set_uid(s.uid).set_gid(s.gid);
+    for (const auto group : s.groups)
+      user.add_to_supplemental_groups(group);
+  }
   return run;
 }
 

@@ -71,6 +71,12 @@ runtime::backend::result<container_record> cri_backend::start_container(const co
   started.status.state = runtime::container_state::running;
   started.status.started_us = status->status().started_at() / 1000;
   started.status.pid = process_of(status->info());
+  if (status->status().user().has_linux_user()) {
+    const auto& user = status->status().user().linux_user();
+    started.status.uid = user.uid();
+    started.status.gid = user.gid();
+    started.status.groups.assign(user.supplemental_groups().begin(), user.supplemental_groups().end());
+  }
   started.start_ticks = runtime::start_ticks(started.status.pid);
   if (auto done = save(started); !done) return tl::unexpected(done.error());
   look_after(c.status.id, {started.status.pid, started.start_ticks});

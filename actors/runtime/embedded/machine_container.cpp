@@ -255,6 +255,9 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
     if (auto done = mount_image_volumes(c); !done) return done;
     auto in = spec_input(s, c, *image);
     if (!in) return tl::unexpected(in.error());
+    c.status.uid = in->who.uid;
+    c.status.gid = in->who.gid;
+    c.status.groups.assign(in->who.groups.begin(), in->who.groups.end());
     auto spec = oci::container_spec(*in);
     if (!spec)
       return tl::unexpected(fmt::format("failed to generate container \"{}\" spec: failed to generate spec: {}",

@@ -45,7 +45,7 @@ TROUPE_INSPECT(sandbox_id, x.value)
 TROUPE_INSPECT(container_id, x.value)
 TROUPE_INSPECT(sandbox_status, x.id, x.ready, x.created_us, x.ips, x.config)
 TROUPE_INSPECT(container_status, x.id, x.sandbox, x.state, x.created_us, x.started_us, x.finished_us, x.pid,
-               x.exit_code, x.reason, x.message, x.image_id, x.image_ref, x.config)
+               x.exit_code, x.reason, x.message, x.image_id, x.image_ref, x.config, x.uid, x.gid, x.groups)
 TROUPE_INSPECT(inventory, x.sandboxes, x.containers)
 TROUPE_INSPECT(container_event, x.what, x.status)
 TROUPE_INSPECT(exec_result, x.exit_code, x.timed_out, x.out, x.err)

@@ -46,6 +46,8 @@ struct container_status {
   std::string image_id;         ///< digest of the image's configuration
   std::string image_ref;        ///< name@digest if the image came from a registry, else the id
   container_config config;
+  std::int64_t uid = -1, gid = -1;  ///< Of the first process; -1 if the runtime does not report them.
+  std::vector<std::int64_t> groups; ///< Its supplemental groups.
 };
 
 /// Everything that exists, also what an earlier process made.

@@ -47,6 +47,7 @@ struct container_run {
   std::uint32_t pid = 0;           ///< of a running one; 0: not known
   std::string image;               ///< as its pod wrote it then; empty: not known
   bool replaced = false;           ///< ended because the pod has another image now: it runs again in any case
+  api::json::object user;          ///< The `user` of its status; empty if unknown.
 
   /// Records the exit of a run that the runtime no longer knows.
   void mark_lost();

@@ -100,6 +100,7 @@ api::json::object container_status(corev1::pod pod, const container_ref& contain
     if (!resources.requests().empty()) out.set_allocated_resources(resources.requests());
     out.set_resources(resources);
   }
+  if (shown && !shown->user.empty()) out.set_user(shown->user);
   add_volume_mounts(out, container.spec);
   return s;
 }
@@ -204,6 +205,7 @@ pod_record record_of(corev1::pod pod) {
       }
       if (each.resources()) r.resources = each.resources().document();
       if (r.current) r.current->image_id = each.image_id();
+      if (r.current) r.current->user = each.user().document();
       if (before && attempt > 0) r.previous = run_from(before, attempt - 1);
     }
   return record;
