@@ -163,14 +163,15 @@ void make_volume(const volume_order& order, std::int64_t group, api::time_point 
       open_to_all(draft, group);
     fs::rename(draft, path);
   }
-  bool memory = place.kind == volume_kind::memory || (place.kind == volume_kind::content && place.in_memory);
   if (!place.page_size.empty())
     mount_huge_pages(place.path, place.page_size, place.size_limit);
-  else if (memory)
-    mount_tmpfs(place.path, place.kind == volume_kind::memory ? place.size_limit : 0);
+  else if (place.kind == volume_kind::memory)
+    mount_tmpfs(place.path, place.size_limit, group < 0 ? "mode=1777" : fmt::format("mode=3777,gid={}", group));
+  else if (place.kind == volume_kind::content && place.in_memory)
+    mount_tmpfs(place.path, 0);
   if (place.kind == volume_kind::content)
     write_content(place.path, order.files, group, now);
-  else if (memory || !place.page_size.empty())
+  else if (!place.page_size.empty())
     open_to_all(place.path, group);
 }
 

@@ -84,9 +84,9 @@ bool is_mount_point(const std::string& path) {
 
 } // namespace
 
-void mount_tmpfs(const std::string& path, std::int64_t size_limit) {
+void mount_tmpfs(const std::string& path, std::int64_t size_limit, const std::string& root) {
   if (is_mount_point(path)) return;
-  auto options = size_limit > 0 ? fmt::format("mode=0777,size={}", size_limit) : std::string("mode=0777");
+  auto options = size_limit > 0 ? fmt::format("{},size={}", root, size_limit) : root;
   // Kernels before 6.4 do not know how to keep it from the swap.
   for (auto& o : {options + ",noswap", options})
     if (::mount("tmpfs", path.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOATIME, o.c_str()) == 0) return;
