@@ -3,6 +3,8 @@
 #include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/resize_room.hpp"
 #include "policies/kubelet/pod/termination.hpp"
+#include "policies/runtime/interface/cgroup.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <map>
 
@@ -16,11 +18,14 @@ constexpr api::duration resize_backoff = std::chrono::seconds(10);
 
 void pod_resizer::sync() {
   if (busy_ || !context_.record.sandbox_ready || !context_.record.reason.empty()) return;
-  if (node::plan_resize(*context_.pod, context_.record).empty()) {
+  const auto plan = node::plan_resize(*context_.pod, context_.record);
+  if (plan.empty()) {
     context_.record.resize_reason.clear();
+    context_.record.resize_error.clear();
     failed_generation_ = 0;
     return;
   }
+  if (std::ranges::any_of(plan.restart, [this](const auto& each) { return containers_.is_stopping(each); })) return;
   const auto generation = context_.pod->generation();
   if (const auto left = retry_at_ - context_.steady_now(); left > api::duration{} && generation == failed_generation_)
     return context_.wake_in(left);
@@ -51,6 +56,10 @@ task<> pod_resizer::apply() {
   context_.record.resize_reason.clear();
   const auto plan = node::plan_resize(*context_.pod, context_.record);
   runtime::pod_limits limits{context_.record.sandbox_id, node::pod_limits(*context_.pod), {}};
+  // The pod's cgroup shrinks in a second pass, when the containers with the old limits have stopped.
+  if (!plan.restart.empty() && context_.record.limits)
+    limits.pod = policies::oci::wider(*context_.record.limits, limits.pod);
+  const auto pod_resources = context_.view().spec().resources().document();
   std::map<std::string, api::json::object> resources; // By the ID of the run.
   for (const auto& container : plan.adapt) {
     const auto spec = context_.spec_of(container);
@@ -62,17 +71,25 @@ task<> pod_resizer::apply() {
   try {
     co_await context_.request(config.runtime.pods, config.runtime_timeout, runtime::resize_atom::value, request);
   } catch (const request_error& error) {
-    context_.event(true, "ResizeError", "Error resizing pod: " + user_text(error.cause()));
+    context_.record.resize_error = user_text(error.cause());
+    context_.event(true, "ResizeError", "Error resizing pod: " + context_.record.resize_error);
     back_off(context_.pod->generation());
     co_return;
   }
   busy_ = false;
+  context_.record.resize_error.clear();
+  context_.record.limits = request->pod;
+  context_.record.resources = pod_resources;
   for (const auto& container : plan.adapt)
-    if (auto& state = context_.record_of(container); state.running() && resources.contains(state.current->id))
+    if (auto& state = context_.record_of(container); state.running() && resources.contains(state.current->id)) {
       state.resources = resources[state.current->id];
-  for (const auto& container : plan.restart)
+      state.pod_resources = pod_resources;
+    }
+  for (const auto& container : plan.restart) {
+    if (auto& state = context_.record_of(container); state.running()) state.replacing = true; // Not a crash.
     containers_.stop(container, node::grace_seconds(*context_.pod),
                      fmt::format("Container {} resize requires restart", container));
+  }
   context_.sync();
 }
 

@@ -27,6 +27,7 @@ bool pod_sandbox::adopt(const std::vector<runtime::sandbox_status>& sandboxes) {
   context_.record.sandbox_id = newest->id;
   context_.record.sandbox_attempts = newest->config.attempt + 1;
   context_.record.sandbox_ready = newest->ready;
+  if (newest->config.limits.cpu_shares > 0) context_.record.limits = newest->config.limits;
   context_.record.ips = newest->config.host_network ? context_.record.host_ips : newest->ips;
   return true;
 }
@@ -58,6 +59,8 @@ task<> pod_sandbox::run(std::string handler) {
     config.first_user = context_.ctx->users->take(std::string(context_.pod->uid()));
   const bool host_network = config.host_network;
   ++context_.record.sandbox_attempts;
+  context_.record.limits = config.limits;
+  context_.record.resources = context_.view().spec().resources().document();
   const auto sandbox = co_await context_.cri().run_sandbox(std::move(config));
   context_.record.sandbox_id = sandbox->id;
   context_.record.sandbox_ready = sandbox->ready;

@@ -183,6 +183,7 @@ private:
     if (!context_.record.resize_reason.empty()) pod = node::with_given_resources(context_.pod, &context_.record);
     const auto container = node::container_named(*pod, name_);
     if (container.spec) record().resources = container.spec.resources().document();
+    record().pod_resources = corev1::pod(*pod).spec().resources().document();
     return checked(node::container_config_of(*pod, container, std::move(inputs_)));
   }
 

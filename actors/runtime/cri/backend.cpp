@@ -228,6 +228,7 @@ bool cri_backend::sandbox_lives(const sandbox_record& s) {
 
 runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci::resources& before,
                                               const std::vector<container_record>& containers) {
+  if (auto fits = runtime::check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   // The pod gets room first, and becomes narrower last.
   if (auto done = cgroups_.make(s.cgroup, oci::wider(before, wanted)); !done) return done;

@@ -145,6 +145,7 @@ void machine::release(const container_record& c) {
 /// The kernel refuses a container more than its pod has: the pod gets room first, and becomes narrower last.
 backend::outcome machine::resize(const sandbox_record& s, const policies::oci::resources& before,
                                  const std::vector<container_record>& containers) {
+  if (auto fits = check_memory_limits(cgroups_, s, containers); !fits) return fits;
   auto& wanted = s.status.config.limits;
   if (auto done = cgroups_.make(s.cgroup, policies::oci::wider(before, wanted)); !done) return done;
   for (auto& c : containers) {

@@ -48,4 +48,22 @@ std::vector<container_usage> usage_of(const cgroups& groups, const environment& 
   return out;
 }
 
+backend::outcome check_memory_limits(const cgroups& groups, const sandbox_record& pod,
+                                     const std::vector<container_record>& containers) {
+  const auto check = [&](const std::string& owner, const std::string& cgroup, std::int64_t limit) -> backend::outcome {
+    if (limit <= 0) return {};
+    const auto used = groups.read(cgroup, detail::resources).working_set_bytes;
+    if (std::cmp_less_equal(used, limit)) return {};
+    return tl::unexpected(
+        fmt::format("attempting to set {} memory limit ({}) below current usage ({})", owner, limit, used));
+  };
+  if (auto fits = check("pod", pod.cgroup, pod.status.config.limits.memory_limit_bytes); !fits) return fits;
+  for (const auto& each : containers) {
+    const auto& config = each.status.config;
+    if (auto fits = check("container \"" + config.name + '"', each.cgroup, config.limits.memory_limit_bytes); !fits)
+      return fits;
+  }
+  return {};
+}
+
 } // namespace troupe::actors::runtime

@@ -10,4 +10,8 @@ namespace troupe::actors::runtime {
                                                     const std::vector<sandbox_record>& sandboxes,
                                                     const std::vector<container_record>& containers, detail wanted);
 
+/// Fails if the pod or one of these containers uses more memory than its new limit, which would cause an OOM kill.
+[[nodiscard]] backend::outcome check_memory_limits(const cgroups& groups, const sandbox_record& pod,
+                                                   const std::vector<container_record>& containers);
+
 } // namespace troupe::actors::runtime

@@ -99,11 +99,12 @@ std::string termination_message_path(corev1::container container) {
 
 oci::resources container_limits(corev1::pod pod, corev1::container container, const node_memory& node) {
   oci::resources r;
-  auto request = container.resources().requests()["cpu"], limit = container.resources().limits()["cpu"];
+  auto request = container.resources().requests()["cpu"];
+  auto limit = effective_limit(container.resources(), pod.spec().resources(), "cpu");
   r.cpu_shares = cpu_shares(request.zero() ? limit.milli() : request.milli());
   r.cpu_period_us = 100'000;
   r.cpu_quota_us = cpu_quota_us(limit.milli(), r.cpu_period_us);
-  r.memory_limit_bytes = container.resources().limits()["memory"].value();
+  r.memory_limit_bytes = effective_limit(container.resources(), pod.spec().resources(), "memory").value();
   r.oom_score_adj = oom_score_adj(pod, container, node.bytes);
   r.swap_limit_bytes = swap_limit(pod, container, node);
   r.huge_pages = huge_page_limits(container, node);

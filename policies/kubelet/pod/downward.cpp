@@ -47,7 +47,7 @@ or_text<std::string> field_value(corev1::pod pod, std::string_view path, const p
 }
 
 or_text<std::string> resource_value(corev1::container container, std::string_view resource, api::quantity divisor,
-                                    const pod_facts& facts) {
+                                    const pod_facts& facts, api::resource_list pod_limits) {
   auto dot = resource.find('.');
   auto list = resource.substr(0, dot);
   auto name = dot == std::string_view::npos ? std::string_view{} : resource.substr(dot + 1);
@@ -55,6 +55,7 @@ or_text<std::string> resource_value(corev1::container container, std::string_vie
   if ((list != "limits" && list != "requests") || !known)
     return tl::unexpected(fmt::format("unsupported container resource : {}", resource));
   auto amount = (list == "limits" ? container.resources().limits() : container.resources().requests())[name];
+  if (list == "limits" && amount.zero()) amount = pod_limits[name];
   if (list == "limits" && amount.zero()) amount = facts.allocatable[name];
   if (divisor.zero()) divisor = api::quantity::from_units(1);
   bool milli = name == "cpu";

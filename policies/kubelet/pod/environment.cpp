@@ -113,7 +113,7 @@ struct builder {
       const auto name = resource.container_name();
       const auto other = name.empty() ? container : container_named(pod, name).spec;
       if (!other) return tl::unexpected(fmt::format("container {} not found", name));
-      return resource_value(other, resource.resource(), resource.divisor(), facts);
+      return resource_value(other, resource.resource(), resource.divisor(), facts, pod.spec().resources().limits());
     }
     if (const auto file = from.file_key_ref()) return value_of_file_key(file, source.files);
     if (const auto key = from.config_map_key_ref()) return value_of_key(key, false);

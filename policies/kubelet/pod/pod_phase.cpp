@@ -4,6 +4,7 @@
 #include "policies/kubelet/node/eviction.hpp"
 #include "policies/kubelet/node/shutdown.hpp"
 #include "policies/kubelet/pod/pod_plan.hpp"
+#include "policies/kubelet/pod/resize.hpp"
 #include "policies/kubelet/pod/restart_all.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -159,13 +160,16 @@ api::json::array pod_conditions(corev1::pod pod, const pod_record& record, std::
   if (could_restart_all(pod)) own.push_back(all_restarting(record, phase));
   if (record.reason == evicted_reason || record.reason == shutdown_reason)
     own.push_back({"DisruptionTarget", true, "TerminationByKubelet", record.message});
-  constexpr std::string_view pending = "PodResizePending";
+  constexpr std::string_view pending = "PodResizePending", in_progress = "PodResizeInProgress";
   if (!record.resize_reason.empty()) own.push_back({pending, true, record.resize_reason, record.resize_message});
+  if (record.resize_reason.empty() && !plan_resize(pod, record).empty())
+    own.push_back({in_progress, true, record.resize_error.empty() ? "" : "Error", record.resize_error});
   api::json::array out;
   for (auto& c : own) out.push_back(document(pod, c, now));
   for (auto c : pod.status().conditions()) {
     auto type = c.type();
-    if (type != pending && std::none_of(own.begin(), own.end(), [&](auto& o) { return o.type == type; }))
+    if (type != pending && type != in_progress &&
+        std::none_of(own.begin(), own.end(), [&](auto& o) { return o.type == type; }))
       out.push_back(c.document());
   }
   return out;

@@ -2,6 +2,7 @@
 #include "policies/api/time.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/kubelet/pod/back_off.hpp"
+#include "policies/runtime/interface/config.hpp"
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -46,7 +47,7 @@ struct container_run {
   std::string image_id;            ///< as shown in the status
   std::uint32_t pid = 0;           ///< of a running one; 0: not known
   std::string image;               ///< as its pod wrote it then; empty: not known
-  bool replaced = false;           ///< ended because the pod has another image now: it runs again in any case
+  bool replaced = false;           ///< ended for a new image or new resources: it runs again in any case
   api::json::object user;          ///< The `user` of its status; empty if unknown.
 
   /// Records the exit of a run that the runtime no longer knows.
@@ -59,12 +60,13 @@ struct container_record {
   std::optional<container_run> previous; ///< the one before, if it ended
   /// `resources` of the spec, as the newest run has them; nothing: not known.
   std::optional<api::json::object> resources;
+  api::json::object pod_resources; ///< The pod-level resources from which that run has inherited limits.
   std::string waiting_reason;   ///< why it does not run: "CrashLoopBackOff", "ErrImagePull"; empty: nothing special
   std::string waiting_message;
   bool started = false;         ///< startup probe passed, or running without one
   bool ready = false;           ///< readiness probe passed, or started without one
   bool busy = false;            ///< an operation on it is under way: plans leave it alone
-  bool replacing = false;       ///< its run ends because the pod has another image now
+  bool replacing = false;       ///< its run ends for a new image or new resources
   bool hooked = false;          ///< its postStart hook has not ended: it does not count as started
   bool holds_next = false;      ///< it begins with such a hook: containers after it wait for the end of that
   bool stale = false;           ///< its run was in a sandbox that is gone: it does not count as started
@@ -90,6 +92,9 @@ struct pod_record {
   bool restarting_all = false;       ///< its containers end, to begin anew together
   std::optional<api::time_point> restarted_all; ///< when they did so last, by the clock of pauses
   std::string resize_reason, resize_message; ///< why containers do not have what their pod asks for; empty: they have
+  std::string resize_error;          ///< Why the runtime could not apply the last resize.
+  std::optional<api::json::object> resources; ///< The pod-level resources in effect; nothing before the first sandbox.
+  std::optional<oci::resources> limits;       ///< Of the pod's cgroup; nothing if unknown.
   bool ending = false;               ///< it is being deleted: nothing starts any more
   std::string reason, message;       ///< of a pod that the kubelet rejected or evicted: it has failed
   std::map<std::string, container_record, std::less<>> containers;

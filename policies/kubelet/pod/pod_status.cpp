@@ -159,6 +159,9 @@ api::json::object pod_status(corev1::pod pod, const pod_record& present, api::ti
     out.add_to_pod_ips().set_ip(ip);
   if (record.start_time != api::time_point{}) out.set_start_time(record.start_time);
   set_container_statuses(pod, record, out);
+  const auto whole = record.resources ? corev1::resource_requirements(*record.resources) : pod.spec().resources();
+  if (!whole.document().empty()) out.set_resources(whole);
+  if (!whole.requests().empty()) out.set_allocated_resources(whole.requests());
   out.set_qos_class(qos_text(qos_of(pod)));
   return s;
 }
@@ -189,6 +192,10 @@ pod_record record_of(corev1::pod pod) {
   }
   if (auto ip = pod.status().pod_ip(); !ip.empty()) record.ips.emplace_back(ip);
   const auto status = pod.status();
+  // Earlier versions did not report pod-level resources. Without a newer generation, those of the spec are in effect.
+  const auto whole = status.resources() || status.observed_generation() < pod.generation() ? status.resources()
+                                                                                           : pod.spec().resources();
+  if (!status.container_statuses().empty()) record.resources = whole.document();
   for (auto list :
        {status.init_container_statuses(), status.container_statuses(), status.ephemeral_container_statuses()})
     for (auto each : list) {
@@ -204,6 +211,7 @@ pod_record record_of(corev1::pod pod) {
         r.current = run_from(std::exchange(before, {}), attempt);
       }
       if (each.resources()) r.resources = each.resources().document();
+      r.pod_resources = whole.document();
       if (r.current) r.current->image_id = each.image_id();
       if (r.current) r.current->user = each.user().document();
       if (before && attempt > 0) r.previous = run_from(before, attempt - 1);

@@ -10,7 +10,8 @@ namespace troupe::policies::node {
 struct resize_plan {
   std::vector<std::string> adapt;   ///< they get it while they run
   std::vector<std::string> restart; ///< their resizePolicy wants a new start
-  [[nodiscard]] bool empty() const noexcept { return adapt.empty() && restart.empty(); }
+  bool pod = false;                 ///< The pod-level resources or the limits of the pod's cgroup differ.
+  [[nodiscard]] bool empty() const noexcept { return adapt.empty() && restart.empty() && !pod; }
 };
 [[nodiscard]] resize_plan plan_resize(corev1::pod pod, const pod_record& record);
 

@@ -36,10 +36,16 @@ api::object_ptr with_given_resources(const api::object_ptr& pod, const pod_recor
   const auto status = corev1::pod(*pod).status();
   const auto containers = as_running(spec.containers(), status.container_statuses(), record);
   const auto init = as_running(spec.init_containers(), status.init_container_statuses(), record);
-  if (containers == spec.containers().document() && init == spec.init_containers().document()) return pod;
+  auto whole = status.resources() ? status.resources() : spec.resources();
+  if (record && record->resources) whole = *record->resources;
+  if (containers == spec.containers().document() && init == spec.init_containers().document() &&
+      whole.document() == spec.resources().document())
+    return pod;
   auto body = pod->body();
   corev1::pod_editor(body).spec().set_containers(containers);
   if (!init.empty()) corev1::pod_editor(body).spec().set_init_containers(init);
+  corev1::pod_editor(body).spec().clear_resources();
+  if (!whole.document().empty()) corev1::pod_editor(body).spec().set_resources(whole);
   return api::object::make(std::move(body), pod->revision());
 }
 

@@ -1,4 +1,6 @@
 #include "policies/kubelet/pod/resources.hpp"
+#include "policies/api/editors/core_v1.hpp"
+#include "policies/api/resource_amounts.hpp"
 #include "policies/kubelet/pod/pod_record.hpp"
 #include <algorithm>
 
@@ -47,6 +49,37 @@ std::string cgroup_parent(corev1::pod pod) {
   return leaf;
 }
 
+namespace {
+
+/// The memory request by which the OOM killer should judge a container.
+std::int64_t protected_memory(corev1::pod pod, corev1::container container) {
+  const auto request_of = [](auto owner) { return owner.resources().requests()["memory"].value(); };
+  const auto spec = pod.spec();
+  auto request = request_of(container);
+  // A sidecar must not be killed before all the containers that it serves.
+  if (container_named(pod, container.name()).kind == container_kind::sidecar) {
+    std::optional<std::int64_t> smallest;
+    for (auto each : spec.containers())
+      smallest = std::min(smallest.value_or(request_of(each)), request_of(each));
+    request = std::max(request, smallest.value_or(0));
+  }
+  const auto count = static_cast<std::int64_t>(spec.containers().size() + spec.init_containers().size());
+  if (request_of(spec) == 0 || count == 0) return request;
+  // The containers share equally what the pod requests beyond their own requests.
+  auto own = spec.document();
+  corev1::pod_spec_editor(own).clear_resources().clear_overhead();
+  const auto assigned = scheduling::pod_requests(own, scheduling::missing_requests::count_as_zero).memory;
+  return request + (request_of(spec) - assigned) / count;
+}
+
+} // namespace
+
+api::quantity effective_limit(corev1::resource_requirements container, corev1::resource_requirements pod,
+                              std::string_view resource) {
+  const auto own = container.limits()[resource];
+  return own.zero() ? pod.limits()[resource] : own;
+}
+
 std::int64_t oom_score_adj(corev1::pod pod, corev1::container container, std::int64_t node_memory_bytes) {
   constexpr std::int64_t node_critical = 2'000'001'000; // system-node-critical
   if (pod.spec().priority().value_or(0) >= node_critical) return -997;
@@ -55,7 +88,7 @@ std::int64_t oom_score_adj(corev1::pod pod, corev1::container container, std::in
     case qos_class::best_effort: return 1000;
     case qos_class::burstable: break;
   }
-  auto request = container.resources().requests()["memory"].value();
+  auto request = protected_memory(pod, container);
   auto share = node_memory_bytes > 0 ? static_cast<std::int64_t>(1000.0 * static_cast<double>(request) /
                                                                  static_cast<double>(node_memory_bytes))
                                      : 0;

@@ -21,6 +21,10 @@ enum class qos_class : std::uint8_t { guaranteed, burstable, best_effort };
 /// memory; -997 for a node-critical priority.
 [[nodiscard]] std::int64_t oom_score_adj(corev1::pod pod, corev1::container container, std::int64_t node_memory_bytes);
 
+/// The container's limit of a resource, or else the pod-level limit.
+[[nodiscard]] api::quantity effective_limit(corev1::resource_requirements container, corev1::resource_requirements pod,
+                                            std::string_view resource);
+
 /// cpu.shares: 1024 per core, 2 to 262144; the limit stands in for a missing request.
 [[nodiscard]] std::int64_t cpu_shares(std::int64_t milli_cpu) noexcept;
 /// CFS quota in microseconds per `period_us`, at least 1000; 0 for no limit.

@@ -99,7 +99,8 @@ struct collector {
       } else if (const auto resource = item.resource_field_ref()) {
         const auto container = container_named(pod, resource.container_name()).spec;
         if (!container) return tl::unexpected(fmt::format("container {} not found", resource.container_name()));
-        text = resource_value(container, resource.resource(), resource.divisor(), facts);
+        text =
+            resource_value(container, resource.resource(), resource.divisor(), facts, pod.spec().resources().limits());
       }
       if (!text) return tl::unexpected(text.error());
       if (auto done = add(item.path(), std::move(*text), mode_of(item.mode(), mode)); !done) return done;

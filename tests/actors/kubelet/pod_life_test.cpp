@@ -229,6 +229,16 @@ TEST_F(pod_life, running_containers_get_other_limits) {
   EXPECT_EQ(api::int_at(status_of(), {"restartCount"}), 1);
 }
 
+TEST_F(pod_life, pod_level_resources_are_resized_in_place) {
+  start();
+  create_pod(R"({"resources":{"limits":{"cpu":"100m"},"requests":{"cpu":"100m"}}})");
+  change_pod("web", [](api::json::object& body) {
+    api::set_at(body, {"spec", "resources", "limits", "cpu"}, "200m");
+  });
+  EXPECT_EQ(rt.count("resize app 20000"), 1);
+  EXPECT_EQ(api::int_at(status_of(), {"restartCount"}), 0);
+}
+
 TEST_F(pod_life, a_pod_waits_for_more_than_its_node_has_left) {
   start();
   create_pod(R"({"containers":[{"name":"app","image":"busybox","resources":{"requests":{"cpu":"1"}}}]})");

@@ -31,6 +31,8 @@ TEST(downward, resources_are_rounded_up_to_the_divisor_and_fall_back_to_the_node
   EXPECT_EQ(*resource_value({}, "limits.ephemeral-storage", *api::quantity::parse("1Gi"), f), "10");
   EXPECT_FALSE(resource_value(c, "limits.gpu", {}, f));
   EXPECT_FALSE(resource_value(c, "cpu", {}, f));
+  const auto pod_limits = parse_object(R"({"memory":"1Ki"})");
+  EXPECT_EQ(*resource_value({}, "limits.memory", {}, f, pod_limits), "1024");
 }
 
 } // namespace

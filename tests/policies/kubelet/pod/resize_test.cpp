@@ -38,5 +38,26 @@ TEST(resize, leaves_alone_what_does_not_run) {
   EXPECT_TRUE(plan_resize(*pod, record).empty());
 }
 
+TEST(resize, a_pod_level_limit_changes_the_containers_that_inherit_it) {
+  const auto pod = make_pod(R"({"resources":{"limits":{"cpu":"2"}},
+    "containers":[{"name":"app"},{"name":"own","resources":{"limits":{"cpu":"1"}}}]})");
+  auto record = running_with("{}");
+  record.resources = record.containers["app"].pod_resources = parse_object(R"({"limits":{"cpu":"1"}})");
+  record.containers["own"] = record.containers["app"];
+  record.containers["own"].resources = record.resources;
+  const auto plan = plan_resize(*pod, record);
+  EXPECT_TRUE(plan.pod);
+  EXPECT_EQ(plan.adapt, std::vector<std::string>{"app"});
+}
+
+TEST(resize, the_cgroup_of_the_pod_changes_even_if_no_container_runs) {
+  const auto pod = make_pod(R"({"containers":[{"name":"app","resources":{"limits":{"memory":"2Ki"}}}]})");
+  auto record = sandboxed();
+  auto& limits = record.limits.emplace(oci::resources{.cpu_shares = 2, .memory_limit_bytes = 1024});
+  EXPECT_TRUE(plan_resize(*pod, record).pod);
+  limits.memory_limit_bytes = 2048;
+  EXPECT_TRUE(plan_resize(*pod, record).empty());
+}
+
 } // namespace
 } // namespace troupe::policies::node

@@ -42,5 +42,13 @@ TEST(resources, cgroups_and_out_of_memory_scores) {
   EXPECT_EQ(oom_score_adj(*fixed, {}, node), -997);
 }
 
+TEST(resources, the_oom_score_counts_pod_level_requests_and_protects_sidecars) {
+  const auto pod = make_pod(R"({"resources":{"requests":{"memory":"500"}},
+    "initContainers":[{"name":"sidecar","restartPolicy":"Always"}],
+    "containers":[{"name":"app","resources":{"requests":{"memory":"300"}}}]})");
+  for (const auto& container : containers_of(*pod))
+    EXPECT_EQ(oom_score_adj(*pod, container.spec, 1000), 600) << container.name();
+}
+
 } // namespace
 } // namespace troupe::policies::node
