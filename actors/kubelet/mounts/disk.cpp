@@ -1,3 +1,4 @@
+#include "actors/framework/base/error.hpp"
 #include "actors/kubelet/mounts/mounter.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/volumes/disk_format.hpp"
@@ -66,6 +67,48 @@ void mounter_state::check(const job_ptr& j, const std::string& device, const std
     auto more = found == type ? std::string() : fmt::format("\nThe disk has {}, not {}.", found, type);
     mount(j, then, more);
   });
+}
+
+caf::result<void> mounter_state::expand(const shared<kubelet::volume_use>& use) {
+  auto answer = self->make_promise<void>();
+  const auto all = table();
+  const auto mounted = std::ranges::find(all, mount_point_of(*use), &volumes::mount_entry::path);
+  if (mounted == all.end()) { // The volume is a directory, whose file system belongs to the host.
+    start_task(report_expansion(use, answer));
+    return answer;
+  }
+  const auto device = corev1::persistent_volume(*use->what.volume).spec().local().path();
+  const auto command = volumes::grow_command(mounted->type, device, mounted->path);
+  if (command.empty()) {
+    answer.deliver(make_error(errc::runtime_failed, fmt::format("cannot expand a {} file system", mounted->type)));
+    return answer;
+  }
+  run(use->directory, command, config.repair_limit, [=, this](const tools::end& how) mutable {
+    if (how.code == 0) return start_task(report_expansion(use, answer));
+    answer.deliver(make_error(errc::runtime_failed,
+                              fmt::format("{} failed: {}: {}", command.front(), volumes::end_text(how), how.output)));
+  });
+  return answer;
+}
+
+task<> mounter_state::report_expansion(shared<kubelet::volume_use> use, response_promise<void> answer) {
+  auto status = policies::node::grown_status(use->what);
+  status["allocatedResourceStatuses"] = nullptr; // A merge patch removes a field by null.
+  const auto call = apiserver::merge_patch(apiserver::node(config.node), {"", "v1", "persistentvolumeclaims"},
+                                           use->what.claim->key(), {{"status", status}}, "status");
+  if (!api) {
+    answer.deliver(make_error(errc::unavailable, "the API server is not available"));
+    co_return;
+  }
+  try {
+    const shared<apiserver::reply> reply = co_await self->request(api, config.call_timeout, call_atom::value, call);
+    if (reply->ok())
+      answer.deliver();
+    else
+      answer.deliver(make_error(errc::runtime_failed, std::string(reply->message())));
+  } catch (const request_error& error) {
+    answer.deliver(error.cause());
+  }
 }
 
 } // namespace troupe::actors::mounts

@@ -28,6 +28,11 @@ std::string real(const std::string& pod_directory) {
   return problem ? pod_directory : out.string();
 }
 
+std::string mount_point_of(const kubelet::volume_use& use) {
+  auto& volume = *use.what.volume;
+  return fmt::format("{}/volumes/{}/{}", real(use.directory), volumes::folder_of(volume), volume.name());
+}
+
 std::vector<volumes::mount_entry> mounter_state::table() const { return volumes::parse_mount_table(config.mounted()); }
 
 bool mounter_state::is_mounted(const std::string& path) const {
@@ -74,7 +79,7 @@ void mounter_state::woken() {
 caf::result<std::string> mounter_state::publish(const shared<kubelet::volume_use>& use) {
   auto& volume = *use->what.volume;
   auto answer = self->make_promise<std::string>();
-  auto at = fmt::format("{}/volumes/{}/{}", real(use->directory), volumes::folder_of(volume), volume.name());
+  auto at = mount_point_of(*use);
   auto& j = jobs[at];
   if (j) {
     j->answers.push_back(answer);
@@ -190,7 +195,7 @@ mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environme
       [](kubelet::prepare_atom, const shared<kubelet::volume_use>&) {},
       [self](kubelet::publish_atom, const shared<kubelet::volume_use>& use) { return self->state.publish(use); },
       [self](kubelet::unpublish_atom, const std::string& directory) { return self->state.release(directory); },
-      [](kubelet::grow_atom, const shared<kubelet::volume_use>&) {},
+      [self](kubelet::grow_atom, const shared<kubelet::volume_use>& use) { return self->state.expand(use); },
       [self](tick_atom) { self->state.woken(); },
       [self](runtime::done_atom, std::uint32_t worker, const std::string& lane, const runtime::continuation& next) {
         self->state.pool->done(worker, lane, next);

@@ -2,6 +2,7 @@
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/environment.hpp"
 #include "actors/framework/base/spawn.hpp"
+#include "actors/framework/base/task.hpp"
 #include "actors/framework/blocking/worker.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/kubelet/mounts/tools.hpp"
@@ -76,6 +77,8 @@ struct mounter_state {
               const policies::volumes::command_line& then);
   void check(const job_ptr& j, const std::string& device, const std::string& type, const std::string& found,
              const policies::volumes::command_line& then);
+  task<> report_expansion(shared<kubelet::volume_use> use, response_promise<void> answer);
+  caf::result<void> expand(const shared<kubelet::volume_use>& use);
 
   // iscsi.cpp: disks on the network
   void log_in(const job_ptr& j);
@@ -113,6 +116,9 @@ struct mounter_state {
 
 /// The directory as the kernel's mount table has it. Not for what lies behind a mount: that may wait for a server.
 [[nodiscard]] std::string real(const std::string& pod_directory);
+
+/// Where the volume is mounted for its pod.
+[[nodiscard]] std::string mount_point_of(const kubelet::volume_use& use);
 
 /// `system.spawn(mounter, env, directory, config)`.
 mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environment_ptr env,

@@ -75,6 +75,10 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
   published_[use->what.name] = {path, use->what.read_only, block, remote};
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
   if (!block && !remote) context_.ctx->claims->put(std::string(context_.pod->uid()), {use->what.name, claim, path});
+  // A CSI driver has already expanded its volume while publishing it.
+  if (uses_drivers() && !policies::volumes::has_driver(volume) && node::waits_for_growth(use->what) &&
+      expanding_.insert(use->what.name).second)
+    start_task(expand_one(use));
 }
 
 void pod_claims::adopt(const shared<found_objects>& found) {
@@ -97,7 +101,8 @@ void pod_claims::expand(const shared<found_objects>& found) {
   auto volumes = node::claimed_volumes(*context_.pod, source_of(found));
   if (!volumes) return;
   for (auto& volume : *volumes)
-    if (node::waits_for_growth(volume) && expanding_.insert(volume.name).second)
+    if ((published_.contains(volume.name) || policies::volumes::has_driver(*volume.volume)) &&
+        node::waits_for_growth(volume) && expanding_.insert(volume.name).second)
       start_task(expand_one(use_of(std::move(volume), false)));
 }
 

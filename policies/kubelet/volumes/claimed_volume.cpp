@@ -4,6 +4,7 @@
 #include "policies/api/storage/driver_volume.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
+#include "policies/kubelet/volumes/host_mount.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -115,11 +116,17 @@ group_change group_change_of(corev1::pod pod, const claimed_volume& volume) {
 }
 
 bool waits_for_growth(const claimed_volume& volume) {
-  if (!volume.claim || !volumes::has_driver(*volume.volume)) return false;
+  if (!volume.claim) return false;
   const corev1::persistent_volume_claim_status status(volume.claim->status());
   const auto stage = status.allocated_resource_statuses()["storage"];
-  if (stage == "NodeResizePending" || stage == "NodeResizeInProgress") return true;
-  return api::is_condition_true(status.conditions(), "FileSystemResizePending");
+  const bool pending = stage == "NodeResizePending" || stage == "NodeResizeInProgress" ||
+                       api::is_condition_true(status.conditions(), "FileSystemResizePending");
+  if (volumes::has_driver(*volume.volume)) return pending;
+  const corev1::persistent_volume persistent(*volume.volume);
+  if (!persistent.spec().local() || !volumes::is_mounted_by_host(persistent) || volume.read_only) return false;
+  // A local volume has no resizer: the administrator enlarges the disk and then the PersistentVolume.
+  const auto capacity = volumes::capacity_of(*volume.volume), reported = status.capacity()["storage"];
+  return (!reported.zero() && capacity > reported) || (pending && capacity >= volumes::request_of(*volume.claim));
 }
 
 api::json::object grown_status(const claimed_volume& volume) {

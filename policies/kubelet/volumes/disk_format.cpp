@@ -27,6 +27,13 @@ command_line format_command(std::string_view type, std::string_view device) {
 
 command_line check_command(std::string_view device) { return {"fsck", "-a", std::string(device)}; }
 
+command_line grow_command(std::string_view type, std::string_view device, std::string_view mount_point) {
+  if (type == "ext3" || type == "ext4") return {"resize2fs", std::string(device)};
+  if (type == "xfs") return {"xfs_growfs", "-d", std::string(mount_point)};
+  if (type == "btrfs") return {"btrfs", "filesystem", "resize", "max", std::string(mount_point)};
+  return {};
+}
+
 bool is_broken(int code) noexcept {
   constexpr int errors_left = 4;
   return code > 0 && code < 128 && (code & errors_left) != 0;

@@ -13,6 +13,8 @@ namespace troupe::policies::volumes {
 
 [[nodiscard]] command_line format_command(std::string_view type, std::string_view device);
 [[nodiscard]] command_line check_command(std::string_view device);
+/// Grows a mounted file system to the size of its disk. Empty if the type does not support that.
+[[nodiscard]] command_line grow_command(std::string_view type, std::string_view device, std::string_view mount_point);
 /// Whether a check has found what it could not mend.
 [[nodiscard]] bool is_broken(int code) noexcept;
 

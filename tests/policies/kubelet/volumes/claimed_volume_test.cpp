@@ -93,5 +93,19 @@ TEST(claimed_volume, waits_for_its_file_system_when_somebody_says_so) {
             R"({"capacity":{"storage":"2Gi"},"conditions":[{"type":"Other","status":"True"}]})");
 }
 
+TEST(claimed_volume, a_local_volume_grows_with_its_persistent_volume) {
+  const auto claim = api::object::make(parse_object(R"({"metadata":{"name":"c"},
+    "spec":{"resources":{"requests":{"storage":"2Gi"}}},
+    "status":{"capacity":{"storage":"1Gi"},"allocatedResourceStatuses":{"storage":"NodeResizePending"}}})"));
+  const auto waits = [&](std::string_view size, bool read_only) {
+    auto volume = parse_object(R"({"metadata":{"name":"v"},"spec":{"local":{"path":"/dev/sdb"}}})");
+    api::set_at(volume, {"spec", "capacity", "storage"}, api::json::string(size));
+    return waits_for_growth({"x", api::object::make(std::move(volume)), read_only, claim});
+  };
+  EXPECT_FALSE(waits("1Gi", false));
+  EXPECT_TRUE(waits("2Gi", false));
+  EXPECT_FALSE(waits("2Gi", true));
+}
+
 } // namespace
 } // namespace troupe::policies::node

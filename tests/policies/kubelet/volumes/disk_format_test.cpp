@@ -23,5 +23,11 @@ TEST(disk_format, a_check_may_have_mended_something) {
   EXPECT_TRUE(is_broken(5));
 }
 
+TEST(disk_format, each_file_system_has_its_own_tool_to_grow) {
+  EXPECT_EQ(grow_command("ext4", "/dev/sdb", "/mnt"), (command_line{"resize2fs", "/dev/sdb"}));
+  EXPECT_EQ(grow_command("xfs", "/dev/sdb", "/mnt"), (command_line{"xfs_growfs", "-d", "/mnt"}));
+  EXPECT_TRUE(grow_command("vfat", "/dev/sdb", "/mnt").empty());
+}
+
 } // namespace
 } // namespace troupe::policies::volumes
