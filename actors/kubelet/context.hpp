@@ -8,6 +8,7 @@
 #include "actors/kubelet/images/puller.hpp"
 #include "actors/kubelet/manifests.hpp"
 #include "actors/kubelet/meter.hpp"
+#include "actors/kubelet/pod/lifecycle_counts.hpp"
 #include "actors/kubelet/probes/probe_counts.hpp"
 #include "actors/kubelet/probes/prober.hpp"
 #include "actors/kubelet/resource_claims.hpp"
@@ -87,6 +88,7 @@ struct node_context {
   api::json::object allocatable; ///< of the node's status
   std::shared_ptr<claim_places> claims = std::make_shared<claim_places>();
   std::shared_ptr<probe_counts> probes = std::make_shared<probe_counts>();
+  std::shared_ptr<lifecycle_counts> lifecycle = std::make_shared<lifecycle_counts>();
   std::shared_ptr<user_ranges> users = std::make_shared<user_ranges>();
   std::shared_ptr<offline_flags> offline = std::make_shared<offline_flags>();
   std::shared_ptr<metrics::histogram> pod_starts = metrics::instruments::instance().measure(

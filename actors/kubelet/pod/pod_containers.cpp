@@ -90,6 +90,13 @@ void pod_containers::on_exited(const std::string& container, node::container_run
   if (state.current && state.current->id != run.id) state.stale = false;
   if (state.exited()) state.previous = std::move(state.current);
   prober_.stop_probes(run.id);
+  const auto kind = node::container_named(*context_.pod, container).kind;
+  const char* type = kind == node::container_kind::app         ? "container"
+                     : kind == node::container_kind::ephemeral ? "ephemeral_container"
+                                                               : "init_container";
+  context_.ctx->lifecycle->count(
+      lifecycle_counts::terminated_containers,
+      {{"container_type", type}, {"exit_code", std::to_string(run.exit_code)}, {"reason", run.reason}});
   run.replaced = std::exchange(state.replacing, false);
   state.current = std::move(run);
   state.started = state.ready = state.hooked = state.holds_next = false;

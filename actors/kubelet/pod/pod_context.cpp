@@ -7,6 +7,7 @@
 #include "policies/kubelet/volumes/volume_place.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <utility>
 
 namespace troupe::actors::kubelet {
 
@@ -68,6 +69,15 @@ void pod_context::event(bool warning, std::string_view reason, std::string messa
     if (auto ref = node::container_named(*pod, container); ref.spec) path = node::field_path(ref);
   events::record(c.recorder, apiserver::node(c.facts.name), "kubelet", c.facts.name, *pod, warning, reason,
                  std::move(message), path);
+}
+
+void pod_context::count_start() {
+  counts_start_error_ = !view().spec().host_users().value_or(true);
+  if (counts_start_error_) ctx->lifecycle->count(lifecycle_counts::user_namespaced_pods);
+}
+
+void pod_context::count_start_error() {
+  if (std::exchange(counts_start_error_, false)) ctx->lifecycle->count(lifecycle_counts::user_namespaced_pod_errors);
 }
 
 void pod_context::save_checkpoint() const {

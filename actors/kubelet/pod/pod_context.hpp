@@ -38,6 +38,9 @@ public:
   [[nodiscard]] apiserver::user node_user() const;
   response_of<shared<apiserver::reply>> call_api(const shared<apiserver::call>& call) const;
   void event(bool warning, std::string_view reason, std::string message, std::string_view container = {}) const;
+  /// These count the starts of a pod with a user namespace, and at most one error for each start.
+  void count_start();
+  void count_start_error();
   [[nodiscard]] bool saves_checkpoints() const { return ctx->offline->saves_checkpoints; }
   /// Whether `pod` comes from the saved state.
   [[nodiscard]] bool is_offline() const { return ctx->offline->uses_saved_pods; }
@@ -64,6 +67,7 @@ public:
   bool gone = false;                        ///< The Pod no longer exists in the API.
 
 private:
+  bool counts_start_error_ = false;
   api::time_point next_wake_{};
   std::uint64_t wake_generation_ = 0;
 };

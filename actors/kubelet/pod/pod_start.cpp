@@ -57,6 +57,7 @@ private:
       co_await services_.resource_claims.prepare();
       const auto handler = co_await services_.sandbox.runtime_handler();
       cancellable_ = false; // The pod must learn the ID to remove the sandbox.
+      context_.count_start();
       co_await services_.sandbox.run(handler);
       services_.eviction.watch_disk_usage();
       co_return;
@@ -115,6 +116,7 @@ private:
       id = co_await context_.cri().create_container(sandbox_, std::move(config));
     } catch (const request_error& error) {
       if (!still_wanted()) throw task_cancelled();
+      if (attempt_ == 0) context_.count_start_error();
       throw failed("CreateContainerError", user_text(error.cause()));
     }
     context_.event(false, "Created", "Container created", name_);
@@ -129,6 +131,7 @@ private:
       co_await context_.cri().start_container(id);
     } catch (const request_error& error) {
       if (!still_wanted()) throw task_cancelled();
+      if (attempt_ == 0) context_.count_start_error();
       record().waiting_reason = "RunContainerError";
       record().waiting_message = user_text(error.cause());
       context_.event(true, "Failed", "Error: " + record().waiting_message, name_);
@@ -238,6 +241,7 @@ task<> start_sandbox(pod_context& context, const start_services& services) {
   } catch (const task_cancelled&) {
     // The sync below cleans up.
   } catch (const request_error& error) {
+    context.count_start_error();
     failure = pod_sandbox::creation_failed(user_text(error.cause()));
   } catch (const sandbox_failure& thrown) {
     failure = thrown;
