@@ -37,6 +37,7 @@ struct kubelet_config {
   policies::node::node_abilities abilities;
   std::string pods_dir;                ///< "<data dir>/pods"
   std::string logs_dir;                ///< "<data dir>/logs/pods", as /var/log/pods; empty: no logs
+  std::string node_logs_dir;           ///< Served as /logs; empty: nothing is served.
   std::string seccomp_dir;             ///< profiles of the type Localhost: "<data dir>/seccomp"
   std::string node_hosts;              ///< text of the node's /etc/hosts, for pods with host network
 

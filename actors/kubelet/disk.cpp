@@ -2,6 +2,7 @@
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/kubelet/machine.hpp"
+#include "actors/kubelet/node_logs.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/runtime/interface/host_logs.hpp"
 #include "net/owned/directory.hpp"
@@ -108,6 +109,11 @@ disk_actor::behavior_type disk(stateful<disk_state, disk_actor::base>* self, con
       for (auto& path : paths)
         out.push_back(file_system_of(path));
       return out;
+    },
+    [](logs_atom, const std::string& root,
+       const std::string& path) -> caf::result<std::uint32_t, std::string, std::string> {
+      auto page = read_node_log(root, path);
+      return {page.code, std::move(page.content_type), std::move(page.body)};
     },
     [](list_atom, const std::string& directory) {
       std::vector<std::string> out;

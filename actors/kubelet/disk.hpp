@@ -63,6 +63,8 @@ using disk_actor = caf::typed_actor<
   caf::replies_to<read_atom, shared<env_file_places>>::with<shared<policies::node::env_file_texts>>,
   /// How full the file systems of these paths are; of those that are not there nothing is known.
   caf::replies_to<stats_atom, std::vector<std::string>>::with<file_systems>,
+  /// Status code, content type and body for a path below a directory of logs. See `read_node_log`.
+  caf::replies_to<logs_atom, std::string, std::string>::with<std::uint32_t, std::string, std::string>,
   /// Names in a directory; none if it is not there.
   caf::replies_to<list_atom, std::string>::with<std::vector<std::string>>>;
 

@@ -153,6 +153,7 @@ kubelet::kubelet_config real_config(const cluster_config& c, const node_parts& p
   k.host_dns = [] { return policies::node::parse_resolv_conf(kubelet::host_resolv_conf()); };
   k.pods_dir = pods_dir_of(c);
   k.logs_dir = logs_dir_of(c);
+  k.node_logs_dir = "/var/log";
   k.seccomp_dir = c.data_dir + "/seccomp";
   k.abilities = {k.facts.kernel, policies::node::sysctl_patterns(c.unsafe_sysctls).value_or(std::vector<std::string>{}),
                  runtime::has_app_armor(),

@@ -1,3 +1,4 @@
+#include "actors/kubelet/node_logs.hpp"
 #include "actors/kubelet/pod/pod_files.hpp"
 #include "actors/kubelet/volumes/volume_group.hpp"
 #include "net/owned/directory.hpp"
@@ -205,6 +206,27 @@ TEST_F(pod_files, the_disk_actor_deletes_only_below_its_own_directories) {
   for (auto& file : kept) EXPECT_EQ(read(file), "data") << file;
   EXPECT_TRUE(removes(pods, logs, pods / "a", logs / "a"));
   EXPECT_FALSE(fs::exists(pods / "a") || fs::exists(logs / "a"));
+}
+
+TEST_F(pod_files, node_logs_are_listed_and_read) {
+  write_file(root / "pods/a <b>.log", "0123456789", 0644);
+  fs::create_symlink("pods/a <b>.log", root / "link");
+  EXPECT_NE(read_node_log(root, "").body.find(R"(<a href="pods/">pods/</a>)"), std::string::npos);
+  EXPECT_NE(read_node_log(root, "/pods").body.find(R"("a%20%3Cb%3E.log">a &lt;b>.log<)"), std::string::npos);
+  EXPECT_EQ(read_node_log(root, "/pods/a%20%3Cb%3E.log").body, "0123456789");
+  EXPECT_EQ(read_node_log(root, "/link", 4).body, "[the first 6 bytes are omitted]\n6789");
+}
+
+TEST_F(pod_files, node_logs_serve_nothing_outside_their_directory) {
+  const auto logs = root / "log";
+  write_file(root / "secret", "x", 0644);
+  fs::create_directory(logs);
+  fs::create_symlink(root / "secret", logs / "absolute");
+  fs::create_symlink("..", logs / "up");
+  ASSERT_EQ(::mkfifo((logs / "fifo").c_str(), 0600), 0);
+  for (const auto* path : {"/../secret", "/%2e%2e%2fsecret", "/absolute", "/up", "/up/secret", "/fifo", "/missing"})
+    EXPECT_EQ(read_node_log(logs, path).code, 404U) << path;
+  EXPECT_EQ(read_node_log(logs, "/a%00").code, 400U);
 }
 
 } // namespace

@@ -69,6 +69,9 @@ disk_actor::behavior_type disk_behavior(stateful<plain_state, disk_actor::base>*
         return std::string();
       },
       [](stats_atom, const std::vector<std::string>& paths) { return file_systems(paths.size()); },
+      [](logs_atom, const std::string&, const std::string&) -> caf::result<std::uint32_t, std::string, std::string> {
+        return {std::uint32_t{404}, std::string(), std::string()};
+      },
       [](list_atom, const std::string&) { return std::vector<std::string>{}; },
   };
 }
