@@ -28,11 +28,14 @@ net::process::fd open_beneath(const std::string& root, const std::string& path) 
 }
 
 node_log_page index_of(const std::string& directory) {
-  const auto is_safe = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '-' || c == '_'; };
+  const auto is_safe = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '-' || c == '_';
+  };
   std::string html = "<!doctype html>\n<pre>\n";
   for (const auto& name : runtime::files::names(directory)) {
-    struct stat status {};
-    const bool is_directory = ::lstat(fmt::format("{}/{}", directory, name).c_str(), &status) == 0 && S_ISDIR(status.st_mode);
+    struct stat status{};
+    const bool is_directory =
+        ::lstat(fmt::format("{}/{}", directory, name).c_str(), &status) == 0 && S_ISDIR(status.st_mode);
     html += fmt::format("<a href=\"{0}{2}\">{1}{2}</a>\n", text::percent_encode(name, is_safe),
                         text::replace_all(text::replace_all(name, "&", "&amp;"), "<", "&lt;"), is_directory ? "/" : "");
   }
@@ -57,7 +60,7 @@ node_log_page read_node_log(const std::string& root, std::string_view path, std:
   const auto decoded = text::percent_decode(path);
   if (!decoded || decoded->find('\0') != std::string::npos) return {400, plain_text, "invalid URL path\n"};
   const auto file = open_beneath(root, "./" + *decoded);
-  if (struct stat status {}; file && ::fstat(file.number(), &status) == 0) {
+  if (struct stat status{}; file && ::fstat(file.number(), &status) == 0) {
     const auto opened = fmt::format("/proc/self/fd/{}", file.number());
     if (S_ISDIR(status.st_mode)) return index_of(opened);
     if (S_ISREG(status.st_mode)) return end_of(opened, static_cast<std::size_t>(status.st_size), bytes_max);

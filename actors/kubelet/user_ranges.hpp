@@ -17,8 +17,8 @@ public:
     // The first range is the node's own. The search starts at a range that depends on the pod, so that a new pod is
     // unlikely to get the IDs of one that has just ended or that runs on another node.
     constexpr std::size_t starting_ranges = 1024;
-    auto first = policies::oci::users_of_pod *
-                 static_cast<std::int64_t>(1 + std::hash<std::string>()(uid) % starting_ranges);
+    auto first =
+        policies::oci::users_of_pod * static_cast<std::int64_t>(1 + std::hash<std::string>()(uid) % starting_ranges);
     while (pods_.contains(first))
       first += policies::oci::users_of_pod;
     pods_[first] = uid;
