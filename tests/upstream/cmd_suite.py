@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import ssl
 import threading
@@ -22,6 +23,12 @@ from .suite import RunTest, Suite, check_nodes, digest, loopback_key_pair, run_l
 
 DRIVER = pathlib.Path(__file__).with_name("cmd_driver.sh")
 ADMIN_TOKEN = "admin-token"
+# The built-in client runs a kustomize from PATH. This script provides the one that is part of the real kubectl.
+KUSTOMIZE = """#!/bin/sh
+[ "$1" = version ] && {{ {kubectl} version --client | sed -n 's/^Kustomize Version: //p'; exit; }}
+shift
+exec {kubectl} kustomize "$@"
+"""
 NODE = {
     "apiVersion": "v1",
     "kind": "Node",
@@ -108,7 +115,8 @@ class CmdSuite(Suite):
 
     def inputs(self) -> dict[str, str]:
         scripts = b"".join(path.read_bytes() for path in sorted(self.options.source.glob("test/cmd/*.sh")))
-        return {"kubectl": digest(self.options.kubectl), "test/cmd": hashlib.sha256(scripts).hexdigest()}
+        client = "built-in" if self.options.built_in else digest(self.options.kubectl)
+        return {"kubectl": client, "test/cmd": hashlib.sha256(scripts).hexdigest()}
 
     def start(self) -> contextlib.AbstractContextManager[RunTest]:
         return contextlib.nullcontext(self.run_function)
@@ -125,7 +133,10 @@ class CmdSuite(Suite):
             text = re.sub(r"https://\S+/(?=hack/testdata/)", f"{url}/", script.read_text())
             script.write_text(re.sub(r"(?<=[ =\"'>])/tmp/", f"{tree}/tmp/", text))
         (tree / "_output/bin").mkdir(parents=True)
-        (tree / "_output/bin/kubectl").symlink_to(self.options.kubectl)
+        (tree / "_output/bin/kubectl").symlink_to(self.options.troupe if self.options.built_in else self.options.kubectl)
+        if self.options.built_in:
+            (tree / "_output/bin/kustomize").write_text(KUSTOMIZE.format(kubectl=shlex.quote(str(self.options.kubectl))))
+            (tree / "_output/bin/kustomize").chmod(0o755)
         if self.options.kubectl_convert:
             (tree / "_output/bin/kubectl-convert").symlink_to(self.options.kubectl_convert)
 
@@ -139,6 +150,7 @@ class CmdSuite(Suite):
             key_pair = loopback_key_pair(host)
             with serve(host, tree) as files_url, serve(host, tree, key_pair) as webhook_url:
                 self.copy_source(tree, files_url)
+                shutil.copy(key_pair[0], tree / "tmp/apiserver.crt")  # The kubeconfig tests only need some certificate.
                 (home / ".kube").mkdir(parents=True)
                 cluster = {"server": f"https://127.0.0.1:{API_PORT}", "insecure-skip-tls-verify": True}
                 (home / ".kube/config").write_text(kubeconfig(cluster, {"token": ADMIN_TOKEN}))

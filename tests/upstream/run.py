@@ -44,6 +44,8 @@ EXAMPLES = {
     "cmd": """\
   # Run the functions of test/cmd that concern kubectl apply
   %(prog)s --source kubernetes --kubectl k8s/kubectl --focus apply
+  # Run all functions with Troupe's built-in kubectl
+  %(prog)s --source kubernetes --kubectl k8s/kubectl --built-in
 """,
     "apiserver": """\
   # Compare the responses for Services, and print the report as JSON
@@ -163,6 +165,11 @@ def parse_arguments() -> argparse.Namespace:
     sub = command("cmd", "Run the functions of Kubernetes' test/cmd")
     sub.add_argument("--source", required=True, **source)
     add_binary(sub, "--kubectl-convert", "kubectl-convert binary, for run_convert_tests")
+    sub.add_argument(
+        "--built-in",
+        action="store_true",
+        help="Test the kubectl that is built into --troupe. The defaults of --results and --expected are then named cmd-built-in",
+    )
     add_run_flags(sub, "cmd", jobs=2, timeout=600)
     sub.set_defaults(suite=cmd_suite.CmdSuite)
 
@@ -176,7 +183,11 @@ def parse_arguments() -> argparse.Namespace:
     sub.add_argument("--seed", type=int, default=1, metavar="NUMBER", help="Seed for the variations (default: 1)")
     add_run_flags(sub, "apiserver", jobs=1, timeout=60)
     sub.set_defaults(suite=apiserver_suite.ApiserverSuite)
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.command == "cmd" and options.built_in:
+        commands.choices["cmd"].set_defaults(results="build/upstream/cmd-built-in", expected=HERE / "expected/cmd-built-in.tsv")
+        options = parser.parse_args()
+    return options
 
 
 def show(options: argparse.Namespace, document: Any, text: str) -> None:
