@@ -33,7 +33,9 @@ words action_tokens(std::string_view source, std::size_t& at) {
     } else if (source.substr(at, 2) == ":=") {
       ++end;
     } else if (!has("(|,= \t\r\n", source.substr(at, 1)) && (c != ')' || source.substr(end, 1) == ".")) {
-      end = std::min(source.find_first_of("()|,:=} \t\r\n", end), source.size());
+      // A keyword or a function name also ends at a field or a variable, as in "range.items".
+      const bool name = c >= 'a' && c <= 'z';
+      end = std::min(source.find_first_of(name ? "()|,:=} \t\r\n.$\"`" : "()|,:=} \t\r\n", end), source.size());
     }
     if (const auto token = trim(source.substr(at, end - at)); !token.empty()) out.push_back(token);
     at = end;
@@ -115,7 +117,40 @@ json::value compared(const std::string& name, const operands& given) {
   return order == 0 ? name[1] == 'e' : (order < 0) == (name[0] == 'l');
 }
 
+json::value sliced(const operands& given) {
+  if (given.empty() || given.size() > 3) fail("wrong number of args for slice");
+  if (!given[0].is_string() && !given[0].is_array()) fail("can't slice item {}", view(given[0]));
+  const view whole = given[0];
+  const auto size = static_cast<std::int64_t>(given[0].is_string() ? whole.text().size() : whole.size());
+  const auto from = given.size() > 1 ? view(given[1]).number(-1) : 0;
+  const auto to = given.size() > 2 ? view(given[2]).number(-1) : size;
+  if (from < 0 || from > to || to > size) fail("slice index out of range: {}:{}", from, to);
+  if (given[0].is_array()) return json::array(given[0].get_array().begin() + from, given[0].get_array().begin() + to);
+  return json::value(whole.text().substr(static_cast<std::size_t>(from), static_cast<std::size_t>(to - from)));
+}
+
+/// Implements the functions `html`, `js` and `urlquery`.
+std::string escaped_for(const std::string& language, std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const auto among = [c](std::string_view set) { return set.find(c) != set.npos; };
+    if (language == "urlquery" && std::isalnum(byte) == 0 && !among("-_.~"))
+      out += c == ' ' ? "+" : fmt::format("%{:02X}", byte);
+    else if (language == "html" && among("<>&'\""))
+      out += c == '<' ? "&lt;" : c == '>' ? "&gt;" : c == '&' ? "&amp;" : fmt::format("&#{}", +byte) + ";";
+    else if (language == "js" && (byte < ' ' || among("<>&=")))
+      out += fmt::format("\\u{:04X}", byte);
+    else
+      out.append(language == "js" && among("\\'\"") ? "\\" : "").push_back(c);
+  }
+  return out;
+}
+
 json::value call_function(const std::string& name, const operands& given) {
+  if (name == "slice") return sliced(given);
+  if (contains({"html", "js", "urlquery"}, name))
+    return json::value(escaped_for(name, view(call_function("print", given)).text()));
   if (name == "print" || name == "println") {
     std::string out;
     for (std::size_t i = 0; i < given.size(); ++i) {
@@ -152,6 +187,7 @@ public:
 
   std::string result(view root) {
     if (run(0, root, true) < parts_.size()) fail("unexpected {{{{end}}}}");
+    if (!jump_.empty()) fail("{} outside of a range", jump_);
     return std::move(out_);
   }
 
@@ -160,12 +196,19 @@ private:
   std::size_t run(std::size_t at, view dot, bool live) {
     for (; at < parts_.size(); ++at) {
       const auto& tokens = parts_[at].tokens;
+      live = live && jump_.empty();
       if (tokens.empty()) {
         if (live) out_ += parts_[at].text;
       } else if (tokens[0] == "end" || tokens[0] == "else") {
         break;
       } else if (contains({"if", "with", "range"}, tokens[0])) {
         at = block(at, 0, dot, live);
+      } else if (tokens[0] == "define" || tokens[0] == "block" || tokens[0] == "template") {
+        if (live && tokens[0] != "define") call_template(tokens, dot);
+        if (tokens[0] != "template") at = run(at + 1, dot, false);
+        if (at >= parts_.size()) fail("unexpected EOF");
+      } else if (live && (tokens[0] == "break" || tokens[0] == "continue")) {
+        jump_ = tokens[0];
       } else if (live) {
         std::size_t next = 0;
         const auto names = declared(tokens, next);
@@ -179,6 +222,23 @@ private:
     return at;
   }
 
+  void call_template(const words& tokens, view dot) {
+    constexpr int depth_max = 200;
+    if (tokens.size() < 2) fail("missing template name");
+    const auto found = std::find_if(parts_.begin(), parts_.end(), [&](const template_part& each) {
+      return each.tokens.size() > 1 && contains({"define", "block"}, each.tokens[0]) && each.tokens[1] == tokens[1];
+    });
+    if (found == parts_.end()) fail("template {} not defined", tokens[1]);
+    if (++depth_ > depth_max) fail("exceeded maximum template depth ({})", depth_max);
+    std::size_t next = 2;
+    const auto argument = tokens.size() > next ? pipeline(tokens, next, dot) : json::value();
+    auto outer = std::exchange(variables_, {});
+    variables_["$"] = argument;
+    run(static_cast<std::size_t>(found - parts_.begin()) + 1, argument, true);
+    variables_ = std::move(outer);
+    --depth_;
+  }
+
   std::size_t block(std::size_t at, std::size_t next, view dot, bool live) {
     const auto& tokens = parts_[at].tokens;
     const auto keyword = tokens[next++];
@@ -188,13 +248,16 @@ private:
       if (names.size() == 2) variables_[names[0]] = std::move(key);
       if (!names.empty()) variables_[names.back()] = inner.value();
       run(at + 1, keyword == "if" ? dot : inner, true);
+      return keyword != "range" || std::exchange(jump_, {}) != "break";
     };
     if (keyword == "range") {
       std::int64_t index = 0;
       for (const auto each : view(value).items())
-        enter(index++, each);
+        if (!enter(index++, each)) break;
+      for (; value.is_int64() && index < value.get_int64(); ++index)
+        if (!enter(index, json::value(index))) break;
       for (const auto& [key, each] : view(value).members())
-        enter(json::value(key), each);
+        if (!enter(json::value(key), each)) break;
     } else if (counts_as_true(value)) {
       enter(nullptr, value);
     }
@@ -259,6 +322,8 @@ private:
   std::map<std::string, json::value> variables_;
   bool allow_missing_;
   std::string out_;
+  std::string jump_; ///< "break" or "continue", until the innermost range handles it.
+  int depth_ = 0;
 };
 
 } // namespace

@@ -3,8 +3,8 @@
 
 namespace troupe::policies::kubectl {
 
-/// Go's text/template on a document: fields, variables, pipelines, `if`, `range`, `with`, and the functions that
-/// kubectl has, but for those of HTML. No named templates. What is wrong is thrown as a `failure`.
+/// Go's text/template on a document: fields, variables, pipelines, `if`, `range`, `with`, named templates and
+/// kubectl's functions. Errors are thrown as a `failure`.
 [[nodiscard]] std::string render_go_template(view root, std::string_view source, bool allow_missing = true);
 
 } // namespace troupe::policies::kubectl

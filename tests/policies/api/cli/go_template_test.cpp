@@ -13,6 +13,11 @@ TEST(KubectlGoTemplate, Actions) {
   const std::pair<const char*, const char*> cases[] = {
       {"{{.map}} {{.none.deeper}}", "map[a.b:y b:eA==] <no value>"},
       {"{{range $i, $n := .list}}{{if eq $i 0}}a{{else if gt $n 2}}c{{else}}b{{end}}{{end}}", "abc"},
+      {"{{if.map}}{{range.list}}<{{.}}>{{end}}{{end}}{{len$.list}}", "<1><2><3>3"},
+      {"{{range 5}}{{if eq . 1}}{{continue}}{{else if eq . 3}}{{break}}{{end}}{{.}}{{end}}.", "02."},
+      {"{{template `n` .list}}{{define `n`}}{{len $}}{{end}}{{block `b` 7}}{{.}}{{end}}", "37"},
+      {"{{slice .list 1}} {{slice `abcd` 1 3}}", "[2 3] bc"},
+      {"{{html `<'`}} {{js `<'`}} {{urlquery `a b&`}}", "&lt;&#39; \\u003C\\' a+b%26"},
       {"{{range .empty}}x{{else}}none{{end}}", "none"},
       {"a {{- /* x */ -}} \n b{{\"\\n\"}}", "ab\n"},
       {"{{with .map}}{{.b | base64decode}}{{index . \"a.b\"}}{{len $.list}}{{end}}", "xy3"},
@@ -24,7 +29,8 @@ TEST(KubectlGoTemplate, Actions) {
 
 TEST(KubectlGoTemplate, Refusals) {
   for (const auto* wrong : {"{{.a", "{{if .list}}", "{{end}}", "{{nothing 1}}", "{{$y}}", "{{(.list}}", "{{eq 1}}",
-                            "{{.a |}}", "{{index .list 3}}"})
+                            "{{.a |}}", "{{index .list 3}}", "{{slice .list 2 1}}", "{{break}}", "{{template `n`}}",
+                            "{{block `n` .}}{{template `n` .}}{{end}}"})
     EXPECT_THROW(by_template(wrong), failure) << wrong;
 }
 
