@@ -1,32 +1,17 @@
 #include "tools/troupe/dashboard_proxy.hpp"
-#include "net/http/splice.hpp"
 #include "net/http/target.hpp"
 #include "net/websocket/handshake.hpp"
 #include "net/websocket/session.hpp"
 #include "policies/text/strings.hpp"
+#include "tools/client/relay.hpp"
 #include "tools/dashboard/site.hpp"
 #include <algorithm>
-#include <array>
 #include <fmt/format.h>
 #include <utility>
 
 namespace troupe::tools {
 
 namespace {
-
-/// Of this connection, not of the request; and what would say that somebody else asks.
-constexpr std::array of_request{"connection",        "keep-alive",     "proxy-connection", "te",     "trailer",
-                                "transfer-encoding", "host",           "cookie",           "origin", "authorization",
-                                "content-length",    "accept-encoding"};
-constexpr std::array of_answer{"connection", "keep-alive", "transfer-encoding", "content-length", "date"};
-
-template <class Names> net::http::headers without(const net::http::headers& fields, const Names& names) {
-  net::http::headers out;
-  for (auto [name, value] : fields)
-    if (std::ranges::none_of(names, [&, n = name](auto each) { return net::http::iequals(n, each); }))
-      out.add(name, value);
-  return out;
-}
 
 void refuse_browser(const net::http::responder& to, int code, std::string why) {
   to.respond(code, {{"Content-Type", "text/plain; charset=utf-8"}}, std::move(why));
@@ -50,21 +35,6 @@ std::string cookie_of(const net::http::request& r, std::string_view key) {
 bool is_from_elsewhere(const net::http::request& r) {
   auto origin = r.fields.find("origin");
   return !origin.empty() && origin != fmt::format("http://{}", r.fields.find("host"));
-}
-
-/// Relays the handshake of a terminal, and then its bytes in both directions, with backpressure.
-void relay_socket(net::http::client& server, net::http::client_request handshake, const net::http::responder& to) {
-  handshake.fields.set("Connection", "Upgrade");
-  server.upgrade(std::move(handshake), [to](net::http::client_result<net::http::upgrade_result> got) {
-    if (!got) {
-      to.respond(502, {{"Content-Type", "text/plain"}}, got.error().message + "\n");
-    } else if (!got->stream) {
-      to.respond(got->response.status, {{"Content-Type", got->response.fields.find("content-type")}},
-                 std::move(got->response.body));
-    } else if (auto browser = to.upgrade(got->response.fields)) {
-      net::http::splice(browser, got->stream);
-    }
-  });
 }
 
 /// Sends the response over a WebSocket: the status code as text, then the body in binary messages. Browsers open only
@@ -118,20 +88,11 @@ void dashboard_proxy::handle(net::http::request r, const net::http::responder& t
   if (!is_ours(r) || is_from_elsewhere(r))
     return refuse_browser(to, 403, "Open the address that `troupe dashboard` has printed.\n");
   if (net::websocket::wants_upgrade(r)) return open_socket(r, to);
-  if (!dashboard::serve(r, to)) pass_on(std::move(r), to);
+  if (!dashboard::serve(r, to)) relay_response(*server_, as_user(std::move(r)), to);
 }
 
 net::http::client_request dashboard_proxy::as_user(net::http::request r) const {
-  net::http::client_request out;
-  out.method = r.method;
-  out.target = prefix_ + r.path + (r.query.empty() ? "" : "?" + r.query);
-  out.fields = without(r.fields, of_request);
-  for (const auto [name, value] : user_)
-    out.fields.remove(name);
-  for (const auto [name, value] : user_)
-    out.fields.add(name, value);
-  if (!r.body.empty()) out.body = std::make_shared<const std::string>(std::move(r.body));
-  return out;
+  return relayed_request(std::move(r), prefix_, user_);
 }
 
 void dashboard_proxy::open_socket(const net::http::request& r, const net::http::responder& to) const {
@@ -149,23 +110,6 @@ void dashboard_proxy::open_socket(const net::http::request& r, const net::http::
   inner.path = path;
   if (!accept.empty()) inner.fields.set("Accept", accept);
   stream_over_socket(*server_, as_user(std::move(inner)), r, to);
-}
-
-void dashboard_proxy::pass_on(net::http::request r, const net::http::responder& to) const {
-  auto writer = std::make_shared<net::http::stream_writer>(); // There is none before the head has come.
-  net::http::stream_callbacks back;
-  back.on_head = [writer, to](int code, const net::http::headers& fields) {
-    *writer = to.stream(code, without(fields, of_answer));
-  };
-  back.on_data = [writer](std::string_view data) {
-    if (*writer) writer->write(std::string(data));
-  };
-  back.on_end = [writer, to](std::optional<net::http::client_error> error) {
-    if (!*writer) return refuse_browser(to, 502, error ? error->message + "\n" : "no response\n");
-    error ? writer->abort() : writer->finish();
-  };
-  auto cancel = server_->stream(as_user(std::move(r)), std::move(back));
-  to.on_close(std::move(cancel));
 }
 
 } // namespace troupe::tools

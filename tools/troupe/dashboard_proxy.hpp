@@ -23,7 +23,6 @@ private:
   /// The same request as the user of the kubeconfig makes it.
   [[nodiscard]] net::http::client_request as_user(net::http::request r) const;
   void open_socket(const net::http::request& r, const net::http::responder& to) const;
-  void pass_on(net::http::request r, const net::http::responder& to) const;
 
   std::shared_ptr<net::http::client> server_;
   std::string prefix_;
