@@ -1,5 +1,7 @@
 """Troupe's own client beside the real one, on objects."""
 
+import contextlib
+import http.client
 import http.server
 import json
 import pathlib
@@ -84,6 +86,7 @@ READING = r"""
     wait pod/solo '--for=jsonpath={.status.phase}=Running'
     wait pod/solo --for=condition=Ready=false --timeout=100ms
     wait pod/none --for=delete
+    get deploy --subresource=scale -o jsonpath={.items[*].kind}
     label cm notes --list
     set env pod/solo --list -c main
     apply view-last-applied svc/web
@@ -249,6 +252,7 @@ def test_watching(k: Kubectl) -> None:
         watch.until("ADDED      first")
         k.run("delete", "cm", "first")
         watch.until("DELETED    first")
+    expect_in("default", ours.run("get", "namespace", "default", "--watch", "--request-timeout=1s"))
 
 
 def test_kubeconfigs(k: Kubectl) -> None:
@@ -306,6 +310,55 @@ def test_credentials(k: Kubectl) -> None:
         closed.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{closed.getsockname()[1]}"
         expect_in(f"The connection to the server {address} was refused", ours.fails("get", "pods", f"--server=https://{address}"))
+
+
+def test_preferences_and_plugins(k: Kubectl) -> None:
+    ours = own_client(k).within(None)
+    with k.folder() as folder:
+        ours.env["KUBERC"] = f"{folder}/kuberc"
+        ours.run("kuberc", "set", "--section=aliases", "--name=ns", "--command=get", "--prependarg=ns", "--option=output=name")
+        expect_equal(ours.run("ns", "default").strip(), "namespace/default")
+        expect_in("kind: Namespace", ours.run("ns", "default", "-oyaml"))
+        logged = ours.done("ns", "default", "-v=7").stderr
+        expect_in('/api/v1/namespaces/default" status="200 OK"', logged)
+        plugin = pathlib.Path(folder, "kubectl-say-my_word")
+        plugin.write_text('#!/bin/sh\necho "plugin: $*"\n')
+        plugin.chmod(0o755)
+        ours.env["PATH"] = f"{folder}:{ours.env['PATH']}"
+        expect_equal(ours.run("say", "my-word", "a", "--b").strip(), "plugin: a --b")
+
+
+def test_reconciling(k: Kubectl) -> None:
+    def manifests(verb: str, role: str, user: str) -> str:
+        common = {"apiVersion": "rbac.authorization.k8s.io/v1", "metadata": {"name": "reader"}}
+        rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": [verb]}]
+        binding = {"roleRef": {"kind": "Role", "name": role}, "subjects": [{"kind": "User", "name": user}]}
+        return json.dumps(common | {"kind": "Role", "rules": rules}) + json.dumps(common | {"kind": "RoleBinding"} | binding)
+
+    ours = own_client(k)
+    for text, flags, wanted in (
+        (manifests("get", "reader", "a"), (), "get reader a"),
+        (manifests("list", "reader", "b"), (), "get list reader a b"),
+        (manifests("list", "reader", "b"), ("--remove-extra-permissions", "--remove-extra-subjects"), "list reader b"),
+        (manifests("list", "other", "c"), (), "list other c"),
+    ):
+        ours.run("auth", "reconcile", "-f", "-", *flags, stdin=text)
+        shown = ours.run("get", "role,rolebinding", "reader", "-o=jsonpath={..verbs[*]} {..roleRef.name} {..subjects[*].name}")
+        expect_equal(shown.strip(), wanted)
+
+
+def test_proxy(k: Kubectl) -> None:
+    with own_client(k).stream("proxy", "--port=0") as proxy:
+        proxy.until("\n")
+        port = int(proxy.seen.strip().rpartition(":")[2])
+        for path, host, status in (
+            ("/api/v1/namespaces/default", "localhost", 200),
+            ("/api/v1/namespaces/default", "example.com", 403),
+            ("/api/v1/namespaces/default/pods/a/exec", "localhost", 403),
+        ):
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+                connection.request("GET", path, headers={"Host": host})
+                expect_equal(connection.getresponse().status, status)
 
 
 def test_help_and_completion(k: Kubectl) -> None:

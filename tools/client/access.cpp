@@ -45,19 +45,43 @@ json::value parse_kubeconfig(const std::string& text) {
   if (trim(text).empty()) return nullptr;
   auto out = read_document(text);
   if (!out.is_null() && !out.is_object()) fail("it is not a YAML mapping");
+  if (const auto version = view(out)["apiVersion"].text("v1"); version != "v1")
+    fail("no kind \"Config\" is registered for version {}", quote(version));
   if (const auto as_written = policies::documents::document::read(text, {.as_written = true, .lenient = true}))
     restore_spelling(out, as_written->value());
   return out;
 }
 
+/// Applies the credential plugin policy of the kuberc, and returns the program to run.
+std::string permitted_plugin(const std::string& command, view preferences) {
+  const auto policy = preferences["credentialPluginPolicy"];
+  if (policy == "DenyAll") fail("plugin {} not allowed: policy set to \"DenyAll\"", quote(command));
+  if (policy != "Allowlist") return command;
+  auto path = look_path(command);
+  if (path.empty()) fail("plugin path {} cannot be resolved for credential plugin allowlist check", quote(command));
+  for (const auto entry : preferences["credentialPluginAllowlist"].items())
+    if (look_path(entry["command"].text(entry["name"].text())) == path) return path;
+  fail("plugin path {} is not permitted by the credential plugin allowlist", quote(path));
+}
+
+json::value parse_credential(const std::string& output) {
+  try {
+    if (auto out = read_document(output); out.is_object()) return out;
+  } catch (const failure&) { // NOLINT(bugprone-empty-catch): the parser's message could quote a secret.
+  }
+  fail("decoding stdout: json parse error: the output is not an ExecCredential");
+}
+
 /// The status of the ExecCredential that the user's plugin prints.
-json::value ask_plugin(view plugin, view cluster, const std::string& authority) {
+json::value ask_plugin(const chosen_context& context, const std::string& authority) {
+  const view plugin = view(context.user)["exec"], cluster = context.cluster;
   const auto version = plugin["apiVersion"].text(), command = plugin["command"].text();
   if (!contains({"client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"}, version))
     fail("exec plugin: invalid apiVersion {}", quote(version));
-  const bool interactive = plugin["interactiveMode"] != "Never" && isatty(STDIN_FILENO) != 0;
+  const bool interactive = plugin["interactiveMode"] != "Never" && !context.stdin_in_use && isatty(STDIN_FILENO) != 0;
   if (plugin["interactiveMode"] == "Always" && !interactive)
-    fail("exec plugin cannot support interactive mode: standard input is not a terminal");
+    fail("exec plugin cannot support interactive mode: standard input is {}",
+         context.stdin_in_use ? "unavailable: used by stdin resource manifest reader" : "not a terminal");
   json::value request = json::object{{"kind", "ExecCredential"}, {"apiVersion", version}};
   place(request, "spec.interactive") = interactive;
   if (plugin["provideClusterInfo"].truth()) {
@@ -68,14 +92,14 @@ json::value ask_plugin(view plugin, view cluster, const std::string& authority) 
     told["config"] = cluster["extensions"].item_with("name", "client.authentication.k8s.io/exec")["extension"].value();
   }
   words line = plugin["args"].texts(), variables(1, "KUBERNETES_EXEC_INFO=" + go_json(request));
-  line.insert(line.begin(), command);
   for (const auto each : plugin["env"].items())
     variables.push_back(fmt::format("{}={}", each["name"], each["value"]));
   std::string output;
   try {
+    line.insert(line.begin(), permitted_plugin(command, context.preferences));
     if (const int code = run_program(line, variables, &output, interactive); code != 0)
       fail("executable {} failed with exit code {}", command, code);
-    const auto answer = read_document(output);
+    const auto answer = parse_credential(output);
     const auto status = view(answer)["status"];
     if (view(answer)["apiVersion"] != version)
       fail("plugin is configured to use API version {}, and returned version {}", version, view(answer)["apiVersion"]);
@@ -87,7 +111,8 @@ json::value ask_plugin(view plugin, view cluster, const std::string& authority) 
   }
 }
 
-void add_credentials(endpoint& to, view user, view cluster) {
+void add_credentials(endpoint& to, const chosen_context& context) {
+  const view user = context.user;
   if (user["auth-provider"])
     fail("the auth-provider {} is not supported; use a credential plugin (exec)", user["auth-provider.name"]);
   to.certificate_pem = data_or_file(user, "client-certificate");
@@ -97,7 +122,7 @@ void add_credentials(endpoint& to, view user, view cluster) {
   if (const auto file = user["tokenFile"].text(); !file.empty() && (to.token.empty() || path_exists(file)))
     to.token = trim(read_credential_file(file));
   if (user["exec"] && to.token.empty() && to.certificate_pem.empty() && !user["username"]) {
-    const auto status = ask_plugin(user["exec"], cluster, to.ca_pem);
+    const auto status = ask_plugin(context, to.ca_pem);
     to.token = view(status)["token"].text();
     to.certificate_pem = view(status)["clientCertificateData"].text();
     to.key_pem = view(status)["clientKeyData"].text();
@@ -151,7 +176,7 @@ endpoint endpoint_of(const chosen_context& context) {
   out.verify = cluster["insecure-skip-tls-verify"] != "true";
   out.ca_pem = data_or_file(cluster, "certificate-authority");
   out.ns = or_else(context.ns, out.ns);
-  if (out.tls) add_credentials(out, user, cluster); // Credentials are never sent unencrypted.
+  if (out.tls) add_credentials(out, context); // Credentials are never sent unencrypted.
   if (user["as"] != "") out.extra_headers.add("Impersonate-User", user["as"].text());
   if (user["as-uid"] != "") out.extra_headers.add("Impersonate-Uid", user["as-uid"].text());
   for (const auto& group : user["as-groups"].texts())

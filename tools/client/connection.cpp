@@ -1,6 +1,8 @@
 #include "tools/client/connection.hpp"
 #include "net/http/loop.hpp"
+#include "net/http/message.hpp"
 #include "net/http/target.hpp"
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -28,6 +30,7 @@ struct stream_inbox {
     std::string bytes;
     int status = 0; ///< of the last piece
     std::optional<http::client_error> error{};
+    std::optional<http::client_response> head{}; ///< If set, the piece has nothing else.
   };
   std::mutex mutex;
   std::condition_variable changed;
@@ -45,7 +48,10 @@ struct stream_inbox {
 
 http::stream_callbacks callbacks_for(const std::shared_ptr<stream_inbox>& inbox, std::size_t index) {
   auto last = std::make_shared<stream_inbox::piece>(stream_inbox::piece{index, {}});
-  return {[=](int status, const http::headers&) { last->status = status; },
+  return {[=](int status, const http::headers& fields) {
+            last->status = status;
+            inbox->put({.index = index, .bytes = {}, .head = http::client_response{status, fields, {}}});
+          },
           [=](std::string_view bytes) {
             if (last->status >= 300)
               last->bytes += bytes;
@@ -58,11 +64,22 @@ http::stream_callbacks callbacks_for(const std::shared_ptr<stream_inbox>& inbox,
           }};
 }
 
+std::string header_lines(const http::headers& fields) {
+  std::string out = "<\n";
+  for (const auto [name, value] : fields)
+    out += fmt::format("\t{}: {}\n", name, http::iequals(name, "Authorization") ? std::string_view("<masked>") : value);
+  return out + " >";
+}
+
 } // namespace
 
 std::string with_query(const std::string& path, std::string_view name, std::string_view value) {
-  return value.empty() ? path
-                       : fmt::format("{}{}{}={}", path, has(path, "?") ? '&' : '?', name, http::percent_encode(value));
+  if (value.empty()) return path;
+  const auto [base, query] = cut(path, "?");
+  auto parameters = split(query, '&');
+  const auto later = std::ranges::find_if(parameters, [&](auto& each) { return cut(each, "=").first > name; });
+  parameters.insert(later, fmt::format("{}={}", name, http::percent_encode(value)));
+  return base + "?" + join(parameters, "&");
 }
 
 connection::connection(std::function<endpoint()> locate, std::chrono::milliseconds timeout)
@@ -92,7 +109,31 @@ http::client_request connection::prepared(const api_request& what) const {
   if (!what.user_agent.empty()) out.fields.add("User-Agent", what.user_agent);
   if (!what.body.empty()) out.fields.add("Content-Type", what.content_type);
   if (what.method != "GET") out.body = std::make_shared<const std::string>(what.body);
+  log_request(out);
   return out;
+}
+
+void connection::log_body(std::string_view title, std::string_view body) const {
+  if (verbosity < 8 || body.empty()) return;
+  const auto shown = body.substr(0, verbosity == 8 ? 1024 : verbosity == 9 ? 10240 : body.npos);
+  write_log(fmt::format("\"{}\" body=<\n\t{}{}\n >", title, trim(shown),
+                        shown == body ? "" : fmt::format(" [truncated {} chars]", body.size() - shown.size())));
+}
+
+void connection::log_request(const http::client_request& request) const {
+  if (verbosity < 7) return;
+  if (request.body) log_body("Request Body", *request.body);
+  write_log(fmt::format(R"("Request" verb="{}" url="{}{}" headers={})", request.method, to_.url(),
+                        request.target.substr(to_.path.size()), header_lines(request.fields)));
+}
+
+void connection::log_response(const api_request& request, const http::client_response& response, deadline sent) const {
+  if (verbosity < 6) return;
+  write_log(fmt::format(R"("Response" verb="{}" url="{}{}" status="{} {}"{} milliseconds={})", request.method,
+                        to_.url(), request.path, response.status, http::reason_phrase(response.status),
+                        verbosity < 8 ? "" : " headers=" + header_lines(response.fields),
+                        (std::chrono::steady_clock::now() - sent) / 1ms));
+  log_body("Response Body", response.body);
 }
 
 failure connection::unreachable(const http::client_error& why) const {
@@ -117,8 +158,10 @@ void connection::tell_warnings(const http::headers& fields) {
 std::string connection::call(const api_request& what) {
   constexpr int retries_max = 10;
   for (int retries = 0;; ++retries) {
+    const auto sent = std::chrono::steady_clock::now();
     auto answer = client_->call(prepared(what));
     if (!answer) throw unreachable(answer.error());
+    log_response(what, *answer, sent);
     tell_warnings(answer->fields);
     if (answer->status < 300) {
       accepted_ = true;
@@ -156,15 +199,27 @@ bool connection::stream(const std::vector<api_request>& what, deadline until,
     for (const auto& cancel : cancellers)
       cancel();
   });
+  const auto sent = std::chrono::steady_clock::now();
+  // The callers of a watch decide whether the request timeout ends it.
+  const bool watches = !what.empty() && has(what[0].path, "watch=true");
+  const auto limit = watches ? until : std::min(until, in(timeout_));
   for (std::size_t i = 0; i < what.size(); ++i)
     cancellers.push_back(client_->stream(prepared(what[i]), callbacks_for(inbox, i)));
   for (auto unfinished = what.size(); unfinished > 0;) {
     std::unique_lock lock(inbox->mutex);
-    if (!inbox->changed.wait_until(lock, until, [&] { return !inbox->pieces.empty(); })) return false;
+    const bool ready = inbox->changed.wait_until(lock, limit, [&] { return !inbox->pieces.empty(); });
+    if (limit < until && std::chrono::steady_clock::now() >= limit)
+      fail("context deadline exceeded (--request-timeout expired while reading the response)");
+    if (!ready) return false;
     const auto next = std::move(inbox->pieces.front());
     inbox->pieces.pop_front();
     inbox->changed.notify_all();
     lock.unlock();
+    if (next.head) {
+      log_response(what[next.index], *next.head, sent);
+      tell_warnings(next.head->fields);
+      continue;
+    }
     if (next.status >= 300) throw failure::of_answer(next.status, next.bytes);
     if (next.error && next.status == 0) throw unreachable(*next.error);
     // A watch goes on from where it was; any other answer that breaks off is incomplete.
@@ -180,8 +235,10 @@ http::upgrade_result connection::upgrade(const std::string& method, const std::s
   auto request = prepared({method, path});
   for (const auto [name, value] : fields)
     request.fields.add(name, value);
+  const auto sent = std::chrono::steady_clock::now();
   auto answer = client_->call_upgrade(std::move(request));
   if (!answer) throw unreachable(answer.error());
+  log_response({method, path}, answer->response, sent);
   if (!answer->stream) throw failure::of_answer(answer->response.status, answer->response.body);
   return std::move(*answer);
 }

@@ -6,7 +6,7 @@
 
 namespace troupe::tools::kubectl {
 
-/// The path with one more parameter, unless its value is empty.
+/// The path with one more parameter, unless its value is empty. Parameters are sorted by name, as in client-go.
 [[nodiscard]] std::string with_query(const std::string& path, std::string_view name, std::string_view value);
 
 struct api_request {
@@ -29,7 +29,9 @@ public:
   [[nodiscard]] const std::shared_ptr<net::http::client>& transport() const { return client_; }
   /// Adds the server's path prefix and the user's credentials.
   [[nodiscard]] net::http::client_request prepared(const api_request& what) const;
-  [[nodiscard]] bool warned() const { return !warnings_.empty(); }
+  [[nodiscard]] std::size_t warning_count() const { return warnings_.size(); }
+  /// The level of -v. Level 6 logs each response, 7 also the request headers, and 8 also the bodies.
+  std::int64_t verbosity = 0;
   /// Takes the warnings instead of standard error.
   std::function<void(const std::string&)> on_warning;
 
@@ -54,6 +56,9 @@ public:
 private:
   void open();
   [[nodiscard]] failure unreachable(const net::http::client_error& why) const;
+  void log_request(const net::http::client_request& request) const;
+  void log_response(const api_request& request, const net::http::client_response& response, deadline sent) const;
+  void log_body(std::string_view title, std::string_view body) const;
   void tell_warnings(const net::http::headers& fields);
 
   std::function<endpoint()> locate_;

@@ -4,6 +4,7 @@
 #include "policies/api/cli/tab_writer.hpp"
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <fcntl.h>
 #include <filesystem>
 #include <poll.h>
@@ -123,6 +124,23 @@ scratch_folder::scratch_folder(const std::string& prefix) : path(fs::temp_direct
 
 scratch_folder::~scratch_folder() {
   if (!keep) (void)net::owned::directory(path).remove_self();
+}
+
+std::string look_path(const std::string& name) {
+  const auto executable = [](const std::string& path) { return ::access(path.c_str(), X_OK) == 0 && !is_folder(path); };
+  if (has(name, "/")) return executable(name) ? name : "";
+  for (const auto& directory : split(environment("PATH"), ':'))
+    if (const auto path = fs::path(directory) / name; !directory.empty() && executable(path)) return path;
+  return {};
+}
+
+void write_log(std::string_view line) {
+  const auto time = std::chrono::system_clock::now().time_since_epoch();
+  const std::time_t seconds = time / 1s;
+  std::tm local{};
+  localtime_r(&seconds, &local);
+  remark("I{:02}{:02} {:02}:{:02}:{:02}.{:06} {:7} kubectl] {}\n", local.tm_mon + 1, local.tm_mday, local.tm_hour,
+         local.tm_min, local.tm_sec, time % 1s / 1us, getpid(), printable(std::string(line)));
 }
 
 int run_program(const words& line, const words& more_environment, std::string* output, bool with_input) {

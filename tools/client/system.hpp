@@ -67,6 +67,11 @@ public:
   bool keep = false;
 };
 
+/// Returns the executable file that a shell would run for this name, or an empty string.
+[[nodiscard]] std::string look_path(const std::string& name);
+/// Writes a line of the log that -v enables to standard error, in klog's format.
+void write_log(std::string_view line);
+
 /// Runs a program with our standard streams and environment to its end, and gives its exit status. `output` takes its
 /// standard output instead, if it is given.
 int run_program(const words& line, const words& more_environment = {}, std::string* output = nullptr,

@@ -57,6 +57,8 @@ void can_i(session& s) {
   if (s.flags.on("list")) return list_rights(s);
   const auto& operands = s.flags.operands;
   if (operands.size() != 2) s.misuse("you must specify two arguments: verb resource or verb resource/resourceName.");
+  if (operands[1].starts_with('/') && s.flags.given("subresource"))
+    fail("--subresource can not be used with NonResourceURL");
   json::value request;
   if (operands[1].starts_with('/'))
     place(request, "spec.nonResourceAttributes") = json::object{{"verb", operands[0]}, {"path", operands[1]}};

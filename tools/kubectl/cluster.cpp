@@ -8,12 +8,22 @@ namespace troupe::tools::kubectl {
 
 namespace {
 
+/// The version of the program that -k runs, or an empty string if there is none.
+std::string kustomize_version() {
+  const auto path = look_path("kustomize");
+  std::string output;
+  return !path.empty() && run_program({path, "version"}, {}, &output, false) == 0 ? trim(output) : "";
+}
+
 void print_version(session& s) {
   const auto own = parse_json(version_document());
   const auto format = s.flags.text("output");
   if (!contains({"", "json", "yaml"}, format)) fail("--output must be 'yaml' or 'json'");
   json::value both = json::object{{"clientVersion", own}};
   if (format.empty()) say("Client Version: {}\n", view(own)["gitVersion"]);
+  const auto kustomize = kustomize_version();
+  if (!kustomize.empty()) place(both, "kustomizeVersion") = kustomize;
+  if (!kustomize.empty() && format.empty()) say("Kustomize Version: {}\n", kustomize);
   if (!s.flags.on("client")) place(both, "serverVersion") = s.server().get("/version");
   if (!format.empty())
     write_out(format == "yaml" ? go_yaml(both) + "\n" : go_json(both, {.indent = 2, .sorted = false}) + "\n");
@@ -25,7 +35,7 @@ void api_resources(session& s) {
   const auto format = s.flags.text("output"), order = s.flags.text("sort-by");
   if (!contains({"", "wide", "name"}, format)) fail("--output {} is not available", format);
   if (!contains({"", "name", "kind"}, order)) fail("--sort-by accepts only name or kind");
-  auto types = preferred_versions(s.types(true));
+  auto types = preferred_versions(s.types(!s.flags.on("cached")));
   std::erase_if(types, [&](const resource_type& each) {
     const auto lacks = [&](const words& own, const char* name) {
       return std::ranges::any_of(s.flags.all(name), [&](auto& wanted) { return !contains(own, wanted); });
@@ -79,7 +89,7 @@ void add_cluster(commands& to) {
                 print_version});
   to.push_back({"api-resources", "", "List the resource types that the server supports",
                 "-o wide\n--namespaced=false --sort-by=name -o name",
-                "api-group categories namespaced no-headers output#plain sort-by verbs", api_resources});
+                "api-group cached categories namespaced no-headers output#plain sort-by verbs", api_resources});
   to.push_back(
       {"cluster-info", "", "Print the addresses of the API server and the cluster's services", " ", "", cluster_info});
   to.push_back({"api-versions", "", "List the API versions that the server supports", " ", "", api_versions});

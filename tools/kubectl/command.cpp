@@ -1,3 +1,4 @@
+#include "policies/api/cli/preferences.hpp"
 #include "policies/api/cli/tab_writer.hpp"
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
@@ -61,6 +62,71 @@ int tell_failures(const std::vector<failure>& all) {
   return all.empty() ? 0 : all.back().exit_status;
 }
 
+/// The kuberc's part in one command line.
+struct line_preferences {
+  json::value all;
+  json::value options; ///< The flag defaults of the alias or the command.
+  std::string log_line;
+};
+
+arguments read_with_defaults(const command& chosen, words line, std::string_view program, view options) {
+  auto typed = read_line(chosen, line, program);
+  if (options.size() == 0) return typed;
+  const auto known = flags_named(trim(std::string(chosen.flags) + " @global"));
+  const auto defaults = default_flags(options, typed, known, chosen.full_name());
+  line.insert(line.begin(), defaults.begin(), defaults.end());
+  return read_line(chosen, line, program);
+}
+
+/// Like `find_command`, but for the aliases of the kuberc.
+const command* find_alias(const commands& known, words& line, line_preferences& preferences) {
+  const auto definitions = view(preferences.all)["aliases"];
+  const auto names = texts_at(definitions, "name");
+  commands aliases;
+  for (const auto& name : names)
+    aliases.push_back({name, "", "", "", ""});
+  const auto* found = find_command(aliases, line);
+  if (found == nullptr) return nullptr;
+  const auto alias = definitions.item_with("name", found->name);
+  auto name = split(alias["command"].text(), ' ');
+  std::erase(name, "");
+  const auto* target = find_command(known, name);
+  if (target == nullptr || !name.empty())
+    fail("command {} not found to set alias {}", quote(alias["command"].text()), quote(found->name));
+  const auto before = alias["prependArgs"].texts(), after = alias["appendArgs"].texts();
+  line.insert(line.begin(), before.begin(), before.end());
+  line.insert(line.end(), after.begin(), after.end());
+  preferences.options = alias["options"].value();
+  return target;
+}
+
+json::value default_options(const commands& known, const command& chosen, view preferences) {
+  json::array out;
+  for (const auto entry : preferences["defaults"].items()) {
+    auto name = split(entry["command"].text(), ' ');
+    std::erase(name, "");
+    const auto* found = find_command(known, name);
+    if (found == nullptr)
+      remark("Warning: command {} not found to set kuberc override\n", quote(entry["command"].text()));
+    for (const auto option : found == &chosen ? entry["options"].items() : std::vector<view>())
+      out.push_back(option.value());
+  }
+  return out;
+}
+
+[[noreturn]] void reject_command(const commands& known, const std::string& parent, const std::string& word) {
+  std::string similar;
+  for (const auto* each : commands_below(known, parent)) {
+    const auto name = split(each->full_name(), ' ').back();
+    if (is_similar(word, name) || (name == "get" && (word == "list" || word == "ps"))) similar += "\t" + name + "\n";
+  }
+  fail("unknown command {} for {}{}", quote(word), quote(trim("kubectl " + parent)),
+       similar.empty() ? "" : "\n\nDid you mean this?\n" + similar);
+}
+
+int run_chosen(const commands& known, const command& chosen, const words& line, const std::string& last_resort,
+               std::string_view program, const line_preferences& preferences);
+
 } // namespace
 
 commands standard_commands() {
@@ -72,6 +138,8 @@ commands standard_commands() {
                          add_debug,   add_nodes,   add_top,          add_events,
                          add_explain, add_auth,    add_config,       add_completion,
                          add_cluster})
+    add(out);
+  for (const auto add : {add_certificate, add_reconcile, add_proxy, add_plugin, add_kuberc})
     add(out);
   out.push_back({"options", "", "List the flags that apply to all commands", " ", "",
                  [](session&) { write_out(flag_help(flags_named("@global"))); }});
@@ -113,13 +181,21 @@ const command* find_command(const commands& known, words& line) {
 
 int run_command(const commands& known, const command& chosen, const words& line, const std::string& last_resort,
                 std::string_view program) {
+  return run_chosen(known, chosen, line, last_resort, program, {});
+}
+
+namespace {
+
+int run_chosen(const commands& known, const command& chosen, const words& line, const std::string& last_resort,
+               std::string_view program, const line_preferences& preferences) {
   std::optional<session> s;
   std::vector<failure> last;
   try {
-    s.emplace(chosen.full_name(), read_line(chosen, line, program), last_resort);
+    s.emplace(chosen.full_name(), read_with_defaults(chosen, line, program, preferences.options), last_resort);
+    s->preferences = preferences.all;
+    if (!preferences.log_line.empty()) s->log(5, preferences.log_line);
     const auto& operands = s->flags.operands;
-    if (!operands.empty() && !chosen.run)
-      fail("unknown command {} for {}", quote(operands[0]), quote(trim("kubectl " + s->command)));
+    if (!operands.empty() && !chosen.run) reject_command(known, s->command, operands[0]);
     if (s->flags.on("help") || !chosen.run) {
       write_out(help_of(known, chosen, program));
       return 0;
@@ -128,8 +204,8 @@ int run_command(const commands& known, const command& chosen, const words& line,
     if (s->flags.on("local") && s->dry() == dry_run::server)
       fail("cannot specify --local and --dry-run=server - did you mean --dry-run=client?");
     chosen.run(*s);
-    if (s->flags.on("warnings-as-errors") && s->server().warned())
-      fail("the server returned warnings, and --warnings-as-errors is set");
+    if (const auto count = s->flags.on("warnings-as-errors") ? s->server().warning_count() : 0; count != 0)
+      fail("{} warning{} received", count, count == 1 ? "" : "s");
   } catch (const failure& why) {
     last.push_back(why);
   } catch (const std::exception& why) { // Of files, or of an answer in a form that no API server has.
@@ -138,6 +214,8 @@ int run_command(const commands& known, const command& chosen, const words& line,
   if (s) last.insert(last.begin(), s->failures.begin(), s->failures.end());
   return tell_failures(last);
 }
+
+} // namespace
 
 int run(const commands& known, const words& line, const std::string& last_resort, std::string_view program) {
   auto rest = line;
@@ -149,7 +227,20 @@ int run(const commands& known, const words& line, const std::string& last_resort
   const command top{"", "COMMAND", "Troupe's client for the Kubernetes API",
                     "get pods -o wide\napply -f web.yaml\nlogs deploy/web --follow\nwhy deploy/web", ""};
   const auto* chosen = find_command(known, rest);
-  return run_command(known, chosen != nullptr ? *chosen : top, rest, last_resort, program);
+  line_preferences preferences;
+  try {
+    // `kuberc set` must be able to create the file, or to repair it.
+    if (chosen == nullptr || !chosen->name.starts_with("kuberc"))
+      preferences.all = load_preferences(line, preferences.log_line);
+    if (chosen == nullptr || chosen->name == "create") exec_plugin(line, chosen == nullptr ? 1 : 2);
+    if (chosen == nullptr)
+      chosen = find_alias(known, rest, preferences);
+    else
+      preferences.options = default_options(known, *chosen, preferences.all);
+  } catch (const failure& why) {
+    return tell_failures({why});
+  }
+  return run_chosen(known, chosen != nullptr ? *chosen : top, rest, last_resort, program, preferences);
 }
 
 } // namespace troupe::tools::kubectl

@@ -137,6 +137,12 @@ void set_plugin(session& s, json::value& entry) {
   if (s.flags.given("exec-command")) place(entry, "user.exec.command") = s.flags.text("exec-command");
   if (s.flags.given("exec-api-version")) place(entry, "user.exec.apiVersion") = s.flags.text("exec-api-version");
   if (s.flags.given("exec-arg")) place(entry, "user.exec.args") = array_of(s.flags.all("exec-arg"));
+  if (s.flags.given("exec-provide-cluster-info"))
+    place(entry, "user.exec.provideClusterInfo") = s.flags.on("exec-provide-cluster-info");
+  const auto mode = s.flags.text("exec-interactive-mode", view(entry)["user.exec.interactiveMode"].text("IfAvailable"));
+  if (!contains({"Never", "IfAvailable", "Always"}, mode))
+    fail("invalid interactive mode type, can be only IfAvailable, Never, Always");
+  if (view(entry)["user.exec"]) place(entry, "user.exec.interactiveMode") = mode;
   if (s.flags.given("exec-env")) erase(entry, "user.exec.env");
   for (const auto& each : map_of(s.flags.all("exec-env"), "variable"))
     array_place(entry, "user.exec.env").push_back(json::object{{"name", each.key()}, {"value", each.value()}});
@@ -219,9 +225,11 @@ void change_property(session& s, bool sets) {
       erase(entry, part + "." + field);
     else if (field == "insecure-skip-tls-verify")
       place(entry, part + "." + field) = operands[1] == "true";
-    else
+    else if (field.ends_with("-data"))
       place(entry, part + "." + field) =
-          field.ends_with("-data") ? encode_base64(from_base64(operands[1])) : operands[1];
+          encode_base64(s.flags.on("set-raw-bytes") ? operands[1] : from_base64(replace_all(operands[1], "\n", "")));
+    else
+      place(entry, part + "." + field) = operands[1];
     save_config(file);
   }
   say("Property {} {}.\n", quote(operands[0]), sets ? "set" : "unset");
@@ -267,11 +275,13 @@ void add_config(commands& to) {
                 }});
   to.push_back({"config set-credentials", "NAME", "Add or change a user",
                 "me --client-certificate=me.crt --client-key=me.key",
-                "embed-certs exec-api-version exec-arg exec-command exec-env", [](session& s) {
+                "embed-certs exec-api-version exec-arg exec-command exec-env exec-interactive-mode "
+                "exec-provide-cluster-info",
+                [](session& s) {
                   set_entry(s, "user", {"client-certificate", "client-key", "token", "username", "password"});
                 }});
-  to.push_back({"config set", "PROPERTY VALUE", "Set a value in the kubeconfig", "contexts.staging.namespace shop", "",
-                [](session& s) { change_property(s, true); }});
+  to.push_back({"config set", "PROPERTY VALUE", "Set a value in the kubeconfig", "contexts.staging.namespace shop",
+                "set-raw-bytes", [](session& s) { change_property(s, true); }});
   to.push_back({"config unset", "PROPERTY", "Remove a value or an entry from the kubeconfig",
                 "current-context\nusers.me", "", [](session& s) { change_property(s, false); }});
   to.push_back({"config rename-context", "OLD NEW", "Rename a context", "default staging", "", rename_context});

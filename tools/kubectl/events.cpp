@@ -47,7 +47,7 @@ void run_events(session& s) {
   const auto wanted = [&](view event) { return types.empty() || contains(types, lower(event["type"].text())); };
   if (s.flags.on("watch")) {
     tab_writer writer;
-    watch(s, {"GET", path}, "", never, [&](const std::string& change, view event) {
+    watch(s, {"GET", path}, "", in(s.request_timeout()), [&](const std::string& change, view event) {
       if (change == "DELETED" || !wanted(event)) return true;
       if (!out.format().empty())
         out.print(event);

@@ -44,8 +44,24 @@ void drop_not_found(session& s) {
   if (s.flags.on("ignore-not-found")) std::erase_if(s.failures, [](const failure& each) { return each.not_found(); });
 }
 
+/// A list has no subresources, so --subresource replaces each list with its objects.
+std::vector<item> requested_items(session& s) {
+  std::vector<item> out;
+  for (auto& each : named_items(s, s.flags.operands, true)) {
+    if (s.flags.given("subresource") && each.name.empty() && each.source.empty())
+      std::ranges::move(list_items(s, each.type, list_path(s, each)), std::back_inserter(out));
+    else
+      out.push_back(std::move(each));
+  }
+  return out;
+}
+
+const char* table_accept(const session& s) {
+  return s.flags.on("server-print", true) ? accept_table : "application/json";
+}
+
 void get_tables(session& s, const printer& out) {
-  const auto wanted = named_items(s, s.flags.operands, true);
+  const auto wanted = requested_items(s);
   std::vector<item> tables;
   for (const auto& each : wanted)
     s.attempt([&] {
@@ -53,7 +69,7 @@ void get_tables(session& s, const printer& out) {
       const api_request request{.method = "GET",
                                 .path = with_query(list ? list_path(s, each) : each.path(s.flags.text("subresource")),
                                                    "includeObject", s.flags.given("sort-by") ? "Object" : ""),
-                                .accept = accept_table};
+                                .accept = table_accept(s)};
       auto table = as_table(list ? read_pages(s, request) : s.server().ask(request));
       if (tables.empty() || tables.back().type.resource_name() != each.type.resource_name())
         return tables.push_back({.type = each.type, .object = std::move(table)});
@@ -76,9 +92,16 @@ void get_tables(session& s, const printer& out) {
 
 void get_objects(session& s, printer& out) {
   const auto& operands = s.flags.operands;
-  auto found = live_items(s, operands, true);
+  const bool subresource = s.flags.given("subresource");
+  auto found = subresource ? requested_items(s) : live_items(s, operands, true);
+  if (subresource)
+    for (auto& each : std::exchange(found, {}))
+      s.attempt([&] {
+        each.object = s.server().get(each.path(s.flags.text("subresource")));
+        found.push_back(std::move(each));
+      });
   const auto files = s.flags.all("filename");
-  const bool single = files.empty()
+  const bool single = !operands.empty()
                           ? operands.size() == (has(operands[0], "/") ? 1U : 2U) && !has(operands[0], ",")
                           : files.size() == 1 && !is_folder(files[0]) && found.size() + s.failures.size() == 1;
   drop_not_found(s);
@@ -97,6 +120,9 @@ void get_objects(session& s, printer& out) {
 
 void get_changes(session& s, printer& out) {
   const auto wanted = named_items(s, s.flags.operands, true);
+  if (wanted.size() != 1 && s.flags.operands.empty())
+    fail("watch is only supported on individual resources and resource collections - {} resources were found",
+         wanted.size());
   if (wanted.size() != 1) fail("you may only specify a single resource type");
   if (s.flags.given("sort-by")) write_err("warning: --watch requested, --sort-by will be ignored for watch events\n");
   const auto& what = wanted[0];
@@ -105,7 +131,7 @@ void get_changes(session& s, printer& out) {
     s.server().get(what.path());
     request.path = with_query(request.path, "fieldSelector", "metadata.name=" + what.name);
   }
-  if (wants_table(out)) request.accept = accept_table;
+  if (wants_table(out)) request.accept = table_accept(s);
   auto options = options_for(s, out, what.type, false);
   const bool with_events = s.flags.on("output-watch-events");
   tab_writer writer;
@@ -141,14 +167,16 @@ void get_changes(session& s, printer& out) {
       place(each, "kind") = what.type.kind;
       show("ADDED", each);
     }
-  watch(s, request, view(list)["metadata.resourceVersion"].text(), never, [&](const std::string& event, view object) {
+  const auto until = in(s.request_timeout());
+  watch(s, request, view(list)["metadata.resourceVersion"].text(), until, [&](const std::string& event, view object) {
     show(event, object.value());
     return true;
   });
+  s.log(3, "The watch ended: context deadline exceeded (--request-timeout)");
 }
 
 void require_type(session& s, std::string_view verb) {
-  if (!s.flags.operands.empty() || s.flags.given("filename")) return;
+  if (!s.flags.operands.empty() || s.flags.given("filename") || s.flags.given("kustomize")) return;
   const auto hint = fmt::format("You must specify the type of resource to {}. Use \"kubectl api-resources\" for a "
                                 "complete list of supported resources.\n",
                                 verb);
@@ -206,7 +234,8 @@ void add_get(commands& to) {
                 "pods -o wide\ndeploy/web -o yaml\npods -A -l app=web --sort-by=.metadata.creationTimestamp\n"
                 "pods -o jsonpath='{.items[*].status.podIP}'\npods --watch",
                 "@print @files all-namespaces chunk-size field-selector ignore-not-found label-columns no-headers "
-                "output-watch-events raw selector show-kind show-labels sort-by subresource watch watch-only",
+                "output-watch-events raw selector server-print show-kind show-labels sort-by subresource watch "
+                "watch-only",
                 run_get});
   to.push_back({"describe", "TYPE [NAME_PREFIX] | TYPE/NAME...", "Show objects in detail, with their events",
                 "pod web\nnodes\npods -l app=web", "@files all-namespaces chunk-size selector show-events",

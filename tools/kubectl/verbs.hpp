@@ -29,6 +29,16 @@ void add_auth(commands& to);
 void add_config(commands& to);
 void add_cluster(commands& to);
 void add_completion(commands& to);
+void add_certificate(commands& to);
+void add_reconcile(commands& to);
+void add_proxy(commands& to);
+void add_plugin(commands& to);
+void add_kuberc(commands& to);
+
+/// Replaces this process with the plugin that has the longest name of at least `words_min` words, if there is one.
+void exec_plugin(const words& line, std::size_t words_min);
+/// Reads the kuberc that the command line or the environment selects. Returns null if there is none.
+[[nodiscard]] json::value load_preferences(const words& line, std::string& log_line);
 
 /// An object with the name that is the command's only operand.
 [[nodiscard]] json::value new_object(session& s, std::string_view api_version, std::string_view kind);

@@ -57,32 +57,45 @@ object_test test_of(const std::string& wanted) {
 
 void run_wait(session& s) {
   printer out(s);
-  const auto test = test_of(s.flags.text("for"));
+  auto conditions = s.flags.all("for");
+  if (conditions.empty()) conditions.emplace_back();
+  std::vector<object_test> tests;
+  for (auto& each : conditions) {
+    tests.push_back(test_of(each));
+    each = lower(each);
+  }
+  const bool deletion = contains(conditions, "delete");
   const auto limit = s.flags.duration("timeout", 30s);
   const auto until = in(limit < 0ms ? 24h * 7 : std::max(limit, 1ms));
   auto items = live_items(s, s.flags.operands);
   const auto only_missing = [&] {
     return std::all_of(s.failures.begin(), s.failures.end(), [](auto& why) { return why.not_found(); });
   };
-  while (lower(s.flags.text("for")) == "create" && (items.empty() || !s.failures.empty()) && only_missing()) {
+  while (contains(conditions, "create") && (items.empty() || !s.failures.empty()) && only_missing()) {
     s.failures.clear();
     if (std::chrono::steady_clock::now() >= until) fail("timed out waiting for the condition");
     std::this_thread::sleep_for(200ms);
     items = live_items(s, s.flags.operands);
   }
-  if (!test && only_missing()) s.failures.clear();
-  if (test && items.empty() && s.failures.empty()) fail("no matching resources found");
+  if (deletion && only_missing()) s.failures.clear();
+  if (!deletion && items.empty() && s.failures.empty()) fail("no matching resources found");
   for (auto& each : items)
     s.attempt([&] {
       const auto uid = each["metadata.uid"].text();
-      const auto met = [&](view object) { return test ? object && test(object) : object["metadata.uid"] != uid; };
-      if (!met(each.object)) {
-        if (limit == 0ms) fail("condition not met for {}/{}", each.type.plural, each.name);
-        if (!wait_until(s, each, until, met))
-          fail("timed out waiting for the condition on {}/{}", each.type.plural, each.name);
-        if (test && out.shows_objects()) each.object = s.server().get(each.path());
+      for (const auto& test : tests) {
+        const auto met = [&](view object) {
+          if (object && (test || object["metadata.uid"] == uid)) each.object = json::value(object.value());
+          return test ? object && test(each.object) : object["metadata.uid"] != uid;
+        };
+        if (!met(each.object)) {
+          if (limit == 0ms) fail("condition not met for {}/{}", each.type.plural, each.name);
+          if (!wait_until(s, each, until, met))
+            fail("timed out waiting for the condition on {}/{}", each.type.plural, each.name);
+        }
+        place(each.object, "apiVersion") = each.type.api_version(); // The items of a list lack these fields.
+        place(each.object, "kind") = each.type.kind;
+        out.print(each.object, "condition met");
       }
-      out.print(each.object, "condition met");
     });
 }
 
@@ -90,7 +103,7 @@ void run_wait(session& s) {
 
 void add_wait(commands& to) {
   to.push_back({"wait", "TYPE [NAME...] | TYPE/NAME...",
-                "Wait until objects meet a condition. The default timeout is 30s",
+                "Wait until objects meet each --for condition in turn. The default timeout is 30s",
                 "pod/web-1 --for=condition=Ready\npod/web-1 --for=jsonpath='{.status.phase}'=Running\n"
                 "pods -l app=web --for=delete --timeout=1m\nsecret/login --for=create",
                 "@print @files all all-namespaces field-selector for selector timeout", run_wait});

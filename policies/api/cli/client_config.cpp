@@ -40,12 +40,16 @@ json::value merge_configs(const std::vector<config_file>& files, bool resolve) {
 chosen_context choose_context(view config, const arguments& flags) {
   const auto context_name = or_else(flags.text("context"), config["current-context"].text());
   const auto context = config["contexts"].item_with("name", context_name);
-  if (!context && !flags.text("context").empty()) fail("context {} does not exist", quote(context_name));
-  if (!context && !context_name.empty() && !flags.given("server"))
+  // Without --namespace, kubectl validates the whole context first, which has other messages.
+  const bool validates = !flags.given("namespace"), named = !flags.text("context").empty();
+  if (!context && named && !validates) fail("context {} does not exist", quote(context_name));
+  if (!context && !context_name.empty() && (named || !flags.given("server")))
     throw failure::verbatim("Error in configuration: context was not found for specified context: " + context_name);
   const auto entry = [&](const std::string& what, std::string_view called) {
     const auto name = or_else(flags.text(what), context["context"][what].text());
     const auto found = config[what + "s"].item_with("name", name);
+    if (!found && !flags.text(what).empty() && validates && what == "cluster")
+      fail("no server found for cluster {}", quote(name));
     if (!found && !flags.text(what).empty()) fail("{} {} does not exist", called, quote(name));
     return found[what].value();
   };
@@ -68,6 +72,17 @@ chosen_context choose_context(view config, const arguments& flags) {
   lay_over(out.cluster, {"server", "certificate-authority", "tls-server-name"});
   lay_over(out.user, {"client-certificate", "client-key", "token", "username", "password", "as", "as-uid"});
   if (flags.given("as-group")) place(out.user, "as-groups") = array_of(flags.all("as-group"));
+  if (flags.given("as-user-extra")) erase(out.user, "as-user-extra");
+  for (const auto& pair : flags.all("as-user-extra")) {
+    const auto [key, value] = cut(pair, "=");
+    if (key.empty() || !has(pair, "=")) fail("invalid --as-user-extra {}: use KEY=VALUE", quote(pair));
+    auto& values = object_place(out.user, "as-user-extra")[key];
+    (values.is_array() ? values.get_array() : values.emplace_array()).emplace_back(value);
+  }
+  out.user_name = or_else(flags.text("user"), context["context.user"].text());
+  const view user = out.user;
+  if (user["as"] == "" && (user["as-uid"] != "" || user["as-groups"].size() + user["as-user-extra"].size() != 0))
+    fail("requesting uid, groups or user-extra for {} without impersonating a user", out.user_name);
   return out;
 }
 

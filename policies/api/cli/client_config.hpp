@@ -16,6 +16,9 @@ struct config_file {
 struct chosen_context {
   json::value cluster, user;
   std::string ns; ///< empty if neither flag nor context names one
+  std::string user_name{};
+  json::value preferences{}; ///< The kuberc, which can restrict credential plugins.
+  bool stdin_in_use = false; ///< The command reads its input, so a credential plugin must not.
 };
 /// Throws a `failure` if a flag names what is not there.
 [[nodiscard]] chosen_context choose_context(view config, const arguments& flags);

@@ -4,6 +4,22 @@
 
 namespace troupe::policies::kubectl {
 
+namespace {
+
+bool within_edits(std::string_view a, std::string_view b, std::size_t edits) {
+  if (a.empty() || b.empty()) return a.size() + b.size() <= edits;
+  if (a[0] == b[0]) return within_edits(a.substr(1), b.substr(1), edits);
+  return edits > 0 && (within_edits(a.substr(1), b, edits - 1) || within_edits(a, b.substr(1), edits - 1) ||
+                       within_edits(a.substr(1), b.substr(1), edits - 1));
+}
+
+} // namespace
+
+bool is_similar(std::string_view word, std::string_view name) {
+  const auto typed = lower(std::string(word));
+  return name.starts_with(typed) || within_edits(typed, name, 2);
+}
+
 arguments::arguments(const words& line, std::span<const flag* const> known) {
   for (std::size_t i = 0; i < line.size(); ++i) {
     const auto& word = line[i];

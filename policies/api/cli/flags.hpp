@@ -25,6 +25,9 @@ struct flag {
   [[nodiscard]] bool takes_next() const { return kind != flag_kind::truth && bare.empty(); }
 };
 
+/// Returns whether a mistyped word is a prefix of the name, or at most two edits away from it.
+[[nodiscard]] bool is_similar(std::string_view word, std::string_view name);
+
 /// A command line, read by the rules of Go's pflag: flags stand anywhere before "--", letters may be run together.
 class arguments {
 public:

@@ -7,6 +7,33 @@
 
 namespace troupe::tools::kubectl {
 
+namespace {
+
+/// Converts a line of headers and a line of paths to the form of -o custom-columns.
+std::string columns_of_file(const std::string& text) {
+  const auto [first, rest] = cut(replace_all(replace_all(text, "\t", " "), "\r", ""), "\n");
+  auto headers = split(first, ' '), paths = split(cut(rest, "\n").first, ' ');
+  std::erase(headers, "");
+  std::erase(paths, "");
+  if (paths.empty() && has(first, ":")) return trim(first);
+  if (headers.size() != paths.size())
+    fail("number of headers ({}) and field specifications ({}) don't match", headers.size(), paths.size());
+  for (std::size_t i = 0; i < headers.size(); ++i)
+    headers[i] += ":" + paths[i];
+  return join(headers, ",");
+}
+
+void print_template(view object, const std::string& source, bool allow_missing) {
+  try {
+    write_out(render_go_template(object, source, allow_missing));
+  } catch (const failure& why) {
+    if (has(why.message, "map has no entry")) say("Error executing template: {}\n", why.message); // As kubectl does.
+    throw;
+  }
+}
+
+} // namespace
+
 printer::printer(session& s, bool tables) : session_(s) {
   const auto asked = s.flags.text("output", s.flags.given("template") ? "go-template" : "");
   std::tie(format_, argument_) = cut(asked, "=");
@@ -20,6 +47,7 @@ printer::printer(session& s, bool tables) : session_(s) {
   if ((has(format_, "template") || has(format_, "jsonpath")) && argument_.empty())
     fail("template format specified but no template given");
   if (format_.ends_with("file")) argument_ = read_file(argument_);
+  if (format_ == "custom-columns-file") argument_ = columns_of_file(argument_);
   format_ = has(format_, "template") ? "go-template" : replace_all(format_, "-file", "");
 }
 
@@ -32,7 +60,7 @@ void printer::print(view object, std::string_view done) {
     return write_out(lines);
   }
   const bool lenient = session_.flags.on("allow-missing-template-keys", true);
-  if (format_ == "go-template") return write_out(render_go_template(object, argument_, lenient));
+  if (format_ == "go-template") return print_template(object, argument_, lenient);
   if (format_.starts_with("jsonpath"))
     return write_out(render_jsonpath(object, argument_, {lenient, format_ != "jsonpath"}));
   auto shown = object.value();

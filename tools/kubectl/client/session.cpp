@@ -1,4 +1,5 @@
 #include "tools/kubectl/client/session.hpp"
+#include "tools/troupe/version.hpp"
 #include <algorithm>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -35,23 +36,42 @@ const chosen_context& session::context() {
     fail("stat {}: no such file or directory", named);
   auto chosen = choose_context(merge_configs(read_configs(flags, last_resort), true), flags);
   complete_from_pod(chosen);
+  chosen.preferences = preferences;
+  chosen.stdin_in_use = contains(flags.all("filename"), "-") || contains(flags.operands, "-");
   if (has(chosen.ns, "/") || has(chosen.ns, "%") || has(chosen.ns, "?") || chosen.ns == "." || chosen.ns == "..")
     fail("invalid namespace {}", quote(chosen.ns));
   return context_.emplace(std::move(chosen));
 }
 
+std::chrono::milliseconds session::request_timeout() const {
+  const auto limit = flags.text("request-timeout", "0");
+  if (const auto timeout = parse_duration(parse_integer(limit) ? limit + "s" : limit)) return *timeout;
+  fail("Invalid timeout value {}: use a number of seconds, or a number with a unit (1s, 2m, 3h)", quote(limit));
+}
+
+void session::log(int level, std::string_view line) const {
+  if (flags.integer("v", 0) >= level) write_log(line);
+}
+
 connection& session::server() {
   if (server_) return *server_;
-  const auto limit = flags.text("request-timeout", "0");
-  const auto patience = parse_duration(parse_integer(limit) ? limit + "s" : limit);
-  if (!patience)
-    fail("invalid timeout value {}: use a number of seconds, or a number with a unit (1s, 2m, 3h)", quote(limit));
+  const auto plugin = view(context().user)["exec"];
+  if (plugin["apiVersion"] == "client.authentication.k8s.io/v1" && plugin["interactiveMode"] == "")
+    fail("interactiveMode must be specified for {} to use exec authentication plugin", context().user_name);
   const view cluster = context().cluster;
   if (cluster["proxy-url"] != "") fail("the cluster has a proxy-url, which this client does not support");
   if (cluster["insecure-skip-tls-verify"] == "true" &&
       (cluster["certificate-authority"] != "" || cluster["certificate-authority-data"] != ""))
     fail("specifying a root certificates file with the insecure flag is not allowed");
-  server_ = std::make_unique<connection>([this] { return endpoint_of(context()); }, *patience);
+  auto opened = std::make_unique<connection>([this] { return endpoint_of(context()); }, request_timeout());
+  opened->verbosity = flags.integer("v", 0);
+  if (flags.on("match-server-version")) {
+    const auto theirs = view(opened->get("/version"))["gitVersion"].text();
+    const auto ours = view(parse_json(version_document()))["gitVersion"].text();
+    if (theirs != ours)
+      throw failure::verbatim(fmt::format("error: server version ({}) differs from client version ({})", theirs, ours));
+  }
+  server_ = std::move(opened);
   return *server_;
 }
 
@@ -95,8 +115,16 @@ const resource_types& session::types(bool fresh) {
 }
 
 resource_type session::type_named(std::string_view word) {
-  for (const bool fresh : {false, true})
-    if (const auto* found = find_resource(types(fresh), word)) return *found;
+  for (const bool fresh : {false, true}) {
+    const auto* found = find_resource(types(fresh), word);
+    if (found == nullptr) continue;
+    if (contains(found->short_names, word))
+      for (const auto& other : preferred_versions(types_))
+        if (other.plural != found->plural && contains(other.short_names, word))
+          remark("Warning: short name {} could also match lower priority resource {}\n", quote(word),
+                 other.resource_name());
+    return *found;
+  }
   fail("the server doesn't have a resource type {}", quote(cut(word, ".").first));
 }
 

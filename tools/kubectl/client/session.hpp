@@ -19,6 +19,12 @@ public:
   /// Of single objects, after which the command went on; told at its end.
   std::vector<failure> failures;
 
+  json::value preferences; ///< The kuberc, or null.
+
+  /// Zero if there is none.
+  [[nodiscard]] std::chrono::milliseconds request_timeout() const;
+  /// Logs the line if -v is at least `level`.
+  void log(int level, std::string_view line) const;
   [[nodiscard]] const chosen_context& context();
   [[nodiscard]] connection& server();
   /// Of flag or context, or "default".

@@ -32,5 +32,14 @@ TEST(KubectlClientConfig, FlagsGoFirst) {
   EXPECT_THROW(std::ignore = choose_context(two_configs(), flags), failure);
 }
 
+TEST(KubectlClientConfig, ImpersonatedAttributesNeedAUser) {
+  arguments flags;
+  flags.set("as-user-extra", "example.com/scope=a=b");
+  EXPECT_THROW(std::ignore = choose_context(two_configs(), flags), failure);
+  flags.set("as", "jo");
+  EXPECT_EQ(view(choose_context(two_configs(), flags).user)["as-user-extra"].text(),
+            R"({"example.com/scope":["a=b"]})");
+}
+
 } // namespace
 } // namespace troupe::policies::kubectl

@@ -29,5 +29,11 @@ TEST(KubectlFlags, NoneIsPassedOver) {
     EXPECT_THROW(flags_of(wrong), failure) << wrong;
 }
 
+TEST(KubectlFlags, SimilarWords) {
+  EXPECT_TRUE(is_similar("gte", "get"));
+  EXPECT_TRUE(is_similar("Desc", "describe"));
+  EXPECT_FALSE(is_similar("list", "wait"));
+}
+
 } // namespace
 } // namespace troupe::policies::kubectl
