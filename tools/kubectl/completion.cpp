@@ -88,6 +88,8 @@ words candidates(const commands& known, words line, const std::string& last, con
   if (open != nullptr && !joined) line.pop_back();
   session s(chosen != nullptr ? chosen->full_name() : "", arguments(line, flags), last_resort);
   s.flags.set("request-timeout", "2s");
+  std::string log_line;
+  s.preferences = load_preferences(line, log_line); // The policy for credential plugins also applies here.
   if (open != nullptr) {
     out = flag_values(s, open->name());
     for (auto& each : out)

@@ -58,8 +58,15 @@ json::value load_preferences(const words& line, std::string& log_line) {
     if (line[i].starts_with("--kuberc=")) named = cut(line[i], "=").second;
   }
   const auto path = kuberc_path(named);
-  if (path.empty() || (named.empty() && environment("KUBERC").empty() && !path_exists(path))) return nullptr;
-  auto read = read_kuberc(path);
+  const bool is_default = named.empty() && environment("KUBERC").empty();
+  if (path.empty() || (is_default && !path_exists(path))) return nullptr;
+  parsed_preferences read;
+  try {
+    read = read_kuberc(path);
+  } catch (const failure& why) {
+    if (!is_default) throw;
+    remark("Warning: no preferences loaded: {}\n", why.message);
+  }
   for (const auto& field : read.unknown_fields)
     remark("kuberc: ignoring strict decoding error in {}: unknown field {}\n", path, quote(field));
   validate_preferences(read.content);
