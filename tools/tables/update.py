@@ -17,7 +17,7 @@ from api_types import Release, Table
 from resources import update_resources
 
 TABLES = Path(__file__).resolve().parents[2] / "policies/api/schema/tables"
-NOT_OF_THE_API = ("resources", "descriptions", "off", "metrics")  # Those of metrics.k8s.io are published apart.
+NOT_OF_THE_API = ("resources", "off", "metrics")  # Those of metrics.k8s.io are published apart.
 BY_HAND = ("kind",)  # Marks of types that the source does not have.
 
 
@@ -70,20 +70,6 @@ def report_types(old: dict[str, Table], new: dict[str, Table]) -> None:
             print(f"gone: {name}.{field}")
 
 
-def report_descriptions(old: dict[str, Table], new: dict[str, Table]) -> bool:
-    """Every new field needs a sentence, by its own name or for all types that have one of that name."""
-    known = json.loads((TABLES / "descriptions.json").read_text())
-    complete = True
-    for name, kind in sorted(new.items()):
-        short = name.rsplit(".", 1)[1]
-        before = old.get(name, {"fields": {}})["fields"]
-        for field in kind["fields"].keys() - before.keys():
-            if f"{short}.{field}" not in known["fields"] and field not in known["fields"]:
-                print(f"no description: {short}.{field}")
-                complete = False
-    return complete
-
-
 def line(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
@@ -109,7 +95,7 @@ def main() -> int:
         write_types(new)
     if options.discovery:
         update_resources(TABLES / "resources.json", options.discovery, write=options.write)
-    return 0 if report_descriptions(old, new) else 1
+    return 0
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ Table = dict[str, Any]
 
 TABLES = Path(__file__).resolve().parents[2] / "policies/api/schema/tables"
 # CustomResourceDefinitions contain recursive schemas, which only the generic engine reads.
-SKIPPED = ("apiextensions", "descriptions", "off", "resources")
+SKIPPED = ("apiextensions", "off", "resources")
 RESERVED = {"bool", "continue", "default", "int", "linux", "namespace", "operator", "stdin", "stdout", "template"}
 
 STRING, INT = "std::string_view", "std::int64_t"

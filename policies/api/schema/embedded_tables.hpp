@@ -14,8 +14,11 @@ struct embedded_table {
 [[nodiscard]] std::span<const embedded_table> type_tables() noexcept;
 /// `off.json`: by type, the fields whose feature is off in the release that is served.
 [[nodiscard]] std::string_view disabled_table() noexcept;
-/// `resources.json` and `descriptions.json`.
+/// `resources.json`.
 [[nodiscard]] std::string_view resource_table() noexcept;
-[[nodiscard]] std::string_view description_table() noexcept;
+/// The files in `descriptions/`, named like the type tables. The last one, `common.txt`, has an empty name.
+[[nodiscard]] std::span<const embedded_table> description_tables() noexcept;
+/// A checksum of all these files. The build computes it, so that the process does not have to read them.
+[[nodiscard]] std::string_view tables_checksum() noexcept;
 
 } // namespace troupe::policies::schema

@@ -14,7 +14,7 @@ namespace troupe::policies::schema {
 namespace {
 
 /// Raise when the generator changes what it makes of the same tables: clients cache documents by their hash.
-constexpr std::string_view generator_version = "1";
+constexpr std::string_view generator_version = "2";
 constexpr std::string_view v2_path = "/openapi/v2", v2_protobuf_slot = "/openapi/v2+protobuf", v3_path = "/openapi/v3";
 constexpr std::string_view meta = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 

@@ -1,5 +1,6 @@
 #include "policies/api/schema/openapi_paths.hpp"
 #include "policies/api/schema/custom_schema.hpp"
+#include "policies/api/schema/field_descriptions.hpp"
 #include <fmt/format.h>
 #include <tuple>
 #include <vector>
@@ -200,7 +201,7 @@ private:
       std::string_view type = kind == value_kind::boolean                              ? "boolean"
                               : kind == value_kind::int32 || kind == value_kind::int64 ? "integer"
                                                                                        : "string";
-      out.push_back(query({field.name, type, field.description}));
+      out.push_back(query({field.name, type, field_descriptions::builtin().text_of(options, field.name)}));
     }
     return out;
   }

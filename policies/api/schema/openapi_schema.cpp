@@ -1,4 +1,5 @@
 #include "policies/api/schema/openapi_schema.hpp"
+#include "policies/api/schema/field_descriptions.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -77,9 +78,9 @@ std::string_view list_text(list_kind kind) {
   return kind == list_kind::map ? "map" : kind == list_kind::set ? "set" : "atomic";
 }
 
-json::object field_schema(const field_info& field, openapi_version version) {
+json::object field_schema(const field_info& field, std::string_view description, openapi_version version) {
   auto out = value_schema(field.value, version, false);
-  if (!field.description.empty()) out["description"] = field.description;
+  if (!description.empty()) out["description"] = description;
   if (!field.default_value.empty())
     out["default"] = json::parse(field.default_value);
   else if (version == openapi_version::v3 && field.value.kind == value_kind::object && !field.pointer)
@@ -121,7 +122,8 @@ std::string openapi_reference(openapi_version version, std::string_view name) {
 
 json::object openapi_schema(const type_info& type, openapi_version version, const group_versions& versions) {
   json::object out;
-  if (!type.description.empty()) out["description"] = type.description;
+  const auto& descriptions = field_descriptions::builtin();
+  if (auto description = descriptions.text_of(type); !description.empty()) out["description"] = description;
   if (type.choice) return out;
   out["type"] = "object";
   json::array required;
@@ -132,9 +134,11 @@ json::object openapi_schema(const type_info& type, openapi_version version, cons
   std::sort(sorted.begin(), sorted.end(), [](auto* a, auto* b) { return a->name < b->name; });
   properties.reserve(sorted.size());
   for (auto* field : sorted) {
-    properties[field->name] = field_schema(*field, version);
+    properties[field->name] = field_schema(*field, descriptions.text_of(type, field->name), version);
     if (field->required) required.emplace_back(field->name);
   }
+  // Go clients drop an empty map when they encode a document, so the document would not round-trip.
+  if (properties.empty()) out.erase("properties");
   if (!required.empty()) out["required"] = std::move(required);
   add_kinds(out, type, versions);
   if (type.atomic) out["x-kubernetes-map-type"] = "atomic";
@@ -167,8 +171,11 @@ json::object openapi_scalar(std::string_view name, openapi_version version) {
   if (last == "IntOrString")
     return either("integer", "string", "int-or-string", "A number, or a string such as a port name or a percentage.");
   if (last == "JSON") return described({}, "Any value.");
-  if (last == "RawExtension" || last == "FieldsV1" || last == "Patch")
-    return described(plain("object"), "Free-form data that the server stores unchanged.");
+  if (last == "RawExtension") return described(plain("object"), "Free-form data that the server stores unchanged.");
+  if (last == "FieldsV1")
+    return described(plain("object"), "A set of field paths as a tree. Its keys are f:FIELD, k:KEYS, v:VALUE, "
+                                      "i:INDEX, and a dot for the parent itself.");
+  if (last == "Patch") return described(plain("object"), "A patch in the format that the Content-Type header names.");
   return {};
 }
 

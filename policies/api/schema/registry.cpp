@@ -14,16 +14,6 @@ namespace troupe::policies::schema {
 
 namespace {
 
-std::uint64_t builtin_fingerprint() {
-  static const auto hash = [] {
-    auto out = fingerprint(resource_table(), fingerprint(description_table()));
-    for (auto& table : type_tables())
-      out = fingerprint(table.text, out);
-    return out;
-  }();
-  return hash;
-}
-
 const type_tables_loaded& builtin_types() {
   static const type_tables_loaded all;
   return all;
@@ -58,7 +48,7 @@ struct registry::tables {
         complete(more.complete) {
     std::ranges::sort(more.custom, {}, [](auto& d) { return std::tie(d.resource.resource, d.gvk); });
     std::ranges::move(more.custom, std::back_inserter(descriptors));
-    auto hash = builtin_fingerprint();
+    auto hash = schema::fingerprint(tables_checksum());
     for (auto& d : descriptors) {
       if (d.custom) hash = schema::fingerprint(d.custom->identity(), hash);
       if (find_remote(d.gvk.group, d.gvk.version)) d.served = false;

@@ -61,8 +61,6 @@ struct type_tables_loaded::loader {
   std::unordered_map<std::string_view, type_info*> by_short_name{};
   std::unordered_map<std::string_view, const value_info*> elements{};
   std::unordered_map<std::string, std::string_view> interned{};
-  const json::object* type_descriptions = nullptr;
-  const json::object* field_descriptions = nullptr;
 
   std::string_view intern(std::string_view text) {
     if (text.empty()) return {};
@@ -147,14 +145,7 @@ struct type_tables_loaded::loader {
     field.list_map_keys = texts(from.if_contains("keys"));
   }
 
-  std::string_view description(std::string_view type, std::string_view field) {
-    auto own = std::string(type) + "." + std::string(field);
-    auto* text = field_descriptions->if_contains(own);
-    if (!text) text = field_descriptions->if_contains(field);
-    return text ? intern(view_of(*text)) : std::string_view();
-  }
-
-  void fill_field(field_info& field, const type_info& owner, std::string_view name, const json::object& from) {
+  void fill_field(field_info& field, std::string_view name, const json::object& from) {
     field.name = intern(name);
     field.value = parse(api::string_at(from, {"type"}), api::string_at(from, {"go"}));
     field.number = static_cast<std::uint16_t>(api::int_at(from, {"pb"}));
@@ -167,7 +158,6 @@ struct type_tables_loaded::loader {
     fill_patch(field, from);
     field.values = texts(from.if_contains("enum"));
     if (auto* value = from.if_contains("default")) field.default_value = intern(json::serialize(*value));
-    field.description = description(owner.short_name, name);
   }
 
   void fill_index(type_info& type) {
@@ -205,7 +195,6 @@ struct type_tables_loaded::loader {
     type.name = intern(full_name(short_form));
     type.short_name = intern(short_form.substr(dot + 1));
     type.go_type = intern(short_form.substr(before + 1));
-    if (auto* text = type_descriptions->if_contains(type.short_name)) type.description = intern(view_of(*text));
     by_short_name.emplace(intern(short_form), &type);
   }
 
@@ -232,7 +221,7 @@ struct type_tables_loaded::loader {
     type.fields = fields;
     std::size_t at = 0;
     for (auto& member : members)
-      fill_field(fields[at++], type, member.key(), member.value().get_object());
+      fill_field(fields[at++], member.key(), member.value().get_object());
     fill_index(type);
     fill_wire_order(type);
   }
@@ -249,10 +238,7 @@ void type_tables_loaded::counting_resource::do_deallocate(void* at, std::size_t 
 
 type_tables_loaded::type_tables_loaded() : arena_(64 * 1024, &counter_) {
   json::monotonic_resource scratch(512 * 1024);
-  auto descriptions = json::parse(description_table(), &scratch);
   loader load{.arena = arena_};
-  load.type_descriptions = &descriptions.at("types").get_object();
-  load.field_descriptions = &descriptions.at("fields").get_object();
   std::vector<json::value> documents;
   std::size_t count = 0;
   for (auto& table : type_tables()) {

@@ -96,6 +96,8 @@ void publish_schemas(const json::object& declared, const api::group_version_kind
                     {"type", "object"},
                     {"required", json::array{"items"}}};
   add_common_members(list, "ConfigMapList", version);
+  api::set_at(list, {"properties", "items", "description"},
+              json::value(fmt::format("The {} objects that match the request, or one page of them.", kind.kind)));
   api::set_at(list, {"properties", "items", "type"}, "array");
   api::set_at(list, {"properties", "items", "items", "$ref"},
               json::value(schema::openapi_reference(version, published_name(kind))));

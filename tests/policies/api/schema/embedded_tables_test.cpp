@@ -10,7 +10,6 @@ TEST(embedded_tables, are_json_documents) {
     EXPECT_TRUE(boost::json::parse(table.text).is_object()) << table.name;
   EXPECT_TRUE(boost::json::parse(disabled_table()).is_object());
   EXPECT_TRUE(boost::json::parse(resource_table()).is_array());
-  EXPECT_TRUE(boost::json::parse(description_table()).is_object());
 }
 
 } // namespace

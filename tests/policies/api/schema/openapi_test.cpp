@@ -33,6 +33,19 @@ void check_references(const json::value& at, const json::object& schemas, std::s
   }
 }
 
+/// Go clients omit empty maps and lists when they encode a document again. Only a default may be empty.
+void check_nothing_empty(const json::value& at, const std::string& path) {
+  if (auto* list = at.if_array()) {
+    EXPECT_FALSE(list->empty()) << path;
+    for (auto& item : *list)
+      check_nothing_empty(item, path);
+  } else if (auto* object = at.if_object()) {
+    EXPECT_FALSE(object->empty()) << path;
+    for (auto& member : *object)
+      if (member.key() != "default") check_nothing_empty(member.value(), path + "/" + std::string(member.key()));
+  }
+}
+
 TEST(openapi, index_names_every_group_version) {
   auto paths = get("/openapi/v3").at("paths").get_object();
   EXPECT_EQ(paths.size(), registry::builtin().group_versions().size());
@@ -51,6 +64,7 @@ TEST(openapi, v3_documents_are_whole) {
     SCOPED_TRACE(path);
     auto& schemas = document.at("components").at("schemas").get_object();
     check_references(document, schemas, "#/components/schemas/");
+    check_nothing_empty(document, "");
   }
 }
 
@@ -65,13 +79,15 @@ TEST(openapi, v3_says_what_kubectl_needs_to_apply) {
   for (auto& parameter : patch->at("parameters").get_array())
     names.emplace_back(api::string_at(parameter, {"name"}));
   EXPECT_EQ(names, (std::vector<std::string>{"dryRun", "fieldManager", "fieldValidation", "force"}));
-  auto* containers =
-      api::object_at(document, {"components", "schemas", "io.k8s.api.core.v1.PodSpec", "properties", "containers"});
+  auto containers =
+      *api::object_at(document, {"components", "schemas", "io.k8s.api.core.v1.PodSpec", "properties", "containers"});
+  EXPECT_TRUE(api::string_at(containers, {"description"}).ends_with('.'));
+  containers["description"] = "";
   EXPECT_EQ(
-      json::serialize(*containers),
+      json::serialize(containers),
       R"({"type":"array","items":{"allOf":[{"$ref":"#/components/schemas/io.k8s.api.core.v1.Container"}],)"
       R"("default":{}},)"
-      R"("description":"The containers; at least one.","x-kubernetes-list-type":"map",)"
+      R"("description":"","x-kubernetes-list-type":"map",)"
       R"("x-kubernetes-list-map-keys":["name"],)"
       R"("x-kubernetes-patch-merge-key":"name","x-kubernetes-patch-strategy":"merge"})");
   auto* deployment = api::object_at(document, {"components", "schemas", "io.k8s.api.apps.v1.Deployment"});
