@@ -55,6 +55,21 @@ def test_focus_selects_exactly_one_spec():
     expect_equal([n for n in candidates if re.search(e2e_suite.focus(name), f"Kubernetes e2e suite {n}")], [name])
 
 
+def test_tags_decide_the_set_of_a_spec():
+    for name, wanted in [
+        ("[sig-apps] a [Serial] [Conformance]", {"default"}),
+        ("[sig-node] a [FeatureGate:A] [Beta] [NodeConformance]", {"standard"}),
+        ("[sig-scheduling] a [Serial]", {"slow"}),
+        ("[sig-storage] a [Slow]", set()),
+        ("[sig-apps] a [Serial] [Disruptive]", set()),
+        ("[sig-autoscaling] [Feature:HPA] a [Slow]", {"features"}),
+        ("[sig-network] [Feature:SCTPConnectivity] a [Feature:NetworkPolicy]", set()),
+        ("[sig-storage] [Driver: hostPath] [Testpattern: Inline-volume (default fs)] a", {"standard"}),
+        ("[sig-storage] [Driver: nfs] [Testpattern: Inline-volume (default fs)] a", set()),
+    ]:
+        expect_equal((name, e2e_suite.sets_of(name)), (name, wanted))
+
+
 def test_cmd_output():
     script = "X=1 record_command canary\n  record_command run_a\n  # record_command run_b\n    record_command run_c\n"
     expect_equal(cmd_suite.parse_functions(script), ["run_a", "run_c"])

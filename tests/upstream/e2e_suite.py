@@ -16,6 +16,47 @@ from .suite import RunTest, Suite, check_nodes, digest, progress, run_logged
 # These images are optional. Without them, the specs that match are skipped instead of waiting for a timeout.
 SPECS_OF_IMAGE = dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer")
 
+SETS = {
+    "default": "the conformance specs, used without this flag",
+    "standard": "other specs that are not Slow, Serial, Disruptive, Flaky, Alpha or tied to a Feature",
+    "slow": "the Slow and Serial specs of apps, node, scheduling and api-machinery",
+    "features": "the specs of supported features",
+}
+SLOW_SIGS = {"sig-apps", "sig-node", "sig-scheduling", "sig-api-machinery"}
+FEATURES = {
+    "BootstrapTokens",
+    "HPA",
+    "InPlacePodVerticalScaling",
+    "LoadBalancer",
+    "NetworkPolicy",
+    "NodeAuthorizer",
+    "PodLevelResources",
+    "UserNamespacesSupport",
+}
+# Most storage specs are generated for each volume driver and pattern. These combinations need no server or special disk.
+VOLUME_SPECS = re.compile(r"\[Driver: (emptydir|hostPath)\] \[Testpattern: Inline-volume \(default fs\)\]")
+
+
+def sets_of(name: str) -> set[str]:
+    """The sets that contain a spec, according to the tags in its name."""
+    tags = set(re.findall(r"\[([^][]+)\]", name))
+    if "Conformance" in tags:
+        return {"default"}
+    if tags & {"Disruptive", "Flaky", "Alpha", "sig-windows"} or ("[Driver: " in name and not VOLUME_SPECS.search(name)):
+        return set()
+    if features := {tag.removeprefix("Feature:") for tag in tags if tag.startswith("Feature:")}:
+        return {"features"} if features <= FEATURES else set()
+    if tags & {"Slow", "Serial"}:
+        return {"slow"} if tags & SLOW_SIGS else set()
+    return {"standard"}
+
+
+def label_zones(fleet: Fleet) -> None:
+    """Puts each node that runs pods into its own zone, because the topology specs skip a cluster with fewer than three."""
+    kubectl = fleet.kubectl(fleet.hosts[0])
+    for number, node in enumerate(kubectl.names("nodes"), 1):
+        kubectl.run("label", "node", node, f"topology.kubernetes.io/zone=zone-{number}", "topology.kubernetes.io/region=region-1")
+
 
 def parse_spec_list(output: str) -> list[str]:
     return sorted(set(re.findall(r"^ {4}\S+:\d+: (.+)$", output, re.M)))
@@ -59,8 +100,8 @@ class E2eSuite(Suite):
             "placement": self.options.placement,
         }
 
-    def is_default(self, name: str) -> bool:
-        return "[Conformance]" in name
+    def in_set(self, key: str, name: str) -> bool:
+        return key in sets_of(name)
 
     def is_serial(self, name: str) -> bool:
         return "[Serial]" in name or "[Disruptive]" in name
@@ -70,6 +111,7 @@ class E2eSuite(Suite):
         sources = images.sources_in(self.options.images)
         cluster = self.spread_hosts if self.options.placement == "spread" else self.three_hosts
         with cluster("embedded") as fleet:
+            label_zones(fleet)
             progress("Loading images")
             loaded = images.load(fleet, sources)
             images.serve_mirror(fleet, sources, loaded)

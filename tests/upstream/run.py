@@ -36,6 +36,8 @@ EXAMPLES = {
     "e2e": """\
   # Run the conformance specs; the same command resumes an interrupted run
   %(prog)s --e2e-test k8s/e2e.test --kubectl k8s/kubectl --images build/images
+  # Also run the other specs that apply to every cluster, the slow and serial ones, and those of supported features
+  %(prog)s --e2e-test k8s/e2e.test --images build/images --set default --set standard --set slow --set features
   # Run only the DNS specs, including those outside the conformance set
   %(prog)s --e2e-test k8s/e2e.test --images build/images --set all --focus 'sig-network. DNS'
   # Run the conformance specs with every component in its own process
@@ -94,15 +96,17 @@ def add_binary(parser: argparse.ArgumentParser, flag: str, text: str, **settings
     parser.add_argument(flag, type=executable, metavar="FILE", help=text + default, **settings)
 
 
-def add_run_flags(parser: argparse.ArgumentParser, name: str, jobs: int, timeout: int) -> None:
+def add_run_flags(parser: argparse.ArgumentParser, name: str, jobs: int, timeout: int, sets: dict[str, str]) -> None:
     add_binary(parser, "--troupe", "Troupe binary to test", default="build/release/troupe")
     add_binary(parser, "--kubectl", "kubectl binary", default="kubectl")
     add = parser.add_argument_group("selection").add_argument
+    sets = {**sets, "listed": "those in the expected list", "all": "every test"}
     add(
         "--set",
-        choices=("default", "listed", "all"),
-        default="default",
-        help="Tests to choose from: the default set (for e2e, the conformance specs), those in the expected list, or all",
+        choices=sets,
+        action="append",
+        metavar="NAME",
+        help=f"Tests to choose from: {', '.join(f'{key} ({text})' for key, text in sets.items())}. Can be repeated",
     )
     add("--focus", type=regex, action="append", metavar="REGEX", help="Run only tests whose name matches. Can be repeated")
     add("--skip", type=regex, action="append", metavar="REGEX", help="Leave out tests whose name matches. Can be repeated")
@@ -159,7 +163,7 @@ def parse_arguments() -> argparse.Namespace:
         default="roles",
         help="Cluster to test: two control-plane nodes and a worker, or one process for each component (default: %(default)s)",
     )
-    add_run_flags(sub, "e2e", jobs=8, timeout=900)
+    add_run_flags(sub, "e2e", jobs=8, timeout=900, sets=e2e_suite.SETS)
     sub.set_defaults(suite=e2e_suite.E2eSuite)
 
     sub = command("cmd", "Run the functions of Kubernetes' test/cmd")
@@ -170,7 +174,7 @@ def parse_arguments() -> argparse.Namespace:
         action="store_true",
         help="Test the kubectl that is built into --troupe. The defaults of --results and --expected are then named cmd-built-in",
     )
-    add_run_flags(sub, "cmd", jobs=2, timeout=600)
+    add_run_flags(sub, "cmd", jobs=2, timeout=600, sets=suite.SETS)
     sub.set_defaults(suite=cmd_suite.CmdSuite)
 
     sub = command("apiserver", "Compare the responses of Troupe and kube-apiserver")
@@ -181,7 +185,7 @@ def parse_arguments() -> argparse.Namespace:
     manifests.add_argument("--manifests", type=directory, metavar="DIR", help="Manifests to use instead of those in the source")
     sub.add_argument("--variations", type=int, default=3, metavar="COUNT", help="Changed copies of each object (default: 3)")
     sub.add_argument("--seed", type=int, default=1, metavar="NUMBER", help="Seed for the variations (default: 1)")
-    add_run_flags(sub, "apiserver", jobs=1, timeout=60)
+    add_run_flags(sub, "apiserver", jobs=1, timeout=60, sets=suite.SETS)
     sub.set_defaults(suite=apiserver_suite.ApiserverSuite)
     options = parser.parse_args()
     if options.command == "cmd" and options.built_in:
@@ -200,12 +204,13 @@ def show(options: argparse.Namespace, document: Any, text: str) -> None:
 
 def select(options: argparse.Namespace, tests: suite.Suite, expected: dict[str, results.Expectation]) -> list[str]:
     available = tests.tests()
-    if options.set == "listed" and (unknown := expected.keys() - set(available)):
+    sets = options.set or ["default"]
+    if "listed" in sets and (unknown := expected.keys() - set(available)):
         suite.progress(f"Warning: {len(unknown)} listed tests do not exist in this version, such as: {min(unknown)}")
     names = [
         name
         for name in available
-        if {"default": tests.is_default(name), "listed": name in expected, "all": True}[options.set]
+        if any(name in expected if key == "listed" else key == "all" or tests.in_set(key, name) for key in sets)
         and (not options.focus or any(pattern.search(name) for pattern in options.focus))
         and not any(pattern.search(name) for pattern in options.skip or ())
     ]

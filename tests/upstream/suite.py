@@ -26,6 +26,7 @@ from .results import PASSED, Journal, Result
 
 RunTest = Callable[[str], Result]
 CLEANUP_SECONDS = 60
+SETS = {"default": "used without this flag"}
 cancelled = threading.Event()
 
 
@@ -47,7 +48,8 @@ class Suite(abc.ABC):
     def start(self) -> contextlib.AbstractContextManager[RunTest]:
         """Starts the servers that the tests share, and provides the function that runs one test."""
 
-    def is_default(self, name: str) -> bool:
+    def in_set(self, key: str, name: str) -> bool:
+        """Whether the test belongs to a set that --set offers, other than `listed` and `all`."""
         return True
 
     def is_serial(self, name: str) -> bool:
