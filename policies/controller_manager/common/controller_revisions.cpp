@@ -5,7 +5,6 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/template_hash.hpp"
 #include <algorithm>
-#include <fmt/format.h>
 #include <tuple>
 
 namespace troupe::policies::controllers {
@@ -37,7 +36,7 @@ json::object new_revision(const claimant& who, corev1::pod_template_spec pod_tem
   json::object body;
   const appsv1::controller_revision_editor revision(body);
   const auto metadata = revision.set_api_version("apps/v1").set_kind("ControllerRevision").metadata();
-  metadata.set_name(fmt::format("{}-{}", who.owner.name(), hash)).set_namespace(who.owner.ns());
+  metadata.set_name(name_with_hash(who.owner.name(), hash)).set_namespace(who.owner.ns());
   // The annotations include the change cause, which `kubectl rollout history` shows.
   if (!who.owner.annotations().empty()) metadata.set_annotations(who.owner.annotations());
   metadata.set_labels(pod_template.metadata().labels()).set_in_labels(hash_label, hash);
@@ -83,10 +82,11 @@ json::value revision_data(const json::object& pod_template) {
 }
 
 revision_draft draft_revision(const claimant& who, const json::object& pod_template, std::string_view hash_label,
-                              std::int64_t number, std::int64_t collisions, const api::object_table& revisions) {
+                              std::int64_t number, std::int64_t collisions, const api::object_table& revisions,
+                              const std::vector<api::object_ptr>& pods) {
   auto data = revision_data(pod_template);
   for (;; ++collisions) {
-    auto hash = template_hash(pod_template, collisions);
+    auto hash = template_hash(pod_template, collisions, pods);
     revision_draft out{new_revision(who, pod_template, data, hash_label, hash, number), collisions};
     auto taken = revisions.find(api::object_view(out.body).key());
     out.is_there = taken && api::semantically_equal(data_of_revision(*taken), data);

@@ -39,6 +39,7 @@ struct revision_draft {
 /// `collisions`: those known so far. `revisions` are all of the cluster: names may be taken by those of others.
 [[nodiscard]] revision_draft draft_revision(const claimant& who, const json::object& pod_template,
                                             std::string_view hash_label, std::int64_t number, std::int64_t collisions,
-                                            const api::object_table& revisions);
+                                            const api::object_table& revisions,
+                                            const std::vector<api::object_ptr>& pods = {});
 
 } // namespace troupe::policies::controllers

@@ -1,5 +1,7 @@
 #include "policies/controller_manager/common/template_hash.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/controller_manager/common/controller_revisions.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <vector>
@@ -60,18 +62,36 @@ json::object without_hash(const json::object& pod_template) {
   return out;
 }
 
+std::string ten_digits(std::uint64_t number, std::string_view alphabet) {
+  std::string out;
+  for (int i = 0; i < 10; ++i, number /= alphabet.size())
+    out += alphabet[number % alphabet.size()];
+  return out;
+}
+
 } // namespace
 
-std::string template_hash(const json::object& pod_template, std::optional<std::int64_t> collisions) {
+std::string template_hash(const json::object& pod_template, std::optional<std::int64_t> collisions,
+                          std::span<const api::object_ptr> pods) {
   fnv1a hash;
   add(hash, json::value(without_hash(pod_template)));
   if (collisions) hash.add(fmt::format("#{}", *collisions));
-  // The alphabet of Kubernetes' names: no vowels, so that no words come about, and nothing that looks alike.
-  constexpr std::string_view alphabet = "bcdfghjklmnpqrstvwxz2456789";
-  std::string out;
-  auto rest = hash.value();
-  for (int i = 0; i < 10; ++i, rest /= alphabet.size()) out += alphabet[rest % alphabet.size()];
+  auto legacy = ten_digits(hash.value(), "bcdfghjklmnpqrstvwxz2456789");
+  for (const auto& pod : pods)
+    if (label_of(*pod, template_hash_label) == legacy || label_of(*pod, revision_hash_label).ends_with(legacy))
+      return legacy;
+  // The number always has ten digits, because some collectors do not recognize a short hash.
+  constexpr std::uint64_t lowest = 1'000'000'000, limit = std::uint64_t{1} << 32;
+  auto out = ten_digits(lowest + hash.value() % (limit - lowest), "456789bcdf");
+  std::ranges::reverse(out);
   return out;
+}
+
+std::string name_with_hash(std::string_view owner, std::string_view hash) {
+  constexpr std::size_t name_max = 253;
+  owner = owner.substr(0, name_max - 1 - hash.size());
+  if (owner.ends_with('.')) owner.remove_suffix(1);
+  return fmt::format("{}-{}", owner, hash);
 }
 
 bool same_template(const json::object& a, const json::object& b) {

@@ -48,7 +48,7 @@ daemon_revisions daemon_revisions_of(const api::object& set, const std::vector<a
   auto next = out.old.empty() ? 1 : number_of_revision(*out.old.back()) + 1;
   if (same.empty()) {
     auto draft = draft_revision({set, "apps/v1", "DaemonSet"}, pod_template, revision_hash_label, next, out.collisions,
-                                revisions);
+                                revisions, pods);
     out.hash = api::object_view(draft.body).labels()[revision_hash_label];
     out.collisions = draft.collisions;
     if (!draft.is_there) out.changes.push_back(create(revisions_type, std::move(draft.body)));

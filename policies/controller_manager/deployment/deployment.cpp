@@ -94,7 +94,8 @@ private:
   bool advance() {
     auto& s = state_;
     bool wait = !s.rolling && (scale_down_old(s) || old_pods_run());
-    if (!wait && !s.new_set() && !create_new_set(s, [&](auto& name) { return taken(name); })) {
+    const auto is_taken = [this](auto& name) { return taken(name); };
+    if (!wait && !s.new_set() && !create_new_set(s, is_taken, view_.pods.without_controller(s.deployment->ns()))) {
       out_.reason = "another replica set has the name of the new one";
       out_.then(status_step(s));
       return false;
@@ -120,6 +121,8 @@ private:
     auto* fresh = state_.new_set();
     for (auto* set : state_.old_sets()) {
       if (set == fresh || !set->object) continue;
+      // The pod informer may not show the set's newest pods yet.
+      if (set->actual > 0) return true;
       for (auto& pod : view_.pods.controlled_by(set->object->ns(), set->object->uid()))
         if (!api::is_terminal(*pod)) return true;
     }

@@ -63,7 +63,7 @@ json::object new_body(const deployment_state& s, const std::string& hash) {
   const appsv1::replica_set_editor set(body);
   set.set_api_version("apps/v1").set_kind("ReplicaSet");
   set.metadata()
-      .set_name(fmt::format("{}-{}", s.deployment->name(), hash))
+      .set_name(name_with_hash(s.deployment->name(), hash))
       .set_namespace(s.deployment->ns())
       .set_labels(s.spec().template_().metadata().labels())
       .set_in_labels(template_hash_label, hash);
@@ -94,9 +94,10 @@ void sync_new_set(deployment_state& s) {
                              fmt::format("Found new replica set \"{}\"", set->name())}, s.now, update_time::present);
 }
 
-bool create_new_set(deployment_state& s, const std::function<bool(const std::string& name)>& taken) {
+bool create_new_set(deployment_state& s, const std::function<bool(const std::string& name)>& taken,
+                    const std::vector<api::object_ptr>& orphans) {
   const auto collisions = appsv1::deployment_status(s.status).collision_count();
-  auto hash = template_hash(s.spec().template_().document(), collisions);
+  auto hash = template_hash(s.spec().template_().document(), collisions, orphans);
   rollout_set set;
   set.body = new_body(s, hash);
   if (taken(std::string(set.name()))) {

@@ -18,7 +18,7 @@ json::object template_in(const api::object& revision) {
 } // namespace
 
 revision_choice choose_revisions(const api::object& set, const std::vector<api::object_ptr>& own,
-                                 const api::object_table& revisions) {
+                                 const api::object_table& revisions, const std::vector<api::object_ptr>& pods) {
   auto& pod_template = appsv1::stateful_set(set).spec().template_().document();
   const auto status = appsv1::stateful_set(set).status();
   auto next = own.empty() ? 1 : number_of_revision(*own.back()) + 1;
@@ -29,7 +29,7 @@ revision_choice choose_revisions(const api::object& set, const std::vector<api::
       own.rbegin(), own.rend(), [&](auto& r) { return api::semantically_equal(data_of_revision(*r), data); });
   if (newest_first == own.rend()) {
     auto draft = draft_revision({set, "apps/v1", "StatefulSet"}, pod_template, content_hash_label, next, out.collisions,
-                                revisions);
+                                revisions, pods);
     out.update = api::object_view(draft.body).name();
     out.collisions = draft.collisions;
     if (!draft.is_there) out.changes.push_back(create(revisions_type, std::move(draft.body)));
@@ -53,8 +53,9 @@ batch remove_old_revisions(const api::object& set, const std::vector<api::object
                            const std::set<std::string, std::less<>>& in_use) {
   auto old = own;
   std::erase_if(old, [&](auto& r) { return in_use.contains(r->name()); });
-  auto excess =
-      static_cast<std::int64_t>(old.size()) - appsv1::stateful_set(set).spec().revision_history_limit().value_or(10);
+  const auto limit = appsv1::stateful_set(set).spec().revision_history_limit().value_or(10);
+  // Validation accepts a negative limit, which keeps all revisions.
+  const auto excess = limit < 0 ? 0 : std::ssize(old) - limit;
   batch out;
   for (std::int64_t i = 0; i < excess; ++i) out.push_back(remove(revisions_type, *old[static_cast<std::size_t>(i)]));
   return out;

@@ -18,7 +18,8 @@ struct revision_choice {
 };
 /// `revisions` are all of the cluster: names may be taken by those of others.
 [[nodiscard]] revision_choice choose_revisions(const api::object& set, const std::vector<api::object_ptr>& own,
-                                               const api::object_table& revisions);
+                                               const api::object_table& revisions,
+                                               const std::vector<api::object_ptr>& pods = {});
 
 /// The oldest revisions that `revisionHistoryLimit` no longer covers; those in use do not count.
 [[nodiscard]] batch remove_old_revisions(const api::object& set, const std::vector<api::object_ptr>& own,

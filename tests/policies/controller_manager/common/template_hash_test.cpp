@@ -6,12 +6,28 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-TEST(template_hash, is_the_same_for_ever) {
-  // Names of ReplicaSets in running clusters depend on this value.
-  EXPECT_EQ(
-      template_hash(document("{'metadata':{'labels':{'a':'b'}},'spec':{'containers':[{'name':'c','image':'i'}]}}"),
-                    std::nullopt),
-      "4h545rtksh");
+TEST(template_hash, is_stable_and_keeps_the_legacy_hash_of_existing_pods) {
+  const auto body = document("{'metadata':{'labels':{'a':'b'}},'spec':{'containers':[{'name':'c','image':'i'}]}}");
+  const auto with_pod = [&](const std::string& label) {
+    return template_hash(body, std::nullopt, std::vector{object("{'metadata':{'labels':{" + label + "}}}")});
+  };
+  EXPECT_EQ(with_pod("'pod-template-hash':'other'"), "697c448775");
+  EXPECT_EQ(with_pod("'pod-template-hash':'4h545rtksh'"), "4h545rtksh");
+  EXPECT_EQ(with_pod("'controller-revision-hash':'web-4h545rtksh'"), "4h545rtksh");
+}
+
+TEST(template_hash, has_the_format_that_log_collectors_match) {
+  for (int collisions = 0; collisions < 100; ++collisions) {
+    const auto hash = template_hash(document("{'spec':{}}"), collisions);
+    EXPECT_EQ(hash.size(), 10u);
+    EXPECT_EQ(hash.find_first_not_of("456789bcdf"), std::string::npos) << hash;
+  }
+}
+
+TEST(template_hash, a_long_owner_name_is_shortened) {
+  EXPECT_EQ(name_with_hash("web", "45"), "web-45");
+  EXPECT_EQ(name_with_hash(std::string(253, 'a'), "45"), std::string(250, 'a') + "-45");
+  EXPECT_EQ(name_with_hash(std::string(249, 'a') + ".bc", "45"), std::string(249, 'a') + "-45");
 }
 
 TEST(template_hash, ignores_order_emptiness_and_its_own_label) {

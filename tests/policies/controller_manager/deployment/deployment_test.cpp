@@ -143,6 +143,9 @@ TEST_F(deployment, recreate_waits_for_the_last_old_pod) {
   EXPECT_FALSE(set_of("2")) << "old pods are still there";
   run_sets();
   w.run(next());
+  EXPECT_FALSE(set_of("2")) << "the old set still reports pods";
+  run_sets();
+  w.run(next());
   ASSERT_TRUE(set_of("2"));
   EXPECT_EQ(size_of("2"), 2);
   settle();
