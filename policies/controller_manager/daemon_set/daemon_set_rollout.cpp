@@ -54,12 +54,14 @@ daemon_changes replace_in_place(const daemon_rollout& r, const daemon_pods& pods
   std::int64_t unavailable = 0;
   for (auto& [node, here] : pods) {
     auto pair = pair_of(r, here);
-    if (pair.odd || !pair.fresh == !pair.old)
+    if (pair.odd || !pair.fresh == !pair.old) {
       ++unavailable;
-    else if (pair.fresh)
-      unavailable += !works(r, *pair.fresh);
-    else
-      (works(r, *pair.old) ? candidates : out.removals).push_back(pair.old);
+      continue;
+    }
+    // An unavailable old pod is replaced at once, but it still counts against maxUnavailable.
+    const bool available = works(r, pair.fresh ? *pair.fresh : *pair.old);
+    unavailable += !available;
+    if (pair.old) (available ? candidates : out.removals).push_back(pair.old);
   }
   take(out.removals, candidates, unavailable_max - unavailable);
   return out;
@@ -68,16 +70,18 @@ daemon_changes replace_in_place(const daemon_rollout& r, const daemon_pods& pods
 daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, std::int64_t surge_max) {
   daemon_changes out;
   std::vector<std::string> candidates;
-  std::int64_t surplus = 0;
+  std::vector<api::object_ptr> misscheduled;
+  std::int64_t surplus = 0, available = 0;
   for (auto& [node, here] : pods) {
     auto pair = pair_of(r, here);
+    if (const auto& serving = pair.old ? pair.old : pair.fresh; serving && !pair.odd) available += works(r, *serving);
     if (pair.odd)
       ++surplus;
     else if (!pair.old)
       continue;
-    // Where no pod is wanted any more the old one may stay, but no other would be let in.
+    // A new pod could not be scheduled here, so the old one is deleted when enough others are available.
     else if (!pair.fresh && !r.wanted.contains(node))
-      continue;
+      (works(r, *pair.old) ? misscheduled : out.removals).push_back(pair.old);
     else if (!pair.fresh)
       (works(r, *pair.old) ? candidates : out.nodes).push_back(node);
     else if (works(r, *pair.fresh))
@@ -85,6 +89,7 @@ daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, 
     else
       ++surplus;
   }
+  take(out.removals, misscheduled, available - std::ssize(r.wanted));
   take(out.nodes, candidates, surge_max - surplus);
   return out;
 }

@@ -193,7 +193,7 @@ private:
   [[nodiscard]] bool is_settled(const api::object& pod) const {
     return runs_and_is_ready(pod) && is_available(pod, spec().min_ready_seconds(), now_);
   }
-  static bool is_healthy(const api::object& pod) { return runs_and_is_ready(pod) && !pod.deleting(); }
+  [[nodiscard]] bool is_healthy(const api::object& pod) const { return is_settled(pod) && !pod.deleting(); }
 
   batch claim_owners(const claim_user& user) {
     auto found = own_claims(user, view_.claims);
@@ -209,11 +209,9 @@ private:
     return s;
   }
 
-  /// In the words of Kubernetes: "create Pod web-0 in StatefulSet web successful".
+  /// In the words of Kubernetes: "Create Pod web-0 in StatefulSet web successful".
   [[nodiscard]] event told(std::string_view what, std::string_view pod, std::string_view error = {}) const {
-    std::string verb(what);
-    verb.front() = static_cast<char>(verb.front() - 'A' + 'a');
-    auto text = fmt::format("{} Pod {} in StatefulSet {} ", verb, pod, set_->name());
+    auto text = fmt::format("{} Pod {} in StatefulSet {} ", what, pod, set_->name());
     if (error.empty()) return {set_, false, fmt::format("Successful{}", what), text + "successful"};
     return {set_, true, fmt::format("Failed{}", what), fmt::format("{}failed error: {}", text, error)};
   }
@@ -270,7 +268,7 @@ plan plan_stateful_set(const stateful_set_view& view, const api::object_key& key
     out.reason = "adopts and releases";
     return out;
   }
-  auto choice = choose_revisions(*set, revisions.all, view.revisions);
+  auto choice = choose_revisions(*set, revisions.all, view.revisions, pods.owned);
   if (choice.changes.empty())
     return stateful_turn(view, set, std::move(choice), std::move(pods.owned), now).run(revisions.all);
   // Pods are made when their revision is there. The status must not name one that is not.

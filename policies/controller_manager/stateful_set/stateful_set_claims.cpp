@@ -129,9 +129,9 @@ batch missing_claims(const claim_user& user, const api::object_table& claims) {
     if (claims.find({std::string(user.set->ns()), name})) return;
     auto s = create(claims_type, new_claim(user, claim_template, name));
     s.on_success = event{user.set, false, "SuccessfulCreate",
-                         fmt::format("create Claim {} Pod {} in StatefulSet {} success", name, pod, user.set->name())};
+                         fmt::format("Create Claim {} Pod {} in StatefulSet {} success", name, pod, user.set->name())};
     s.on_failure = event{user.set, true, "FailedCreate",
-                         fmt::format("create Claim {} for Pod {} in StatefulSet {} failed error: {{error}}", name, pod,
+                         fmt::format("Create Claim {} for Pod {} in StatefulSet {} failed error: {{error}}", name, pod,
                                      user.set->name())};
     out.push_back(std::move(s));
   });
@@ -171,7 +171,7 @@ claim_ownership own_claims(const claim_user& user, const api::object_table& clai
     if (!contested) add_wanted_owner(user, body);
     auto s = update(claims_type, std::move(body));
     s.on_failure = event{user.set, true, "FailedUpdate",
-                         fmt::format("update Pod {} in StatefulSet {} failed error: could not update claim {} for "
+                         fmt::format("Update Pod {} in StatefulSet {} failed error: could not update claim {} for "
                                      "delete policy ownerRefs: {{error}}",
                                      stateful_pod_name(*user.set, user.ordinal), user.set->name(), name)};
     out.changes.push_back(std::move(s));

@@ -63,7 +63,8 @@ TEST(daemon_set_rollout, never_more_pods_are_missing_or_surplus_than_allowed) {
            {one, "_ O O", ""},
            {one, "O- O O", ""},
            {one, "N O O", "-2O"},
-           {one, "o o O", "-1o -2o -3O"}, // Those that do not work cost nothing.
+           {one, "o o O", "-1o -2o"}, // Unavailable pods are replaced at once, and they count against the limit.
+           {half, "o O O", "-1o -2O"},
            {one, "n o O", "-2o"},
            {one, "OO O O", ""}, // Which of two goes is decided elsewhere.
            {half, "O O O", "-1O -2O"},
@@ -74,7 +75,9 @@ TEST(daemon_set_rollout, never_more_pods_are_missing_or_surplus_than_allowed) {
            {surge, "ON O O", "-1O +2"},
            {surge, "N o o", "+2 +3"},
            {surge, "N N N", ""},
-           {surge, "O! O O", "+2"},
+           {surge, "O! O O", "-1O +2"},
+           {surge, "O! o O", "+2 +3"},
+           {surge, "o! N N", "-1o"},
            {surge_half, "O O O O", "+1 +2"},
            {surge_half, "On O O O", "+2"},
        }) {

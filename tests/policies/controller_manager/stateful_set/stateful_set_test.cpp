@@ -107,7 +107,7 @@ TEST_F(stateful_set, one_pod_begins_when_the_one_before_it_is_ready) {
   settle();
   EXPECT_EQ(pods(), "web-0=1");
   EXPECT_EQ(w.events,
-            std::vector<std::string>{"Normal SuccessfulCreate create Pod web-0 in StatefulSet web successful"});
+            std::vector<std::string>{"Normal SuccessfulCreate Create Pod web-0 in StatefulSet web successful"});
   set_phase("web-0", "Pending");
   settle();
   EXPECT_EQ(pods(), "web-0=1");
@@ -345,7 +345,7 @@ TEST_F(stateful_set, a_failure_does_not_hide_the_status) {
   w.failures[all_pods] = "quota exceeded";
   w.run(next());
   EXPECT_EQ(w.events, std::vector<std::string>{
-                          "Warning FailedCreate create Pod web-0 in StatefulSet web failed error: quota exceeded"});
+                          "Warning FailedCreate Create Pod web-0 in StatefulSet web failed error: quota exceeded"});
   EXPECT_EQ(count("observedGeneration"), 1);
   EXPECT_NE(api::string_at(status(), {"updateRevision"}), "");
 }
@@ -386,6 +386,24 @@ TEST_F(stateful_set, keeps_as_many_old_revisions_as_it_is_told) {
     set_image(image);
     run_all();
   }
+  EXPECT_EQ(w.table(revisions_type).size(), 2u);
+}
+
+TEST_F(stateful_set, a_parallel_update_waits_for_min_ready_seconds) {
+  make(2, "'podManagementPolicy':'Parallel','minReadySeconds':10");
+  run_all();
+  w.now += 10s;
+  set_image("2");
+  EXPECT_EQ(run_all(), "-web-1 +web-1");
+  w.now += 10s;
+  EXPECT_EQ(run_all(), "-web-0 +web-0");
+}
+
+TEST_F(stateful_set, a_negative_history_limit_keeps_all_revisions) {
+  make(1, "'revisionHistoryLimit':-1");
+  run_all();
+  set_image("2");
+  run_all();
   EXPECT_EQ(w.table(revisions_type).size(), 2u);
 }
 
