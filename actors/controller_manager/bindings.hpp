@@ -21,7 +21,7 @@ void owners_of_change(const informer::change& c, std::string_view kind, const ap
 [[nodiscard]] binding stateful_set();
 [[nodiscard]] binding daemon_set();
 [[nodiscard]] binding replication_controller();
-[[nodiscard]] binding disruption();
+[[nodiscard]] binding disruption(environment_ptr env);
 // batch/v1
 [[nodiscard]] binding job();
 [[nodiscard]] binding cron_job();

@@ -1,5 +1,5 @@
 #include "actors/controller_manager/bindings.hpp"
-#include "policies/api/views/apps_v1.hpp"
+#include "policies/api/schema/registry.hpp"
 #include "policies/api/views/core_v1.hpp"
 #include "policies/controller_manager/common/controller_revisions.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
@@ -13,6 +13,7 @@
 #include "policies/controller_manager/stateful_set/stateful_set_claims.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_history.hpp"
 #include "policies/controller_manager/stateful_set/stateful_set_pod.hpp"
+#include <set>
 
 namespace troupe::actors::controller {
 
@@ -41,6 +42,17 @@ void sets_of_node(const informer::change& c, const api::object_table& sets, cons
     controllers::daemon_places::verdict nowhere;
     if ((c.before ? places.on(*c.before) : nowhere) != (c.after ? places.on(*c.after) : nowhere)) add(set->key());
   }
+}
+
+bool is_scalable(const policies::schema::descriptor& type) {
+  return type.custom && type.namespaced && type.find_subresource("scale");
+}
+
+std::vector<api::group_resource> scalable_types(const policies::schema::registry& types) {
+  std::set<api::group_resource> out;
+  for (auto& type : types.all())
+    if (is_scalable(type)) out.insert(type.storage);
+  return {out.begin(), out.end()};
 }
 
 } // namespace
@@ -104,32 +116,38 @@ binding replication_controller() {
               }};
 }
 
-binding disruption() {
+binding disruption(environment_ptr env) {
   return {
       .name = "disruption",
       .types = {controllers::budgets_type, pods, deployments, replica_sets, replication_controllers, stateful_sets},
       .keys =
           [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
             if (type == controllers::budgets_type) return own_key(c, add);
+            if (type == pods && c.after)
+              if (const auto key = controllers::disruption_target_key(*c.after)) add(*key);
             auto& any = c.after ? c.after : c.before;
             auto concerned = [&](const api::object& budget) {
               if (type == pods)
                 return (c.before && controllers::protects(budget, *c.before)) ||
                        (c.after && controllers::protects(budget, *c.after));
-              // Only the size of a workload matters, and all four kinds keep it in the same field.
-              const auto size = [](appsv1::replica_set workload) { return workload.spec().replicas().value_or(0); };
-              return !c.before || !c.after || size(*c.before) != size(*c.after);
+              // Only the replica count of a workload matters, and a change of it raises the generation.
+              return !c.before || !c.after || c.before->generation() != c.after->generation();
             };
             for (auto& budget : view.of(controllers::budgets_type).in_namespace(any->ns()))
               if (concerned(*budget)) add(budget->key());
           },
       .plan =
-          [](const tables& view, const api::object_key& key, api::time_point now) {
+          [env = std::move(env)](const tables& view, const api::object_key& key, api::time_point now) {
+            const auto types = env->types();
+            std::vector<controllers::scalable_type> custom;
+            for (auto& type : types->all())
+              if (is_scalable(type)) custom.push_back({type.gvk, type.scale().wanted, &view.of(type.storage)});
             controllers::disruption_view all{view.of(controllers::budgets_type), view.of(pods), view.of(deployments),
                                              view.of(replica_sets), view.of(replication_controllers),
-                                             view.of(stateful_sets)};
+                                             view.of(stateful_sets), custom};
             return controllers::plan_disruption_budget(all, key, now);
-          }};
+          },
+      .more_types = scalable_types};
 }
 
 binding stateful_set() {

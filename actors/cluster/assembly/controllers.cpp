@@ -44,7 +44,6 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
                     controller::pod_gc,
                     controller::resource_quota,
                     controller::role_aggregation,
-                    controller::disruption,
                     controller::stateful_set,
                     controller::daemon_set,
                     controller::job,
@@ -62,6 +61,7 @@ std::vector<child_spec> controllers(const cluster_config& config, const host_par
                     controller::service_addresses})
     add(make);
   add(controller::flow_configuration);
+  add([env] { return controller::disruption(env); });
   add([env] { return controller::namespace_deletion(env); });
   add([env] { return controller::policy_status(env); });
   for (auto& child : traffic_controllers(config, env, directory))

@@ -1,12 +1,14 @@
 #include "policies/controller_manager/disruption/disruption.hpp"
 #include "policies/api/editors/policy_v1.hpp"
 #include "policies/api/pod.hpp"
+#include "policies/api/schema/descriptor.hpp"
 #include "policies/api/selector.hpp"
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/controller_manager/common/metadata.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/deployment/deployment_state.hpp"
 #include "policies/framework/controller/condition.hpp"
+#include <algorithm>
 #include <fmt/format.h>
 #include <map>
 
@@ -16,6 +18,23 @@ namespace {
 
 constexpr auto eviction_lasts = std::chrono::minutes(2); ///< DeletionTimeout of Kubernetes' controller
 constexpr std::string_view allowed_condition = "DisruptionAllowed";
+/// No budget has such a key, because names contain no slash.
+constexpr std::string_view pod_key_prefix = "pod/";
+
+api::group_version_kind kind_of(metav1::owner_reference owner) {
+  return api::group_version_kind::parse(owner.api_version(), owner.kind());
+}
+
+bool is_apps(metav1::owner_reference owner, std::string_view kind) {
+  const auto group = kind_of(owner).group;
+  return owner.kind() == kind && (group == "apps" || group == "extensions");
+}
+
+/// The controller that decides how many pods there should be.
+struct workload {
+  std::string_view uid;
+  std::int64_t replicas = 0;
+};
 
 class budget_turn {
 public:
@@ -54,40 +73,88 @@ public:
         .set_expected_pods(expected)
         .set_disruptions_allowed(allowed)
         .set_observed_generation(budget_.generation());
-    set_condition(status, {std::string(allowed_condition), allowed > 0 ? "True" : "False",
-                           allowed > 0 ? "SufficientPods" : "InsufficientPods", ""}, now_);
+    set_allowed(status, {std::string(allowed_condition), allowed > 0 ? "True" : "False",
+                         allowed > 0 ? "SufficientPods" : "InsufficientPods", ""});
     if (pods_.empty()) out_.events.push_back({nullptr, false, "NoPods", "No matching pods found"});
     return write(std::move(status));
   }
 
 private:
-  /// How many pods the controllers of the present ones want altogether. Pods without a controller do not count.
-  tl::expected<std::int64_t, std::string> wanted_pods() const {
-    std::map<std::string_view, std::int64_t> sizes; // By the uid of who tells it.
+  /// The total number of replicas of the pods' controllers. Pods without a controller do not count.
+  tl::expected<std::int64_t, std::string> wanted_pods() {
+    std::map<std::string_view, std::int64_t> sizes;
+    bool unmanaged = false;
     for (auto& pod : pods_) {
       const auto owner = controller_of(*pod);
+      unmanaged |= !owner;
       if (!owner) continue;
-      auto* sized = sized_owner(owner);
-      if (!sized) return tl::unexpected(fmt::format("found no controllers for pod \"{}\"", pod->name()));
-      // All four kinds keep their size in the same field.
-      sizes[sized->uid()] = appsv1::replica_set(*sized).spec().replicas().value_or(1);
+      const auto found = workload_of(owner);
+      if (!found)
+        return tl::unexpected(fmt::format("found no controllers for pod \"{}\": {}", pod->name(), found.error()));
+      sizes[found->uid] = found->replicas;
     }
+    if (unmanaged)
+      out_.events.push_back({nullptr, true, "UnmanagedPods",
+                             "Some selected pods have no controller, so the expected number of pods is too low. To "
+                             "count them, set spec.minAvailable to an integer."});
     std::int64_t all = 0;
     for (auto& [uid, size] : sizes) all += size;
     return all;
   }
 
-  const api::object* sized_owner(metav1::owner_reference owner) const {
-    auto kind = owner.kind();
-    auto among = [&](const api::object_table& table) -> const api::object* {
-      auto found = table.find({std::string(budget_.ns()), std::string(owner.name())});
-      return found && found->uid() == owner.uid() ? found.get() : nullptr;
-    };
-    if (kind == "ReplicationController") return among(view_.replication_controllers);
-    if (kind == "StatefulSet") return among(view_.stateful_sets);
-    if (kind == "Deployment") return among(view_.deployments);
-    auto* set = kind == "ReplicaSet" ? among(view_.replica_sets) : nullptr;
-    return set && controller_of(*set).kind() == "Deployment" ? sized_owner(controller_of(*set)) : set;
+  const api::object* find_owner(const api::object_table& table, metav1::owner_reference owner) const {
+    auto found = table.find({std::string(budget_.ns()), std::string(owner.name())});
+    return found && found->uid() == owner.uid() ? found.get() : nullptr;
+  }
+
+  static tl::unexpected<std::string> missing(metav1::owner_reference owner) {
+    return tl::unexpected(fmt::format("{} \"{}\" not found", owner.kind(), owner.name()));
+  }
+
+  tl::expected<workload, std::string> workload_of(metav1::owner_reference owner) const {
+    const bool replicated = owner.kind() == "ReplicationController" && kind_of(owner).group.empty();
+    const auto* table = replicated                      ? &view_.replication_controllers
+                        : is_apps(owner, "StatefulSet") ? &view_.stateful_sets
+                        : is_apps(owner, "Deployment")  ? &view_.deployments
+                        : is_apps(owner, "ReplicaSet")  ? &view_.replica_sets
+                                                        : nullptr;
+    if (!table) return custom_workload(owner);
+    const auto* found = find_owner(*table, owner);
+    if (!found) return missing(owner);
+    if (table == &view_.replica_sets && is_apps(controller_of(*found), "Deployment"))
+      return workload_of(controller_of(*found));
+    // All four kinds keep their size in the same field.
+    return workload{found->uid(), appsv1::replica_set(*found).spec().replicas().value_or(1)};
+  }
+
+  tl::expected<workload, std::string> custom_workload(metav1::owner_reference owner) const {
+    const auto wanted = kind_of(owner);
+    const scalable_type* type = nullptr;
+    const api::object* found = nullptr;
+    for (const auto& each : view_.custom) {
+      if (each.gvk.group != wanted.group || each.gvk.kind != wanted.kind) continue;
+      found = find_owner(*each.objects, owner);
+      // The table has the object in its stored version, and each version can have another path.
+      if (!type || (found && found->api_version() == each.gvk.api_version())) type = &each;
+    }
+    if (!type) return tl::unexpected(fmt::format("{} does not implement the scale subresource", owner.kind()));
+    if (!found) return missing(owner);
+    const auto* value = schema::value_at(found->body(), type->replicas_path);
+    if (!value || !value->is_int64())
+      return tl::unexpected(fmt::format("{} \"{}\" has no replica count", owner.kind(), owner.name()));
+    return workload{found->uid(), std::clamp<std::int64_t>(value->get_int64(), 0, INT32_MAX)};
+  }
+
+  /// Also updates the message and the observed generation. Returns whether the condition has changed.
+  bool set_allowed(json::object& status, const condition_change& change) const {
+    const auto generation = policyv1::pod_disruption_budget_status(status).observed_generation();
+    const metav1::condition old = condition(status, change.type);
+    if (old.status() == change.status && old.reason() == change.reason && old.message() == change.message &&
+        old.observed_generation() == generation)
+      return false;
+    replace_condition(status, change, now_);
+    if (generation != 0) status["conditions"].as_array().back().as_object()["observedGeneration"] = generation;
+    return true;
   }
 
   /// Evictions that were granted, and whose pods are still there as if nothing had happened.
@@ -96,7 +163,13 @@ private:
     const auto all = policyv1::pod_disruption_budget(budget_).status().disrupted_pods();
     for (auto& pod : pods_) {
       const auto time = all.find(pod->name());
-      if (!time || pod->deleting() || *time + eviction_lasts <= now_) continue;
+      if (!time || pod->deleting()) continue;
+      if (*time + eviction_lasts <= now_) {
+        out_.events.push_back({pod, true, "NotDeleted",
+                               fmt::format("PodDisruptionBudget {} allowed the eviction, but the pod was not deleted",
+                                           budget_.key().text())});
+        continue;
+      }
       still[pod->name()] = api::format_time(*time);
       out_.look_again_after(*time + eviction_lasts - now_);
     }
@@ -106,7 +179,7 @@ private:
   plan fail(const std::string& why) {
     json::object status(budget_.status(), json::storage_ptr());
     policyv1::pod_disruption_budget_status_editor(status).set_disruptions_allowed(0);
-    if (set_condition(status, {std::string(allowed_condition), "False", "SyncFailed", why}, now_))
+    if (set_allowed(status, {std::string(allowed_condition), "False", "SyncFailed", why}))
       out_.events.push_back({nullptr, true, "CalculateExpectedPodCountFailed",
                              "Failed to calculate the number of expected pods: " + why});
     return write(std::move(status));
@@ -128,7 +201,29 @@ private:
   plan out_;
 };
 
+plan reset_disruption_target(const api::object& pod, api::time_point now) {
+  plan out;
+  if (!disruption_target_key(pod)) return out;
+  const auto since = metav1::condition(condition(pod.status(), "DisruptionTarget")).last_transition_time();
+  if (since && *since + eviction_lasts > now) {
+    out.look_again_after(*since + eviction_lasts - now);
+    return out;
+  }
+  json::object status(pod.status(), json::storage_ptr());
+  replace_condition(status, {"DisruptionTarget", "False", "", ""}, now);
+  out.then(update_status(pods_type, pod, std::move(status)));
+  return out;
+}
+
 } // namespace
+
+std::optional<api::object_key> disruption_target_key(const api::object& pod) {
+  const metav1::condition target = condition(pod.status(), "DisruptionTarget");
+  // The kubelet stops a pod without deleting it.
+  if (target.status() != "True" || target.reason() == "TerminationByKubelet" || !api::is_active(pod))
+    return std::nullopt;
+  return api::object_key{std::string(pod.ns()), fmt::format("{}{}", pod_key_prefix, pod.name())};
+}
 
 bool protects(const api::object& budget, const api::object& pod) {
   auto selector = api::label_selector::from(policyv1::pod_disruption_budget(budget).spec().selector());
@@ -136,10 +231,15 @@ bool protects(const api::object& budget, const api::object& pod) {
 }
 
 plan plan_disruption_budget(const disruption_view& view, const api::object_key& key, api::time_point now) {
+  if (key.name.starts_with(pod_key_prefix)) {
+    const auto pod = view.pods.find({key.ns, key.name.substr(pod_key_prefix.size())});
+    return pod ? reset_disruption_target(*pod, now) : plan{};
+  }
   auto budget = view.budgets.find(key);
   if (!budget || budget->deleting()) return {};
   auto out = budget_turn(view, *budget, now).run();
-  for (auto& e : out.events) e.about = budget;
+  for (auto& e : out.events)
+    if (!e.about) e.about = budget;
   return out;
 }
 

@@ -1,10 +1,18 @@
 #pragma once
 #include "policies/api/object_table.hpp"
 #include "policies/framework/controller/plan.hpp"
+#include <span>
 
 namespace troupe::policies::controllers {
 
 inline const api::group_resource budgets_type{"policy", "poddisruptionbudgets"};
+
+/// One version of a custom resource that has the scale subresource.
+struct scalable_type {
+  api::group_version_kind gvk;
+  std::vector<std::string> replicas_path;
+  const api::object_table* objects = nullptr;
+};
 
 struct disruption_view {
   const api::object_table& budgets;
@@ -14,6 +22,7 @@ struct disruption_view {
   const api::object_table& replica_sets;
   const api::object_table& replication_controllers;
   const api::object_table& stateful_sets;
+  std::span<const scalable_type> custom = {};
 };
 
 /// Whether the budget is for this pod: of its namespace, and selected.
@@ -24,5 +33,9 @@ struct disruption_view {
 /// pods have a controller whose size is not known, a share can't be told: then nothing may be disrupted, and the
 /// condition DisruptionAllowed says why.
 [[nodiscard]] plan plan_disruption_budget(const disruption_view& view, const api::object_key& key, api::time_point now);
+
+/// Returns the queue key for a pod that has the condition DisruptionTarget but is not terminating, or else nothing.
+/// For that key, `plan_disruption_budget` resets the condition after two minutes, because the deletion has failed.
+[[nodiscard]] std::optional<api::object_key> disruption_target_key(const api::object& pod);
 
 } // namespace troupe::policies::controllers

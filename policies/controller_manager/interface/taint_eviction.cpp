@@ -81,7 +81,8 @@ plan plan_taint_eviction(const taint_eviction_view& view, const api::object_key&
     out.look_again_after(*v.leaves_at - now);
     return out;
   }
-  if (!condition(pod->status(), "DisruptionTarget")) out.then(with_condition(*pod, now));
+  if (metav1::condition(condition(pod->status(), "DisruptionTarget")).status() != "True")
+    out.then(with_condition(*pod, now));
   auto s = remove(pods_type, *pod);
   s.on_success = event{pod, false, "TaintManagerEviction", fmt::format("Marking for deletion Pod {}", key.text())};
   out.then(std::move(s));
