@@ -72,6 +72,8 @@ private:
     auto schedule = troupe::text::cron_expression::parse(text);
     if (!schedule) return tell(true, "UnparseableSchedule", fmt::format("unparseable schedule: \"{}\"", text));
     auto starts = starts_since(*schedule, *zone, earliest_start(), floor<seconds>(now_));
+    if (!starts.next && !starts.due)
+      return tell(true, "InvalidSchedule", fmt::format("invalid schedule: {} : no date matches it", text));
     // Timers may be a little early.
     if (starts.next) out_.look_again_after(*starts.next - now_ + milliseconds(100));
     if (!starts.due) return;

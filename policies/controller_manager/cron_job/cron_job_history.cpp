@@ -54,7 +54,7 @@ private:
         tell(false, "MissingJob", fmt::format("Active job went missing: {}", name));
       } else if (is_finished_job(**job)) {
         auto how = has_completed(**job) ? "Complete" : "Failed";
-        tell(false, "SawCompletedJob", fmt::format("Saw completed job: {}, status: {}", name, how));
+        tell(false, "SawCompletedJob", fmt::format("Saw completed job: {}, condition: {}", name, how));
       } else {
         active_.push_back(reference);
         out_.active.push_back(*job);

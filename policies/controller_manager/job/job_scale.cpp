@@ -9,7 +9,7 @@ namespace troupe::policies::controllers {
 
 namespace {
 
-constexpr api::duration first_delay = std::chrono::seconds(10), longest_delay = std::chrono::minutes(6);
+constexpr api::duration first_delay = std::chrono::seconds(10), longest_delay = std::chrono::minutes(10);
 /// More failures than this do not make the delay longer.
 constexpr std::size_t failures_that_count = 7;
 

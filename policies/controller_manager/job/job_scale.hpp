@@ -13,7 +13,7 @@ struct job_failures {
 /// Adds what the pods tell. To see a pod twice makes no difference.
 void note_failures(job_failures& known, const job_census& census);
 
-/// How long no pod is to be made after failures in a row: 10 s, 20 s, 40 s, … 6 min from the end of the last one.
+/// How long no pod is to be made after failures in a row: 10 s, 20 s, 40 s, … 10 min from the end of the last one.
 [[nodiscard]] api::duration job_backoff(const job_failures& known, api::time_point now);
 [[nodiscard]] api::duration job_backoff(std::int64_t failures, api::time_point last_end, api::time_point now);
 

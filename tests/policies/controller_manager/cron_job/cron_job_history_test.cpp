@@ -35,7 +35,7 @@ TEST(cron_job_history, follows_jobs) {
                       {job_of_start(1, "Complete"), job_of_start(2), job_of_start(3),
                        object("{'metadata':{'name':'by-hand','uid':'h'}}")});
   EXPECT_EQ(reasons_of(h), "SawCompletedJob MissingJob UnexpectedJob ");
-  EXPECT_EQ(h.events[0].message, "Saw completed job: a, status: Complete");
+  EXPECT_EQ(h.events[0].message, "Saw completed job: a, condition: Complete");
   std::string uids;
   for (auto& r : h.status.at("active").as_array()) uids += fmt::format("{} ", api::string_at(r, {"uid"}));
   EXPECT_EQ(uids, "2 3 ");

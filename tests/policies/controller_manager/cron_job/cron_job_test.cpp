@@ -179,6 +179,16 @@ TEST_F(cron_job, removes_old_jobs) {
   EXPECT_EQ(w.events.back(), "Normal SuccessfulDelete Deleted job tick-29922500");
 }
 
+TEST_F(cron_job, a_schedule_that_no_date_matches_causes_a_warning) {
+  make("'schedule':'0 4 31 4 *'");
+  settle();
+  EXPECT_EQ(w.events,
+            std::vector<std::string>{"Warning InvalidSchedule invalid schedule: 0 4 31 4 * : no date matches it"});
+  EXPECT_FALSE(next().requeue_after);
+  make("'schedule':'0 4 29 2 *'");
+  EXPECT_TRUE(next().events.empty());
+}
+
 } // namespace
 
 } // namespace troupe::policies::controllers

@@ -13,7 +13,7 @@ TEST(job_backoff, doubles_from_ten_seconds_to_six_minutes) {
     int failures;
     api::duration elapsed, left;
   } cases[] = {{0, 0s, 0s},   {1, 0s, 10s},   {1, 4s, 6s},    {1, 10s, 0s},     {1, 1h, 0s},
-               {2, 0s, 20s},  {3, 0s, 40s},   {6, 0s, 320s},  {7, 0s, 360s},    {2000000000, 0s, 360s}};
+               {2, 0s, 20s},  {3, 0s, 40s},   {6, 0s, 320s},  {7, 0s, 600s},    {2000000000, 0s, 600s}};
   for (auto& c : cases)
     EXPECT_EQ(job_backoff(c.failures, noon(), noon() + c.elapsed), c.left) << c.failures << " " << c.elapsed.count();
 }
