@@ -15,14 +15,9 @@ using scope_selector = corev1::scoped_resource_selector_requirement;
 
 constexpr std::array<std::string_view, 7> named_counts{
     "pods", "services", "replicationcontrollers", "resourcequotas", "secrets", "configmaps", "persistentvolumeclaims"};
-constexpr std::array<std::string_view, 8> container_amounts{"cpu",
-                                                            "memory",
-                                                            "requests.cpu",
-                                                            "requests.memory",
-                                                            "requests.ephemeral-storage",
-                                                            "limits.cpu",
-                                                            "limits.memory",
-                                                            "limits.ephemeral-storage"};
+/// If a quota limits one of these, each container must specify it. That does not apply to any other resource.
+constexpr std::array<std::string_view, 6> container_amounts{"cpu",             "memory",     "requests.cpu",
+                                                            "requests.memory", "limits.cpu", "limits.memory"};
 
 const api::quantity& one() {
   static const auto unit = api::quantity::from_units(1);
@@ -85,14 +80,21 @@ void add_service(resource_amounts& out, corev1::service service) {
   const auto spec = service.spec();
   const bool balanced = spec.type() == "LoadBalancer";
   out["services.loadbalancers"] = api::quantity::from_units(balanced ? 1 : 0);
-  const bool on_nodes =
+  const bool allocates =
       spec.type() == "NodePort" || (balanced && spec.allocate_load_balancer_node_ports().value_or(true));
-  out["services.nodeports"] = api::quantity::from_units(on_nodes ? std::ssize(spec.ports()) : 0);
+  std::int64_t node_ports = 0;
+  for (const auto port : spec.ports())
+    node_ports += allocates || (balanced && port.node_port() != 0);
+  out["services.nodeports"] = api::quantity::from_units(node_ports);
 }
 
 void add_claim(resource_amounts& out, const json::object& claim) {
   auto size = api::quantity::parse(api::string_at(claim, {"spec", "resources", "requests", "storage"}, "0"));
-  auto type = api::string_at(claim, {"spec", "storageClassName"});
+  // Lowering the request after a failed expansion does not release the storage that was already allocated.
+  auto allocated = api::quantity::parse(api::string_at(claim, {"status", "allocatedResources", "storage"}, "0"));
+  if (size && allocated && *size < *allocated) size = allocated;
+  auto type = api::string_at(claim, {"metadata", "annotations", "volume.beta.kubernetes.io/storage-class"},
+                             api::string_at(claim, {"spec", "storageClassName"}));
   if (size) out["requests.storage"] = *size;
   if (type.empty()) return;
   out[fmt::format("{}.storageclass.storage.k8s.io/persistentvolumeclaims", type)] = one();
@@ -141,8 +143,10 @@ bool pod_in_scope(std::string_view scope, scope_selector selector, const json::o
   return scope == "PriorityClass" && selects_class(selector, api::string_at(pod, {"spec", "priorityClassName"}));
 }
 
-/// What a quota limits and each container has to say. Empty, or the text of what is missing.
+/// Lists the limited resources that containers do not specify. A pod with pod-level resources is exempt.
 std::string missing_amounts(const json::object& pod, const resource_amounts& hard) {
+  for (auto list : {"requests", "limits"})
+    if (!read_amounts(api::object_at(pod, {"spec", "resources", list})).empty()) return {};
   std::map<std::string, std::set<std::string>> missing;
   for (auto list : {"containers", "initContainers"})
     for (auto& container : objects_in(api::array_at(pod, {"spec", list})))

@@ -68,7 +68,10 @@ bool frees_quota(const api::group_resource& type, const api::object* before, con
   if (type.resource == "pods")
     return (api::is_terminal(*after) && !api::is_terminal(*before)) || pod_update_frees(*before, *after);
   if (type.resource != "services" && type.resource != "persistentvolumeclaims") return false;
-  return !api::semantically_equal(before->spec(), after->spec()) ||
+  const auto allocated = [](corev1::persistent_volume_claim claim) {
+    return claim.status().allocated_resources().find("storage");
+  };
+  return !api::semantically_equal(before->spec(), after->spec()) || allocated(*before) != allocated(*after) ||
          attributes_classes(*before) != attributes_classes(*after);
 }
 

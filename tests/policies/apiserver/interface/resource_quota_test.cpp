@@ -121,4 +121,26 @@ TEST(resource_quota, an_update_is_charged_for_the_difference) {
   EXPECT_EQ(api::string_at((*charges)[0].charged, {"status", "used", "services.nodeports"}), "2");
 }
 
+TEST(resource_quota, containers_need_not_specify_ephemeral_storage_or_repeat_pod_level_resources) {
+  world w;
+  w.set(sized);
+  w.quotas = {quota(R"({"limits.ephemeral-storage":"1Gi"})", R"({"limits.ephemeral-storage":"0"})")};
+  EXPECT_EQ(charge(w), "");
+  w.set(R"({"metadata":{"name":"p"},"spec":{"resources":{"requests":{"cpu":"1"}},"containers":[{"name":"c"}]}})");
+  w.quotas = {quota(R"({"cpu":"1"})", R"({"cpu":"0"})")};
+  EXPECT_EQ(charge(w), "");
+  w.quotas = {quota(R"({"cpu":"1"})", R"({"cpu":"1"})")};
+  EXPECT_NE(charge(w).find("exceeded quota"), std::string::npos);
+}
+
+TEST(resource_quota, counts_explicit_node_ports_and_allocated_storage) {
+  const auto service = parse(
+      R"({"spec":{"type":"LoadBalancer","allocateLoadBalancerNodePorts":false,"ports":[{"nodePort":30001},{}]}})");
+  EXPECT_EQ(usage_of({"", "services"}, service, {})["services.nodeports"].text(), "1");
+  const auto claim = parse(R"({"metadata":{"annotations":{"volume.beta.kubernetes.io/storage-class":"a"}},
+      "spec":{"resources":{"requests":{"storage":"1Gi"}}},"status":{"allocatedResources":{"storage":"2Gi"}}})");
+  auto usage = usage_of({"", "persistentvolumeclaims"}, claim, {});
+  EXPECT_EQ(usage["a.storageclass.storage.k8s.io/requests.storage"].text(), "2Gi");
+}
+
 } // namespace troupe::policies::admission
