@@ -209,6 +209,8 @@ void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<
 void autoscaler_state::write_scale(const look_ptr& l, std::shared_ptr<controllers::autoscaler_plan> plan) {
   auto scale = controllers::editable(*l->scale);
   autoscalingv1::scale_editor(scale).spec().set_replicas(*plan->replicas);
+  // The target's status changes often under load. A conflict with that would delay scaling by a whole period.
+  autoscalingv1::scale_editor(scale).metadata().clear_resource_version();
   ask(apiserver::update(who(), l->target, std::move(scale), "scale"), [=, this](auto& r) {
     auto* e = find(l);
     if (!e) return;
