@@ -89,7 +89,7 @@ scheduler_actor::behavior_type scheduler(scheduler_state::self_pointer self, env
     s.wake();
   });
   needs.bind("events", s.recorder);
-  for (auto* type : {"namespaces", "nodes", "pods", "poddisruptionbudgets.policy", "persistentvolumeclaims",
+  for (auto* type : {"namespaces", "nodes", "pods", "services", "poddisruptionbudgets.policy", "persistentvolumeclaims",
                      "persistentvolumes", "storageclasses.storage.k8s.io", "csinodes.storage.k8s.io",
                      "csidrivers.storage.k8s.io", "csistoragecapacities.storage.k8s.io"})
     needs.follow(type);

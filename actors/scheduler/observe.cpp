@@ -1,4 +1,5 @@
 #include "actors/scheduler/scheduler.hpp"
+#include "actors/framework/informer/apply.hpp"
 #include "policies/api/pod.hpp"
 #include <algorithm>
 #include <set>
@@ -16,6 +17,8 @@ void scheduler_state::changed(const informer::update& u) {
     nodes_changed(u);
   else if (u.type.resource == "namespaces")
     namespaces_changed(u);
+  else if (u.type.resource == "services")
+    informer::apply(all.services, u);
   else if (u.type.group == policies::dra::claims_type.group)
     devices_changed(u);
   else

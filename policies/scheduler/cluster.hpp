@@ -69,6 +69,7 @@ public:
   [[nodiscard]] std::size_t nodes_with_image(std::string_view image) const;
 
   disruption_budgets budgets;
+  api::object_table services;
   storage_tables storage;
   dra::inventory devices;
 

@@ -1,3 +1,4 @@
+#include "policies/api/views/core_v1.hpp"
 #include "policies/scheduler/plugins/plugins.hpp"
 #include <algorithm>
 #include <cmath>
@@ -63,6 +64,23 @@ const pods_by_node& replicas(const cycle& c) {
       return !other.deleting && other.replicas_of == owner;
     };
   });
+}
+
+/// Selects the pods that are behind all Services of this pod. Returns nothing if no Service selects the pod.
+std::optional<spread_rule> service_peers(const cycle& c) {
+  api::json::object labels;
+  const auto& services = c.all.services;
+  for (auto at = services.from(c.pod.key.ns); at != services.end() && (*at)->ns() == c.pod.key.ns; ++at) {
+    const auto selector = corev1::service(**at).spec().selector();
+    if (!api::label_selector::from_labels(selector).matches(c.pod.object->labels())) continue;
+    for (const auto [key, value] : selector)
+      labels[key] = value;
+  }
+  if (labels.empty()) return std::nullopt;
+  spread_rule out;
+  out.pods = api::label_selector::from_labels(labels);
+  out.whom = "services of " + c.pod.key.ns + " " + out.pods.text();
+  return out;
 }
 
 void open_domain(view::of_rule& r, std::size_t slot) {
@@ -169,7 +187,10 @@ const std::vector<spread_rule>& default_rules() {
 
 status pre_score(cycle& c) {
   bool own = any(c.pod, false);
-  if (!own && (!c.pod.spread.empty() || c.pod.replicas_of.empty())) return status(code::skip);
+  if (!own && !c.pod.spread.empty()) return status(code::skip);
+  const bool by_service = !own && c.pod.replicas_of.empty();
+  const auto peers = by_service ? service_peers(c) : std::nullopt;
+  if (by_service && !peers) return status(code::skip);
   auto v = with_rules(c, own ? c.pod.spread : default_rules(), false);
   v.every_label = own;
   for (auto& r : v.rules) {
@@ -177,7 +198,7 @@ status pre_score(cycle& c) {
       if (!v.every_label || has_labels(v, node->slot())) open_domain(r, node->slot());
     // A pod more or less means less where there are many domains.
     r.weight = std::log(static_cast<double>(r.domains + 2));
-    add_pods(c, v, r, own ? counted(c, *r.rule) : replicas(c));
+    add_pods(c, v, r, own ? counted(c, *r.rule) : peers ? counted(c, *peers) : replicas(c));
   }
   c.spread = std::make_shared<view>(std::move(v));
   return status();

@@ -92,5 +92,19 @@ TEST_F(topology_spread_test, eviction_makes_room_in_a_domain) {
   EXPECT_EQ(made.node, "a1") << made.message;
 }
 
+TEST_F(topology_spread_test, the_pods_of_a_service_are_spread_across_zones) {
+  for (const std::string name : {"a1", "a2", "b1"})
+    all.put_node(
+        node_object({.name = name, .labels = R"({"topology.kubernetes.io/zone": ")" + name.substr(0, 1) + "\"}"}));
+  const auto ns = labelled("p", shop)->key.ns;
+  all.services.put(api::object::make(
+      {{"metadata", {{"name", "s"}, {"namespace", ns}}}, {"spec", api::json::object{{"selector", from_json(shop)}}}}));
+  run("one", shop, "a1");
+  run("two", shop, "a1");
+  // Without the Service, the empty node a2 would be the best.
+  run("other", "{}", "b1");
+  EXPECT_EQ(place(labelled("p", shop)), "b1");
+}
+
 } // namespace
 } // namespace troupe::policies::scheduling
