@@ -83,7 +83,7 @@ class Round:
     def attach(self) -> None:
         name = f"attach-{self.number}"
         spec = {"nodeName": self.node, "restartPolicy": "Never"}
-        self.k.apply(pod(name, f"read go; seq {LINES}", spec=spec, stdin=True))
+        self.k.apply(pod(name, f"read go; seq {LINES}", spec=spec, stdin=True, stdinOnce=True))
         self.k.ready(name)
         self.same("attach", self.output("attach", "-i", "--quiet", name, stdin=b"go\n"))
         self.k.run("delete", "pod", name, "--wait=false")

@@ -87,6 +87,18 @@ TEST_F(session_test, attach_sees_what_the_container_writes_and_feeds_its_input) 
   EXPECT_EQ(wait_for_exit(id).exit_code, 0);
 }
 
+TEST_F(session_test, attach_ends_with_its_input_if_stdin_stays_open) {
+  auto c = container("b", {"sh", "-c", "read first; read second; exit $first$second"});
+  c.in = true;
+  session_request request;
+  request.container = start(sandbox, c);
+  request.what.what = kind::attach;
+  request.what.in = true;
+  EXPECT_EQ(run(request, "4\n").status, R"({"metadata":{},"status":"Success"})");
+  run(request, "2\n");
+  EXPECT_EQ(wait_for_exit(request.container).exit_code, 42);
+}
+
 TEST_F(session_test, attach_to_a_terminal_resizes_it) {
   auto c = container("t", {"sh"});
   c.in = c.tty = true;
