@@ -25,7 +25,7 @@ void decide_requests(session& s, bool approve) {
   constexpr int conflicts_max = 10;
   printer out(s);
   auto operands = s.flags.operands;
-  if (operands.empty() && !s.flags.given("filename") && !s.flags.given("kustomize"))
+  if (operands.empty() && !s.flags.given("filename"))
     fail("one or more CSRs must be specified as <name> or -f <filename>");
   for (auto& name : operands)
     if (!has(name, "/")) name.insert(0, "certificatesigningrequests.certificates.k8s.io/");

@@ -44,24 +44,12 @@ void drop_not_found(session& s) {
   if (s.flags.on("ignore-not-found")) std::erase_if(s.failures, [](const failure& each) { return each.not_found(); });
 }
 
-/// A list has no subresources, so --subresource replaces each list with its objects.
-std::vector<item> requested_items(session& s) {
-  std::vector<item> out;
-  for (auto& each : named_items(s, s.flags.operands, true)) {
-    if (s.flags.given("subresource") && each.name.empty() && each.source.empty())
-      std::ranges::move(list_items(s, each.type, list_path(s, each)), std::back_inserter(out));
-    else
-      out.push_back(std::move(each));
-  }
-  return out;
-}
-
 const char* table_accept(const session& s) {
   return s.flags.on("server-print", true) ? accept_table : "application/json";
 }
 
 void get_tables(session& s, const printer& out) {
-  const auto wanted = requested_items(s);
+  const auto wanted = named_items(s, s.flags.operands, true);
   std::vector<item> tables;
   for (const auto& each : wanted)
     s.attempt([&] {
@@ -92,14 +80,7 @@ void get_tables(session& s, const printer& out) {
 
 void get_objects(session& s, printer& out) {
   const auto& operands = s.flags.operands;
-  const bool subresource = s.flags.given("subresource");
-  auto found = subresource ? requested_items(s) : live_items(s, operands, true);
-  if (subresource)
-    for (auto& each : std::exchange(found, {}))
-      s.attempt([&] {
-        each.object = s.server().get(each.path(s.flags.text("subresource")));
-        found.push_back(std::move(each));
-      });
+  auto found = live_items(s, operands, true);
   const auto files = s.flags.all("filename");
   const bool single = !operands.empty()
                           ? operands.size() == (has(operands[0], "/") ? 1U : 2U) && !has(operands[0], ",")
@@ -176,7 +157,7 @@ void get_changes(session& s, printer& out) {
 }
 
 void require_type(session& s, std::string_view verb) {
-  if (!s.flags.operands.empty() || s.flags.given("filename") || s.flags.given("kustomize")) return;
+  if (!s.flags.operands.empty() || s.flags.given("filename")) return;
   const auto hint = fmt::format("You must specify the type of resource to {}. Use \"kubectl api-resources\" for a "
                                 "complete list of supported resources.\n",
                                 verb);
@@ -198,6 +179,8 @@ void run_get(session& s) {
   }
   printer out(s, true);
   require_type(s, "get");
+  if (s.flags.given("subresource") && s.flags.operands.size() == 1 && !has(s.flags.operands[0], "/"))
+    fail("subresource cannot be used when bulk resources are specified");
   if (s.flags.on("show-labels") && !wants_table(out))
     fail("--show-labels option cannot be used with {} printer", out.format());
   if (s.flags.on("watch") || s.flags.on("watch-only")) return get_changes(s, out);
