@@ -259,6 +259,8 @@ task<> start_container(pod_context& context, const start_services& services, nod
   record.busy = true;
   record.holds_next = planned.holds_next;
   if (planned.restart) record.crash.next(context.steady_now(), record.current->ended.value_or(context.steady_now()));
+  if (!planned.restart && record.exited() && record.current->image != context.spec_of(planned.name).image())
+    record.crash.reset();
   services.claims.recheck_remote_volumes();
   start_attempt attempt(context, services, planned.name, planned.attempt);
   std::optional<container_failure> failure;

@@ -27,7 +27,10 @@ void start_or_wait(corev1::pod pod, const container_ref& c, const pod_record& re
   auto wake_at = [&](api::time_point t) { plan.wake = plan.wake ? std::min(*plan.wake, t) : t; };
   if (r.busy) return;
   if (r.hold_until > now) return wake_at(r.hold_until);
-  if (r.exited() && !r.current->replaced) {
+  // A new image may be the fix for the crashes, so it starts at once.
+  const bool again =
+      r.exited() && !r.current->replaced && (r.current->image.empty() || r.current->image == c.spec.image());
+  if (again) {
     auto due = r.crash.due(r.current->ended.value_or(r.current->finished));
     if (due > now) {
       plan.waits.push_back({std::string(c.name()), "CrashLoopBackOff", crash_text(pod, c.name(), r.crash.delay)});
@@ -38,7 +41,6 @@ void start_or_wait(corev1::pod pod, const container_ref& c, const pod_record& re
   // A created run that was never started comes from a failed start: it is tried again as the same attempt.
   auto attempt = r.current ? r.current->attempt + (r.exited() ? 1 : 0) : 0;
   bool hook = static_cast<bool>(c.spec.lifecycle().post_start());
-  bool again = r.exited() && !r.current->replaced;
   plan.starts.push_back({std::string(c.name()), attempt, again, hook && (!r.current || r.stale)});
 }
 

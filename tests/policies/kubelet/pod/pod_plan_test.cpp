@@ -192,5 +192,16 @@ TEST(pod_plan, a_rejected_pod_is_finished) {
   EXPECT_TRUE(is_finished(*two_init, r));
 }
 
+TEST(pod_plan, a_new_image_ends_the_crash_backoff) {
+  auto record = sandboxed();
+  auto& container = record.containers["app"];
+  container.crash.next(noon, noon);
+  auto& run = container.current.emplace(ran(1, 1));
+  run.image = "i";
+  EXPECT_TRUE(plan_pod(*make_pod(), record, noon).starts.empty());
+  run.image = "old";
+  EXPECT_EQ(plan_pod(*make_pod(), record, noon).starts.size(), 1U);
+}
+
 } // namespace
 } // namespace troupe::policies::node
