@@ -1,7 +1,11 @@
 #include "policies/kubelet/pod/resize_room.hpp"
+#include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/kubelet/pod/resources.hpp"
 #include "policies/scheduler/interface/node_info.hpp"
 #include <fmt/format.h>
+#include <map>
+#include <tuple>
 
 namespace troupe::policies::node {
 
@@ -29,6 +33,51 @@ struct share {
   [[nodiscard]] bool grows() const noexcept { return wanted > given; }
 };
 
+corev1::pod_condition condition_of(corev1::pod pod, std::string_view type) {
+  return api::find_condition(pod.status().conditions(), type);
+}
+
+/// Deferred resizes are granted in this order: by priority, Guaranteed pods first, and then by the time of waiting.
+auto resize_rank(corev1::pod pod) {
+  const auto since = condition_of(pod, "PodResizePending").last_transition_time().value_or(api::time_point::max());
+  return std::tuple(-pod.spec().priority().value_or(0), qos_of(pod) != qos_class::guaranteed, since,
+                    pod.metadata().creation_timestamp(), pod.name(), pod.uid());
+}
+
+scheduling::resource_amounts requests_of(const api::object_ptr& pod) {
+  return scheduling::make_pod_info(pod)->requests;
+}
+
+/// What a pod asks for beyond what it has.
+scheduling::resource_amounts growth_of(const api::object_ptr& pod) {
+  auto growth = requests_of(pod);
+  growth.subtract(requests_of(with_given_resources(pod)));
+  growth.raise_to({});
+  return growth;
+}
+
+/// What the other pods have, are just getting, or will get before `pod`, which has `given`.
+scheduling::resource_amounts taken_by_others(corev1::pod pod, const scheduling::resource_amounts& given,
+                                             const scheduling::resource_amounts& allocatable,
+                                             std::span<const api::object_ptr> others) {
+  scheduling::resource_amounts taken;
+  std::map<decltype(resize_rank(pod)), api::object_ptr> ahead;
+  for (const auto& other : others) {
+    taken.add(requests_of(with_given_resources(other)));
+    if (condition_of(*other, "PodResizeInProgress")) taken.add(growth_of(other));
+    if (condition_of(*other, "PodResizePending").reason() == "Deferred" && resize_rank(*other) < resize_rank(pod))
+      ahead.emplace(resize_rank(*other), other);
+  }
+  for (const auto& [rank, other] : ahead) {
+    const auto growth = growth_of(other);
+    // A resize that does not fit does not block the next one.
+    if (taken.milli_cpu + given.milli_cpu + growth.milli_cpu <= allocatable.milli_cpu &&
+        taken.memory + given.memory + growth.memory <= allocatable.memory)
+      taken.add(growth);
+  }
+  return taken;
+}
+
 } // namespace
 
 api::object_ptr with_given_resources(const api::object_ptr& pod, const pod_record* record) {
@@ -53,10 +102,8 @@ std::optional<refusal> no_room_to_grow(const api::object_ptr& pod, const api::ob
                                        std::span<const api::object_ptr> others) {
   scheduling::node_info room{std::string(node->name())};
   room.set_object(node);
-  for (auto& other : others)
-    room.add(scheduling::make_pod_info(with_given_resources(other)));
-  auto wants = scheduling::make_pod_info(pod), gets = scheduling::make_pod_info(with_given_resources(pod));
-  auto &has = room.allocatable(), &used = room.requested(), &asks = wants->requests, &given = gets->requests;
+  const auto has = room.allocatable(), asks = requests_of(pod), given = requests_of(with_given_resources(pod));
+  const auto used = taken_by_others(*pod, given, has, others);
   const share shares[] = {{"cpu", asks.milli_cpu, given.milli_cpu, used.milli_cpu, has.milli_cpu},
                           {"memory", asks.memory, given.memory, used.memory, has.memory}};
   for (auto& s : shares)

@@ -50,5 +50,18 @@ TEST(resize_room, the_status_says_that_a_pod_waits) {
   EXPECT_EQ(api::string_at(given->spec().at("containers").at(0), {"resources", "requests", "cpu"}), "1");
 }
 
+TEST(resize_room, deferred_resizes_are_granted_by_priority_and_waiting_time) {
+  const auto deferred = [](std::string_view wants, std::int64_t priority) {
+    auto body = grown(wants, "1", "o")->body();
+    api::set_at(body, {"spec", "priority"}, priority);
+    api::set_at(body, {"status", "conditions"}, api::json::parse(R"([{"type":"PodResizePending","status":"True",
+      "reason":"Deferred","lastTransitionTime":"2026-11-22T12:00:00Z"}])"));
+    return api::object::make(std::move(body));
+  };
+  EXPECT_NE(answer("3", "1", {deferred("3", 0)}), "fits") << "the other has waited longer";
+  EXPECT_EQ(answer("3", "1", {deferred("3", -1)}), "fits");
+  EXPECT_EQ(answer("3", "1", {deferred("4", 1)}), "fits") << "the other does not fit anyway";
+}
+
 } // namespace
 } // namespace troupe::policies::node
