@@ -98,6 +98,10 @@ GENERATED = """
     create secret generic new --from-literal=a=b --type=example.com/own
     create secret docker-registry new --docker-username=me --docker-password=x --docker-server=registry.example
     create deployment new --image=registry.example/nginx:1 --replicas=2 --port=80 -- sh -c date
+    create configmap new --from-literal=a=b --append-hash
+    create secret generic new --from-literal=a=b --append-hash
+    create clusterrole new --aggregation-rule=a=b
+    create pdb new --selector='app in (a,b),!old,tier=web' --max-unavailable=1
     create job new --image=busybox
     create cronjob new --image=busybox --schedule=@daily -- date
     create service nodeport new --tcp=80:http,81
@@ -110,6 +114,7 @@ GENERATED = """
     run new --image=busybox --env=A=b --port=80 --restart=Never --command -- sleep 1
     expose deploy web --name=new --type=NodePort
     expose pod solo
+    expose pod solo --selector=app=other
 """
 
 CHANGING = r"""
@@ -122,6 +127,9 @@ CHANGING = r"""
     create configmap Wrong_
     create deployment made --image=nginx --dry-run=server
     create serviceaccount robot -o name
+    create rolebinding made --role=any --user=jo
+    set subject rolebinding/made --user=jo --group=staff --serviceaccount=shop:robot
+    get rolebinding made -o jsonpath={{.subjects}}
     create job manual --from=cronjob/nightly -o jsonpath={{.metadata.annotations}}{{.metadata.ownerReferences}}
     label cm made a=b c=d
     label cm made a=x
@@ -161,7 +169,6 @@ CHANGING = r"""
     delete cm none --ignore-not-found
     delete cm -l a=none
     delete cm none --dry-run=client
-    scale deploy/none --replicas=1
     delete cm
     delete secret --all --dry-run=server
     delete pod one --force
@@ -370,7 +377,6 @@ def test_help_and_completion(k: Kubectl) -> None:
         expect_in("Examples:\n  kubectl " + " ".join(words), text)
         listed = text.partition("Commands:\n")[2].partition("\n\n")[0]
         ahead += [[*words, line.split()[0]] for line in listed.splitlines()]
-    expect_in("does not support Kustomize", ours.fails("apply", "-k", "."))
     expect_in('unknown command "gte"', ours.fails("gte", "pods"))
     script = 'source <(kubectl completion bash); COMP_POINT=${#COMP_LINE}; _troupe_kubectl; echo "${COMPREPLY[@]}"'
     path = f"{pathlib.Path(ours.binary).parent}:{ours.env['PATH']}"

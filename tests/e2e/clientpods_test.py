@@ -88,7 +88,7 @@ def test_run_and_debug(k: Kubectl) -> None:
     ours = own_client(k)
     line = ("run", "once", f"--image={IMAGE}", "-i", "--rm", "--restart=Never", "--command", "--", "sh", "-c", "cat; exit 4")
     done = ours.done(*line, stdin="typed\n", ok=(4,))
-    expect_equal(done.stdout, 'typed\npod "once" deleted\n')
+    expect_equal(done.stdout, f'typed\npod "once" deleted from {k.namespace} namespace\n')
     ours.run("debug", "web", f"--image={IMAGE}", "-c", "look", "--", "echo", "inside")
     ours.run("debug", "echo", "--copy-to=copy", "-c", "main", "--", "sh", "-c", "echo copied; " + IDLE)
     wait_for("the debugger", lambda: k.run("logs", "web", "-c", "look") == "inside\n")

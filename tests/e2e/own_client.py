@@ -16,6 +16,8 @@ UNIQUE = re.compile(
     r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b10\.\d+\.\d+\.\d+"
     r'|(?<=resourceVersion: ")\d+|(?<="resourceVersion": ")\d+|(?<=nodePort: )\d+'
 )
+# kubectl names the namespace of a deleted object since 1.34.
+DELETED_FROM = re.compile(r"(?<= deleted) from \S+ namespace")
 
 
 def own_client(k: Kubectl) -> Kubectl:
@@ -73,6 +75,8 @@ def expect_same_changes(real: Kubectl, ours: Kubectl, table: str, stdin: str | N
     found = []
     for line in rows(table):
         wanted, got = (UNIQUE.sub("*", answer(k, line, stdin)) for k in (real, ours))
+        if real.minor < 34:
+            got = DELETED_FROM.sub("", got)
         if wanted != got:
             found.append(difference(line, wanted, got))
     if found:

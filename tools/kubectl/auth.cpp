@@ -91,6 +91,15 @@ constexpr std::string_view rbac_group = "rbac.authorization.k8s.io", rbac_versio
 
 void create_role(session& s, std::string_view kind) {
   auto made = new_object(s, rbac_version, kind);
+  if (s.flags.given("aggregation-rule")) {
+    for (const auto* other : {"verb", "resource", "resource-name", "non-resource-url"})
+      if (s.flags.given(other)) fail("--aggregation-rule cannot be used with --{}", other);
+    place(made, "rules") = nullptr;
+    array_place(made, "aggregationRule.clusterRoleSelectors")
+        .push_back(json::object{{"matchLabels", map_of(s.flags.all("aggregation-rule"), "label")}});
+    create_generated(s, made);
+    return;
+  }
   auto verbs = s.flags.all("verb");
   if (verbs.empty()) fail("at least one verb must be specified");
   if (contains(verbs, "*")) verbs.assign(1, "*");
@@ -100,6 +109,9 @@ void create_role(session& s, std::string_view kind) {
     const auto [resource, subresource] = cut(word, "/");
     auto [name, group] = cut(resource, ".");
     if (!contains({"*", "users", "groups", "userextras", "signers"}, name)) { // These are only in rules.
+      if (!group.empty() && find_resource(s.types(), resource) == nullptr &&
+          find_resource(s.types(true), resource) == nullptr)
+        fail("the server doesn't have a resource type {} in group {}", quote(name), quote(group));
       const auto type = s.type_named(resource);
       name = type.plural;
       group = type.group;
@@ -120,21 +132,11 @@ void create_role(session& s, std::string_view kind) {
 }
 
 void create_binding(session& s, std::string_view kind) {
-  const auto users = s.flags.all("user");
-  s.flags.set("user", ""); // Here it names subjects, not an entry of the kubeconfig.
+  const auto subjects = subjects_of_flags(s);
   auto made = new_object(s, rbac_version, kind);
   if (s.flags.given("role") == s.flags.given("clusterrole"))
     fail("exactly one of clusterrole or role must be specified");
-  const auto add = [&](json::object subject) { array_place(made, "subjects").push_back(std::move(subject)); };
-  for (const auto& name : users)
-    add({{"kind", "User"}, {"apiGroup", rbac_group}, {"name", name}});
-  for (const auto& name : s.flags.all("group"))
-    add({{"kind", "Group"}, {"apiGroup", rbac_group}, {"name", name}});
-  for (const auto& account : s.flags.all("serviceaccount")) {
-    const auto parts = split(account, ':');
-    if (parts.size() != 2 || contains(parts, "")) fail("serviceaccount must be <namespace>:<name>");
-    add({{"kind", "ServiceAccount"}, {"name", parts[1]}, {"namespace", parts[0]}});
-  }
+  if (!subjects.empty()) place(made, "subjects") = subjects;
   place(made, "roleRef") = json::object{{"apiGroup", rbac_group},
                                         {"kind", s.flags.given("role") ? "Role" : "ClusterRole"},
                                         {"name", s.flags.text("role", s.flags.text("clusterrole"))}};
@@ -147,6 +149,15 @@ void create_token(session& s) {
   auto request = new_object(s, "authentication.k8s.io/v1", "TokenRequest");
   place(request, "spec.audiences") = array_of(s.flags.all("audience"));
   if (const auto time = s.flags.duration("duration"); time != 0ms) place(request, "spec.expirationSeconds") = time / 1s;
+  if (s.flags.given("bound-object-kind") || s.flags.given("bound-object-name") || s.flags.given("bound-object-uid")) {
+    if (!contains({"Node", "Pod", "Secret"}, s.flags.text("bound-object-kind")))
+      fail("supported --bound-object-kind values are Node, Pod, Secret");
+    if (!s.flags.given("bound-object-name")) fail("--bound-object-name is required if --bound-object-kind is provided");
+    place(request, "spec.boundObjectRef") = json::object{{"kind", s.flags.text("bound-object-kind")},
+                                                         {"apiVersion", "v1"},
+                                                         {"name", s.flags.text("bound-object-name")},
+                                                         {"uid", s.flags.text("bound-object-uid")}};
+  }
   try {
     request = s.server().send("POST", item{builtin("v1", "ServiceAccount"), s.ns(), s.flags.operands[0]}.path("token"),
                               request);
@@ -170,15 +181,30 @@ void add_auth(commands& to) {
   to.push_back({"auth whoami", "", "Show your username and groups", "-o yaml", "@print", who_am_i});
 }
 
+json::array subjects_of_flags(session& s) {
+  json::array out;
+  for (const auto& name : s.flags.all("user"))
+    out.push_back(json::object{{"kind", "User"}, {"apiGroup", rbac_group}, {"name", name}});
+  s.flags.set("user", ""); // Here it names subjects, not an entry of the kubeconfig.
+  for (const auto& name : s.flags.all("group"))
+    out.push_back(json::object{{"kind", "Group"}, {"apiGroup", rbac_group}, {"name", name}});
+  for (const auto& account : s.flags.all("serviceaccount")) {
+    const auto parts = split(account, ':');
+    if (parts.size() != 2 || contains(parts, "")) fail("serviceaccount must be <namespace>:<name>");
+    out.push_back(json::object{{"kind", "ServiceAccount"}, {"name", parts[1]}, {"namespace", parts[0]}});
+  }
+  return out;
+}
+
 void add_access_generators(commands& to) {
   to.push_back({"create serviceaccount|sa", "NAME", "Create a ServiceAccount", "robot", "@create",
                 [](session& s) { create_generated(s, new_object(s, "v1", "ServiceAccount")); }});
   to.push_back({"create token", "SERVICE_ACCOUNT", "Request a token for a ServiceAccount", "robot --duration=1h",
-                "@print audience duration", create_token});
+                "@print audience bound-object-kind bound-object-name bound-object-uid duration", create_token});
   to.push_back({"create role", "NAME", "Create a Role", "reader --verb=get,list --resource=pods,deployments.apps",
                 "@create verb resource resource-name", [](session& s) { create_role(s, "Role"); }});
   to.push_back({"create clusterrole", "NAME", "Create a ClusterRole", "reader --verb=get --non-resource-url=/metrics",
-                "@create verb resource resource-name non-resource-url",
+                "@create aggregation-rule verb resource resource-name non-resource-url",
                 [](session& s) { create_role(s, "ClusterRole"); }});
   to.push_back({"create rolebinding", "NAME", "Create a RoleBinding",
                 "readers --role=reader --serviceaccount=shop:robot",

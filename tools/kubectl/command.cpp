@@ -45,11 +45,7 @@ arguments read_line(const command& chosen, const words& line, std::string_view p
       out.operands.insert(out.operands.end(), out.after_dash.begin(), out.after_dash.end());
     return out;
   } catch (const failure& why) {
-    const bool kustomize = has(why.message, "--kustomize") || has(why.message, "flag: 'k'");
-    fail("{}\nSee '{} --help' for usage.",
-         kustomize ? "this client does not support Kustomize; pipe the output of `kustomize build` into -f -"
-                   : why.message,
-         trim(fmt::format("{} {}", program, chosen.full_name())));
+    fail("{}\nSee '{} --help' for usage.", why.message, trim(fmt::format("{} {}", program, chosen.full_name())));
   }
 }
 
@@ -203,6 +199,7 @@ int run_chosen(const commands& known, const command& chosen, const words& line, 
     if (!operands.empty() && chosen.operands.empty()) s->misuse("unexpected arguments: [" + join(operands, " ") + "]");
     if (s->flags.on("local") && s->dry() == dry_run::server)
       fail("cannot specify --local and --dry-run=server - did you mean --dry-run=client?");
+    resolve_shared_flags(*s);
     chosen.run(*s);
     if (const auto count = s->flags.on("warnings-as-errors") ? s->server().warning_count() : 0; count != 0)
       fail("{} warning{} received", count, count == 1 ? "" : "s");

@@ -1,20 +1,49 @@
+#include "policies/api/cli/manifests.hpp"
+#include "policies/api/cli/three_way.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 namespace troupe::tools::kubectl {
 
 namespace {
 
-std::string profile_of(const session& s) { return s.flags.text("profile", "legacy"); }
+std::string profile_of(const session& s) { return s.flags.text("profile", "general"); }
 
 void apply_profile(const session& s, json::value& container, bool on_node) {
   const auto profile = profile_of(s);
+  if (profile == "baseline") erase(container, "securityContext");
   if (profile == "general" && !on_node)
     array_place(container, "securityContext.capabilities.add").emplace_back("SYS_PTRACE");
-  if (profile == "netadmin") place(container, "securityContext.capabilities.add") = array_of({"NET_ADMIN", "NET_RAW"});
+  if (profile == "netadmin")
+    for (const auto* capability : {"NET_ADMIN", "NET_RAW"})
+      array_place(container, "securityContext.capabilities.add").emplace_back(capability);
   if (profile == "sysadmin") place(container, "securityContext.privileged") = true;
   if (profile == "restricted")
     place(container, "securityContext") = parse_json(R"({"runAsNonRoot":true,"allowPrivilegeEscalation":false,
         "capabilities":{"drop":["ALL"]},"seccompProfile":{"type":"RuntimeDefault"}})");
+}
+
+void apply_custom_profile(const session& s, json::value& container) {
+  auto custom = read_document(read_file(s.flags.text("custom")));
+  if (!custom.is_object()) fail("{} does not contain a container spec", s.flags.text("custom"));
+  for (const auto* field : {"name", "command", "image", "lifecycle", "volumeDevices"})
+    if (view(custom)[field])
+      fail("name, command, image, lifecycle and volume devices are not modifiable via custom profile");
+  place(custom, "name") = view(container)["name"].text();
+  // A strategic merge needs the type of a whole object.
+  json::value pod = json::object{{"apiVersion", "v1"}, {"kind", "Pod"}}, patch;
+  array_place(pod, "spec.containers").push_back(container);
+  array_place(patch, "spec.containers").push_back(std::move(custom));
+  pod = patched(pod, patch, "strategic");
+  container = view(pod)["spec.containers"].item(0).value();
+}
+
+void warn_about_user(const item& pod, view container) {
+  const auto security = container["securityContext"];
+  if (pod["spec.securityContext.runAsUser"].number() != 0 && security["runAsUser"].number(-1) != 0 &&
+      (security["privileged"].truth() || security["capabilities.add"].size() != 0))
+    write_err("Warning: Non-root user is configured for the entire target Pod, and some capabilities granted by debug "
+              "profile may not work. Please consider using \"--custom\" with a custom profile that specifies "
+              "\"securityContext.runAsUser: 0\".\n");
 }
 
 void fill_debugger(session& s, json::value& container, bool on_node) {
@@ -30,6 +59,7 @@ void fill_debugger(session& s, json::value& container, bool on_node) {
   place(container, "stdin") = s.flags.on("stdin");
   place(container, "tty") = s.flags.on("tty");
   apply_profile(s, container, on_node);
+  if (s.flags.given("custom")) apply_custom_profile(s, container);
 }
 
 std::string debugger_name(session& s) {
@@ -58,6 +88,7 @@ std::string debug_in_place(session& s, item& what) {
   json::value patch;
   auto& container = array_place(patch, "spec.ephemeralContainers").emplace_back(json::object{{"name", name}});
   fill_debugger(s, container, false);
+  warn_about_user(what, container);
   if (s.flags.given("target")) place(container, "targetContainerName") = s.flags.text("target");
   s.server().call(
       {"PATCH", what.path("ephemeralcontainers"), go_json(patch), "application/strategic-merge-patch+json"});
@@ -69,7 +100,14 @@ std::string debug_copy(session& s, item& what) {
   place(copy, "metadata.name") = s.flags.text("copy-to");
   erase(copy, "spec.ephemeralContainers");
   if (!s.flags.on("same-node")) erase(copy, "spec.nodeName");
-  place(copy, "spec.shareProcessNamespace") = s.flags.on("share-processes", true);
+  // The legacy profile ignores the --keep-* flags: it removes the labels and nothing else.
+  const bool legacy = profile_of(s) == "legacy";
+  if (s.flags.given("share-processes") || (!legacy && !what["spec.shareProcessNamespace"]))
+    place(copy, "spec.shareProcessNamespace") = s.flags.on("share-processes", true);
+  if (!legacy && s.flags.on("keep-labels")) place(copy, "metadata.labels") = what["metadata.labels"].value();
+  if (legacy || s.flags.on("keep-annotations"))
+    place(copy, "metadata.annotations") = what["metadata.annotations"].value();
+  if (!legacy && !s.flags.on("keep-init-containers", true)) erase(copy, "spec.initContainers");
   auto& containers = array_place(copy, "spec.containers");
   const json::value images = map_of(s.flags.all("set-image"), "image");
   const bool adds = s.flags.given("image") || s.flags.given("container");
@@ -81,9 +119,11 @@ std::string debug_copy(session& s, item& what) {
     const auto own = view(each)["name"].text();
     if (const auto image = view(images).member(view(images).member(own) ? own : "*"); image && view(each)["image"])
       place(each, "image") = image.value();
-    for (const auto* probe : {"livenessProbe", "readinessProbe", "startupProbe"})
-      erase(each, probe);
-    if (own == name) fill_debugger(s, each, false);
+    for (const std::string probe : {"liveness", "readiness", "startup"})
+      if (!legacy && !s.flags.on("keep-" + probe)) erase(each, probe + "Probe");
+    if (own != name) continue;
+    fill_debugger(s, each, false);
+    warn_about_user(what, each);
   }
   auto made = create_debug_pod(s, what.ns, copy);
   if (s.flags.on("replace")) delete_item(s, what);
@@ -97,6 +137,7 @@ std::string debug_node(session& s, item& what) {
   fill_debugger(s, container, true);
   auto pod = parse_json(R"({"spec":{"restartPolicy":"Never","tolerations":[{"operator":"Exists"}]}})");
   place(pod, "metadata.name") = "node-debugger-" + what.name + "-" + random_suffix();
+  object_place(pod, "metadata.labels")["app.kubernetes.io/managed-by"] = "kubectl-debug";
   place(pod, "spec.nodeName") = what.name;
   if (profile != "baseline" && profile != "restricted")
     for (const auto* shared : {"spec.hostNetwork", "spec.hostPID", "spec.hostIPC"})
@@ -113,7 +154,8 @@ std::string debug_node(session& s, item& what) {
 }
 
 void run_debug(session& s) {
-  if (s.flags.operands.size() != 1) fail("NAME is required for debug");
+  if (s.flags.operands.empty() && !s.flags.given("filename")) fail("NAME or filename is required for debug");
+  if (s.flags.given("image")) check_image(s.flags.text("image"));
   if (!contains({"legacy", "general", "baseline", "restricted", "netadmin", "sysadmin"}, profile_of(s)))
     fail("unknown profile: {}", profile_of(s));
   if (s.flags.on("tty") && !s.flags.on("stdin")) fail("-i/--stdin is required for containers with -t/--tty=true");
@@ -123,13 +165,17 @@ void run_debug(session& s) {
   if (copies && s.flags.given("target"))
     fail("--target is incompatible with --copy-to. Use --share-processes instead.");
   if (!copies && !s.flags.given("image")) fail("you must specify --image when not using --copy-to.");
-  auto what = one_item(s, s.flags.operands[0]);
-  if (what.type.kind != "Pod" && (what.type.kind != "Node" || copies))
-    fail("{} not supported by debug", quote(what.type.kind));
-  const auto container = what.type.kind == "Node" ? debug_node(s, what)
-                         : copies                 ? debug_copy(s, what)
-                                                  : debug_in_place(s, what);
-  if (s.flags.on("attach", s.flags.on("stdin")) && !container.empty()) attach_when_started(s, what, container);
+  auto targets = s.flags.given("filename") ? live_items(s, {}) : std::vector<item>();
+  for (const auto& word : s.flags.operands)
+    targets.push_back(one_item(s, word));
+  for (auto& what : targets) {
+    if (what.type.kind != "Pod" && (what.type.kind != "Node" || copies))
+      fail("{} not supported by debug", quote(what.type.kind));
+    const auto container = what.type.kind == "Node" ? debug_node(s, what)
+                           : copies                 ? debug_copy(s, what)
+                                                    : debug_in_place(s, what);
+    if (s.flags.on("attach", s.flags.on("stdin")) && !container.empty()) attach_when_started(s, what, container);
+  }
 }
 
 } // namespace
@@ -139,8 +185,9 @@ void add_debug(commands& to) {
       {"debug", "POD | node/NAME [-- COMMAND...]", "Run a debug container in a pod, in a copy of a pod, or on a node",
        "web-1 -it --image=busybox --target=main\nweb-1 -it --copy-to=trial -c main -- sh\nnode/host1 -it "
        "--image=busybox",
-       "arguments-only attach container copy-to env image image-pull-policy profile quiet replace same-node set-image "
-       "share-processes stdin target tty",
+       "arguments-only attach container copy-to custom env filename image image-pull-policy keep-annotations "
+       "keep-init-containers keep-labels keep-liveness keep-readiness keep-startup profile quiet replace same-node "
+       "set-image share-processes stdin target tty",
        run_debug});
 }
 

@@ -1,4 +1,5 @@
 #include "tools/kubectl/verbs.hpp"
+#include <unistd.h>
 
 namespace troupe::tools::kubectl {
 
@@ -24,9 +25,21 @@ void check_delete_flags(session& s) {
               "terminated. The resource may continue to run on the cluster indefinitely.\n");
 }
 
+bool confirm_deletion(const std::vector<item>& items) {
+  say("You are about to delete the following {} resource(s):\n", items.size());
+  for (const auto& each : items)
+    say("{}\n", each.title());
+  write_out("Do you want to continue? (y/N): ");
+  std::string line;
+  for (char next = 0; ::read(STDIN_FILENO, &next, 1) == 1 && next != '\n';)
+    line += next;
+  return lower(trim(line)) == "y";
+}
+
 void run_delete(session& s) {
   check_delete_flags(s);
   if (s.flags.given("raw")) {
+    if (s.flags.on("interactive")) fail("--interactive can not be used with --raw");
     if (s.dry() != dry_run::none || !s.flags.operands.empty()) fail("--raw cannot be used with --dry-run or arguments");
     return write_out(s.server().call({"DELETE", s.flags.text("raw")}));
   }
@@ -35,6 +48,8 @@ void run_delete(session& s) {
   const auto items =
       selects && !s.flags.given("filename") ? live_items(s, s.flags.operands) : named_items(s, s.flags.operands);
   if (items.empty() && s.failures.empty()) write_out("No resources found\n");
+  if (!items.empty() && s.flags.on("interactive") && !confirm_deletion(items))
+    return write_out("deletion is cancelled\n");
   std::vector<const item*> ending;
   bool warned = !s.flags.given("namespace");
   for (const auto& each : items)
@@ -48,7 +63,7 @@ void run_delete(session& s) {
         if (!lenient || !why.not_found()) throw why.during("deleting", each.source);
       }
     });
-  if (!s.flags.on("wait", true) || s.dry() != dry_run::none) return;
+  if (!s.failures.empty() || !s.flags.on("wait", true) || s.dry() != dry_run::none) return;
   const auto until = in(s.flags.duration("timeout"));
   for (const auto* each : ending)
     s.attempt([&] { await_deletion(s, *each, until); });
@@ -86,16 +101,16 @@ void tell_deleted(session& s, const item& what) {
   if (s.flags.text("output") == "name")
     say("{}\n", what.title());
   else if (s.flags.text("output").empty())
-    say("{} {} {}deleted{}\n", what.type.kind_name(), quote(what.name), grace_period(s) == 0 ? "force " : "",
-        dry_run_note(s));
+    say("{} {} {}deleted{}{}\n", what.type.kind_name(), quote(what.name), grace_period(s) == 0 ? "force " : "",
+        what.type.namespaced ? " from " + what.ns + " namespace" : "", dry_run_note(s));
 }
 
 void add_delete(commands& to) {
   to.push_back({"delete", "TYPE [NAME...] | TYPE/NAME...",
                 "Delete objects. --force does not wait for the node to confirm that pods have stopped",
                 "pod web-1\n-f web.yaml\npods -l app=web -o name\ndeploy web --cascade=orphan",
-                "@files @removal all all-namespaces dry-run field-selector force ignore-not-found now output#plain raw "
-                "selector wait",
+                "@files @removal all all-namespaces dry-run field-selector force ignore-not-found interactive now "
+                "output#plain raw selector wait",
                 run_delete});
 }
 

@@ -1,3 +1,5 @@
+#include "net/certificates/digest.hpp"
+#include "policies/api/selector.hpp"
 #include "tools/kubectl/verbs.hpp"
 
 // `create KIND`: objects made of flags. Empty members are there as kubectl prints them for a dry run.
@@ -50,6 +52,21 @@ entries data_of_flags(session& s, std::string_view kind) {
   return out;
 }
 
+/// With --append-hash, gives a ConfigMap or Secret the same name suffix as kubectl does.
+void append_hash(const session& s, json::value& made) {
+  if (!s.flags.on("append-hash")) return;
+  const view object = made;
+  const auto name = object["metadata.name"].text();
+  json::object content{{"kind", object["kind"].value()}, {"name", name}};
+  content["data"] = object["data"] ? object["data"].value() : json::value(json::object());
+  if (object["binaryData"]) content["binaryData"] = object["binaryData"].value();
+  if (object["kind"] == "Secret") content["type"] = object["type"].text();
+  auto hash = net::certificates::sha256(go_json(content)).substr(0, 10);
+  for (auto& digit : hash) // Without vowels and the digits that resemble them, a hash cannot spell a word.
+    if (const auto at = std::string_view("013ae").find(digit); at != std::string_view::npos) digit = "ghkmt"[at];
+  place(made, "metadata.name") = name + "-" + hash;
+}
+
 void create_config_map(session& s) {
   auto made = new_object(s, "v1", "ConfigMap");
   for (const auto& [key, value] : data_of_flags(s, "ConfigMap")) {
@@ -57,6 +74,7 @@ void create_config_map(session& s) {
     std::ignore = json::parse(go_json(json::value(value)), not_text);
     object_place(made, not_text ? "binaryData" : "data")[key] = not_text ? encode_base64(value) : value;
   }
+  append_hash(s, made);
   create_generated(s, made);
 }
 
@@ -65,6 +83,7 @@ void create_secret(session& s, const std::string& type, const std::function<entr
   for (const auto& [key, value] : data())
     object_place(made, "data")[key] = encode_base64(value);
   if (!type.empty()) place(made, "type") = type;
+  append_hash(s, made);
   create_generated(s, made);
 }
 
@@ -235,15 +254,36 @@ void create_quota(session& s) {
   create_generated(s, made);
 }
 
+json::value selector_of_flag(session& s) {
+  using op = api::label_selector::op;
+  const auto selector = api::label_selector::parse(required(s, "selector"));
+  if (!selector) throw failure(selector.error().message);
+  json::value out = json::object();
+  for (const auto& each : selector->requirements()) {
+    if (each.operation == op::greater_than || each.operation == op::less_than)
+      fail("the operators < and > are not supported in label selectors");
+    if (each.operation == op::equals) {
+      object_place(out, "matchLabels")[each.key] = each.values.at(0);
+      continue;
+    }
+    json::object expression{{"key", each.key}};
+    expression["operator"] = each.operation == op::in               ? "In"
+                             : each.operation == op::exists         ? "Exists"
+                             : each.operation == op::does_not_exist ? "DoesNotExist"
+                                                                    : "NotIn";
+    if (!each.values.empty()) expression["values"] = array_of(each.values);
+    array_place(out, "matchExpressions").push_back(std::move(expression));
+  }
+  return out;
+}
+
 void create_budget(session& s) {
   auto made = new_object(s, "policy/v1", "PodDisruptionBudget");
   const bool least = s.flags.given("min-available");
   if (least == s.flags.given("max-unavailable")) fail("one of min-available or max-unavailable must be specified");
   place(made, least ? "spec.minAvailable" : "spec.maxUnavailable") =
       number_or_name(s.flags.text(least ? "min-available" : "max-unavailable"));
-  const auto selector = required(s, "selector");
-  if (has(selector, "!")) fail("--selector supports only key=value pairs for a PodDisruptionBudget");
-  place(made, "spec.selector.matchLabels") = map_of(split(replace_all(selector, "==", "="), ','), "selector");
+  place(made, "spec.selector") = selector_of_flag(s);
   for (const auto* count : {"disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"})
     object_place(made, "status")[count] = 0;
   create_generated(s, made);
@@ -267,12 +307,13 @@ void create_namespace(session& s) {
 
 void add_secrets_and_services(commands& to) {
   to.push_back({"create secret", "COMMAND", "Create a Secret", "generic login --from-literal=password=x", ""});
-  to.push_back(
-      {"create secret generic", "NAME", "Create a Secret from files or values",
-       "login --from-literal=user=me --from-file=key=id_ed25519", "@create from-file from-literal from-env-file type",
-       [](session& s) { create_secret(s, s.flags.text("type"), [&] { return data_of_flags(s, "Secret"); }); }});
+  to.push_back({"create secret generic", "NAME", "Create a Secret from files or values",
+                "login --from-literal=user=me --from-file=key=id_ed25519",
+                "@create append-hash from-file from-literal from-env-file type", [](session& s) {
+                  create_secret(s, s.flags.text("type"), [&] { return data_of_flags(s, "Secret"); });
+                }});
   to.push_back({"create secret tls", "NAME", "Create a TLS Secret from a certificate and its key",
-                "shop --cert=tls.crt --key=tls.key", "@create cert key", [](session& s) {
+                "shop --cert=tls.crt --key=tls.key", "@create append-hash cert key", [](session& s) {
                   create_secret(s, "kubernetes.io/tls", [&] {
                     const auto certificate = read_file(required(s, "cert")), key = read_file(required(s, "key"));
                     const auto pair = net::tls::context::server({.certificate_pem = certificate, .key_pem = key});
@@ -280,11 +321,11 @@ void add_secrets_and_services(commands& to) {
                     return entries{{"tls.crt", certificate}, {"tls.key", key}};
                   });
                 }});
-  to.push_back({"create secret docker-registry", "NAME", "Create a Secret for pulling images",
-                "pull --docker-server=registry.example --docker-username=me --docker-password=x",
-                "@create docker-server docker-username docker-password docker-email from-file", [](session& s) {
-                  create_secret(s, "kubernetes.io/dockerconfigjson", [&] { return registry_login(s); });
-                }});
+  to.push_back(
+      {"create secret docker-registry", "NAME", "Create a Secret for pulling images",
+       "pull --docker-server=registry.example --docker-username=me --docker-password=x",
+       "@create append-hash docker-server docker-username docker-password docker-email from-file",
+       [](session& s) { create_secret(s, "kubernetes.io/dockerconfigjson", [&] { return registry_login(s); }); }});
   to.push_back({"create service|svc", "COMMAND", "Create a Service", "clusterip web --tcp=80:8080", ""});
   to.push_back({"create service clusterip", "NAME", "Create a ClusterIP Service", "web --tcp=80:8080",
                 "@create tcp clusterip", [](session& s) { create_service(s, "ClusterIP"); }});
@@ -302,8 +343,8 @@ void add_secrets_and_services(commands& to) {
 void add_generators(commands& to) {
   to.push_back({"create namespace|ns", "NAME", "Create a Namespace", "shop", "@create", create_namespace});
   to.push_back({"create configmap|cm", "NAME", "Create a ConfigMap from files or values",
-                "settings --from-literal=mode=fast --from-file=conf/", "@create from-file from-literal from-env-file",
-                create_config_map});
+                "settings --from-literal=mode=fast --from-file=conf/",
+                "@create append-hash from-file from-literal from-env-file", create_config_map});
   to.push_back({"create deployment|deploy", "NAME [-- COMMAND...]", "Create a Deployment",
                 "web --image=nginx --replicas=3 --port=80", "@create image replicas port", create_deployment});
   to.push_back({"create job", "NAME [-- COMMAND...]", "Create a Job",

@@ -12,6 +12,8 @@ std::vector<item> nodes_named(session& s) {
   if (names.empty() && !s.flags.given("selector")) s.misuse("USAGE: " + s.command + " NODE [flags]");
   if (!names.empty() && s.flags.given("selector"))
     s.misuse("error: cannot specify both a node name and a --selector option");
+  if (names.empty() && s.flags.text("selector").empty())
+    fail("You must provide one or more resources by name or label");
   if (names.empty() || !has(names[0], "/")) names.insert(names.begin(), "nodes");
   auto out = live_items(s, names);
   for (const auto& each : out)
@@ -39,11 +41,30 @@ std::vector<item> cordon(session& s, bool closed) {
 
 using pods_by_reason = std::map<std::string, words>;
 
+/// A pod on an unreachable node never finishes terminating, so --skip-wait-for-delete-timeout gives up on it.
+bool deletion_overdue(const session& s, view pod) {
+  const std::chrono::seconds limit(s.flags.integer("skip-wait-for-delete-timeout", 0));
+  const auto due = api::parse_time(pod["metadata.deletionTimestamp"].text());
+  return limit > 0s && due && now() - *due > limit;
+}
+
+/// Returns false after a timeout.
+bool await_eviction(session& s, const item& pod, deadline until) {
+  const auto done = [&](view object) {
+    return object["metadata.uid"] != pod["metadata.uid"].text() || deletion_overdue(s, object);
+  };
+  if (!s.flags.given("skip-wait-for-delete-timeout")) return wait_until(s, pod, until, done);
+  while (!wait_until(s, pod, std::min(until, in(1s)), done)) // No event announces that a deletion is overdue.
+    if (std::chrono::steady_clock::now() >= until) return false;
+  return true;
+}
+
 /// The pods of a node that have to go. What stands against that, and what is only worth a word, is noted by reason.
 std::vector<item> pods_to_evict(session& s, const item& node, pods_by_reason& obstacles, pods_by_reason& warnings) {
   std::vector<item> out;
   for (auto& pod :
        select_items(s, builtin("v1", "Pod"), "", s.flags.text("pod-selector"), "spec.nodeName=" + node.name)) {
+    if (deletion_overdue(s, pod.object)) continue;
     const auto owner = pod["metadata.ownerReferences"].item_with("controller", "true");
     const bool finished = pod["status.phase"] == "Succeeded" || pod["status.phase"] == "Failed";
     const auto volumes = pod["spec.volumes"].items();
@@ -107,7 +128,7 @@ void empty_node(session& s, const std::vector<item>& pods) {
   }
   if (s.dry() != dry_run::none) return;
   for (const auto& pod : pods) {
-    if (!wait_until(s, pod, until, [&](view object) { return object["metadata.uid"] != pod["metadata.uid"].text(); }))
+    if (!await_eviction(s, pod, until))
       fail("error when waiting for pod {} to terminate: global timeout reached: {}", quote(pod.name),
            s.flags.text("timeout"));
     say("{} {}\n", pod.title(), s.flags.on("disable-eviction") ? "deleted" : "evicted");
@@ -198,7 +219,7 @@ void add_nodes(commands& to) {
                 "Cordon a node and evict its pods. --force also evicts pods that have no controller",
                 "host2 --ignore-daemonsets --timeout=5m",
                 "chunk-size delete-emptydir-data disable-eviction dry-run force grace-period ignore-daemonsets "
-                "pod-selector selector timeout",
+                "pod-selector selector skip-wait-for-delete-timeout timeout",
                 run_drain});
   to.push_back({"taint", "nodes NAME KEY[=VALUE]:EFFECT... KEY[:EFFECT]-...", "Set or remove node taints",
                 "nodes host2 gpu=yes:NoSchedule\nnodes host2 gpu-", "@write all overwrite selector", run_taint});

@@ -59,9 +59,9 @@ rollout_state stateful_set_state(view object) {
 }
 
 void require_workload(const item& what, std::string_view viewer) {
-  if (what.type.group != "apps" || !contains({"Deployment", "DaemonSet", "StatefulSet"}, what.type.kind))
-    fail("no {} has been implemented for {}{}", viewer, what.type.kind,
-         what.type.group.empty() ? "" : "." + what.type.group);
+  if (what.type.group == "apps" && contains({"Deployment", "DaemonSet", "StatefulSet"}, what.type.kind)) return;
+  const auto kind = what.type.kind + (what.type.group.empty() ? "" : "." + what.type.group);
+  fail("no {} has been implemented for {}", viewer, viewer == "status viewer" ? kind : quote(kind));
 }
 
 rollout_state state_of(session& s, const std::string& kind, view object) {
@@ -86,8 +86,8 @@ std::vector<item> workloads(session& s) {
 }
 
 void rollout_status(session& s) {
-  const auto until = in(s.flags.duration("timeout"));
-  for (const auto& each : workloads(s)) {
+  const auto follow = [&](const item& each) {
+    const auto until = in(s.flags.duration("timeout"));
     require_workload(each, "status viewer");
     std::string told;
     const auto tell = [&](view object) {
@@ -96,7 +96,9 @@ void rollout_status(session& s) {
       return state.done || !s.flags.on("watch", true);
     };
     if (!tell(each.object) && !wait_until(s, each, until, tell)) fail("timed out waiting for the condition");
-  }
+  };
+  for (const auto& each : workloads(s))
+    s.attempt([&] { follow(each); });
 }
 
 /// The ReplicaSets or ControllerRevisions of a workload by their numbers.
@@ -124,7 +126,9 @@ void rollout_history(session& s) {
     const auto revisions = revisions_of(s, each);
     if (wanted > 0 && !revisions.contains(wanted)) fail("unable to find the specified revision");
     const auto cause = [](const item& revision) { return revision["metadata.annotations"].member(cause_key); };
-    if (!out.format().empty()) {
+    if (out.shows_objects() && !s.flags.given("output")) { // As in kubectl, --template alone prints the workload.
+      out.print(each.object);
+    } else if (!out.format().empty()) {
       for (const auto& [number, revision] : revisions)
         if (wanted == 0 || wanted == number) out.print(revision.object);
     } else if (wanted > 0) {

@@ -30,6 +30,7 @@ void check_run_flags(session& s, bool attach) {
   line.after_dash.insert(line.after_dash.begin(), line.operands.begin() + 1, line.operands.end());
   line.operands.resize(1);
   if (line.text("image").empty()) fail("required flag(s) \"image\" not set");
+  check_image(line.text("image"));
   if (line.on("tty") && !line.on("stdin")) s.misuse("-i/--stdin is required for containers with -t/--tty=true");
   if (line.on("expose") && !line.given("port")) s.misuse("--port must be set when exposing a service");
   if (!contains({"Always", "OnFailure", "Never"}, line.text("restart", "Always")))
@@ -122,8 +123,25 @@ json::array ports_to_expose(session& s, const item& what) {
   return out;
 }
 
+json::value selector_to_expose(session& s, const item& what) {
+  const auto own = what[what.type.kind == "Pod"   ? "metadata.labels"
+                        : what.type.group.empty() ? "spec.selector"
+                                                  : "spec.selector.matchLabels"];
+  std::string reason;
+  if (what["spec.selector.matchExpressions"].size() != 0)
+    reason = "a Service cannot use the matchExpressions of the selector";
+  else if (own.size() == 0 && what.type.kind == "Pod")
+    reason = "the pod has no labels and cannot be exposed";
+  else if (own.size() == 0)
+    reason = "invalid " + lower(what.type.kind) + ": no selectors, therefore cannot be exposed";
+  if (!reason.empty()) s.misuse("couldn't retrieve selectors via --selector flag or introspection: " + reason);
+  return own.value();
+}
+
 void run_expose(session& s) {
-  for (const auto& each : live_items(s, s.flags.operands)) {
+  const auto selector = map_of(split(s.flags.text("selector"), ','), "selector");
+  s.flags.set("selector", ""); // Here it selects the pods of the Service, not the objects to expose.
+  for (const auto& each : given_items(s, s.flags.operands)) {
     if (!contains({"Pod", "Service", "ReplicationController", "Deployment", "ReplicaSet"}, each.type.kind))
       fail("cannot expose a {}{}", each.type.kind, each.type.group.empty() ? "" : "." + each.type.group);
     s.flags.operands.assign(1, s.flags.text("name", each.name.substr(0, 63)));
@@ -134,13 +152,7 @@ void run_expose(session& s) {
     else if (each["metadata.labels"])
       place(made, "metadata.labels") = each["metadata.labels"].value();
     if (auto ports = ports_to_expose(s, each); !ports.empty()) place(made, "spec.ports") = std::move(ports);
-    const auto own = each[each.type.kind == "Pod"   ? "metadata.labels"
-                          : each.type.group.empty() ? "spec.selector"
-                                                    : "spec.selector.matchLabels"];
-    if (!s.flags.given("selector") && (own.size() == 0 || each["spec.selector.matchExpressions"].size() != 0))
-      s.misuse("couldn't retrieve selectors via --selector flag or introspection");
-    place(made, "spec.selector") =
-        s.flags.given("selector") ? map_of(split(s.flags.text("selector"), ','), "selector") : own.value();
+    place(made, "spec.selector") = selector.empty() ? selector_to_expose(s, each) : json::value(selector);
     for (const auto& [name, field] : {std::pair("cluster-ip", "spec.clusterIP"),
                                       {"type", "spec.type"},
                                       {"session-affinity", "spec.sessionAffinity"},
@@ -148,24 +160,24 @@ void run_expose(session& s) {
       if (s.flags.given(name)) place(made, field) = s.flags.text(name);
     if (s.flags.given("external-ip")) place(made, "spec.externalIPs") = array_of(s.flags.all("external-ip"));
     object_place(made, "status.loadBalancer");
-    create_generated(s, overridden(s, made), "kubectl-expose");
+    s.attempt([&] { create_generated(s, overridden(s, made), "kubectl-expose"); });
   }
 }
 
 } // namespace
 
 void add_run(commands& to) {
-  to.push_back(
-      {"run", "NAME [-- ARGUMENT...]", "Run an image in a new pod",
-       "web --image=nginx --port=80\nshell --image=busybox -it --rm --restart=Never -- sh",
-       "@write @terminal annotations attach command env expose image image-pull-policy labels leave-stdin-open "
-       "override-type overrides port privileged restart rm save-config",
-       run_pod});
+  to.push_back({"run", "NAME [-- ARGUMENT...]", "Run an image in a new pod",
+                "web --image=nginx --port=80\nshell --image=busybox -it --rm --restart=Never -- sh",
+                "@write @removal @terminal annotations attach command env expose image image-pull-policy labels "
+                "leave-stdin-open "
+                "override-type overrides port privileged record restart rm save-config",
+                run_pod});
   to.push_back(
       {"expose", "TYPE NAME | TYPE/NAME", "Create a Service for a workload or pod",
        "deploy web --port=80 --target-port=8080\npod web-1 --type=NodePort --name=front",
        "@write @files cluster-ip external-ip labels load-balancer-ip name override-type overrides port protocol "
-       "save-config selector#pods session-affinity target-port type",
+       "record save-config selector#pods session-affinity target-port type",
        run_expose});
 }
 

@@ -2,6 +2,7 @@
 #include "tools/kubectl/verbs.hpp"
 #include <algorithm>
 #include <fnmatch.h>
+#include <unistd.h>
 
 namespace troupe::tools::kubectl {
 
@@ -25,6 +26,11 @@ void change_each(session& s, std::string_view done,
     s.attempt([&] {
       auto wanted = each.object;
       change(each, wanted);
+      record_command(s, wanted);
+      if (s.flags.given("resource-version")) { // The patch must name the version even if it is the current one.
+        place(wanted, "metadata.resourceVersion") = s.flags.text("resource-version");
+        erase(each.object, "metadata.resourceVersion");
+      }
       if (send_change(s, each, wanted, "kubectl-set") || (s.offline() && out.shows_objects()))
         out.print(each.object, done);
     });
@@ -73,9 +79,13 @@ json::array variables_of_flags(session& s) {
   auto assignments = s.flags.all("env");
   for (const auto& word : take_assignments(s))
     assignments.push_back(word);
+  if (std::erase(assignments, "-") != 0) {
+    if (contains(s.flags.all("filename"), "-")) fail("standard input cannot be used for multiple arguments");
+    for (const auto& line : split(read_all(STDIN_FILENO), '\n'))
+      if (auto entry = trim(line); has(entry, "=") && entry[0] != '#') assignments.push_back(std::move(entry));
+  }
   const auto prefix = s.flags.text("prefix");
   for (const auto& word : assignments) {
-    if (word == "-") fail("variables cannot be read from standard input");
     if (has(word, "="))
       out.push_back(json::object{{"name", prefix + cut(word, "=").first}, {"value", cut(word, "=").second}});
     else if (word.ends_with('-'))
@@ -168,6 +178,18 @@ void set_selector(session& s) {
   });
 }
 
+void set_subject(session& s) {
+  const auto subjects = subjects_of_flags(s);
+  if (subjects.empty()) fail("you must specify at least one value of user, group or serviceaccount");
+  change_each(s, "subjects updated", [&](const item& what, json::value& wanted) {
+    if (!contains({"RoleBinding", "ClusterRoleBinding"}, what.type.kind))
+      fail("setting subjects is only supported for RoleBinding/ClusterRoleBinding");
+    auto& present = array_place(wanted, "subjects");
+    for (const auto& each : subjects)
+      if (std::find(present.begin(), present.end(), each) == present.end()) present.push_back(each);
+  });
+}
+
 } // namespace
 
 std::string pod_spec_path(const item& what) {
@@ -179,17 +201,20 @@ std::string pod_spec_path(const item& what) {
 void add_set(commands& to) {
   to.push_back({"set", "COMMAND", "Change specific fields of objects", "image deploy/web main=nginx:1.27", ""});
   to.push_back({"set image", "TYPE/NAME CONTAINER=IMAGE...", "Change the images of containers",
-                "deploy/web main=nginx:1.27\nds --all '*=busybox'", "@change", set_image});
+                "deploy/web main=nginx:1.27\nds --all '*=busybox'", "@change record", set_image});
   to.push_back({"set env", "TYPE/NAME NAME=VALUE... NAME-...", "Change or list the environment variables of containers",
                 "deploy/web MODE=fast OLD-\ndeploy/web --from=secret/login\ndeploy/web --list",
                 "@change containers env from keys list overwrite prefix#env", set_env});
   to.push_back({"set resources", "TYPE/NAME", "Change the resource requests and limits of containers",
-                "deploy/web --requests=cpu=100m --limits=memory=256Mi", "@change containers limits requests",
+                "deploy/web --requests=cpu=100m --limits=memory=256Mi", "@change containers limits record requests",
                 set_resources});
   to.push_back({"set serviceaccount|sa", "TYPE/NAME ACCOUNT", "Change the service account of pods", "deploy/web robot",
-                "@change", set_service_account});
+                "@change record", set_service_account});
   to.push_back({"set selector", "TYPE/NAME LABELS", "Change the selector of a Service", "svc/web app=web,track=blue",
-                "@change", set_selector});
+                "@change record resource-version", set_selector});
+  to.push_back({"set subject", "TYPE/NAME", "Add users, groups or service accounts to a role binding",
+                "rolebinding/readers --user=jo --serviceaccount=shop:robot",
+                "@change group serviceaccount user#subject", set_subject});
 }
 
 } // namespace troupe::tools::kubectl

@@ -40,6 +40,17 @@ void exec_plugin(const words& line, std::size_t words_min);
 /// Reads the kuberc that the command line or the environment selects. Returns null if there is none.
 [[nodiscard]] json::value load_preferences(const words& line, std::string& log_line);
 
+/// Makes --kustomize count as --filename, and saves the command line for --record before a command changes it.
+void resolve_shared_flags(session& s);
+/// With --record, sets the change-cause annotation.
+void record_command(const session& s, json::value& object);
+/// Opens the objects in the user's editor and passes the saved objects to `store`. If that throws, the editor reopens.
+void edit_objects(session& s, const json::array& objects, const std::function<void(json::value&)>& store);
+/// Fails unless the text is a valid image reference.
+void check_image(const std::string& image);
+/// Returns the subjects of --user, --group and --serviceaccount. Call it before the session reads the kubeconfig.
+[[nodiscard]] json::array subjects_of_flags(session& s);
+
 /// An object with the name that is the command's only operand.
 [[nodiscard]] json::value new_object(session& s, std::string_view api_version, std::string_view kind);
 /// Creates and prints an object that a command has made, and gives what the server has made of it.

@@ -73,6 +73,7 @@ void arguments::add(const flag& which, std::string value) {
     refuse("strconv.ParseInt: parsing " + quote(value) + ": invalid syntax");
   if (which.kind == flag_kind::duration && !parse_duration(value))
     refuse((parse_integer(value) ? "time: missing unit in duration " : "time: invalid duration ") + quote(value));
+  in_order.emplace_back(which.name(), value);
   auto& values = values_[std::string(which.name())];
   for (auto& each : which.kind == flag_kind::list ? split(value, ',') : words(1, value))
     values.push_back(each);

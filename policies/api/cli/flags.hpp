@@ -46,6 +46,8 @@ public:
 
   words operands;   ///< before "--"
   words after_dash; ///< behind it
+  /// The name and value of each flag, in the order of the command line.
+  std::vector<std::pair<std::string, std::string>> in_order;
 
 private:
   void add(const flag& which, std::string value);

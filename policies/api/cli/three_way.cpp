@@ -107,6 +107,27 @@ object_patch three_way_patch(view original, view modified, view current) {
   return {object_difference({original, modified, current}, type, false), type != nullptr};
 }
 
+std::string overwritten_field(view original, view modified, view current) {
+  if (modified.value().is_object() && current.value().is_object()) {
+    for (const auto& [name, live] : current.members()) {
+      if (name == last_applied || (!modified.member(name) && !original.member(name))) continue;
+      const auto below = overwritten_field(original.member(name), modified.member(name), live);
+      if (!below.empty()) return "." + name + (below == "." ? "" : below);
+    }
+    return "";
+  }
+  if (modified.item(0).value().is_object() && current.value().is_array()) {
+    for (std::size_t i = 0; i < modified.size(); ++i) {
+      const auto name = modified.item(i)["name"].text();
+      const auto match = [&](view list) { return name.empty() ? list.item(i) : list.item_with("name", name); };
+      const auto below = overwritten_field(match(original), modified.item(i), match(current));
+      if (!below.empty()) return fmt::format("[{}]{}", i, below == "." ? "" : below);
+    }
+    return "";
+  }
+  return current && current.value() != original.value() && current.value() != modified.value() ? "." : "";
+}
+
 json::value patched(const json::value& object, const json::value& change, std::string_view type) {
   const auto* known = type == "strategic" ? builtin_type(object) : nullptr;
   if (type == "strategic" && known == nullptr)

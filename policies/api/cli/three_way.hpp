@@ -19,6 +19,10 @@ struct object_patch {
 /// What makes `current` into `modified`, and removes only what `original` had: others' fields and list items stay.
 [[nodiscard]] object_patch three_way_patch(view original, view modified, view current);
 
+/// Returns the path of a field that has changed since `original` was applied and that applying `modified` would change
+/// again, or an empty string. List items are matched by name, or else by position.
+[[nodiscard]] std::string overwritten_field(view original, view modified, view current);
+
 /// Carries out a patch without a server; `type` is "json", "merge" or "strategic".
 [[nodiscard]] json::value patched(const json::value& object, const json::value& patch, std::string_view type);
 

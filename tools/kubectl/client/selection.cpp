@@ -3,6 +3,7 @@
 #include "policies/api/cli/manifests.hpp"
 #include "policies/api/selector.hpp"
 #include <algorithm>
+#include <glob.h>
 #include <thread>
 #include <unistd.h>
 
@@ -22,11 +23,47 @@ void add_manifest_files(words& to, const std::string& folder, bool recursive) {
 
 bool is_url(const std::string& name) { return name.starts_with("http://") || name.starts_with("https://"); }
 
+/// Returns the paths that a --filename stands for. A name that does not exist may be a pattern.
+words expand_pattern(const std::string& name) {
+  if (name == "-" || is_url(name) || path_exists(name)) return words(1, name);
+  glob_t found{};
+  const bool matched = glob(name.c_str(), 0, nullptr, &found) == 0;
+  auto out = matched ? words(found.gl_pathv, found.gl_pathv + found.gl_pathc) : words();
+  globfree(&found);
+  if (!matched) fail("the path {} does not exist", quote(name));
+  return out;
+}
+
+std::string build_kustomization(const std::string& directory) {
+  std::string out;
+  int status = 0;
+  try {
+    status = run_program({"kustomize", "build", "--", directory}, {}, &out, false);
+  } catch (const failure& why) {
+    fail("-k needs a kustomize binary on PATH ({}); install it, or pass the built manifests with -f", why.message);
+  }
+  if (status != 0) fail("kustomize build {} failed with exit status {}", quote(directory), status);
+  return out;
+}
+
+/// Sorts the query parameters as kubectl does, so that both clients log the same URLs.
+std::string with_sorted_query(const std::string& path) {
+  const auto [base, query] = cut(path, "?");
+  auto parameters = split(query, '&');
+  std::sort(parameters.begin(), parameters.end());
+  return query.empty() ? base : base + "?" + join(parameters, "&");
+}
+
 item item_of_manifest(session& s, manifest from) {
   const view object = from.object;
   words unset;
   for (const std::string field : {"apiVersion", "kind"})
     if (object[field] == "") unset.push_back(field + " not set");
+  const bool validates =
+      contains({"create", "replace", "apply"}, s.command) && !contains({"false", "ignore"}, s.flags.text("validate"));
+  if (!unset.empty() && !validates)
+    fail("unable to decode {}: Object '{}' is missing in '{}'", quote(from.source),
+         object["kind"] == "" ? "Kind" : "apiVersion", go_json(from.object));
   if (!unset.empty())
     fail("error validating {}: error validating data: {}; if you choose to ignore these errors, turn validation off "
          "with --validate=false",
@@ -96,21 +133,26 @@ resource_type builtin(std::string_view api_version, std::string_view kind, bool 
 }
 
 std::vector<manifest> read_named_files(session& s) {
+  const bool kustomize = s.flags.given("kustomize");
   words files;
   for (const auto& name : s.flags.all("filename")) {
     const auto before = files.size();
-    if (name != "-" && !is_url(name) && !path_exists(name)) fail("the path {} does not exist", quote(name));
-    if (is_folder(name))
-      add_manifest_files(files, name, s.flags.on("recursive"));
-    else
-      files.push_back(name);
+    for (const auto& path : kustomize ? words(1, name) : expand_pattern(name)) {
+      if (!kustomize && is_folder(path))
+        add_manifest_files(files, path, s.flags.on("recursive"));
+      else
+        files.push_back(path);
+    }
     if (files.size() == before) fail("error reading [{}]: recognized file extensions are [.json .yaml .yml]", name);
   }
   std::vector<manifest> out;
   for (const auto& file : files)
     s.attempt([&] {
       const auto source = file == "-" ? "STDIN" : file;
-      const auto bytes = file == "-" ? read_all(STDIN_FILENO) : is_url(file) ? download(file) : read_file(file);
+      const auto bytes = kustomize      ? build_kustomization(file)
+                         : file == "-"  ? read_all(STDIN_FILENO)
+                         : is_url(file) ? download(file)
+                                        : read_file(file);
       try {
         for (auto& each : read_manifests(bytes))
           out.push_back({source, std::move(each)});
@@ -187,6 +229,10 @@ std::vector<item> live_items(session& s, const words& operands, bool lists) {
   return out;
 }
 
+std::vector<item> given_items(session& s, const words& operands) {
+  return s.flags.given("filename") ? named_items(s, operands) : live_items(s, operands);
+}
+
 item one_item(session& s, const std::string& word) {
   const auto [type, name] = cut(word, "/");
   auto out = has(word, "/") ? item_named(s, s.type_named(type), name) : item_named(s, builtin("v1", "Pod"), word);
@@ -205,8 +251,8 @@ json::value read_pages(session& s, const api_request& first) {
   json::value out;
   std::string next;
   do {
-    auto page =
-        s.server().ask({.method = "GET", .path = with_query(limited, "continue", next), .accept = first.accept});
+    auto page = s.server().ask(
+        {.method = "GET", .path = with_sorted_query(with_query(limited, "continue", next)), .accept = first.accept});
     next = view(page)["metadata.continue"].text();
     const auto* member = view(page)["kind"] == "Table" ? "rows" : "items";
     if (out.is_null())

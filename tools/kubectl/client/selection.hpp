@@ -37,6 +37,8 @@ struct manifest {
 [[nodiscard]] std::vector<item> named_items(session& s, const words& operands, bool lists = false);
 /// The same as the server has them now (with --local: as the files have them). What is missing is noted as a failure.
 [[nodiscard]] std::vector<item> live_items(session& s, const words& operands, bool lists = false);
+/// Like `live_items`, but takes the objects of files as they are: the server need not have them.
+[[nodiscard]] std::vector<item> given_items(session& s, const words& operands);
 /// "TYPE/NAME", or the name of a pod.
 [[nodiscard]] item one_item(session& s, const std::string& word);
 

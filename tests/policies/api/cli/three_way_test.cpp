@@ -22,6 +22,14 @@ TEST(KubectlThreeWay, RemovesOnlyWhatWasApplied) {
   EXPECT_TRUE(three_way_patch(original, original, original).empty());
 }
 
+TEST(KubectlThreeWay, FindsFieldsThatOthersHaveChanged) {
+  const auto original = pod_with("{hostname: h, containers: [{name: a, image: x}]}");
+  const auto current = pod_with("{hostname: h, nodeName: k, containers: [{name: b}, {name: a, image: z}]}");
+  EXPECT_EQ(overwritten_field(original, original, current), ".spec.containers[0].image");
+  EXPECT_EQ(overwritten_field(original, pod_with("{containers: [{name: a}]}"), current), ".spec.containers[0].image");
+  EXPECT_EQ(overwritten_field(original, pod_with("{hostname: i, containers: [{name: a, image: z}]}"), current), "");
+}
+
 TEST(KubectlThreeWay, NullMembersAreLeftOutAtAnyDepth) {
   EXPECT_EQ(without_null_members(pod_with("{hostname: null, containers: [{name: a, tty: null, args: [null]}]}")),
             pod_with("{containers: [{name: a, args: [null]}]}"));

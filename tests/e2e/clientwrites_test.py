@@ -1,0 +1,79 @@
+"""Commands of the built-in client that read files and change objects."""
+
+import json
+import pathlib
+
+from harness import Kubectl, config_map, deployment, expect_equal, expect_in, expect_not_in, pod
+from own_client import own_client
+
+RUNS = "clusters"
+
+
+def field(k: Kubectl, name: str, path: str) -> str:
+    return k.run("get", name, "-o", f"jsonpath={{{path}}}")
+
+
+def test_files(k: Kubectl) -> None:
+    ours = own_client(k)
+    with k.folder() as folder:
+        for name in "ab":
+            pathlib.Path(folder, f"{name}.json").write_text(json.dumps(config_map(name)))
+        expect_equal(ours.run("create", "-f", f"{folder}/*.json", "-o", "name").split(), ["configmap/a", "configmap/b"])
+        dump = ours.run("get", "cm/a", "-o", "yaml")
+        pathlib.Path(folder, "broken.yaml").write_text("apiVersion: v1")
+        expect_in("Object 'Kind' is missing", ours.fails("delete", "-f", folder))
+        ours.run("create", "-f", "-", stdin=dump)
+
+        ours.env["PATH"] = folder
+        expect_in("needs a kustomize binary on PATH", ours.fails("apply", "-k", folder))
+        kustomize = pathlib.Path(folder, "kustomize")
+        kustomize.write_text('#!/bin/sh\nexec /bin/cat "$3/b.json"\n')
+        kustomize.chmod(0o755)
+        expect_equal(ours.run("apply", "-k", folder), "configmap/b created")
+
+
+def test_last_applied_configuration(k: Kubectl) -> None:
+    ours = own_client(k)
+    ours.env["KUBE_EDITOR"] = "sed -i s/first/second/"
+    ours.run("create", "--edit", "-f", "-", stdin=config_map("a", key="first"))
+    expect_equal(field(ours, "cm/a", ".data.key"), "second")
+    first = config_map("a", key="first")
+    expect_in("--create-annotation", ours.fails("apply", "set-last-applied", "-f", "-", stdin=first))
+    ours.run("apply", "set-last-applied", "--create-annotation", "-f", "-", stdin=first)
+    expect_in(".data.key has changed", ours.fails("apply", "--overwrite=false", "-f", "-", stdin=first))
+    ours.run("apply", "edit-last-applied", "cm/a")
+    ours.run("apply", "--overwrite=false", "-f", "-", stdin=first)
+    ours.run("apply", "--server-side", "-f", "-", stdin=config_map("a", key="first", other="third"))
+    expect_in("other: third", ours.run("apply", "view-last-applied", "cm/a"))
+
+
+def test_record_and_confirmation(k: Kubectl) -> None:
+    ours = own_client(k)
+    ours.run("create", "-f", "-", stdin=deployment("web", 0))
+    ours.run("set", "image", "deploy/web", "*=nginx:2", "--record", "--password=")
+    cause = field(ours, "deploy/web", r".metadata.annotations.kubernetes\.io/change-cause")
+    expect_in("kubectl set image deploy/web *=nginx:2 ", cause)
+    expect_in("--record=true --password=CLASSIFIED", cause)
+    hpa = json.loads(ours.run("autoscale", "deploy/web", "--max=2", "--cpu=70%", "--memory=200", "--dry-run=server", "-o", "json"))
+    expect_equal(
+        [each["resource"]["target"] for each in hpa["spec"]["metrics"]],
+        [{"type": "Utilization", "averageUtilization": 70}, {"type": "AverageValue", "averageValue": "200Mi"}],
+    )
+    expect_in("deletion is cancelled", ours.run("delete", "-i", "deploy/web", stdin="n\n"))
+    expect_in('"web" deleted', ours.run("delete", "-i", "deploy/web", stdin="y\n"))
+    expect_in("not found", ours.fails("scale", "deploy/web", "--replicas=1"))
+
+
+def test_debug_copy(k: Kubectl) -> None:
+    ours = own_client(k)
+    ours.run("create", "-f", "-", stdin=pod("target", spec={"nodeSelector": {"no": "node"}}))
+    ours.run("label", "pod/target", "kept=yes")
+    with k.folder() as folder:
+        custom = pathlib.Path(folder, "custom.yaml")
+        custom.write_text("workingDir: /custom")
+        ours.run("debug", "target", "--copy-to=a", "--image=busybox", "--keep-labels", f"--custom={custom}")
+    expect_equal(field(ours, "pod/a", ".metadata.labels.kept"), "yes")
+    expect_equal(field(ours, "pod/a", ".spec.containers[1].workingDir"), "/custom")
+    expect_in("SYS_PTRACE", field(ours, "pod/a", ".spec.containers[1].securityContext"))
+    ours.run("debug", "target", "--copy-to=b", "--image=busybox")
+    expect_not_in("kept", field(ours, "pod/b", ".metadata.labels"))
