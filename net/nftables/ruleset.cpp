@@ -146,16 +146,14 @@ std::string add_chain(std::string_view table, const frontend& kind, const balanc
   if (to.masquerade)
     out += fmt::format("add rule ip {} {} {}meta mark set meta mark or 0x4000\n", table, name,
                        kind.inside ? "fib saddr type local " : "");
-  bool sticky = to.sticky_seconds > 0;
-  if (sticky)
+  if (to.sticky_seconds > 0)
     out += fmt::format("add rule ip {0} {1} dnat ip to ip saddr . ip daddr . {2} dport map @aff_{2}\n", table, name,
                        proto);
   // Two rules of one address, one of them for clients inside, share a map: the inner one has the upper half of the
   // slots.
-  out += fmt::format("add rule ip {} {} dnat ip to {}{} dport . {} mod {}{}{} map @{}_{}\n", table, name,
-                     kind.address == 0 ? "" : "ip daddr . ", proto, sticky ? "jhash ip saddr" : "numgen random",
-                     to.endpoints.size(), sticky ? " seed 0x5eed" : "", kind.inside ? " offset 32768" : "",
-                     kind.address == 0 ? "npep" : "ep", proto);
+  out += fmt::format("add rule ip {} {} dnat ip to {}{} dport . numgen random mod {}{} map @{}_{}\n", table, name,
+                     kind.address == 0 ? "" : "ip daddr . ", proto, to.endpoints.size(),
+                     kind.inside ? " offset 32768" : "", kind.address == 0 ? "npep" : "ep", proto);
   return out;
 }
 

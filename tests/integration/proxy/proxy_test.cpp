@@ -77,6 +77,19 @@ TEST_F(network, affinity_ends_when_the_client_was_silent_for_long_enough) {
   EXPECT_TRUE(gone);
 }
 
+TEST_F(network, a_client_without_an_affinity_entry_gets_any_endpoint) {
+  serve(5);
+  serve(6);
+  apply({{}, {{web, to({p5, p6}, 60)}}, {}, {}});
+  const auto first = ask("client", "10.96.0.9", 80);
+  auto next = first;
+  for (int tries = 0; tries < 40 && next == first; ++tries) {
+    ASSERT_TRUE(kernel->run("flush map ip " + config.table + " aff_tcp"));
+    next = ask("client", "10.96.0.9", 80);
+  }
+  EXPECT_EQ(std::min(first, next) + " " + std::max(first, next), "5<10.244.0.1 6<10.244.0.1");
+}
+
 TEST_F(network, a_node_port_is_there_for_everybody) {
   serve(5);
   serve(6);

@@ -34,7 +34,7 @@ TEST(ruleset_test, each_way_to_balance_has_its_own_chain) {
        "udps_1",
        "add chain ip t udps_1\n"
        "add rule ip t udps_1 dnat ip to ip saddr . ip daddr . udp dport map @aff_udp\n"
-       "add rule ip t udps_1 dnat ip to ip daddr . udp dport . jhash ip saddr mod 1 seed 0x5eed map @ep_udp\n"},
+       "add rule ip t udps_1 dnat ip to ip daddr . udp dport . numgen random mod 1 map @ep_udp\n"},
       {{false, false, 0, 30080},
        {{{1, 1}}, 0, true},
        "tcpnm_1",
@@ -47,7 +47,7 @@ TEST(ruleset_test, each_way_to_balance_has_its_own_chain) {
        "add chain ip t tcpnism_1\n"
        "add rule ip t tcpnism_1 fib saddr type local meta mark set meta mark or 0x4000\n"
        "add rule ip t tcpnism_1 dnat ip to ip saddr . ip daddr . tcp dport map @aff_tcp\n"
-       "add rule ip t tcpnism_1 dnat ip to tcp dport . jhash ip saddr mod 1 seed 0x5eed offset 32768 map @npep_tcp\n"},
+       "add rule ip t tcpnism_1 dnat ip to tcp dport . numgen random mod 1 offset 32768 map @npep_tcp\n"},
   };
   for (auto& r : rows) {
     EXPECT_EQ(chain_name(r.kind, r.to), r.name);
