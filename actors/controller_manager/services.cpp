@@ -6,6 +6,7 @@
 #include "policies/controller_manager/endpoints/endpoint_slices.hpp"
 #include "policies/controller_manager/endpoints/endpoints.hpp"
 #include "policies/controller_manager/endpoints/mirrored_endpoints.hpp"
+#include "policies/controller_manager/endpoints/topology_hints.hpp"
 #include "policies/controller_manager/service_cidr/service_addresses.hpp"
 
 namespace troupe::actors::controller {
@@ -31,6 +32,15 @@ void services_of_pod(const informer::change& c, const api::object_table& all, co
     if ((c.before && wanted.matches(c.before->labels())) || (c.after && wanted.matches(c.after->labels())))
       add(service->key());
   }
+}
+
+/// Endpoints carry the zone of their node, and automatic hints depend on the capacity of all zones.
+void services_of_node(const informer::change& c, const api::object_table& all, const enqueue& add) {
+  const api::object *before = c.before ? &*c.before : nullptr, *after = c.after ? &*c.after : nullptr;
+  const bool moved = before && after && controllers::zone_of_node(before) != controllers::zone_of_node(after);
+  if (!moved && !controllers::changes_zone_capacity(before, after)) return;
+  for (auto& service : all)
+    if (moved || controllers::has_automatic_topology(*service)) add(service->key());
 }
 
 /// Keys are those of Services, of IPAddresses, and with this before their name those of ServiceCIDRs.
@@ -83,6 +93,7 @@ binding endpoint_slices() {
           .keys =
               [](const api::group_resource& type, const informer::change& c, const tables& view, const enqueue& add) {
                 if (type == pods) return services_of_pod(c, view.of(services), add);
+                if (type == nodes) return services_of_node(c, view.of(services), add);
                 auto& any = c.after ? c.after : c.before;
                 if (type == services) return add(any->key());
                 if (type == slice_type) service_of_slice(*any, add);

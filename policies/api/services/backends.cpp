@@ -10,7 +10,8 @@ api::object_key service_of_slice(const api::object& slice) {
   return {std::string(slice.ns()), std::string(api::string_map(slice.labels())[service_name_label])};
 }
 
-backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::string_view node) {
+backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::string_view node,
+                             std::optional<std::string_view> zone) {
   // Each node starts at its own position, which matters only when a lookup is cut short.
   const std::size_t offset = api::fnv1a(node);
   for (std::size_t i = 0; i < slices.size(); ++i) {
@@ -34,6 +35,13 @@ backend_index::backend_index(const std::vector<api::object_ptr>& slices, std::st
       (ready ? out.ready : out.ending).push_back(*address);
       if (!node.empty() && entry.node_name() == node)
         (ready ? out.local_ready : out.local_ending).push_back(*address);
+      if (!ready || !zone) continue;
+      const auto nodes = entry.hints().for_nodes();
+      const auto zones = entry.hints().for_zones();
+      if (nodes.empty()) out.all_have_node_hints = false;
+      if (zones.empty()) out.all_have_zone_hints = false;
+      if (nodes.find_if([&](auto hint) { return hint.name() == node; })) out.for_node.push_back(*address);
+      if (zones.find_if([&](auto hint) { return hint.name() == *zone; })) out.for_zone.push_back(*address);
     }
   }
 }
@@ -52,7 +60,15 @@ backends backend_index::of(std::string_view port_name, std::string_view protocol
     found.erase(std::unique(found.begin(), found.end()), found.end());
     return found;
   };
-  backends out{collect(&slice_addresses::ready), collect(&slice_addresses::local_ready)};
+  // Hints that only some endpoints have are in the middle of a change, and would overload those endpoints.
+  auto complete = [&](bool slice_addresses::*flag) {
+    return std::ranges::all_of(numbers->second, [&](const auto& each) { return slices_[each.first].*flag; });
+  };
+  backends out{{}, collect(&slice_addresses::local_ready)};
+  if (complete(&slice_addresses::all_have_node_hints)) out.cluster = collect(&slice_addresses::for_node);
+  if (out.cluster.empty() && complete(&slice_addresses::all_have_zone_hints))
+    out.cluster = collect(&slice_addresses::for_zone);
+  if (out.cluster.empty()) out.cluster = collect(&slice_addresses::ready);
   if (out.cluster.empty()) out.cluster = collect(&slice_addresses::ending);
   if (out.local.empty()) out.local = collect(&slice_addresses::local_ending);
   return out;

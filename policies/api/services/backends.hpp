@@ -4,6 +4,7 @@
 #include <compare>
 #include <limits>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,7 +20,7 @@ struct endpoint {
 
 /// Ready ones, or those that end but still serve if none is ready (KEP-1669). Both lists are sorted and unique.
 struct backends {
-  std::vector<endpoint> cluster; ///< on any node
+  std::vector<endpoint> cluster; ///< on any node, or those that topology hints select
   std::vector<endpoint> local;   ///< on the given node
 };
 
@@ -31,7 +32,9 @@ inline constexpr std::string_view service_name_label = "kubernetes.io/service-na
 /// The IPv4 endpoints of one Service. The slices are parsed once, so a lookup costs only as much as its result.
 class backend_index {
 public:
-  backend_index(const std::vector<api::object_ptr>& slices, std::string_view node);
+  /// Topology hints are followed only if `zone` is given. It is empty for a node without a zone.
+  backend_index(const std::vector<api::object_ptr>& slices, std::string_view node,
+                std::optional<std::string_view> zone = std::nullopt);
   /// The endpoints of one Service port, at most `count_max` in each list. Different nodes get different subsets.
   [[nodiscard]] backends of(std::string_view port_name, std::string_view protocol,
                             std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
@@ -39,6 +42,8 @@ public:
 private:
   struct slice_addresses {
     std::vector<ipv4> ready, ending, local_ready, local_ending;
+    std::vector<ipv4> for_node, for_zone; ///< The ready endpoints with a hint for this node or its zone.
+    bool all_have_node_hints = true, all_have_zone_hints = true;
   };
   std::vector<slice_addresses> slices_;
   /// By name and protocol: the port's number in each slice that has it, by the index of the slice.

@@ -24,9 +24,6 @@ bool filled(const json::value& value) {
 bool is_true(const json::value& value) { return value.is_bool() && value.get_bool(); }
 bool evicts(const json::value& value) { return text_of(value) == "NoExecute"; }
 bool sctp(const json::value& value) { return text_of(value) == "SCTP"; }
-bool has_topology_mode(const json::value& value) {
-  return any_member(value, [](auto key) { return key == "service.kubernetes.io/topology-mode"; });
-}
 
 /// A volume has a name and one source.
 bool unknown_source(const json::value& value) {
@@ -51,11 +48,6 @@ constexpr missing table[] = {
      "`nfs`, `persistentVolumeClaim`, `projected` and `secret`"},
     {"Pod", "spec.volumes[].projected.sources[].clusterTrustBundle", nullptr, "is ignored; no file is created",
      "writes the bundle", ""},
-    {"Service", "spec.trafficDistribution", filled, "is ignored; traffic goes to all endpoints",
-     "prefers nearby endpoints", ""},
-    {"Service", "metadata.annotations", has_topology_mode,
-     "service.kubernetes.io/topology-mode is ignored; traffic goes to all endpoints", "prefers nearby endpoints",
-     "`service.kubernetes.io/topology-mode`"},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},

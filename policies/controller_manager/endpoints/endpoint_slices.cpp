@@ -5,6 +5,7 @@
 #include "policies/controller_manager/common/owner.hpp"
 #include "policies/controller_manager/common/pods.hpp"
 #include "policies/controller_manager/endpoints/service_backends.hpp"
+#include "policies/controller_manager/endpoints/topology_hints.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -51,8 +52,7 @@ json::object endpoint(const api::object& service, const backend& b, json::array 
   editor.set_target_ref(target_reference(*b.pod));
   if (const auto node_name = spec.node_name(); !node_name.empty()) {
     editor.set_node_name(node_name);
-    auto node = nodes.find({"", std::string(node_name)});
-    auto zone = node ? label_of(*node, "topology.kubernetes.io/zone") : std::string_view();
+    const auto zone = zone_of_node(nodes.find({"", std::string(node_name)}).get());
     if (!zone.empty()) editor.set_zone(zone);
   }
   return out;
@@ -117,6 +117,7 @@ public:
                                          "different numbers to the named ones; use the same numbers in all pods",
                                          omitted)});
     auto current = current_slices();
+    for (auto& family : families(*service_)) add_hints(family, wanted);
     // A service without pods still has one empty slice for each family, so that readers know that it was looked at.
     for (auto& family : families(*service_))
       if (std::ranges::none_of(wanted, [&](auto& w) { return w.first.family == family; }))
@@ -133,6 +134,17 @@ public:
   }
 
 private:
+  void add_hints(const std::string& family, std::map<group_key, endpoints>& wanted) {
+    std::vector<json::object*> all;
+    for (auto& [key, list] : wanted)
+      if (key.family == family)
+        for (auto& [uid, each] : list) all.push_back(&each);
+    if (all.empty()) return;
+    if (const auto reason = add_topology_hints(*service_, std::move(all), view_.nodes); !reason.empty())
+      out_.events.push_back({service_, true, "TopologyAwareHintsDisabled",
+                             fmt::format("{} traffic goes to all endpoints: {}", family, reason)});
+  }
+
   std::map<group_key, std::vector<api::object_ptr>> current_slices() const {
     std::map<group_key, std::vector<api::object_ptr>> out;
     for_each_in(view_.slices, std::string(service_->ns()), [&](const api::object_ptr& slice) {

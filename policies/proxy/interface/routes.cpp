@@ -177,8 +177,7 @@ service_routes routes_of(const api::object& service, const std::vector<api::obje
     frontends += 1 + outside.count(p);
   const auto endpoints_each = std::clamp<std::size_t>(service_entries_max / frontends, 1, endpoints_max);
   const bool is_dns = *vip == view.dns_address;
-  const auto index =
-      is_dns ? backend_index(dns_slices_to_use(slices, view.local_dns), view.node) : backend_index(slices, view.node);
+  const backend_index index(is_dns ? dns_slices_to_use(slices, view.local_dns) : slices, view.node, view.zone);
   for (auto& p : ports) {
     p.to = index.of(p.name, p.protocol_name(), endpoints_each);
     if (is_dns) prefer_machine(p.to.cluster, view.node_address);

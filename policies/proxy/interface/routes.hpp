@@ -54,6 +54,7 @@ struct routes_view {
   ipv4 node_address = 0;
   const reserved_addresses* reserved = nullptr; ///< null: nothing is reserved
   bool local_dns = false; ///< `dns_routes` apply, so the built-in DNS servers of other hosts are not used
+  std::string_view zone{}; ///< The node's label topology.kubernetes.io/zone.
 };
 
 /// A service with this label has no endpoints of its own: each node brings its traffic to itself, at the node port,

@@ -9,6 +9,28 @@ struct row {
   std::string cluster, local;
 };
 
+TEST(backends_test, prefers_endpoints_with_hints_for_the_node_and_then_for_its_zone) {
+  const auto hinted = slice_of(R"([
+    {"addresses":["10.1.0.1"],"hints":{"forZones":[{"name":"a"}],"forNodes":[{"name":"n1"}]}},
+    {"addresses":["10.1.0.2"],"hints":{"forZones":[{"name":"a"}],"forNodes":[{"name":"n2"}]}},
+    {"addresses":["10.1.0.3"],"hints":{"forZones":[{"name":"b"}],"forNodes":[{"name":"n3"}]}},
+    {"addresses":["10.1.0.4"],"conditions":{"ready":false,"terminating":true}}])");
+  const auto chosen = [](const backend_index& index) {
+    std::string hosts;
+    for (const auto& each : index.of("", "TCP").cluster)
+      hosts += to_text(each.address).back();
+    return hosts;
+  };
+  EXPECT_EQ(chosen({{hinted}, "n1", "a"}), "1");
+  EXPECT_EQ(chosen({{hinted}, "n9", "a"}), "12");
+  EXPECT_EQ(chosen({{hinted}, "n9", "c"}), "123");
+  EXPECT_EQ(chosen({{hinted}, "n9", ""}), "123");
+  EXPECT_EQ(chosen({{hinted}, "n1"}), "123") << "the caller does not follow hints";
+  const auto zone_only = slice_of(R"([{"addresses":["10.1.0.5"],"hints":{"forZones":[{"name":"b"}]}}])");
+  EXPECT_EQ(chosen({{hinted, zone_only}, "n1", "a"}), "12");
+  EXPECT_EQ(chosen({{hinted, slice_of(R"([{"addresses":["10.1.0.5"]}])")}, "n1", "a"}), "1235");
+}
+
 TEST(backends_test, chooses_endpoints_by_their_conditions) {
   const row rows[] = {
       {"conditions that are missing mean ready", R"([{"addresses":["10.1.0.1"]}])", "10.1.0.1:8080", ""},

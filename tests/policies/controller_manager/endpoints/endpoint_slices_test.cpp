@@ -1,4 +1,5 @@
 #include "policies/controller_manager/endpoints/endpoint_slices.hpp"
+#include "policies/controller_manager/common/metadata.hpp"
 #include "tests/policies/controller_manager/world.hpp"
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -51,6 +52,25 @@ TEST_F(endpoint_slices, describe_the_pods) {
             R"({"l":"m","kubernetes.io/service-name":"web","endpointslice.kubernetes.io/managed-by":)"
             R"("endpointslice-controller.k8s.io"})");
   EXPECT_EQ(api::string_at(slice, {"metadata", "generateName"}), "web-");
+}
+
+TEST_F(endpoint_slices, have_hints_for_ready_endpoints_while_the_service_requests_them) {
+  pod(1);
+  pod(2, false);
+  auto service = editable(*w.table(services).find(key));
+  service["spec"].as_object()["trafficDistribution"] = "PreferSameZone";
+  w.put(services, service);
+  w.run(next());
+  EXPECT_TRUE(next().idle()) << steps_of(next());
+  EXPECT_EQ(json::serialize(only().at("endpoints").at(0).at("hints")), R"({"forZones":[{"name":"z"}]})");
+  EXPECT_FALSE(only().at("endpoints").at(1).as_object().contains("hints"));
+
+  edit_metadata(service).set_in_annotations("service.kubernetes.io/topology-mode", "Auto");
+  w.put(services, service);
+  ASSERT_EQ(next().events.size(), 1u);
+  EXPECT_EQ(next().events[0].reason, "TopologyAwareHintsDisabled");
+  w.run(next());
+  EXPECT_FALSE(only().at("endpoints").at(0).as_object().contains("hints"));
 }
 
 TEST_F(endpoint_slices, hold_a_hundred_and_fill_up) {
