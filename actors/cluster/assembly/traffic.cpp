@@ -48,7 +48,8 @@ proxy::proxy_config proxy_config_of(const cluster_config& c) {
           .node_ip = c.node_ip,
           .own_ports = own_tcp_ports(c),
           .answers_health_checks = true,
-          .has_node = c.worker};
+          .has_node = c.worker,
+          .health_address = c.link_address};
 }
 
 void add_proxy(std::vector<child_spec>& to, const cluster_config& c, const environment_ptr& env,

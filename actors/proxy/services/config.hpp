@@ -17,6 +17,7 @@ struct proxy_config {
   std::vector<std::uint16_t> own_ports{}; ///< TCP ports of this process, which no Service may capture
   bool answers_health_checks = false;     ///< it listens at the `healthCheckNodePort`s of services
   bool has_node = true; ///< false: `node_name` has no Node, and the pods of the Node at `node_ip` are the local ones
+  std::string health_address{}; ///< For kube-proxy's health port. If empty, it and the metrics port stay closed.
   bool hollow = false;      ///< plans, but leaves the kernel alone
   caf::timespan settle = std::chrono::milliseconds(5); ///< changes that come within it are one transaction
   caf::timespan check = std::chrono::seconds(5);        ///< how often it looks whether the tables are still there

@@ -11,6 +11,7 @@ namespace {
 api::json::object describe(const proxy_state& s) {
   return {{"synced", s.services_synced && s.slices_synced},
           {"localNode", s.local_node},
+          {"localZone", s.local_zone},
           {"services", s.services.size()},
           {"endpointSlices", s.slices.size()},
           {"changed", listed(s.dirty, [](auto& key) { return key.text(); })},
@@ -27,6 +28,7 @@ caf::behavior proxy(proxy_state::self_pointer self, environment_ptr env, directo
   auto& s = self->state;
   s.env = std::move(env);
   s.config = std::move(config);
+  s.status = std::make_unique<proxy_status>(s.env, s.config.health_address);
   s.outlying = policies::services::outlying_addresses(s.config.service_cidr);
   if (s.config.has_node) s.local_node = s.config.node_name;
   s.kernel = std::move(kernel);

@@ -9,6 +9,7 @@
 #include "actors/proxy/services/config.hpp"
 #include "actors/proxy/services/health_ports.hpp"
 #include "actors/proxy/services/messages.hpp"
+#include "actors/proxy/services/proxy_status.hpp"
 #include "policies/api/object_table.hpp"
 #include "policies/api/services/reserved_addresses.hpp"
 #include "policies/proxy/services/outlying_addresses.hpp"
@@ -38,18 +39,20 @@ struct proxy_state {
   events::node_condition unavailable{"ServiceProxyUnavailable"};
   api::object_table services, slices, nodes;
   std::string local_node; ///< the Node whose pods run on this machine; empty if there is none
+  std::string local_zone;
   bool local_dns = false; ///< this process has a DNS server
   node_list members; ///< includes control-plane nodes that have no Node object
   policies::services::reserved_addresses reserved;
   bool reserved_stale = true; ///< `nodes` or `members` have changed since `reserved` was computed
   std::map<api::object_key, std::map<std::string, std::string>> problems; ///< those that already have an event
   bool services_synced = false, slices_synced = false, nodes_synced = false;
-  std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; exactly the labelled ones of `slices`
+  std::map<api::object_key, std::set<api::object_key>> slices_of; ///< by service; without those labelled as headless
   std::set<api::object_key> dirty; ///< services whose rules may have changed
   policies::services::route_table routes;
   policies::services::outlying_addresses outlying;
   std::set<policies::services::ipv4> outlying_taken; ///< what the kernel was told of them
   health_ports health;
+  std::unique_ptr<proxy_status> status;
   bool known = false;   ///< the kernel holds what `routes` says was taken
   bool writing = false; ///< a job is with the kernel: the next one waits for its answer
   bool armed = false;   ///< a timer for `flush` runs
@@ -57,6 +60,7 @@ struct proxy_state {
 
 private:
   void nodes_changed(const informer::update& u);
+  void update_local_node();
   void update_reserved();
   std::size_t plan_service(const api::object_key& key);
   void touch_service(const informer::change& c);

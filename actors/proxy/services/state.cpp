@@ -4,6 +4,7 @@
 #include "actors/framework/informer/apply.hpp"
 #include "actors/proxy/services/proxy.hpp"
 #include "policies/api/services/serving_hosts.hpp"
+#include "policies/proxy/services/proxy_health.hpp"
 #include <algorithm>
 #include <charconv>
 #include <spdlog/spdlog.h>
@@ -55,7 +56,7 @@ void proxy_state::touch_slice(const informer::change& c) {
   }
   if (c.after) {
     auto service = services_policy::service_of_slice(*c.after);
-    if (service.name.empty()) return;
+    if (service.name.empty() || c.after->labels().contains("service.kubernetes.io/headless")) return;
     slices_of[service].insert(c.after->key());
     dirty.insert(service);
   }
@@ -70,16 +71,26 @@ void proxy_state::nodes_changed(const informer::update& u) {
   };
   // Most updates of a Node only report its health.
   auto matters = [&](const informer::change& c) { return reserved_by(c.before) != reserved_by(c.after); };
-  if (!u.replace && std::ranges::none_of(u.changes, matters)) return;
+  auto is_local = [&](const informer::change& c) { return (c.after ? c.after : c.before)->name() == local_node; };
+  const bool addresses_changed = u.replace || std::ranges::any_of(u.changes, matters);
+  if (addresses_changed || std::ranges::any_of(u.changes, is_local)) update_local_node();
+  if (!addresses_changed) return;
   nodes_synced = true;
-  if (!config.has_node) {
-    const auto node = services_policy::node_on_machine(nodes, config.node_ip);
-    const std::string found(node ? node->name() : "");
-    if (std::exchange(local_node, found) != found)
-      for (auto& service : services)
-        dirty.insert(service->key());
-  }
   reserved_stale = true;
+  settle();
+}
+
+void proxy_state::update_local_node() {
+  const auto node =
+      config.has_node ? nodes.find({"", config.node_name}) : services_policy::node_on_machine(nodes, config.node_ip);
+  status->set_node_eligible(node ? services_policy::is_eligible_for_traffic(*node) : !config.has_node);
+  const std::string_view found = node ? node->name() : config.has_node ? config.node_name : std::string_view();
+  const auto zone = node ? api::string_map(node->labels())["topology.kubernetes.io/zone"] : std::string_view();
+  if (found == local_node && zone == local_zone) return;
+  local_node = found;
+  local_zone = zone;
+  for (auto& service : services)
+    dirty.insert(service->key());
   settle();
 }
 
@@ -112,11 +123,13 @@ void proxy_state::changed(const informer::update& u) {
   informer::apply(table, u);
   for (auto& c : u.changes)
     touch(c);
+  if (!is_services && !u.replace) status->endpoints_changed();
   (is_services ? services_synced : slices_synced) = true;
   settle();
 }
 
 void proxy_state::settle() {
+  status->change_queued();
   if (armed || writing || !services_synced || !slices_synced || (!config.has_node && !nodes_synced)) return;
   armed = true;
   self->delayed_send(self, std::max(config.settle, retry_after), tick_atom::value);
@@ -152,7 +165,7 @@ void proxy_state::update_reserved() {
 std::size_t proxy_state::plan_service(const api::object_key& key) {
   const services_policy::routes_view view{local_node, services_policy::parse_ipv4(config.dns_address).value_or(0),
                                           services_policy::parse_ipv4(config.node_ip).value_or(0), &reserved,
-                                          local_dns};
+                                          local_dns, local_zone};
   services_policy::service_routes next;
   std::optional<services_policy::health_check> check;
   auto service = services.find(key);
@@ -181,6 +194,7 @@ std::size_t proxy_state::plan_service(const api::object_key& key) {
 
 void proxy_state::flush() {
   armed = false;
+  status->sync_started();
   update_reserved();
   // nft needs memory in proportion to a transaction. A whole new table is split by the script writer instead.
   for (std::size_t entries = 0; !dirty.empty() && (!known || entries < services_policy::service_entries_max);)
@@ -192,7 +206,7 @@ void proxy_state::flush() {
 void proxy_state::write(bool replace) {
   auto change = replace ? routes.take_all() : routes.take();
   auto now = outlying.all(), before = std::exchange(outlying_taken, now);
-  if (change.empty() && !replace && now == before) return;
+  if (change.empty() && !replace && now == before) return status->sync_finished();
   writing = true;
   auto what = std::make_shared<const nft::change>(nft::change{to_kernel(change.removed), to_kernel(change.added),
                                                               std::move(change.hairpins_removed),
@@ -207,6 +221,7 @@ void proxy_state::write(bool replace) {
             known = true;
             retry_after = caf::timespan{0};
             unavailable.clear();
+            status->sync_finished();
             if (!dirty.empty() || reserved_stale || routes.changed()) settle();
           },
           [this](caf::error& e) { failed(e); });
@@ -215,6 +230,7 @@ void proxy_state::write(bool replace) {
 /// Somebody may have flushed the packet filter, as a restart of nftables.service does.
 void proxy_state::check() {
   health.open_missing();
+  status->open_ports();
   if (!known || writing) return;
   self->request(kernel, config.kernel_timeout, status_atom::value)
       .then(

@@ -102,6 +102,33 @@ TEST_F(proxy_test, waits_until_it_has_seen_everything_and_then_writes_once) {
   EXPECT_EQ(log->jobs[0].what->hairpins_added, std::vector<std::uint32_t>{0x0af40005});
 }
 
+TEST_F(proxy_test, ignores_slices_that_are_labelled_as_headless) {
+  start();
+  auto body = slice("10.244.0.5")->body();
+  api::ensure_object(body, {"metadata", "labels"})["service.kubernetes.io/headless"] = "";
+  update(slices, false, {{slice("10.244.0.5"), api::object::make(body)}});
+  pass(20ms);
+  EXPECT_TRUE(log->jobs.back().what->added.at(web).endpoints.empty());
+}
+
+TEST_F(proxy_test, follows_the_hints_for_the_current_zone_of_its_node) {
+  const auto node_in = [](const std::string& zone) {
+    return api::object::parse(R"({"metadata":{"name":"n1","labels":{"topology.kubernetes.io/zone":")" + zone + "\"}}}");
+  };
+  auto body = slice("10.244.0.5")->body();
+  body["endpoints"] = api::json::parse(R"([{"addresses":["10.244.0.5"],"hints":{"forZones":[{"name":"a"}]}},
+                                           {"addresses":["10.244.0.6"],"hints":{"forZones":[{"name":"b"}]}}])");
+  update({"", "nodes"}, true, {{{}, node_in("a")}});
+  update(services, true, {{{}, service()}});
+  update(slices, true, {{{}, api::object::make(body)}});
+  pass(20ms);
+  using endpoint_list = std::vector<net::nftables::endpoint>;
+  EXPECT_EQ(log->jobs.back().what->added.at(web).endpoints, (endpoint_list{{0x0af40005, 8080}}));
+  update({"", "nodes"}, false, {{node_in("a"), node_in("b")}});
+  pass(20ms);
+  EXPECT_EQ(log->jobs.back().what->added.at(web).endpoints, (endpoint_list{{0x0af40006, 8080}}));
+}
+
 TEST_F(proxy_test, writes_only_what_changes_and_joins_what_comes_together) {
   start();
   update(slices, false, {{slice("10.244.0.5"), slice("10.244.0.6")}});

@@ -1,0 +1,131 @@
+#include "actors/proxy/services/proxy_status.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "actors/framework/metrics/process.hpp"
+#include "net/http/server.hpp"
+#include "policies/framework/metrics/exposition.hpp"
+#include "policies/proxy/services/proxy_health.hpp"
+#include <mutex>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::proxy {
+
+namespace {
+
+constexpr std::uint16_t proxy_health_port = 10256, proxy_metrics_port = 10249;
+
+std::shared_ptr<metrics::histogram> proxy_histogram(std::string_view name, std::string_view help) {
+  return metrics::instruments::instance().measure(
+      {name, "histogram", help}, {{"ip_family", "IPv4"}},
+      {0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1, 2, 4, 8, 16, 30, 60, 120, 300});
+}
+
+void respond_text(const net::http::responder& to, int code, std::string text) {
+  to.respond(code, {{"Content-Type", "text/plain; charset=utf-8"}}, std::move(text));
+}
+
+void serve_proxy_metrics(const net::http::request& request, const net::http::responder& to) {
+  if (request.path == "/healthz") return respond_text(to, 200, "ok");
+  if (request.path == "/proxyMode") return respond_text(to, 200, "nftables");
+  if (request.path != "/metrics") return respond_text(to, 404, "404 page not found\n");
+  to.respond(200, {{"Content-Type", policies::metrics::exposition_type}},
+             metrics::instruments::instance().page("kubeproxy_") + metrics::process_page());
+}
+
+struct status_port {
+  std::unique_ptr<net::http::server> server;
+  bool failed_before = false;
+
+  void open(const std::string& address, std::uint16_t port, const net::http::server::handler& handler) {
+    if (server) return;
+    net::http::server_config config;
+    config.address = address;
+    config.port = port;
+    config.limits.header_bytes_max = config.limits.body_bytes_max = 8192;
+    config.limits.connections_max = 256;
+    auto started = net::http::server::start(config, handler);
+    if (started)
+      server = std::move(*started);
+    else if (!std::exchange(failed_before, true))
+      spdlog::info("proxy: status_port_closed port={} error=\"{}\"", port, started.error());
+  }
+};
+
+} // namespace
+
+struct proxy_status::impl {
+  void serve_health(const net::http::request& request, const net::http::responder& to) {
+    if (request.path != "/healthz" && request.path != "/livez") return respond_text(to, 404, "404 page not found\n");
+    std::unique_lock guard(mutex);
+    auto response = policies::services::report_health(health, request.path == "/livez", env->now());
+    guard.unlock();
+    to.respond(response.code, {{"Content-Type", "application/json"}, {"X-Content-Type-Options", "nosniff"}},
+               std::move(response.body));
+  }
+
+  environment_ptr env;
+  std::string health_address;
+  std::mutex mutex; ///< Guards `health`, which the I/O thread reads.
+  policies::services::proxy_health health;
+  api::time_point sync_start;
+  std::optional<api::time_point> endpoints_queued, endpoints_syncing;
+  std::shared_ptr<metrics::histogram> sync_duration =
+      proxy_histogram("kubeproxy_sync_proxy_rules_duration_seconds",
+                      "[ALPHA] Time to compute and write a change of the Service rules, in seconds.");
+  std::shared_ptr<metrics::histogram> programming_duration =
+      proxy_histogram("kubeproxy_network_programming_duration_seconds",
+                      "[ALPHA] Time from receiving an EndpointSlice change until its rules are written, in seconds.");
+  // The servers are last, so that their threads stop before the other members are destroyed.
+  status_port health_port, metrics_port;
+};
+
+proxy_status::proxy_status(environment_ptr env, std::string health_address) : impl_(std::make_unique<impl>()) {
+  impl_->env = std::move(env);
+  impl_->health_address = std::move(health_address);
+  change_queued();
+  open_ports();
+}
+
+proxy_status::~proxy_status() = default;
+
+void proxy_status::open_ports() {
+  if (impl_->health_address.empty()) return;
+  impl_->health_port.open(impl_->health_address, proxy_health_port,
+                          [self = impl_.get()](const net::http::request& request, const net::http::responder& to) {
+                            self->serve_health(request, to);
+                          });
+  impl_->metrics_port.open("127.0.0.1", proxy_metrics_port, serve_proxy_metrics);
+}
+
+void proxy_status::set_node_eligible(bool eligible) {
+  const std::lock_guard guard(impl_->mutex);
+  impl_->health.node_eligible = eligible;
+}
+
+void proxy_status::change_queued() {
+  const std::lock_guard guard(impl_->mutex);
+  if (!impl_->health.pending_since) impl_->health.pending_since = impl_->env->now();
+}
+
+void proxy_status::endpoints_changed() {
+  if (!impl_->endpoints_queued) impl_->endpoints_queued = impl_->env->now();
+}
+
+void proxy_status::sync_started() {
+  impl_->sync_start = impl_->env->now();
+  // After a failed sync, the older change is still the one to measure.
+  if (!impl_->endpoints_syncing) impl_->endpoints_syncing = impl_->endpoints_queued;
+  impl_->endpoints_queued.reset();
+}
+
+void proxy_status::sync_finished() {
+  using seconds = std::chrono::duration<double>;
+  const auto now = impl_->env->now();
+  impl_->sync_duration->observe(seconds(now - impl_->sync_start).count());
+  if (const auto received = std::exchange(impl_->endpoints_syncing, std::nullopt))
+    impl_->programming_duration->observe(seconds(now - *received).count());
+  const std::lock_guard guard(impl_->mutex);
+  impl_->health.last_updated = now;
+  impl_->health.pending_since.reset();
+}
+
+} // namespace troupe::actors::proxy
