@@ -18,6 +18,9 @@ constexpr metrics::family service_level{
     "[ALPHA] Response latency distribution (not counting webhook duration and priority & fairness queue wait times) in "
     "seconds for each verb, group, version, resource, subresource, scope and component."};
 
+constexpr metrics::family terminations{"apiserver_request_terminations_total", "counter",
+                                       "[ALPHA] Number of requests that were rejected for overload or timed out."};
+
 constexpr metrics::family certificate_expiration{
     "apiserver_client_certificate_expiration_seconds", "histogram",
     "[ALPHA] Remaining lifetime of the client certificates of requests, in seconds."};
@@ -101,11 +104,17 @@ void request_meter::answered(const policies::schema::descriptor_ptr& type, const
       metrics::instruments::instance().show_as(service_level, std::move(by_level), fresh.duration);
     }
     labels.emplace(labels.begin(), "code", std::to_string(code));
-    fresh.total = metrics::instruments::instance().count(total, std::move(labels));
-    kept_[type->storage.text()].insert({fresh.total, fresh.duration});
+    fresh.total = metrics::instruments::instance().count(total, labels);
+    // The 429 of an eviction comes from a PodDisruptionBudget.
+    if (code == 504 || (code == 429 && what.subresource != "eviction")) {
+      std::erase_if(labels, [](auto& l) { return l.first == "dry_run"; });
+      fresh.terminations = metrics::instruments::instance().count(terminations, std::move(labels));
+    }
+    kept_[type->storage.text()].insert({fresh.total, fresh.duration, fresh.terminations});
     found = all_.emplace(by, std::move(fresh)).first;
   }
   found->second.total->fetch_add(1, std::memory_order_relaxed);
+  if (found->second.terminations) found->second.terminations->fetch_add(1, std::memory_order_relaxed);
   if (found->second.duration) found->second.duration->observe(std::chrono::duration<double>(took).count());
 }
 

@@ -29,6 +29,7 @@ private:
   struct counted {
     std::shared_ptr<metrics::cell> total;
     std::shared_ptr<metrics::histogram> duration; ///< null: of no interest
+    std::shared_ptr<metrics::cell> terminations;  ///< Null for other status codes.
   };
   /// The keys point into the types of one time, which this keeps. Those of earlier times must be free to go.
   policies::schema::descriptor_ptr of_these_types_;

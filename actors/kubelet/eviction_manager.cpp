@@ -1,6 +1,7 @@
 #include "actors/kubelet/eviction_manager.hpp"
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/base/send.hpp"
+#include "actors/kubelet/kubelet_metrics.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <set>
@@ -122,6 +123,7 @@ task<> eviction_manager_state::evict_for(node::shortage s) {
   const auto victim = node::choose_victim(s, std::move(uses));
   if (!victim) co_return;
   ++pods_evicted;
+  kubelet_metrics::instance().count_eviction(s.what);
   spdlog::warn("kubelet: pod_evicted pod={} why=\"{}\"", victim->pod->key().text(), victim->message);
   actors::notify(kubelet, stop_atom::value, std::string(victim->pod->uid()), victim->message);
 }

@@ -1,3 +1,4 @@
+#include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/events/recorder.hpp"
@@ -66,9 +67,13 @@ void kubelet_state::retry_later() {
 }
 
 task<shared<apiserver::reply>> kubelet_state::try_call(apiserver::call_ptr call) {
+  const apiserver::call_timer timer(call->what);
   try {
-    co_return co_await self->request(api, ctx->config.call_timeout, call_atom::value, call);
+    auto reply = co_await self->request(api, ctx->config.call_timeout, call_atom::value, call);
+    timer.finish(reply->code);
+    co_return reply;
   } catch (const request_error&) {
+    timer.finish(0);
     co_return shared<apiserver::reply>();
   }
 }

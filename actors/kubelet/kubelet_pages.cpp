@@ -2,8 +2,10 @@
 #include "actors/framework/metrics/instruments.hpp"
 #include "actors/framework/metrics/process.hpp"
 #include "actors/kubelet/kubelet.hpp"
+#include "actors/kubelet/kubelet_metrics.hpp"
 #include "policies/framework/metrics/exposition.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
+#include "policies/kubelet/stats/volume_counts.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -40,6 +42,41 @@ std::string probes_page(const probe_counts& counts) {
   return std::move(out).text();
 }
 
+/// The kubelet actor itself serves the health checks, so they pass whenever there is a response.
+std::string health_metrics_page() {
+  policies::metrics::exposition out;
+  out.family("kubernetes_healthcheck", "gauge", "[STABLE] Whether a health check passes.");
+  for (const auto* check : {"ping", "syncloop"})
+    out.add({{"name", check}, {"type", "healthz"}}, 1);
+  out.family("kubernetes_healthchecks_total", "counter", "[STABLE] Number of health checks that ran, by result.");
+  for (const auto* check : {"ping", "syncloop"})
+    out.add({{"name", check}, {"status", "success"}, {"type", "healthz"}},
+            static_cast<double>(kubelet_metrics::instance().health_checks.load()));
+  return std::move(out).text();
+}
+
+void add_volume_counts(policies::metrics::exposition& out, const kubelet_state& s) {
+  policies::metrics::volume_counts volumes;
+  for (auto& [uid, each] : s.pods)
+    volumes.add(*each.pod);
+  out.family("volume_manager_total_volumes", "gauge", "[ALPHA] Number of volumes that pods need and have.");
+  for (auto& [plugin, count] : volumes.by_plugin) {
+    out.add({{"plugin_name", plugin}, {"state", "actual_state_of_world"}}, count.mounted);
+    out.add({{"plugin_name", plugin}, {"state", "desired_state_of_world"}}, count.desired);
+  }
+}
+
+/// A node has one certificate for both purposes.
+void add_certificate_lifetime(policies::metrics::exposition& out, api::time_point now) {
+  const std::chrono::seconds expiration(kubelet_metrics::instance().certificate_expiration.load());
+  if (expiration.count() == 0) return;
+  for (const auto* name :
+       {"kubelet_certificate_manager_client_ttl_seconds", "kubelet_certificate_manager_server_ttl_seconds"}) {
+    out.family(name, "gauge", "[ALPHA] Seconds until the node's certificate expires.");
+    out.add({}, std::chrono::duration<double>(expiration - now.time_since_epoch()).count());
+  }
+}
+
 std::string own_page(const kubelet_state& s) {
   policies::metrics::exposition out;
   out.family("kubelet_node_name", "gauge", "[ALPHA] The node's name. The count is always 1.");
@@ -54,6 +91,10 @@ std::string own_page(const kubelet_state& s) {
              "[ALPHA] The number of pods the kubelet is being instructed to run. static is true if the pod is not from "
              "the apiserver.");
   out.add({{"static", ""}}, static_cast<double>(s.pods.size()));
+  out.family("kubernetes_build_info", "gauge", "[ALPHA] The version of the kubelet. The value is always 1.");
+  out.add({{"git_version", s.ctx->config.facts.version}, {"platform", "linux/" + s.ctx->config.facts.arch}}, 1);
+  add_volume_counts(out, s);
+  add_certificate_lifetime(out, s.ctx->env->now());
   return std::move(out).text();
 }
 
@@ -81,7 +122,9 @@ api::json::object configuration(const kubelet_config& c) {
 
 /// The meter is asked only where there are volumes to look at.
 caf::result<std::uint32_t, std::string, std::string> kubelet_state::metrics_with_volumes() {
-  auto text = own_page(*this) + metrics::instruments::instance().page("kubelet_") + metrics::process_page();
+  auto text = own_page(*this) + metrics::process_page();
+  for (const auto* prefix : {"kubelet_", "kubeproxy_", "rest_client_", "storage_operation_"})
+    text += metrics::instruments::instance().page(prefix);
   if (ctx->claims->all().empty()) return metrics_page(std::move(text));
   auto answer = self->make_promise<std::uint32_t, std::string, std::string>();
   const std::string type(policies::metrics::exposition_type);
@@ -100,6 +143,7 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
   auto path = std::string_view(target).substr(0, query);
   while (path.size() > 1 && path.ends_with('/'))
     path.remove_suffix(1);
+  if (path == "/healthz") ++kubelet_metrics::instance().health_checks;
   if (path == "/healthz" || path == "/healthz/ping" || path == "/healthz/syncloop") return text_page(200, "ok");
   if (path == "/pods" || path == "/runningpods") {
     api::json::array items;
@@ -109,6 +153,7 @@ caf::result<std::uint32_t, std::string, std::string> kubelet_state::page(const s
         {{"kind", "PodList"}, {"apiVersion", "v1"}, {"metadata", api::json::object{}}, {"items", std::move(items)}});
   }
   if (path == "/metrics") return metrics_with_volumes();
+  if (path == "/metrics/slis") return metrics_page(health_metrics_page());
   if (path == "/metrics/probes") return metrics_page(probes_page(*ctx->probes));
   if (auto& c = ctx->config; (path == "/logs" || path.starts_with("/logs/")) && c.disk && !c.node_logs_dir.empty())
     return self->delegate(c.disk, logs_atom::value, c.node_logs_dir, std::string(path.substr(sizeof "/logs" - 1)));

@@ -1,3 +1,4 @@
+#include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "actors/framework/events/recorder.hpp"
 #include "actors/scheduler/scheduler.hpp"
@@ -15,7 +16,9 @@ void ignore(const apiserver::reply*) {} // What failed is tried again with the p
 
 void scheduler_state::write(shared<apiserver::call> call, done_function done) {
   ++writes;
-  const auto finish = [this, then = std::make_shared<done_function>(std::move(done))](const apiserver::reply* reply) {
+  const auto finish = [this, timer = apiserver::call_timer(call->what),
+                       then = std::make_shared<done_function>(std::move(done))](const apiserver::reply* reply) {
+    timer.finish(reply ? reply->code : 0);
     --writes;
     (*then)(reply);
     if (queue.active() != 0) wake();

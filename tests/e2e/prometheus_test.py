@@ -25,14 +25,20 @@ ASKED_FOR = {
         process_cpu_seconds_total process_resident_memory_bytes scheduler_pending_pods
         scheduler_scheduling_algorithm_duration_seconds_bucket scheduler_scheduling_attempt_duration_seconds_bucket
         scheduler_pod_scheduling_sli_duration_seconds_bucket etcd_server_has_leader etcd_server_leader_changes_seen_total
-        etcd_server_proposals_committed_total etcd_mvcc_db_total_size_in_bytes etcd_disk_wal_fsync_duration_seconds_bucket""",
+        etcd_server_proposals_committed_total etcd_mvcc_db_total_size_in_bytes etcd_disk_wal_fsync_duration_seconds_bucket
+        rest_client_requests_total rest_client_request_duration_seconds_bucket""",
     "kubelet": """kubelet_node_name kubelet_running_pods kubelet_running_containers kubelet_pod_start_duration_seconds_bucket
         kubelet_runtime_operations_total kubelet_runtime_operations_duration_seconds_bucket process_cpu_seconds_total
-        process_resident_memory_bytes""",
+        process_resident_memory_bytes kubernetes_build_info kubelet_evictions kubelet_pod_worker_duration_seconds_bucket
+        kubelet_cgroup_manager_duration_seconds_bucket kubelet_certificate_manager_client_ttl_seconds
+        kubelet_certificate_manager_server_ttl_seconds storage_operation_duration_seconds_bucket volume_manager_total_volumes
+        rest_client_requests_total kubeproxy_sync_proxy_rules_duration_seconds_bucket
+        kubeproxy_network_programming_duration_seconds_bucket""",
     "cadvisor": """container_cpu_usage_seconds_total container_cpu_cfs_periods_total container_cpu_cfs_throttled_periods_total
         container_memory_working_set_bytes container_memory_usage_bytes container_memory_rss container_memory_cache
         container_memory_swap container_network_receive_bytes_total container_network_transmit_bytes_total
-        container_network_receive_packets_total container_network_receive_packets_dropped_total machine_memory_bytes""",
+        container_network_receive_packets_total container_network_receive_packets_dropped_total machine_memory_bytes
+        container_oom_events_total""",
 }
 
 if os.path.exists("/sys/fs/cgroup/cgroup.controllers"):  # Version 1 does not count what nobody limits.

@@ -225,6 +225,7 @@ actors::supervisor::child_spec cluster_process::impl::backup(const pki& keys) {
 void cluster_process::impl::spawn_renewal(const pki& keys) {
   auto c = unwrap(renewal_of(config));
   c.use = [this, minder = links, ca = keys.authority_pem](const net::certificates::credential& fresh) {
+    record_node_certificate(fresh);
     if (kubelet_server)
       if (auto context = api_context(fresh, ca)) kubelet_server->use(std::move(*context));
     actors::notify(minder, actors::link::renew_atom::value,

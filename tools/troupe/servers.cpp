@@ -1,6 +1,7 @@
 #include "tools/troupe/servers.hpp"
 #include "actors/cluster/assembly/runtime.hpp"
 #include "actors/framework/base/probe.hpp"
+#include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/store/etcd/pool.hpp"
 #include "policies/api/status.hpp"
 #include "tools/dashboard/site.hpp"
@@ -126,9 +127,16 @@ std::string metrics_text(const net::http::server& server) {
   return out;
 }
 
+void record_node_certificate(const net::certificates::credential& node) {
+  if (const auto certificate = net::certificates::inspect(node.certificate_pem))
+    actors::kubelet::kubelet_metrics::instance().certificate_expiration =
+        std::chrono::duration_cast<std::chrono::seconds>(certificate->not_after.time_since_epoch()).count();
+}
+
 std::unique_ptr<net::http::server> serve_kubelet(cluster_config& config, const pki& keys,
                                                  const std::shared_ptr<actors::kubelet_port::entrance>& entry) {
   if (!actors::cluster::runs_containers(config)) return nullptr;
+  record_node_certificate(keys.node);
   constexpr std::uint16_t usual = 10250;
   std::string why;
   for (std::uint16_t port : {usual, std::uint16_t{0}}) {

@@ -28,6 +28,9 @@ serve_api(const actors::cluster::cluster_config& config, const pki& keys,
 /// The page of `/metrics`: the HTTP server and the actors of this process.
 [[nodiscard]] std::string metrics_text(const net::http::server& server);
 
+/// Updates the kubelet's metrics for the lifetime of its certificate.
+void record_node_certificate(const net::certificates::credential& node);
+
 /// Serves the kubelet's endpoints on port 10250, or on a free port if that is taken, and fills `config.kubelet_port`.
 /// Returns null if the node runs no containers or cannot listen.
 [[nodiscard]] std::unique_ptr<net::http::server>

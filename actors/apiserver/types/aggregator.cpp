@@ -21,6 +21,20 @@ constexpr unsigned doublings_max = 4;
 
 bool is_local(const api::object& service) { return !service.spec().contains("service"); }
 
+void record_availability(aggregator_state::entry& e, const controllers::condition_change& available) {
+  auto& all = metrics::instruments::instance();
+  const std::string name(e.known.service->name()), reason(available.reason);
+  if (!e.unavailable)
+    e.unavailable = all.count({"aggregator_unavailable_apiservice", "gauge", "[ALPHA] 1 if the APIService is down."},
+                              {{"name", name}});
+  const bool down = available.status != "True";
+  if (e.unavailable->exchange(down ? 1 : 0) != 0 || !down) return;
+  e.outages[reason] = all.count(
+      {"aggregator_unavailable_apiservice_total", "counter", "[ALPHA] Number of times that the APIService went down."},
+      {{"name", name}, {"reason", reason}});
+  e.outages[reason]->fetch_add(1, std::memory_order_relaxed);
+}
+
 } // namespace
 
 void aggregator_state::changed(const informer::update& u) {
@@ -90,6 +104,7 @@ void aggregator_state::checked(const std::string& service, const outbound::answe
 
 /// A write that fails is made again at the next check.
 void aggregator_state::write_status(const api::object& service, const controllers::condition_change& available) {
+  record_availability(all.at(std::string(service.name())), available);
   auto body = controllers::editable(service);
   if (!api || !controllers::set_condition(api::ensure_object(body, {"status"}), available, env->now())) return;
   actors::notify(api, call_atom::value, apiserver::update(apiserver::admin(), api_services, std::move(body), "status"));

@@ -6,6 +6,7 @@
 #include "actors/framework/base/spawn.hpp"
 #include "actors/framework/directory/interface.hpp"
 #include "actors/framework/informer/interface.hpp"
+#include "actors/framework/metrics/instruments.hpp"
 #include "policies/framework/controller/condition.hpp"
 #include <map>
 
@@ -22,6 +23,8 @@ struct aggregator_state {
     policies::schema::remote_group known;
     std::uint64_t round = 0; ///< dates the timer and the answer of a check
     unsigned failures = 0;
+    std::shared_ptr<metrics::cell> unavailable;
+    std::map<std::string, std::shared_ptr<metrics::cell>> outages; ///< By reason
   };
 
   void changed(const informer::update& u);

@@ -1,4 +1,5 @@
 #include "actors/framework/controller/steps.hpp"
+#include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/base/error.hpp"
 #include "actors/framework/controller/controller.hpp"
 #include "actors/framework/events/recorder.hpp"
@@ -172,13 +173,19 @@ void controller_state::run(const api::object_key& key, controllers::step s) {
   if (!api) return step_failed(key, s, "the API server is not available");
   // The handlers are moved around: one copy that they share costs less than the step's document in each.
   auto wanted = std::make_shared<const controllers::step>(std::move(s));
-  self->request(api, config.call_timeout, call_atom::value, call_of(*env->types(), *wanted))
+  auto call = call_of(*env->types(), *wanted);
+  const apiserver::call_timer timer(call->what);
+  self->request(api, config.call_timeout, call_atom::value, std::move(call))
     .then(
       [=, this, sent = env->now()](const shared<apiserver::reply>& r) {
+        timer.finish(r->code);
         note(key, *wanted, *r, sent);
         step_done(key, *wanted, *r);
       },
-      [=, this](caf::error& e) { step_failed(key, *wanted, text_of(e)); });
+      [=, this](caf::error& e) {
+        timer.finish(0);
+        step_failed(key, *wanted, text_of(e));
+      });
 }
 
 /// A node that is not connected fails the step: what is to be done there is tried again.

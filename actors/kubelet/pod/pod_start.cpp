@@ -1,4 +1,6 @@
 #include "actors/kubelet/pod/pod_start.hpp"
+#include "actors/framework/metrics/scoped_timer.hpp"
+#include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/container_image.hpp"
 #include "actors/kubelet/pod/pod_claims.hpp"
 #include "actors/kubelet/pod/pod_containers.hpp"
@@ -49,6 +51,8 @@ private:
   /// All steps of a pod's start. The first half runs once per sandbox, and the second half once per start of a
   /// container. Between them, `plan_pod` decides which container is next: init containers run one at a time.
   task<> start_pod() {
+    const auto& recorded = kubelet_metrics::instance();
+    const metrics::scoped_timer timer(name_.empty() ? *recorded.sandbox_starts : *recorded.container_starts);
     if (name_.empty()) {
       if (const auto reason = node::sandbox_complaint(*context_.pod, config_.abilities); !reason.empty())
         throw pod_sandbox::creation_failed(reason);

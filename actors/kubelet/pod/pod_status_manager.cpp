@@ -1,4 +1,5 @@
 #include "actors/kubelet/pod/pod_status_manager.hpp"
+#include "actors/framework/api_client/call_timer.hpp"
 #include "actors/framework/api_client/client.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
@@ -80,11 +81,13 @@ void pod_status_manager::write(api::json::object patch) {
   if (corev1::pod_status(patch).conditions().size() > own_conditions)
     edit.metadata().set_resource_version(std::to_string(context_.pod->revision()));
   edit.status().document() = std::move(patch);
+  const apiserver::call_timer timer(apiserver::verb::patch);
   context_
       .call_api(
           apiserver::merge_patch(context_.node_user(), {"", "v1", "pods"}, context_.pod->key(), document, "status"))
       .then(
-          [this](const shared<apiserver::reply>& reply) {
+          [this, timer](const shared<apiserver::reply>& reply) {
+            timer.finish(reply->code);
             // The informer will report that the Pod was deleted, or that another one has its name.
             const bool missing =
                 reply->code == 404 || (reply->code == 409 && context_.view().status().conditions().empty());
@@ -96,7 +99,10 @@ void pod_status_manager::write(api::json::object patch) {
             if (reply->object && reply->object->revision() > context_.pod->revision()) context_.pod = reply->object;
             on_written_(true);
           },
-          [this](caf::error&) { back_off(); });
+          [this, timer](caf::error&) {
+            timer.finish(0);
+            back_off();
+          });
 }
 
 void pod_status_manager::back_off() {

@@ -1,5 +1,6 @@
 #include "actors/kubelet/pod/pod_volumes.hpp"
 #include "actors/framework/api_client/client.hpp"
+#include "actors/kubelet/kubelet_metrics.hpp"
 #include "actors/kubelet/pod/pod_context.hpp"
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
@@ -34,7 +35,17 @@ volume_error token_failed(corev1::pod pod, std::string_view reason) {
 
 task<> pod_volumes::mount() {
   if (!mounted_) refresh_again_ = false;
-  co_await update();
+  const auto record = [this, start = context_.steady_now()](bool success) {
+    const std::chrono::duration<double> took = context_.steady_now() - start;
+    if (context_.config().disk) kubelet_metrics::instance().record_mount(*context_.pod, success, took.count());
+  };
+  try {
+    co_await update();
+  } catch (const sandbox_failure&) {
+    record(false);
+    throw;
+  }
+  record(true);
   mounted_ = true;
   if (refresh_again_) refresh();
 }

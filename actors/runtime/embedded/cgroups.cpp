@@ -1,4 +1,5 @@
 #include "actors/runtime/embedded/cgroups.hpp"
+#include "actors/framework/metrics/scoped_timer.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
@@ -107,6 +108,13 @@ cgroups::outcome cgroups::open_top() const {
 }
 
 cgroups::outcome cgroups::make(const std::string& path, const oci::resources& limits) const {
+  const auto durations_of = [](const char* operation) {
+    return actors::metrics::instruments::instance().measure(
+        {"kubelet_cgroup_manager_duration_seconds", "histogram", "[ALPHA] Duration of cgroup operations in seconds."},
+        {{"operation_type", operation}}, {0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10});
+  };
+  static const auto creations = durations_of("create"), updates = durations_of("update");
+  const actors::metrics::scoped_timer timer(files::exists(file("pids", path, "")) ? *updates : *creations);
   for (std::string controller : {"cpu", "memory", "pids", "hugetlb"}) {
     auto base = version_ == oci::cgroup_version::v2 ? mount_ : mount_ + "/" + controller;
     if (!files::exists(base)) continue;

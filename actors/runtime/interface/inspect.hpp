@@ -35,7 +35,7 @@ TROUPE_INSPECT(pressure, x.some, x.full, x.known)
 TROUPE_INSPECT(device_usage, x.device, x.reads, x.writes, x.read_bytes, x.write_bytes)
 TROUPE_INSPECT(usage, x.sampled_us, x.cpu_ns, x.memory_bytes, x.working_set_bytes, x.rss_bytes, x.swap_bytes,
                x.cache_bytes, x.mapped_bytes, x.page_faults, x.major_page_faults, x.processes, x.periods,
-               x.throttled_periods, x.throttled_ns, x.cpu, x.memory, x.io, x.devices)
+               x.throttled_periods, x.throttled_ns, x.cpu, x.memory, x.io, x.devices, x.oom_kills)
 TROUPE_INSPECT(interface_usage, x.name, x.rx_bytes, x.rx_packets, x.rx_errors, x.rx_dropped, x.tx_bytes, x.tx_packets,
                x.tx_errors, x.tx_dropped)
 } // namespace troupe::policies::metrics

@@ -70,6 +70,8 @@ const std::vector<family>& families() {
       {"container_memory_mapped_file", "gauge", "Size of memory mapped files in bytes.",
        [](auto& u) { return whole(u.mapped_bytes); }, "", ""},
       {"container_memory_swap", "gauge", "Container swap usage in bytes.", swapped, "", ""},
+      {"container_oom_events_total", "counter", "Number of processes that the kernel killed for lack of memory.",
+       [](auto& u) { return whole(u.oom_kills); }, "", ""},
       {"container_processes", "gauge", "Number of processes running inside the container.",
        [](auto& u) { return whole(u.processes); }, "", ""},
       {"container_pressure_cpu_waiting_seconds_total", "counter",

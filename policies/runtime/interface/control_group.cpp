@@ -55,6 +55,7 @@ usage of_version_1(const group_reader& read, detail wanted) {
   out.major_page_faults = oci::stat_value(stat, "total_pgmajfault");
   if (wanted == detail::resources) return out;
   out.processes = number(read("pids", "pids.current"));
+  out.oom_kills = oci::stat_value(read("memory", "memory.oom_control"), "oom_kill");
   auto cpu = read("cpu", "cpu.stat");
   out.periods = oci::stat_value(cpu, "nr_periods");
   out.throttled_periods = oci::stat_value(cpu, "nr_throttled");
@@ -82,6 +83,7 @@ usage of_version_2(const group_reader& read, detail wanted) {
   out.major_page_faults = oci::stat_value(stat, "pgmajfault");
   if (wanted == detail::resources) return out;
   out.processes = number(read("", "pids.current"));
+  out.oom_kills = oci::stat_value(read("", "memory.events"), "oom_kill");
   out.periods = oci::stat_value(cpu, "nr_periods");
   out.throttled_periods = oci::stat_value(cpu, "nr_throttled");
   out.throttled_ns = oci::stat_value(cpu, "throttled_usec") * 1000;

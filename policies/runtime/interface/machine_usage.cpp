@@ -78,6 +78,7 @@ machine_usage usage_of_machine(const machine_files& f, std::int64_t ticks) {
   out.now.swap_bytes = out.swap_capacity - std::min(out.swap_capacity, memory("SwapFree:"));
   out.now.page_faults = oci::stat_value(f.vmstat, "pgfault");
   out.now.major_page_faults = oci::stat_value(f.vmstat, "pgmajfault");
+  out.now.oom_kills = oci::stat_value(f.vmstat, "oom_kill");
   out.now.processes = all_processes(f.loadavg);
   out.now.cpu = parse_pressure(f.cpu_pressure);
   out.now.memory = parse_pressure(f.memory_pressure);

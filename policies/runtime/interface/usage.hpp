@@ -37,6 +37,7 @@ struct usage {
   std::uint64_t periods = 0, throttled_periods = 0, throttled_ns = 0; ///< of the limit of CPU time
   pressure cpu, memory, io;
   std::vector<device_usage> devices; ///< of a control group
+  std::uint64_t oom_kills = 0;
 };
 
 /// Counters of a network interface.

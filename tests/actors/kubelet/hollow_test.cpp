@@ -109,6 +109,8 @@ TEST_F(asking_node, has_the_pages_of_a_kubelet) {
   has("/stats/summary?only_cpu_and_memory=true", R"("podRef":{"name":"web")");
   has("/metrics/resource", "container_cpu_usage_seconds_total{container=\"app\",");
   has("/metrics/cadvisor", "container_memory_working_set_bytes{container=\"app\",");
+  has("/metrics/slis", R"(kubernetes_healthcheck{name="syncloop",type="healthz"} 1)");
+  has("/metrics", R"(rest_client_requests_total{code="200",host="kubernetes",method="PATCH"})");
   has("/metrics/probes", "probe_type=\"Readiness\",result=\"successful\"}");
   has("/metrics", "kubelet_running_pods 1\n");
   has("/configz", R"("kind":"KubeletConfiguration")");

@@ -36,6 +36,7 @@ const files version_1{
      "total_cache 8192000\ntotal_rss 1187840\ntotal_mapped_file 2027520\ntotal_swap 12288\n"
      "total_pgfault 24578\ntotal_pgmajfault 12\ntotal_inactive_file 2158592\n"},
     {"pids/pids.current", "4\n"},
+    {"memory/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n"},
     {"blkio/blkio.throttle.io_service_bytes_recursive",
      "254:0 Read 8192\n254:0 Write 4096\n254:0 Sync 12288\n254:0 Async 0\n254:0 Total 12288\nTotal 12288\n"},
     {"blkio/blkio.throttle.io_serviced_recursive", "254:0 Read 2\n254:0 Write 1\n254:0 Total 3\nTotal 3\n"},
@@ -50,6 +51,7 @@ const files version_2{
                      "inactive_anon 1\nactive_anon 1\ninactive_file 2158592\nactive_file 0\npgfault 24578\n"
                      "pgmajfault 12\n"},
     {"/pids.current", "4\n"},
+    {"/memory.events", "low 0\nhigh 0\nmax 9\noom 3\noom_kill 2\noom_group_kill 1\n"},
     {"/io.stat", "254:0 rbytes=8192 wbytes=4096 rios=2 wios=1 dbytes=0 dios=0\n"},
     {"/cpu.pressure", "some avg10=52.43 avg60=57.93 avg300=42.93 total=211639145\n"
                       "full avg10=0.00 avg60=0.00 avg300=0.00 total=0\n"},
@@ -69,6 +71,7 @@ TEST(control_group, both_versions_tell_the_same_of_the_same_load) {
     EXPECT_EQ(u.page_faults, 24578u);
     EXPECT_EQ(u.major_page_faults, 12u);
     EXPECT_EQ(u.processes, 4u);
+    EXPECT_EQ(u.oom_kills, 2u);
     EXPECT_EQ(u.periods, 120u);
     EXPECT_EQ(u.throttled_periods, 30u);
     EXPECT_EQ(u.throttled_ns, 1'500'000'000u);
