@@ -35,7 +35,6 @@ def test_logs_and_exec(k: Kubectl) -> None:
         exec web -- sh -c 'echo out; echo err >&2; exit 3'
         exec -i web -c side -- wc -c
         exec -it web -c side -- echo '' 'a&b'
-        exec web -c none -- true
         exec none -- true
         exec web
     """

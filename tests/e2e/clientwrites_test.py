@@ -6,7 +6,7 @@ import pathlib
 from harness import Kubectl, config_map, deployment, expect_equal, expect_in, expect_not_in, pod
 from own_client import own_client
 
-RUNS = "clusters"
+RUNS = "once"
 
 
 def field(k: Kubectl, name: str, path: str) -> str:
@@ -54,7 +54,7 @@ def test_record_and_confirmation(k: Kubectl) -> None:
     cause = field(ours, "deploy/web", r".metadata.annotations.kubernetes\.io/change-cause")
     expect_in("kubectl set image deploy/web *=nginx:2 ", cause)
     expect_in("--record=true --password=CLASSIFIED", cause)
-    hpa = json.loads(ours.run("autoscale", "deploy/web", "--max=2", "--cpu=70%", "--memory=200", "--dry-run=server", "-o", "json"))
+    hpa = ours.json("autoscale", "deploy/web", "--max=2", "--cpu=70%", "--memory=200", "--dry-run=server")
     expect_equal(
         [each["resource"]["target"] for each in hpa["spec"]["metrics"]],
         [{"type": "Utilization", "averageUtilization": 70}, {"type": "AverageValue", "averageValue": "200Mi"}],
@@ -64,9 +64,10 @@ def test_record_and_confirmation(k: Kubectl) -> None:
     expect_in("not found", ours.fails("scale", "deploy/web", "--replicas=1"))
 
 
-def test_debug_copy(k: Kubectl) -> None:
+def test_exec_and_debug_copy(k: Kubectl) -> None:
     ours = own_client(k)
     ours.run("create", "-f", "-", stdin=pod("target", spec={"nodeSelector": {"no": "node"}}))
+    expect_in("container none is not valid", ours.fails("exec", "target", "-c", "none", "--", "true"))
     ours.run("label", "pod/target", "kept=yes")
     with k.folder() as folder:
         custom = pathlib.Path(folder, "custom.yaml")

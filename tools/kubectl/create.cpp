@@ -115,7 +115,6 @@ json::value new_object(session& s, std::string_view api_version, std::string_vie
   place(out, "metadata.name") = s.flags.operands[0];
   const bool namespaced = !contains({"Namespace", "ClusterRole", "ClusterRoleBinding", "PriorityClass"}, kind);
   if (namespaced && !s.flags.text("namespace").empty()) place(out, "metadata.namespace") = s.ns();
-  place(out, "metadata.creationTimestamp") = nullptr;
   return out;
 }
 

@@ -112,8 +112,16 @@ bool gets_terminal(session& s) {
 }
 
 item running_pod(session& s, std::string_view action) {
-  if (s.flags.operands.empty()) s.misuse("pod, type/name or --filename must be specified");
-  auto pod = pods_of(s, one_item(s, s.flags.operands[0]))[0];
+  const bool from_file = s.flags.given("filename");
+  if (s.flags.operands.empty() && !from_file) s.misuse("pod, type/name or --filename must be specified");
+  auto named = from_file ? named_items(s, s.flags.operands) : std::vector(1, one_item(s, s.flags.operands[0]));
+  if (named.size() != 1)
+    fail("cannot {} {}", action, named.empty() ? "a file without objects" : "multiple objects at a time");
+  if (from_file) named[0].object = s.server().get(named[0].path());
+  auto pod = pods_of(s, named[0])[0];
+  if (const auto name = s.flags.text("container"); !name.empty() && !find_container(pod.object, name))
+    fail("container {} is not valid for pod {} out of: {}", name, pod.name,
+         join(texts_at(pod["spec.containers"], "name"), ", "));
   if (pod["status.phase"] == "Succeeded" || pod["status.phase"] == "Failed")
     fail("cannot {} a container in a completed pod; current phase is {}", action, pod["status.phase"]);
   return pod;
@@ -122,7 +130,7 @@ item running_pod(session& s, std::string_view action) {
 void run_exec(session& s) {
   if (s.flags.operands.size() > 1)
     s.misuse("exec [POD] [COMMAND] is not supported anymore. Use exec [POD] -- [COMMAND] instead");
-  if (!s.flags.operands.empty() && s.flags.after_dash.empty())
+  if ((!s.flags.operands.empty() || s.flags.given("filename")) && s.flags.after_dash.empty())
     fail("you must specify at least one command for the container");
   const auto pod = running_pod(s, "exec into");
   run_remote(s, pod,
@@ -223,7 +231,7 @@ void attach_when_started(session& s, item& pod, const std::string& container) {
 
 void add_exec(commands& to) {
   to.push_back({"exec", "POD | TYPE/NAME -- COMMAND...", "Run a command in a container",
-                "web-1 -- date\n-it deploy/web -c main -- sh", "@terminal container", run_exec});
+                "web-1 -- date\n-it deploy/web -c main -- sh", "@terminal container filename", run_exec});
   to.push_back({"attach", "POD | TYPE/NAME", "Attach to a running container", "web-1\n-it web-1 -c shell",
                 "@terminal container", run_attach});
 }
@@ -231,6 +239,7 @@ void add_exec(commands& to) {
 std::vector<item> pods_of(session& s, const item& what) {
   if (what.type.kind == "Pod") return {what};
   const auto selector = selector_query(what["spec.selector"]);
+  if (!what["spec"]) fail("cannot find the pods of {}: selector for {} not implemented", what.title(), what.type.kind);
   if (selector.empty()) fail("cannot find the pods of {}: it has no selector", what.title());
   const auto until = in(s.flags.duration("pod-running-timeout", s.command == "logs" ? 20s : 60s));
   for (;; std::this_thread::sleep_for(200ms)) {

@@ -122,7 +122,7 @@ void create_deployment(session& s) {
   place(made, "metadata.labels") = labels;
   place(made, "spec.replicas") = s.flags.integer("replicas", 1);
   place(made, "spec.selector.matchLabels") = labels;
-  place(made, "spec.template.metadata") = json::object{{"creationTimestamp", nullptr}, {"labels", labels}};
+  place(made, "spec.template.metadata.labels") = labels;
   for (const auto& image : s.flags.all("image")) {
     auto name = cut(cut(base_name(image), ":").first, "@").first;
     if (has(name, "_") || has(name, "."))
@@ -136,7 +136,7 @@ void create_deployment(session& s) {
 
 json::value job_spec(session& s, const std::string& restart) {
   json::value out;
-  place(out, "template.metadata.creationTimestamp") = nullptr;
+  object_place(out, "template.metadata");
   array_place(out, "template.spec.containers")
       .push_back(container_of_flags(s, s.flags.operands[0], required(s, "image")));
   place(out, "template.spec.restartPolicy") = restart;
@@ -170,8 +170,7 @@ void create_job(session& s) {
 void create_cron_job(session& s) {
   auto made = new_object(s, "batch/v1", "CronJob");
   place(made, "spec.schedule") = required(s, "schedule");
-  place(made, "spec.jobTemplate.metadata") =
-      json::object{{"name", s.flags.operands[0]}, {"creationTimestamp", nullptr}};
+  place(made, "spec.jobTemplate.metadata.name") = s.flags.operands[0];
   place(made, "spec.jobTemplate.spec") = job_spec(s, s.flags.text("restart", "OnFailure"));
   object_place(made, "status");
   create_generated(s, made);

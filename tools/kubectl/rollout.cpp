@@ -184,6 +184,10 @@ void rollout_undo(session& s) {
   for (auto& each : workloads(s))
     s.attempt([&] {
       require_workload(each, "rollbacker");
+      if (each["metadata.annotations"].member(last_applied))
+        remark("Warning: resource {}/{} was previously managed with 'kubectl apply'. A rollback does not update its {} "
+               "annotation. To keep later applies predictable, apply the earlier manifest instead.\n",
+               each.type.plural, each.name, last_applied);
       const auto done = roll_back(s, each);
       out.print(each.object, done);
     });
