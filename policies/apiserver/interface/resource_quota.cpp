@@ -19,6 +19,8 @@ constexpr std::array<std::string_view, 7> named_counts{
 constexpr std::array<std::string_view, 6> container_amounts{"cpu",             "memory",     "requests.cpu",
                                                             "requests.memory", "limits.cpu", "limits.memory"};
 
+constexpr std::string_view devices_suffix = ".deviceclass.resource.k8s.io/devices";
+
 const api::quantity& one() {
   static const auto unit = api::quantity::from_units(1);
   return unit;
@@ -86,6 +88,28 @@ void add_service(resource_amounts& out, corev1::service service) {
   for (const auto port : spec.ports())
     node_ports += allocates || (balanced && port.node_port() != 0);
   out["services.nodeports"] = api::quantity::from_units(node_ports);
+}
+
+bool is_resource_claim(const api::group_resource& type) {
+  return type.group == "resource.k8s.io" && type.resource == "resourceclaims";
+}
+
+/// Charges the worst case: the largest alternative of each class, and a full allocation for the mode All.
+void add_devices(resource_amounts& out, const json::object& claim) {
+  constexpr std::int64_t allocation_max = 32;
+  for (const auto& request : objects_in(api::array_at(claim, {"spec", "devices", "requests"}))) {
+    std::map<std::string_view, std::int64_t> counts;
+    const auto note = [&](const json::object& wanted) {
+      const bool all = api::string_at(wanted, {"allocationMode"}) == "All";
+      auto& count = counts[api::string_at(wanted, {"deviceClassName"})];
+      count = std::max(count, all ? allocation_max : api::int_at(wanted, {"count"}));
+    };
+    if (const auto* exactly = api::object_at(request, {"exactly"})) note(*exactly);
+    for (const auto& alternative : objects_in(api::array_at(request, {"firstAvailable"})))
+      note(alternative);
+    for (const auto& [device_class, count] : counts)
+      out[fmt::format("{}{}", device_class, devices_suffix)] += api::quantity::from_units(count);
+  }
 }
 
 void add_claim(resource_amounts& out, const json::object& claim) {
@@ -206,12 +230,14 @@ resource_amounts usage_of(const api::group_resource& type, const json::object& b
   else if (is(type, "pods")) add_pod(out, body, now);
   if (is(type, "services")) add_service(out, body);
   if (is(type, "persistentvolumeclaims")) add_claim(out, body);
+  if (is_resource_claim(type)) add_devices(out, body);
   return out;
 }
 
 bool counts_for(const api::group_resource& type, std::string_view quota_name) {
   constexpr std::string_view count = "count/";
   if (quota_name.starts_with(count)) return quota_name.substr(count.size()) == type.text();
+  if (is_resource_claim(type)) return quota_name.ends_with(devices_suffix);
   if (!type.group.empty()) return false;
   if (quota_name == type.resource)
     return std::find(named_counts.begin(), named_counts.end(), quota_name) != named_counts.end();

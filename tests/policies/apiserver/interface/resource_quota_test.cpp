@@ -143,4 +143,17 @@ TEST(resource_quota, counts_explicit_node_ports_and_allocated_storage) {
   EXPECT_EQ(usage["a.storageclass.storage.k8s.io/requests.storage"].text(), "2Gi");
 }
 
+TEST(resource_quota_devices, a_claim_is_charged_its_worst_case_per_class) {
+  const api::group_resource claims{"resource.k8s.io", "resourceclaims"};
+  const auto claim = api::json::parse(R"({"spec":{"devices":{"requests":[
+    {"exactly":{"deviceClassName":"gold","count":1}},
+    {"firstAvailable":[{"deviceClassName":"gold","count":4},{"deviceClassName":"gold","count":2},
+                       {"deviceClassName":"silver","allocationMode":"All"}]}]}}})");
+  const auto usage = usage_of(claims, claim.as_object(), {});
+  EXPECT_EQ(usage.at("gold.deviceclass.resource.k8s.io/devices").text(), "5");
+  EXPECT_EQ(usage.at("silver.deviceclass.resource.k8s.io/devices").text(), "32");
+  EXPECT_TRUE(counts_for(claims, "gold.deviceclass.resource.k8s.io/devices"));
+  EXPECT_FALSE(counts_for(claims, "pods"));
+}
+
 } // namespace troupe::policies::admission
