@@ -1,6 +1,7 @@
 #include "net/haproxy/configuration.hpp"
 #include "net/certificates/digest.hpp"
 #include "net/haproxy/frontends.hpp"
+#include "net/haproxy/options.hpp"
 #include <fmt/format.h>
 #include <span>
 #include <utility>
@@ -24,7 +25,7 @@ constexpr std::string_view general_sections = R"(global
   fd-hard-limit 65536
   ssl-load-extra-files none
   ssl-default-bind-options ssl-min-ver TLSv1.2
-
+{tuning}
 defaults
   mode http
   balance roundrobin
@@ -42,55 +43,49 @@ backend not_found
   http-request return status 404 content-type text/plain string "404 page not found\n"
 )";
 
-/// A path with dots for a segment would match one route and mean another to the backend.
-constexpr std::string_view request_rules =
-    R"(  http-request deny deny_status 400 if {{ path -m reg -i '(/|%2f)([.]|%2e){{1,2}}(/|%2f|$)' }}
-  http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)
+constexpr std::string_view request_rules = R"(  http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)
   http-request set-var(txn.path) path,bytes(0,{path_bytes}),hex
+  default_backend not_found
+)";
+
+constexpr std::string_view forwarding_rules = R"(  http-request set-var(txn.proto) ssl_fc,iif(https,http)
   http-request del-header Forwarded
   http-request set-header X-Forwarded-For %[src]
   http-request set-header X-Real-IP %[src]
   http-request set-header X-Forwarded-Host %[req.hdr(host)]
   http-request set-header X-Forwarded-Port %[dst_port]
-  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]
-  default_backend not_found
+  http-request set-header X-Forwarded-Proto %[var(txn.proto)]
 )";
 
-/// A request is looked up as "<host>:<path in hexadecimal>.", and the longest key that this begins with wins.
-constexpr std::string_view route_lookup =
-                               R"(  http-request set-var(txn.to) var(txn.host),concat(:,txn.path,.),map_beg(routes.map)
-  http-request set-var(txn.to,ifnotset) 'var(txn.host),regsub(^[^.]+,*),concat(:,txn.path,.),map_beg(routes.map)'
-  http-request set-var(txn.to,ifnotset) str(:),concat(,txn.path,.),map_beg(routes.map)
-)",
-                           route_choice = "  use_backend %[var(txn.to)]\n";
+/// Only the authentication script connects to this socket, which is inside the chroot.
+constexpr std::string_view auth_frontend = R"(
+frontend auth
+  bind 'unix@{directory}/{empty}/auth' user {user} mode 600 accept-proxy
+  http-request set-var(txn.proto) str(https)
+  http-request set-var(txn.to) req.hdr(x-troupe-backend) unless {{ req.hdr(x-troupe-backend) routes }}
+  http-request del-header x-troupe-backend
+)";
+
+constexpr std::string_view route_choice = "  use_backend %[var(txn.to)]\n";
 
 /// One byte more tells a path that goes on from the longest that is matched exactly.
-std::string request_lines() { return fmt::format(request_rules, fmt::arg("path_bytes", routes::path_bytes_max + 1)); }
-
-std::string route_map(const routing_table& table) {
-  // Routes are in the order in which they win.
-  std::map<std::string, std::string> keys;
-  for (auto& [what, to] : table.routes) {
-    if (!what.host.empty() && !routes::is_host(what.host)) continue;
-    auto key = what.host + ':' + hexadecimal(what.path), backend = backend_name(to);
-    if (what.how != routes::path_match::text) keys.try_emplace(key + '.', backend);
-    if (what.how == routes::path_match::segments) keys.try_emplace(key + hexadecimal("/"), backend);
-    if (what.how == routes::path_match::text) keys.try_emplace(key, backend);
-  }
-  std::string out;
-  for (auto& [key, backend] : keys)
-    out += fmt::format("{} {}\n", key, backend);
-  return out;
+std::string request_lines() {
+  return std::string(dot_segment_rule) + fmt::format(request_rules, fmt::arg("path_bytes", routes::path_bytes_max + 1));
 }
+
+/// What the frontends that serve `routing_table::routes` have in common.
+struct shared_parts {
+  route_lookup lookup;
+  const options_writer& options;
+  [[nodiscard]] std::string_view bind_options() const {
+    return options.client_hosts.empty() ? "" : " ca-ignore-err all crt-ignore-err all";
+  }
+};
 
 /// The name of the certificate's file, which is added; empty if the table does not have it.
 std::string add_certificate(const routing_table& table, const std::string& name, configuration& to) {
   auto found = table.certificates.find(name);
-  if (found == table.certificates.end()) return {};
-  auto pem = pem_of(found->second);
-  auto file = certificates::sha256(pem) + ".pem";
-  to.files[file] = std::move(pem);
-  return file;
+  return found == table.certificates.end() ? "" : add_file(to, pem_of(found->second), ".pem");
 }
 
 struct certificate_list {
@@ -100,16 +95,32 @@ struct certificate_list {
 };
 
 /// HAProxy builds a TLS context for each line, so the hosts of a certificate share lines. A line may have 64 KiB.
-certificate_list certificates_of_routes(const routing_table& table, configuration& to) {
+certificate_list certificates_of_routes(const routing_table& table, const options_writer& options, configuration& to) {
   constexpr std::size_t hosts_per_line = 200;
   std::map<std::string, std::vector<std::string_view>> hosts_of;
   for (auto& [host, name] : table.tls_hosts)
-    if (host.empty() || routes::is_host(host)) hosts_of[name].push_back(host);
+    if ((host.empty() || routes::is_host(host)) && !options.client_hosts.contains(host)) hosts_of[name].push_back(host);
   certificate_list out;
+  // HAProxy prefers a wildcard with an ECDSA key to an exact name with an RSA key, unless the name is excluded.
+  std::map<std::string, std::string, std::less<>> excluded;
+  for (auto& [host, verification] : options.client_hosts) {
+    const auto wildcard = '*' + host.substr(std::min(host.find('.'), host.size()));
+    if (excluded[wildcard].size() < 4096) excluded[wildcard] += " !" + host;
+    std::string file;
+    for (const auto& key : {host, wildcard, std::string()})
+      if (const auto found = table.tls_hosts.find(key); file.empty() && found != table.tls_hosts.end())
+        file = add_certificate(table, found->second, to);
+    out.rest += fmt::format("{} [{}] {}\n", file.empty() ? fallback_certificate_file : file, verification, host);
+  }
   for (auto& [name, hosts] : hosts_of) {
     const auto file = add_certificate(table, name, to);
     if (file.empty()) continue;
     if (std::erase(hosts, "") > 0) out.first = file;
+    std::erase_if(hosts, [&](std::string_view host) {
+      const auto found = excluded.find(host);
+      if (found != excluded.end()) out.rest += fmt::format("{} {}{}\n", file, host, found->second);
+      return found != excluded.end();
+    });
     for (std::span rest(hosts); !rest.empty();) {
       const auto line = rest.first(std::min(rest.size(), hosts_per_line));
       out.rest += fmt::format("{} {}\n", file, fmt::join(line, " "));
@@ -139,7 +150,7 @@ certificate_list certificates_of(const routing_table& table, const routes::front
 
 /// One that has taken the node's port for ingresses serves these, too, behind its own rules.
 std::string frontend_section(const settings& how, const routing_table& table, std::uint16_t port,
-                             const certificate_list& of_routes, configuration& to) {
+                             const certificate_list& of_routes, const shared_parts& parts, configuration& to) {
   using routes::protocol;
   auto& frontend = table.frontends.at(port);
   const bool secure = frontend.speaks == protocol::https, http = secure || frontend.speaks == protocol::http;
@@ -151,44 +162,36 @@ std::string frontend_section(const settings& how, const routing_table& table, st
     auto file = certificates::sha256(list) + ".list";
     to.files[file] = std::move(list);
     out += fmt::format(" ssl crt-list {}{}", file, secure ? " alpn h2,http/1.1" : "");
+    if (shared) out += parts.bind_options();
   }
   out += '\n';
-  if (http) out += request_lines();
-  if (shared) out += route_lookup;
+  if (http) out.append(request_lines()).append(forwarding_rules);
+  if (shared) out += parts.lookup.all_hosts;
   out += choice_lines(frontend);
   if (shared) out += route_choice;
   return out;
 }
 
-std::string frontend_sections(const settings& how, const routing_table& table, configuration& to) {
+std::string frontend_sections(const settings& how, const routing_table& table, const shared_parts& parts,
+                              configuration& to) {
   std::string out;
-  auto list = certificates_of_routes(table, to);
+  auto list = certificates_of_routes(table, parts.options, to);
   to.files["certificates.list"] = list.text();
   if (table.has_routes) {
     out = "\nfrontend ingress\n";
     if (how.http_port != 0) out += fmt::format("  bind 0.0.0.0:{}\n", how.http_port);
     if (how.https_port != 0)
-      out += fmt::format("  bind 0.0.0.0:{} ssl crt-list certificates.list alpn h2,http/1.1\n", how.https_port);
-    out.append(request_lines()).append(route_lookup).append(route_choice);
+      out += fmt::format("  bind 0.0.0.0:{} ssl crt-list certificates.list alpn h2,http/1.1{}\n", how.https_port,
+                         parts.bind_options());
+    out.append(request_lines()).append(forwarding_rules).append(parts.lookup.all_hosts).append(route_choice);
+  }
+  if (parts.options.uses_external_auth) {
+    out += fmt::format(auth_frontend, fmt::arg("directory", how.directory), fmt::arg("empty", empty_directory),
+                       fmt::arg("user", how.user));
+    out.append(request_lines()).append(parts.lookup.exact_host).append(route_choice);
   }
   for (auto& each : table.frontends)
-    out += frontend_section(how, table, each.first, list, to);
-  return out;
-}
-
-std::string main_text(const settings& how, const routing_table& table, std::string_view frontends,
-                      std::string_view digest, bool with_servers) {
-  auto out =
-      fmt::format(general_sections, fmt::arg("digest", digest), fmt::arg("directory", how.directory),
-                  fmt::arg("socket", socket_file), fmt::arg("empty", empty_directory), fmt::arg("user", how.user));
-  out += frontends;
-  for (auto& [name, backend] : table.backends) {
-    out += fmt::format("\nbackend {}\n  description {}\n", backend_name(name), backend.http2 ? "HTTP/2" : "HTTP/1.1");
-    out += treatment_lines(backend.treats);
-    if (with_servers)
-      for (auto& endpoint : backend.endpoints)
-        out += fmt::format("  server {}\n", server_line(endpoint, backend.http2));
-  }
+    out += frontend_section(how, table, each.first, list, parts, to);
   return out;
 }
 
@@ -202,9 +205,9 @@ std::string server_name(const policies::services::endpoint& endpoint) {
   return fmt::format("s{:08x}_{}", endpoint.address, endpoint.port);
 }
 
-std::string server_line(const policies::services::endpoint& endpoint, bool http2) {
+std::string server_line(const policies::services::endpoint& endpoint, const routes::backend& backend) {
   return fmt::format("{} {}:{}{}", server_name(endpoint), policies::services::to_text(endpoint.address), endpoint.port,
-                     http2 ? " proto h2" : "");
+                     server_options(backend));
 }
 
 std::string pem_of(const policies::http_routes::certificate& certificate) {
@@ -213,10 +216,27 @@ std::string pem_of(const policies::http_routes::certificate& certificate) {
 
 configuration configure(const settings& how, const routing_table& table) {
   configuration out;
-  auto map = route_map(table), frontends = frontend_sections(how, table, out);
-  out.digest = certificates::sha256(main_text(how, table, frontends, "", false) + map + out.files["certificates.list"]);
-  out.files["routes.map"] = std::move(map);
-  out.files[std::string(main_file)] = main_text(how, table, frontends, out.digest, true);
+  options_writer options(out);
+  std::string backends, without_servers;
+  for (auto& [name, backend] : table.backends) {
+    const auto section = fmt::format("\nbackend {}\n{}", backend_name(name), options.backend_lines(name, backend));
+    without_servers += section + server_options(backend);
+    backends += section;
+    for (auto& endpoint : backend.endpoints)
+      backends += fmt::format("  server {}\n", server_line(endpoint, backend));
+  }
+  const shared_parts parts{lookup_for(table), options};
+  const auto middle = frontend_sections(how, table, parts, out) + options.sections(),
+             tuning = options.global_lines(how);
+  auto head = [&](std::string_view digest) {
+    return fmt::format(general_sections, fmt::arg("digest", digest), fmt::arg("directory", how.directory),
+                       fmt::arg("socket", socket_file), fmt::arg("empty", empty_directory), fmt::arg("user", how.user),
+                       fmt::arg("tuning", tuning));
+  };
+  out.digest =
+      certificates::sha256(head("") + middle + without_servers + parts.lookup.map + out.files["certificates.list"]);
+  out.files["routes.map"] = parts.lookup.map;
+  out.files[std::string(main_file)] = head(out.digest) + middle + backends;
   return out;
 }
 

@@ -15,6 +15,8 @@ struct settings {
 
 inline constexpr std::string_view main_file = "haproxy.cfg", socket_file = "admin.sock",
                                   fallback_certificate_file = "fallback.pem", empty_directory = "empty";
+/// The name of a server that is not an endpoint.
+inline constexpr std::string_view remote_server = "remote";
 
 struct configuration {
   std::map<std::string, std::string> files; ///< by name in the directory
@@ -28,7 +30,8 @@ struct configuration {
 [[nodiscard]] std::string backend_name(std::string_view name_in_table);
 [[nodiscard]] std::string server_name(const policies::services::endpoint& endpoint);
 /// The name with what follows it where a server is declared.
-[[nodiscard]] std::string server_line(const policies::services::endpoint& endpoint, bool http2);
+[[nodiscard]] std::string server_line(const policies::services::endpoint& endpoint,
+                                      const policies::http_routes::backend& backend);
 [[nodiscard]] std::string pem_of(const policies::http_routes::certificate& certificate);
 
 } // namespace troupe::net::haproxy

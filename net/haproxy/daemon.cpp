@@ -2,6 +2,7 @@
 #include "net/certificates/digest.hpp"
 #include "net/certificates/files.hpp"
 #include "net/certificates/key_pair.hpp"
+#include "net/haproxy/isolation.hpp"
 #include "net/owned/directory.hpp"
 #include "net/owned/process.hpp"
 #include "net/process/process.hpp"
@@ -90,8 +91,8 @@ tl::expected<void, std::string> write_files(const std::string& directory, const 
   std::error_code error;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
     auto name = at->path().filename().string();
-    if ((name.ends_with(".pem") || name.ends_with(".list")) && name != fallback_certificate_file &&
-        !wanted.files.contains(name))
+    if ((name.ends_with(".pem") || name.ends_with(".list") || name.ends_with(".lua")) &&
+        name != fallback_certificate_file && !wanted.files.contains(name))
       ::unlink(at->path().c_str());
   }
   return {};
@@ -108,7 +109,7 @@ std::optional<server_commands> commands_for_servers(const routing_table& table, 
     std::string_view columns[7];
     for (auto& column : columns)
       column = take_until(line, ' ');
-    enabled[fmt::format("{}/{}", columns[1], columns[3])] = columns[6] == "0";
+    if (columns[3] != remote_server) enabled[fmt::format("{}/{}", columns[1], columns[3])] = columns[6] == "0";
   }
   server_commands out;
   for (auto& [name, backend] : table.backends) {
@@ -116,7 +117,10 @@ std::optional<server_commands> commands_for_servers(const routing_table& table, 
     for (auto& endpoint : backend.endpoints) {
       auto server = prefix + server_name(endpoint);
       auto known = enabled.extract(server);
-      if (!known) out.needed.push_back("add server " + prefix + server_line(endpoint, backend.http2));
+      if (!known) out.needed.push_back("add server " + prefix + server_line(endpoint, backend));
+      // HAProxy before 3.0 gives an added server its cookie only on this command.
+      if (!known && backend.options && backend.options->affinity)
+        out.needed.push_back("enable dynamic-cookie backend " + backend_name(name));
       if (!known || !known.mapped()) out.needed.push_back("enable server " + server);
     }
   }
@@ -138,6 +142,7 @@ tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_
   fs::create_directories(path_in(how_.directory, empty_directory), error);
   if (error) return tl::unexpected(fmt::format("{}: {}", how_.directory, error.message()));
   if (auto closed = owned::directory(how_.directory).set_mode(0700); !closed) return closed;
+  if (auto opened = owned::directory(how_.directory).set_mode(empty_directory, 0755); !opened) return opened;
   auto fallback = path_in(how_.directory, fallback_certificate_file);
   if (fs::exists(fallback, error)) return {};
   auto made = certificates::make_authority("Troupe ingress fallback", {now}, certificates::system_random());
@@ -219,20 +224,40 @@ void daemon::leave_out_bad_certificates(routing_table& table, outcome& to, bool 
     table.certificates.erase(name);
 }
 
+void daemon::disable_rejected(routing_table& table, outcome& to, bool ask_program) {
+  auto digest_of = [&](const std::string& owner) { return configure(how_, part_of(table, {owner})).digest; };
+  auto accepts = [&](const routing_table& part) {
+    // A running proxy has read its files, and `bring_to` writes them again before it starts one.
+    if (!write_files(how_.directory, configure(how_, part))) return true;
+    const auto ended = process::run({.argv = {program_, "-c", "-f", path_in(how_.directory, main_file)}});
+    return ended.code <= 0 || ended.timed_out;
+  };
+  if (ask_program)
+    for (const auto& owner : rejected_owners(table, accepts))
+      rejected_[owner] = digest_of(owner);
+  else
+    std::erase_if(rejected_, [&](auto& entry) { return entry.second != digest_of(entry.first); });
+  for (const auto& [owner, digest] : rejected_)
+    if (to.disabled.insert(owner).second) disable_owner(table, owner);
+}
+
 outcome daemon::serve(routing_table table, std::chrono::system_clock::time_point now) {
   outcome out;
   auto failed = [&](std::string reason, std::string error) {
-    return outcome{running_digest().has_value(), std::move(reason), std::move(error), std::move(out.refused)};
+    return outcome{running_digest().has_value(), std::move(reason), std::move(error), std::move(out.refused),
+                   std::move(out.disabled)};
   };
   if (!program_.starts_with('/') && process::find_program(program_).empty())
     return failed("ProxyNotInstalled", fmt::format("{} is not installed; run 'apt-get install haproxy'", program_));
   if (auto ready = prepare(now); !ready) return failed("ProxyFailed", ready.error());
   leave_out_bad_certificates(table, out, false);
+  disable_rejected(table, out, false);
   auto done = bring_to(table);
   if (!done) {
-    auto refused = out.refused.size();
+    auto refused = out.refused.size() + out.disabled.size();
     leave_out_bad_certificates(table, out, true);
-    if (out.refused.size() > refused) done = bring_to(table);
+    if (done.error().find("Address already in use") == std::string::npos) disable_rejected(table, out, true);
+    if (out.refused.size() + out.disabled.size() > refused) done = bring_to(table);
   }
   if (!done && done.error().find("Address already in use") != std::string::npos) {
     for (auto& each : table.frontends)

@@ -2,6 +2,7 @@
 #include "net/haproxy/configuration.hpp"
 #include <chrono>
 #include <optional>
+#include <set>
 #include <tl/expected.hpp>
 
 namespace troupe::net::haproxy {
@@ -19,6 +20,7 @@ struct outcome {
   bool running = false;                       ///< with this table or, after a failure, with an earlier one
   std::string reason, error;                  ///< of a failure: one word, and a sentence
   std::map<std::string, std::string> refused; ///< why certificates were left out, by their names in the table
+  std::set<std::string> disabled{};           ///< the owners of options that HAProxy rejects
 };
 
 /// The HAProxy of one directory. It is no child of ours and outlives this process: the next one finds it by the
@@ -41,6 +43,7 @@ private:
   [[nodiscard]] std::string judge(const policies::http_routes::certificate& certificate) const;
   [[nodiscard]] std::optional<std::string> running_digest() const;
   void leave_out_bad_certificates(routing_table& table, outcome& to, bool ask_program);
+  void disable_rejected(routing_table& table, outcome& to, bool ask_program);
 
   struct verdict {
     std::string complaint; ///< empty: none
@@ -48,7 +51,8 @@ private:
   };
   settings how_;
   std::string program_, digest_;
-  std::map<std::string, verdict> verdicts_; ///< by the digest of a certificate with its key
+  std::map<std::string, verdict> verdicts_;     ///< by the digest of a certificate with its key
+  std::map<std::string, std::string> rejected_; ///< by owner: the digest of its part of the table
 };
 
 /// Ends all processes of the proxy, with their connections, and removes the directory. Fine if there is none.

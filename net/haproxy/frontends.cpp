@@ -1,5 +1,5 @@
 #include "net/haproxy/frontends.hpp"
-#include "net/haproxy/configuration.hpp"
+#include "net/certificates/digest.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
@@ -85,11 +85,6 @@ void choice_writer::add_rule(const std::string& tests, const std::vector<model::
   }
 }
 
-/// A format that gives these bytes, whatever they are.
-std::string verbatim(std::string_view bytes) {
-  return bytes.empty() ? "%[str()]" : fmt::format("%[bin({})]", hexadecimal(bytes));
-}
-
 std::string path_format(const model::path_change& change) {
   if (!change.prefix_bytes) return verbatim(change.replacement);
   // What follows the prefix is nothing or begins with a slash, and a path must not be empty.
@@ -148,7 +143,52 @@ std::string cors_lines(const model::cross_origin& cors) {
   return out;
 }
 
+std::string variable_format(const std::string& name) {
+  static const std::map<std::string_view, std::string_view> samples{{"host", "var(txn.host)"},
+                                                                    {"server_name", "var(txn.host)"},
+                                                                    {"http_host", "var(txn.authority)"},
+                                                                    {"best_http_host", "var(txn.authority)"},
+                                                                    {"scheme", "var(txn.proto)"},
+                                                                    {"request_uri", "var(txn.uri)"},
+                                                                    {"escaped_request_uri", "var(txn.uri),url_enc"},
+                                                                    {"uri", "var(txn.uri),field(1,?)"},
+                                                                    {"args", "var(txn.query)"},
+                                                                    {"query_string", "var(txn.query)"},
+                                                                    {"is_args", "var(txn.query),length,iif(?,)"},
+                                                                    {"remote_addr", "src"},
+                                                                    {"request_method", "method"}};
+  if (const auto found = samples.find(name); found != samples.end()) return fmt::format("%[{}]", found->second);
+  if (!policies::http_routes::is_field_name(name)) return {};
+  if (text::all_digits(name)) return fmt::format("%[var(txn.groups),field({},?)]", name);
+  if (name.starts_with("cookie_")) return fmt::format("%[req.cook({})]", name.substr(7));
+  return name.starts_with("http_") ? fmt::format("%[req.fhdr({})]", text::replace_all(name.substr(5), "_", "-")) : "";
+}
+
 } // namespace
+
+std::string escaped_word(std::string_view bytes) {
+  std::string out;
+  for (const unsigned char c : bytes)
+    out += fmt::format("\\x{:02X}", c == 0 ? '?' : c); // A null byte would split the word.
+  return out;
+}
+
+std::string verbatim(std::string_view bytes) {
+  return bytes.empty() ? "%[str()]" : fmt::format("%[bin({})]", hexadecimal(bytes));
+}
+
+std::string template_format(const policies::http_routes::text_template& parts) {
+  std::string out;
+  for (const auto& part : parts)
+    out += part.variable ? variable_format(part.text) : verbatim(part.text);
+  return out.empty() ? verbatim("") : out;
+}
+
+std::string add_file(configuration& to, std::string content, std::string_view extension) {
+  auto name = certificates::sha256(content).append(extension);
+  to.files[name] = std::move(content);
+  return name;
+}
 
 std::string hexadecimal(std::string_view bytes) { return text::upper(text::to_hex(bytes)); }
 

@@ -187,6 +187,11 @@ void router_state::report() {
       problems.insert(
           {user, "InvalidCertificate",
            fmt::format("secret \"{}\" is not used: {}", certificate.substr(certificate.find('/') + 1), why)});
+  for (auto& each : served)
+    if (outcome->disabled.contains(each->key().text()))
+      problems.insert({each->key(), "ConfigurationRejected",
+                       "the Ingress is not served, because HAProxy rejects one of its regular expressions, "
+                       "certificates or password hashes, or was built without Lua"});
   if (!outcome->reason.empty())
     for (auto& each : served)
       problems.insert({each->key(), outcome->reason, fmt::format("node {}: {}", config.node_name, outcome->error)});

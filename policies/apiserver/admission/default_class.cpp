@@ -1,4 +1,6 @@
 #include "policies/api/quantity.hpp"
+#include "policies/api/services/nginx_annotations.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
 
 namespace troupe::policies::admission {
@@ -21,9 +23,25 @@ api::object_ptr default_of(const std::vector<api::object_ptr>& classes, std::str
   return best;
 }
 
+/// The warnings depend on the class: they would be wrong for an Ingress that ingress-nginx serves.
+void warn_about_annotations(const request& req, const lookup& view) {
+  const networkingv1::ingress object = *req.object;
+  const auto classes = view.list(types::ingress_classes);
+  auto name = object.spec().ingress_class_name().value_or(object.annotations()["kubernetes.io/ingress.class"]);
+  const auto fallback = default_of(classes, "ingressclass.kubernetes.io/is-default-class");
+  if (name.empty() && fallback) name = fallback->name();
+  if (!ingress::serves_class(name, classes)) return;
+  for (const auto& [key, value] : object.annotations()) {
+    if (!key.starts_with(ingress::nginx_prefix)) continue;
+    if (const auto rest = key.substr(ingress::nginx_prefix.size()); !ingress::implements_annotation(rest, value))
+      req.notes->warnings.push_back(ingress::unimplemented_text(rest));
+  }
+}
+
 } // namespace
 
 void apply_default_classes(request& req, const lookup& view) {
+  if (req.notes && is_about(req, {"networking.k8s.io", "ingresses"})) warn_about_annotations(req, view);
   if (req.what != operation::create) return;
   auto& object = *req.object;
   if (is_about(req, types::claims)) {

@@ -1,4 +1,5 @@
 #include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/api/services/nginx_annotations.hpp"
 #include "policies/api/view.hpp"
 #include "policies/text/address_span.hpp"
 #include <algorithm>
@@ -33,10 +34,18 @@ bool restricts_access(std::string_view name, std::string_view value) {
          name == "policy";
 }
 
+/// The last three only tune authentication that is enforced.
+bool is_enforced(std::string_view name, std::string_view value) {
+  return implements_annotation(name, value) || name.starts_with("auth-cache-") || name.starts_with("auth-keepalive") ||
+         name == "auth-tls-verify-depth";
+}
+
 } // namespace
 
-std::string_view unenforced_access_annotation(const api::object& ingress) {
+std::string_view unenforced_access_annotation(const api::object& ingress, bool skip_implemented) {
   for (const auto& [key, value] : api::string_map(ingress.annotations())) {
+    if (skip_implemented && key.starts_with(nginx_prefix) && is_enforced(key.substr(nginx_prefix.size()), value))
+      continue;
     const auto slash = key.find('/');
     if (slash != key.npos && is_ingress_controller_prefix(key.substr(0, slash)) &&
         restricts_access(key.substr(slash + 1), value))

@@ -1,6 +1,8 @@
 #include "policies/proxy/ingress/translation.hpp"
 #include "policies/api/views/networking_v1.hpp"
+#include "policies/proxy/ingress/nginx_routes.hpp"
 #include "policies/proxy/ingress/service_lookup.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -21,7 +23,11 @@ public:
   void add_rules(networkingv1::ingress ingress);
   void add_certificates(networkingv1::ingress ingress);
   void add_default(networkingv1::ingress ingress);
+  void add_canary(networkingv1::ingress ingress);
+  void add_redirects(networkingv1::ingress ingress);
+  void report_annotations(networkingv1::ingress ingress);
   translation out;
+  nginx_routes nginx;
 
 private:
   void complain(networkingv1::ingress ingress, std::string_view reason, std::string message) {
@@ -29,7 +35,11 @@ private:
   }
   bool valid_host(networkingv1::ingress ingress, std::string_view host);
   void add_route(networkingv1::ingress ingress, const http_routes::match& what, networkingv1::ingress_backend backend);
-  std::string backend_name(networkingv1::ingress ingress, networkingv1::ingress_backend backend);
+  std::string backend_name(networkingv1::ingress ingress, networkingv1::ingress_backend backend,
+                           std::optional<http_routes::backend> custom = {}, std::string_view variant = {});
+  void find_endpoints(networkingv1::ingress ingress, const api::object_key& key, const std::string& port_text,
+                      http_routes::backend* to);
+  std::string auth_backend(networkingv1::ingress ingress, const auth_server& server);
 
   const api::object_table& services_;
   service_lookup lookup_;
@@ -39,7 +49,8 @@ private:
 };
 
 /// A backend that cannot be found has no endpoints: its requests must not get to another route.
-std::string translator::backend_name(networkingv1::ingress ingress, networkingv1::ingress_backend backend) {
+std::string translator::backend_name(networkingv1::ingress ingress, networkingv1::ingress_backend backend,
+                                     std::optional<http_routes::backend> custom, std::string_view variant) {
   const auto wanted = backend.service();
   if (!wanted) {
     if (auto annotation = api::string_at(ingress.document(), {"unenforcedAnnotation"}); !annotation.empty())
@@ -58,6 +69,7 @@ std::string translator::backend_name(networkingv1::ingress ingress, networkingv1
   auto number = wanted.port().number();
   auto port_text = port_name.empty() ? std::to_string(number) : std::string(port_name);
   auto name = key.text() + ':' + port_text;
+  if (custom) name += fmt::format(" {} {}", ingress.name(), variant);
   if (!out.table.backends.contains(name) && ++backends_added_[ingress.key()] > ingress_backends_max) {
     complain(ingress, "TooManyBackends",
              fmt::format("the Ingress names more than {} Service ports, so further paths get the status 503; split it",
@@ -65,24 +77,46 @@ std::string translator::backend_name(networkingv1::ingress ingress, networkingv1
     out.table.backends[""];
     return {};
   }
-  auto [entry, fresh] = out.table.backends.try_emplace(name);
+  auto [entry, fresh] = out.table.backends.try_emplace(name, std::move(custom).value_or(http_routes::backend{}));
+  if (entry->second.treats.refusal == 0) find_endpoints(ingress, key, port_text, fresh ? &entry->second : nullptr);
+  return name;
+}
+
+/// If `to` is null, this only reports problems.
+void translator::find_endpoints(networkingv1::ingress ingress, const api::object_key& key, const std::string& port_text,
+                                http_routes::backend* to) {
   out.services.insert(key);
   auto service = services_.find(key);
-  if (!service) {
-    complain(ingress, "ServiceNotFound", fmt::format("service \"{}\" not found", key.name));
-    return name;
+  if (!service) return complain(ingress, "ServiceNotFound", fmt::format("service \"{}\" not found", key.name));
+  if (corev1::service(*service).spec().type() == "ExternalName")
+    return complain(ingress, "UnsupportedBackend",
+                    fmt::format("service \"{}\" is of type ExternalName, which has no endpoints", key.name));
+  const auto port = lookup_.tcp_port(key, port_text);
+  if (!port)
+    return complain(ingress, "ServicePortNotFound",
+                    fmt::format("service \"{}\" has no TCP port {}", key.name, port_text));
+  if (to != nullptr) {
+    auto found = lookup_.backend_of(key, port, ingress.key().text());
+    to->endpoints = std::move(found.endpoints);
+    to->http2 = to->http2 || found.http2;
   }
-  if (corev1::service(*service).spec().type() == "ExternalName") {
-    complain(ingress, "UnsupportedBackend",
-             fmt::format("service \"{}\" is of type ExternalName, which has no endpoints", key.name));
-    return name;
+  if (lookup_.exhausted(ingress.key().text())) complain(ingress, "TooManyEndpoints", std::string(too_many_endpoints));
+}
+
+std::string translator::auth_backend(networkingv1::ingress ingress, const auth_server& server) {
+  auto name = "auth " + ingress.key().text();
+  auto [entry, fresh] = out.table.backends.try_emplace(name);
+  if (!fresh) return name;
+  auto& options = entry->second.options.emplace();
+  options.owner = ingress.key().text();
+  if (server.tls) options.tls = {{}, {}, server.host, true};
+  if (const auto labels = text::split(server.host, '.'); labels.size() > 2 && labels[2] == "svc") {
+    find_endpoints(ingress, {std::string(labels[1]), std::string(labels[0])}, std::to_string(server.port),
+                   &entry->second);
+  } else {
+    options.remote_host = server.host;
+    options.remote_port = server.port;
   }
-  if (const auto port = lookup_.tcp_port(key, port_text)) {
-    if (fresh) entry->second = lookup_.backend_of(key, port, ingress.key().text());
-    if (lookup_.exhausted(ingress.key().text())) complain(ingress, "TooManyEndpoints", std::string(too_many_endpoints));
-    return name;
-  }
-  complain(ingress, "ServicePortNotFound", fmt::format("service \"{}\" has no TCP port {}", key.name, port_text));
   return name;
 }
 
@@ -96,7 +130,20 @@ void translator::add_route(networkingv1::ingress ingress, const http_routes::mat
                            networkingv1::ingress_backend backend) {
   auto [owner, fresh] = owners_.try_emplace(what, ingress.key());
   if (fresh) {
-    out.table.routes[what] = backend_name(ingress, backend);
+    auto custom = nginx.backend_for(ingress.key(), what);
+    std::string variant;
+    if (custom && custom->options) {
+      auto& options = *custom->options;
+      const auto* settings = nginx.settings_of(ingress.key());
+      if (options.external && settings != nullptr && !settings->auth.is_served_for(what.host))
+        options.external->backend = auth_backend(ingress, settings->auth);
+      // Routes share a backend unless their options can differ.
+      variant = fmt::format("{} {} {} {}", custom->treats.refusal, options.https_only, options.client ? what.host : "",
+                            options.external ? options.external->backend : "");
+      if (options.rewrite || options.affinity || what.path.starts_with("/.well-known/"))
+        variant += fmt::format(" {} {}", static_cast<int>(what.how), what.path);
+    }
+    out.table.routes[what] = backend_name(ingress, backend, std::move(custom), variant);
   } else if (owner->second != ingress.key()) {
     // The other one may be in a namespace that the reader of the event must not see.
     auto other = owner->second.ns == ingress.ns() ? fmt::format("the older ingress \"{}\"", owner->second.name)
@@ -115,9 +162,7 @@ void translator::add_rules(networkingv1::ingress ingress) {
     auto host = rule.host();
     if (!valid_host(ingress, host)) continue;
     for (const auto path : rule.http().paths()) {
-      auto type = path.path_type().value_or(""), text = path.path();
-      auto how = type == "Exact" ? path_match::exact : type == "Prefix" ? path_match::segments : path_match::text;
-      auto what = http_routes::match_of(host, text.empty() ? "/" : text, how);
+      auto what = nginx.match_of(ingress.key(), std::string(host), path);
       if (what.path.size() <= http_routes::path_bytes_max)
         add_route(ingress, what, path.backend());
       else
@@ -134,6 +179,79 @@ void translator::add_default(networkingv1::ingress ingress) {
   const http_routes::match rest{{}, {}, path_match::text};
   const auto fallback = ingress.spec().default_backend();
   if (fallback && (!owners_.contains(rest) || ingress.spec().rules().empty())) add_route(ingress, rest, fallback);
+}
+
+/// A canary takes over the options of the main route, which gets a backend of its own for the proxy to recognize.
+void translator::add_canary(networkingv1::ingress ingress) {
+  const auto* settings = nginx.settings_of(ingress.key());
+  if (settings == nullptr || !settings->options.canary) return;
+  for (const auto rule : ingress.spec().rules())
+    for (const auto path : rule.http().paths()) {
+      const auto what = nginx.match_of(ingress.key(), std::string(rule.host()), path);
+      const auto route = fmt::format("route {} {} {}", what.host, static_cast<int>(what.how), what.path);
+      auto owner = owners_.find(what);
+      // A main Ingress without annotations has literal paths, also on a host with regular expressions.
+      if (owner == owners_.end()) owner = owners_.find(nginx.match_of({}, what.host, path));
+      if (owner == owners_.end() || owner->second.ns != ingress.ns() || out.table.backends.contains(route)) {
+        complain(ingress, "CanaryNotUsed",
+                 fmt::format("the path {} of {} needs a main Ingress in this namespace that has no other canary",
+                             what.path.empty() ? "/" : what.path, what.host.empty() ? "all hosts" : what.host));
+        continue;
+      }
+      auto& main_name = out.table.routes.at(owner->first);
+      if (main_name.empty() || ++backends_added_[ingress.key()] > ingress_backends_max) continue;
+      auto canary = out.table.backends.at(main_name);
+      main_name = route;
+      out.table.backends[route] = canary;
+      canary.endpoints.clear();
+      auto& options = canary.options ? *canary.options : canary.options.emplace();
+      options.owner = ingress.key().text();
+      options.canary = settings->options.canary;
+      if (options.canary) options.canary->replaces = route;
+      if (settings->options.affinity) options.affinity = settings->options.affinity;
+      if (settings->disabled) canary.treats.refusal = 503;
+      backend_name(ingress, path.backend(), std::move(canary), route);
+    }
+}
+
+/// These routes yield to all that Ingresses declare.
+void translator::add_redirects(networkingv1::ingress ingress) {
+  const auto* settings = nginx.settings_of(ingress.key());
+  if (settings == nullptr || settings->disabled) return;
+  auto add = [&](const http_routes::match& what, std::int64_t status, http_routes::text_template location) {
+    if (!owners_.try_emplace(what, ingress.key()).second) return;
+    const auto name = fmt::format("redirect {} {}", what.host, status);
+    auto& options = out.table.backends[name].options.emplace();
+    options.owner = ingress.key().text();
+    options.redirect_status = status;
+    options.redirect = std::move(location);
+    out.table.routes[what] = name;
+  };
+  std::set<std::string> hosts;
+  for (const auto rule : ingress.spec().rules())
+    if (hosts.size() < ingress_backends_max / 2) hosts.emplace(rule.host());
+  for (const auto& host : hosts) {
+    if (!settings->app_root.empty()) add({host, "/", path_match::exact}, 302, settings->app_root);
+    const auto other = host.starts_with("www.") ? host.substr(4) : "www." + host;
+    if (settings->www_redirect && !host.empty() && http_routes::is_host(other) && !nginx.has_host(other))
+      add({other, "", path_match::segments}, 308, {{"scheme", true}, {"://" + host}, {"request_uri", true}});
+  }
+}
+
+void translator::report_annotations(networkingv1::ingress ingress) {
+  if (const auto* settings = nginx.settings_of(ingress.key()))
+    for (const auto& [reason, message] : settings->problems)
+      complain(ingress, reason, message);
+}
+
+/// Undoes what `served_copy` did to the spec for nodes of earlier releases.
+api::object_ptr with_original_spec(const api::object_ptr& served) {
+  const auto* spec = api::find(served->body(), {"nginx", "spec"});
+  if (spec == nullptr) return served;
+  auto body = served->body();
+  body["spec"] = *spec;
+  body.erase("unenforcedAnnotation");
+  return api::object::make(std::move(body));
 }
 
 void translator::add_certificates(networkingv1::ingress ingress) {
@@ -185,9 +303,19 @@ translation translate(const api::object_table& served, const api::object_table& 
                       const api::object_table& slices, const decoder& decode) {
   std::vector<api::object_ptr> by_age;
   for (auto& ingress : served)
-    by_age.push_back(ingress);
+    by_age.push_back(with_original_spec(ingress));
   std::ranges::stable_sort(by_age, {}, [](auto& x) { return metav1::object_meta(x->metadata()).creation_timestamp(); });
   translator all(services, slices, decode);
+  for (auto& ingress : by_age)
+    all.nginx.add(*ingress, decode);
+  std::vector<api::object_ptr> canaries;
+  std::erase_if(by_age, [&](auto& ingress) {
+    all.report_annotations(*ingress);
+    const auto* settings = all.nginx.settings_of(ingress->key());
+    const bool canary = settings != nullptr && settings->options.canary;
+    if (canary) canaries.push_back(ingress);
+    return canary;
+  });
   for (auto& ingress : by_age) {
     all.add_rules(*ingress);
     all.add_certificates(*ingress);
@@ -196,6 +324,10 @@ translation translate(const api::object_table& served, const api::object_table& 
   for (bool with_rules : {false, true})
     for (auto& ingress : by_age)
       if (networkingv1::ingress(*ingress).spec().rules().empty() != with_rules) all.add_default(*ingress);
+  for (auto& ingress : canaries)
+    all.add_canary(*ingress);
+  for (auto& ingress : by_age)
+    all.add_redirects(*ingress);
   return std::move(all.out);
 }
 

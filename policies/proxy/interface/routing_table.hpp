@@ -1,6 +1,7 @@
 #pragma once
 #include "policies/api/services/backends.hpp"
 #include "policies/proxy/interface/frontend.hpp"
+#include "policies/proxy/interface/route_options.hpp"
 #include <map>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@ enum class path_match : std::uint8_t {
   exact,
   segments, ///< "/a" matches "/a" and "/a/b", and not "/ab"; "" matches all
   text,     ///< "/a" also matches "/ab"; "" matches what nothing else of its host does
+  regex,    ///< PCRE, matched case-insensitively at the start of the decoded path
 };
 
 /// A request goes to the routes of its own host, then to those of the wildcard for its first label, then to those of
@@ -39,8 +41,9 @@ inline constexpr std::size_t path_bytes_max = 1024;
 
 struct backend {
   std::vector<services::endpoint> endpoints; ///< none: requests get the status 503
-  bool http2 = false;                        ///< it speaks HTTP/2 without TLS, and not HTTP/1.1
+  bool http2 = false;                        ///< it speaks HTTP/2, and not HTTP/1.1
   treatment treats{};
+  std::optional<route_options> options{};
   bool operator==(const backend&) const = default;
 };
 

@@ -1,6 +1,8 @@
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/api/editors/networking_v1.hpp"
 #include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/proxy/interface/route_options.hpp"
+#include "policies/text/strings.hpp"
 #include <algorithm>
 
 namespace troupe::policies::ingress {
@@ -20,10 +22,51 @@ void remove_backends(networkingv1::ingress_spec original, networkingv1::ingress_
       path_copy.document() = path.document();
       path_copy.set_backend({});
       // The other controller may read it as a regular expression, so everything that it could match is closed.
-      if (path.path_type() == "ImplementationSpecific")
-        path_copy.set_path(path.path().substr(0, path.path().find_first_of("()[]{}.*+?|$\\")));
+      if (path.path_type() == "ImplementationSpecific") path_copy.set_path(http_routes::literal_prefix(path.path()));
     }
   }
+}
+
+constexpr std::string_view secret_annotations[] = {"auth-secret", "auth-tls-secret", "proxy-ssl-secret"};
+
+std::string_view class_name_of(networkingv1::ingress ingress) {
+  return ingress.spec().ingress_class_name().value_or(ingress.annotations()["kubernetes.io/ingress.class"]);
+}
+
+std::string_view nginx_annotation(networkingv1::ingress ingress, std::string_view name) {
+  return text::trim(ingress.annotations()[std::string(nginx_prefix).append(name)]);
+}
+
+/// A reference to another namespace keeps its slash, so it matches no Secret.
+std::string_view secret_named_by(networkingv1::ingress ingress, std::string_view annotation) {
+  auto name = nginx_annotation(ingress, annotation);
+  if (name.starts_with(std::string(ingress.ns()) + '/')) name.remove_prefix(ingress.ns().size() + 1);
+  return name;
+}
+
+bool needs_secret_key(networkingv1::ingress ingress, std::string_view annotation, std::string_view key) {
+  if (annotation == "auth-secret") return key == "auth" || nginx_annotation(ingress, "auth-secret-type") == "auth-map";
+  if (annotation == "auth-tls-secret") return key == "ca.crt" || key == "ca.crl";
+  return key == "ca.crt" || key == "tls.crt" || key == "tls.key";
+}
+
+api::json::object nginx_part(const api::object& ingress, const api::object_table& secrets) {
+  api::json::object out;
+  if (class_name_of(ingress) == nginx_class) out["defaults"] = true;
+  for (const auto& [key, value] : api::string_map(ingress.annotations()))
+    if (key.starts_with(nginx_prefix)) // Snippets are never run, so nodes do not need their text.
+      api::ensure_object(out, {"annotations"})[key.substr(nginx_prefix.size())] = key.ends_with("snippet") ? "" : value;
+  if (out.empty()) return out;
+  if (auto annotation = unenforced_access_annotation(ingress, true); !annotation.empty())
+    out["unenforcedAnnotation"] = annotation;
+  for (const auto annotation : secret_annotations)
+    if (const auto secret =
+            secrets.find({std::string(ingress.ns()), std::string(secret_named_by(ingress, annotation))})) {
+      auto& data = api::ensure_object(out, {"secrets", annotation});
+      for (const auto& [key, value] : corev1::secret(*secret).data())
+        if (needs_secret_key(ingress, annotation, key)) data[key] = value;
+    }
+  return out;
 }
 
 } // namespace
@@ -42,21 +85,18 @@ api::json::object own_class(bool as_default) {
 }
 
 bool is_served(networkingv1::ingress ingress, const api::object_table& classes) {
-  const auto name = ingress.spec().ingress_class_name().value_or(ingress.annotations()["kubernetes.io/ingress.class"]);
+  if (const auto name = class_name_of(ingress); !name.empty()) return serves_class(name, classes.in_namespace(""));
   api::object_ptr chosen;
-  if (!name.empty()) {
-    chosen = classes.find({"", std::string(name)});
-  } else {
-    // The newest, as admission chooses for new ingresses.
-    auto created = [](networkingv1::ingress_class c) { return c.metadata().creation_timestamp(); };
-    for (auto& each : classes)
-      if (is_default(*each) && (!chosen || created(*each) > created(*chosen))) chosen = each;
-  }
+  // The newest, as admission chooses for new ingresses.
+  auto created = [](networkingv1::ingress_class c) { return c.metadata().creation_timestamp(); };
+  for (auto& each : classes)
+    if (is_default(*each) && (!chosen || created(*each) > created(*chosen))) chosen = each;
   return chosen && networkingv1::ingress_class(*chosen).spec().controller() == controller_name;
 }
 
 bool uses_secret(networkingv1::ingress ingress, std::string_view name) {
-  return std::ranges::any_of(ingress.spec().tls(), [&](auto entry) { return entry.secret_name() == name; });
+  return std::ranges::any_of(ingress.spec().tls(), [&](auto entry) { return entry.secret_name() == name; }) ||
+         std::ranges::any_of(secret_annotations, [&](auto each) { return secret_named_by(ingress, each) == name; });
 }
 
 std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
@@ -71,6 +111,14 @@ std::optional<api::json::object> served_copy(const api::object& ingress, const a
   if (auto annotation = unenforced_access_annotation(ingress); !annotation.empty()) {
     remove_backends(original.spec(), copy.spec());
     out["unenforcedAnnotation"] = annotation;
+  }
+  if (auto nginx = nginx_part(ingress, secrets); !nginx.empty()) {
+    // Earlier releases would serve a canary as a route of its own, without the restrictions of the main Ingress.
+    if (const auto canary = nginx_annotation(ingress, "canary"); !canary.empty() && canary != "false")
+      copy.set_spec({});
+    if (const auto* spec = api::find(ingress.body(), {"spec"}); spec != nullptr && *spec != out["spec"])
+      nginx["spec"] = *spec;
+    out["nginx"] = std::move(nginx);
   }
   for (const auto entry : original.spec().tls())
     if (const auto secret = secrets.find({std::string(ingress.ns()), std::string(entry.secret_name())}))

@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/services/nginx_annotations.hpp"
 #include "policies/api/views/networking_v1.hpp"
 #include <optional>
 
@@ -12,8 +13,6 @@ inline const api::group_resource served_type{"troupe.dev", "servedingresses"};
 /// The type of `ports_of`, for the load balancer, which must not see TLS keys.
 inline const api::group_resource ports_type{"troupe.dev", "servedports"};
 
-/// Of the classes whose ingresses are served here.
-inline constexpr std::string_view controller_name = "troupe.dev/ingress";
 inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-default-class";
 
 [[nodiscard]] bool is_default(networkingv1::ingress_class ingress_class);
@@ -30,6 +29,10 @@ inline constexpr std::string_view default_mark = "ingressclass.kubernetes.io/is-
 ///
 /// If the Ingress asks for access control that is not enforced, `unenforcedAnnotation` names the annotation and the
 /// backends are empty. Its paths stay, so that their requests do not reach a wider path of another Ingress.
+///
+/// An Ingress with the class or with annotations of ingress-nginx also has `nginx`, which earlier releases ignore. It
+/// has the `annotations` without their prefix, the `secrets` that they name, and a `spec` and an `unenforcedAnnotation`
+/// that replace the outer ones.
 [[nodiscard]] std::optional<api::json::object> served_copy(const api::object& ingress, const api::object_table& classes,
                                                            const api::object_table& secrets);
 

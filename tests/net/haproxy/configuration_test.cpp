@@ -1,4 +1,5 @@
 #include "net/haproxy/configuration.hpp"
+#include "net/haproxy/isolation.hpp"
 #include <algorithm>
 #include <gtest/gtest.h>
 
@@ -17,6 +18,20 @@ TEST(configuration, no_text_of_users_is_in_it) {
   treats.cors = {{text, text + "*" + text}, text, text, text, true, 1};
   treats.path = {text, 1};
   treats.redirect = {302, text, text, 1};
+  table.routes[{"b.example", text, path_match::regex}] = table.routes[{"b.example", text, path_match::text}] = text;
+  const policies::http_routes::text_template parts{{text}, {text, true}, {"http_" + text, true}};
+  auto& options = table.backends[text].options.emplace();
+  options.owner = text;
+  options.redirect_status = options.limits.per_second = 302;
+  options.redirect = options.host = parts;
+  options.rewrite = {text, {{text}, {"1", true}}};
+  options.basic = {text, {{text, text}}, {{text, text}}};
+  options.external = {text, text, parts, parts, parts, parts, {text}};
+  options.client = {{}, "a.example", text, text, parts};
+  options.tls = {text, text, text, true};
+  options.affinity = {"a", {text}};
+  options.canary = {text, "a", "", text, text, 1};
+  table.backends["remote"].options.emplace().remote_host = text;
   auto& frontend = table.frontends[30001];
   frontend.speaks = policies::http_routes::protocol::https;
   frontend.listeners = {{text, {text}, {}}, {"", {text}, {}}};
@@ -65,6 +80,24 @@ TEST(configuration, the_hosts_of_a_certificate_share_lines) {
   EXPECT_EQ(std::ranges::count(list, '\n'), 1 + 3);
   EXPECT_EQ(std::ranges::count(list, ' '), 1 + 450);
   EXPECT_FALSE(list.starts_with(fallback_certificate_file));
+}
+
+TEST(isolation, only_rejected_owners_are_disabled_and_restricted_paths_stay_closed) {
+  routing_table table;
+  for (const std::string owner : {"a", "b", "c", "d", "e"}) {
+    auto& options = table.backends[owner].options.emplace();
+    options.owner = owner;
+    options.restricted = owner == "b";
+    table.routes[{"h", "/" + owner + "s?(", path_match::regex}] = owner;
+  }
+  EXPECT_TRUE(rejected_owners(table, [](auto&) { return false; }).empty());
+  const auto rejected =
+      rejected_owners(table, [](auto& part) { return !part.backends.contains("b") && !part.backends.contains("e"); });
+  EXPECT_EQ(rejected, (std::set<std::string>{"b", "e"}));
+  for (const auto& owner : rejected)
+    disable_owner(table, owner);
+  EXPECT_EQ(table.routes.size(), 4u);
+  EXPECT_EQ(table.backends.at(table.routes.at({"h", "/b(?#)", path_match::regex})).treats.refusal, 503);
 }
 
 } // namespace

@@ -29,6 +29,21 @@ TEST(default_class, ingresses_too) {
   EXPECT_EQ(w.at_path({"spec", "ingressClassName"}), "\"i\"");
 }
 
+TEST(default_class, unimplemented_annotations_get_a_warning_only_from_the_built_in_proxy) {
+  world w;
+  api::notes notes;
+  w.req.notes = &notes;
+  w.about("networking.k8s.io", "ingresses", "Ingress");
+  w.set(R"({"metadata":{"name":"i","annotations":{"nginx.ingress.kubernetes.io/server-snippet":"x",
+"nginx.ingress.kubernetes.io/use-regex":"true"}},"spec":{"ingressClassName":"nginx"}})");
+  w.ingresses = {make(R"({"metadata":{"name":"nginx"},"spec":{"controller":"k8s.io/ingress-nginx"}})")};
+  EXPECT_EQ(w.mutated(), "");
+  EXPECT_TRUE(notes.warnings.empty());
+  w.ingresses = {make(R"({"metadata":{"name":"troupe"},"spec":{"controller":"troupe.dev/ingress"}})")};
+  EXPECT_EQ(w.mutated(), "");
+  EXPECT_EQ(notes.warnings.size(), 1u);
+}
+
 TEST(default_class, claims_grow_only_where_their_class_allows_it) {
   world w;
   w.about("", "persistentvolumeclaims", "PersistentVolumeClaim");
