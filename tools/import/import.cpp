@@ -1,4 +1,7 @@
 #include "policies/api/cli/portable.hpp"
+#include "policies/api/storage/storage.hpp"
+#include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/proxy/interface/served_ingress.hpp"
 #include "tools/kubectl/command.hpp"
 #include <algorithm>
 #include <thread>
@@ -57,6 +60,53 @@ std::vector<json::value> objects_of_cluster(session& target) {
   return out;
 }
 
+/// k3s installs Traefik in kube-system, which is not imported.
+bool is_bundled_ingress_class(view object) {
+  return object["kind"] == "IngressClass" && object["metadata.name"] == "traefik" &&
+         object["metadata.annotations"].member("meta.helm.sh/release-namespace") == "kube-system";
+}
+
+std::string ingress_class_of(view object) {
+  if (object["kind"] != "Ingress") return {};
+  return object["spec.ingressClassName"].text(
+      object["metadata.annotations"].member("kubernetes.io/ingress.class").text());
+}
+
+std::set<std::string> storage_classes_of(view object) {
+  std::set<std::string> out;
+  if (object["kind"] == "PersistentVolumeClaim") out.insert(object["spec.storageClassName"].text());
+  if (object["kind"] == "StatefulSet")
+    for (const auto claim : object["spec.volumeClaimTemplates"].items())
+      out.insert(claim["spec.storageClassName"].text());
+  out.erase("");
+  return out;
+}
+
+/// Adds the classes of k3s under their own names, so that charts and manifests still match the imported objects.
+void add_k3s_classes(session& s, candidates& all) {
+  const auto add = [&](bool used, json::value object, const std::string& remark) {
+    auto added = candidate_of(std::move(object));
+    const auto& what = added.what;
+    const auto same = [&](auto& each) { return each.what.type.kind == what.type.kind && each.what.name == what.name; };
+    if (!used || std::ranges::any_of(all, same)) return;
+    if (!s.server().find(item{builtin(what.type.api_version(), what.type.kind, false), "", what.name}.path()).is_null())
+      return;
+    added.remarks.push_back(remark);
+    all.push_back(std::move(added));
+  };
+  json::value traefik = policies::ingress::own_class(false);
+  place(traefik, "metadata.name") = "traefik";
+  add(std::ranges::any_of(all, [](auto& each) { return ingress_class_of(each.what.object) == "traefik"; }), traefik,
+      "is added: the built-in proxy serves this class, without Traefik's annotations");
+  add(std::ranges::any_of(all, [](auto& each) { return storage_classes_of(each.what.object).contains("local-path"); }),
+      json::object{{"apiVersion", "storage.k8s.io/v1"},
+                   {"kind", "StorageClass"},
+                   {"metadata", json::object{{"name", "local-path"}}},
+                   {"provisioner", policies::volumes::local_provisioner},
+                   {"volumeBindingMode", "WaitForFirstConsumer"}},
+      "is added: the built-in local storage provides this class");
+}
+
 candidates gather(session& s, std::size_t& left_out) {
   std::vector<json::value> objects;
   if (!s.flags.given("filename")) objects = objects_of_cluster(s);
@@ -71,12 +121,14 @@ candidates gather(session& s, std::size_t& left_out) {
   candidates out;
   for (auto& object : objects) {
     const view seen = object;
-    const bool made = stays_behind(seen) || (seen["kind"] == "Endpoints" && selecting.contains(key(seen)));
+    const bool made = stays_behind(seen) || is_bundled_ingress_class(seen) ||
+                      (seen["kind"] == "Endpoints" && selecting.contains(key(seen)));
     if (seen["metadata.uid"] && made)
       ++left_out;
     else
       out.push_back(candidate_of(std::move(object)));
   }
+  add_k3s_classes(s, out);
   std::stable_sort(out.begin(), out.end(),
                    [](auto& a, auto& b) { return creation_rank(a.what.type.kind) < creation_rank(b.what.type.kind); });
   return out;
@@ -123,6 +175,44 @@ void rehearse(session& s, const candidates& all, const item& what) {
   }
 }
 
+void check_ingress(session& s, const candidates& all, candidate& one) {
+  api::object_table classes;
+  for (const auto& each : select_items(s, builtin("networking.k8s.io/v1", "IngressClass", false), "", ""))
+    classes.put(api::object::make(each.object.as_object()));
+  for (const auto& each : all)
+    if (each.what.type.kind == "IngressClass" && is_coming(all, "IngressClass", "", each.what.name))
+      classes.put(api::object::make(each.what.object.as_object()));
+  const auto ingress = api::object::make(one.what.object.as_object());
+  const auto name = ingress_class_of(one.what.object);
+  if (policies::ingress::is_served(*ingress, classes)) {
+    if (const auto annotation = policies::ingress::unenforced_access_annotation(*ingress, true); !annotation.empty())
+      one.remarks.push_back(fmt::format("requests will get the status 503, because {} is not enforced", annotation));
+  } else if (name.empty()) {
+    one.remarks.emplace_back("it has no class, and the built-in proxy is not the default");
+  } else if (const auto found = classes.find({"", name})) {
+    one.remarks.push_back(fmt::format("it is served only if the controller {} runs in this cluster",
+                                      quote(std::string(api::string_at(found->body(), {"spec", "controller"})))));
+  } else {
+    one.remarks.push_back(fmt::format("there is no IngressClass {}, so it will not be served", quote(name)));
+  }
+}
+
+/// Reports what the object needs from a class or a controller that this cluster may lack.
+void check_providers(session& s, const candidates& all, candidate& one) {
+  const auto& what = one.what;
+  const auto missing = [&](const std::string& api_version, const std::string& kind, const std::string& name) {
+    return !is_coming(all, kind, "", name) &&
+           s.server().find(item{builtin(api_version, kind, false), "", name}.path()).is_null();
+  };
+  for (const auto& name : storage_classes_of(what.object))
+    if (missing("storage.k8s.io/v1", "StorageClass", name))
+      one.remarks.push_back(fmt::format("there is no StorageClass {}, so the PVC will stay Pending", quote(name)));
+  if (what.type.kind == "Ingress" && what.type.group == "networking.k8s.io") check_ingress(s, all, one);
+  if (const auto name = what["spec.gatewayClassName"].text();
+      what.type.kind == "Gateway" && !name.empty() && missing(what.type.api_version(), "GatewayClass", name))
+    one.remarks.push_back(fmt::format("there is no GatewayClass {}, so it will not be served", quote(name)));
+}
+
 void check(session& s, const candidates& all, candidate& one) {
   auto& what = one.what;
   if (what.type.kind.empty() || what.type.version.empty()) fail("it has no apiVersion or no kind");
@@ -132,15 +222,14 @@ void check(session& s, const candidates& all, candidate& one) {
   what.type = *type;
   what.ns = type->namespaced ? or_else(what.ns, s.ns()) : "";
   if (type->namespaced) place(what.object, "metadata.namespace") = what.ns;
+  if (what.type.group == "traefik.io" || what.type.group == "traefik.containo.us")
+    one.remarks.emplace_back("it has no effect unless Traefik runs in this cluster");
   if (!served) return one.remarks.push_back("cannot be validated until its CRD is created");
   one.exists = !what.name.empty() && !s.server().find(what.path()).is_null();
   if (one.exists) return;
   s.server().on_warning = [&](const std::string& text) { one.remarks.push_back(text); };
   rehearse(s, all, what);
-  const auto wanted = what["spec.storageClassName"].text();
-  if (what.type.kind == "PersistentVolumeClaim" && !wanted.empty() && !is_coming(all, "StorageClass", "", wanted) &&
-      s.server().find(item{builtin("storage.k8s.io/v1", "StorageClass", false), "", wanted}.path()).is_null())
-    one.remarks.push_back(fmt::format("there is no StorageClass {}, so the PVC will stay Pending", quote(wanted)));
+  check_providers(s, all, one);
 }
 
 void report(const candidates& all, std::size_t left_out) {

@@ -6,6 +6,7 @@
 #include "policies/api/views/apps_v1.hpp"
 #include "policies/api/views/batch_v1.hpp"
 #include "policies/api/views/discovery_v1.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/apiserver/interface/missing.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>
@@ -200,6 +201,15 @@ void service(witness& w) {
   w.say_warning();
 }
 
+void ingress_reasons(witness& w) {
+  const networkingv1::ingress o = w.e.object;
+  const auto name = o.spec().ingress_class_name().value_or(o.annotations()["kubernetes.io/ingress.class"]);
+  if (o.status().load_balancer().ingress().empty())
+    w.say("NoAddress", fmt::format("no controller for {} has given it an address; 'kubectl get ingressclass' lists the "
+                                   "classes", name.empty() ? "the default class" : fmt::format("the class {}", name)));
+  w.say_warning();
+}
+
 void job(witness& w) {
   const batchv1::job o = w.e.object;
   if (o.spec().suspend().value_or(false)) return w.say("Suspended", "it is suspended");
@@ -296,6 +306,7 @@ void add(const evidence& e, std::vector<reason>& out) {
   if (is(o, "PersistentVolumeClaim")) data_out_of_reach(w);
   if (api::object_view(o).deleting()) deletion(w);
   else if (is(o, "Service")) service(w);
+  else if (is(o, "Ingress")) ingress_reasons(w);
   else if (api::array_at(o, {"webhooks"})) w.say_warning();
   else if (settled(o) && !(is(o, "CronJob") && (e.controlled == false || e.outage))) return;
   else if (is(o, "Pod")) pod(w);
