@@ -46,14 +46,6 @@ std::string build_kustomization(const std::string& directory) {
   return out;
 }
 
-/// Sorts the query parameters as kubectl does, so that both clients log the same URLs.
-std::string with_sorted_query(const std::string& path) {
-  const auto [base, query] = cut(path, "?");
-  auto parameters = split(query, '&');
-  std::sort(parameters.begin(), parameters.end());
-  return query.empty() ? base : base + "?" + join(parameters, "&");
-}
-
 item item_of_manifest(session& s, manifest from) {
   const view object = from.object;
   words unset;
@@ -251,8 +243,8 @@ json::value read_pages(session& s, const api_request& first) {
   json::value out;
   std::string next;
   do {
-    auto page = s.server().ask(
-        {.method = "GET", .path = with_sorted_query(with_query(limited, "continue", next)), .accept = first.accept});
+    auto page =
+        s.server().ask({.method = "GET", .path = with_query(limited, "continue", next), .accept = first.accept});
     next = view(page)["metadata.continue"].text();
     const auto* member = view(page)["kind"] == "Table" ? "rows" : "items";
     if (out.is_null())
