@@ -89,7 +89,7 @@ std::shared_ptr<const std::string> metadata_protobuf(const reply& r, bool is_lis
                                                     {"metadata", list_metadata(r)},
                                                     {"items", std::move(items)}}
                                 : metadata_only(*r.object, false);
-  const std::string_view name = is_list ? "meta.v1.PartialObjectMetadataList" : "meta.v1.PartialObjectMetadata";
+  const auto name = fmt::format("io.k8s.apimachinery.pkg.apis.meta.v1.{}", api::string_at(document, {"kind"}));
   return bytes(policies::schema::encode_protobuf(document, *policies::schema::registry::builtin().type(name)));
 }
 
