@@ -59,6 +59,13 @@ void serve_static_file(std::string path, const net::http::request& r, const net:
   }
 }
 
+std::string clean_location(const net::http::request& r) {
+  auto path = r.path;
+  while (has(path, "//"))
+    path = replace_all(path, "//", "/");
+  return r.query.empty() ? path : path + "?" + r.query;
+}
+
 void run_proxy(session& s) {
   const proxy_router router(s.flags);
   const auto port = s.flags.integer("port", 8001);
@@ -75,6 +82,10 @@ void run_proxy(session& s) {
     write_err("Warning: the request filter is disabled, so the proxy is open to cross-site request forgery\n");
   const auto timeout = s.request_timeout() > 0ms ? s.request_timeout() : std::chrono::milliseconds(24h);
   const auto handle = [&](net::http::request r, const net::http::responder& to) {
+    if (has(r.path, "//")) { // kubectl also redirects to the clean path.
+      to.respond(307, {{"Location", clean_location(r)}}, std::string());
+      return;
+    }
     const auto decoded = net::http::percent_decode(r.path);
     if (!decoded) return respond_with_status(to, 400);
     const auto route = router.route(r.method, r.fields.find("host"), r.path, *decoded);

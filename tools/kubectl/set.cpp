@@ -81,6 +81,7 @@ json::array variables_of_flags(session& s) {
     assignments.push_back(word);
   if (std::erase(assignments, "-") != 0) {
     if (contains(s.flags.all("filename"), "-")) fail("standard input cannot be used for multiple arguments");
+    s.flags.set("env", "-"); // The session then keeps a credential plugin away from standard input.
     for (const auto& line : split(read_all(STDIN_FILENO), '\n'))
       if (auto entry = trim(line); has(entry, "=") && entry[0] != '#') assignments.push_back(std::move(entry));
   }

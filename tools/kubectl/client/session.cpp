@@ -37,7 +37,7 @@ const chosen_context& session::context() {
   auto chosen = choose_context(merge_configs(read_configs(flags, last_resort), true), flags);
   complete_from_pod(chosen);
   chosen.preferences = preferences;
-  chosen.stdin_in_use = contains(flags.all("filename"), "-") || contains(flags.operands, "-");
+  chosen.stdin_in_use = contains(flags.all("filename"), "-") || contains(flags.all("env"), "-");
   if (has(chosen.ns, "/") || has(chosen.ns, "%") || has(chosen.ns, "?") || chosen.ns == "." || chosen.ns == "..")
     fail("invalid namespace {}", quote(chosen.ns));
   return context_.emplace(std::move(chosen));
