@@ -91,9 +91,10 @@ def unpack_debian(work: pathlib.Path, root: pathlib.Path) -> None:
     for name, target in links.items():
         if not (programs / name).exists():
             (programs / name).symlink_to(target)
-    for directory in ("root", "var/lib/nginx", "var/log/nginx", "run", "tmp"):
+    for directory in ("root", "var/lib/nginx", "var/log/nginx", "run", "tmp", "var/tmp"):
         (root / directory).mkdir(parents=True)
     (root / "tmp").chmod(0o1777)
+    (root / "var/tmp").chmod(0o1777)
     (root / "var/run").symlink_to("../run")
     write_files(root, FILES)
 
