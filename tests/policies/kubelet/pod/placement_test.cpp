@@ -36,5 +36,12 @@ TEST(placement, the_scheduler_has_looked_already) {
             "");
 }
 
+TEST(placement, a_bound_pod_must_fit_unless_it_was_admitted_before) {
+  constexpr std::string_view large = R"({"containers":[{"name":"b","resources":{"requests":{"cpu":"1500m"}}}]})";
+  const std::string bound = R"({"conditions":[{"type":"PodScheduled","status":"True"}])";
+  EXPECT_TRUE(told(large, bound + "}").starts_with("OutOfcpu: "));
+  EXPECT_EQ(told(large, bound + R"(,"startTime":"2026-11-22T12:00:00Z"})"), "");
+}
+
 } // namespace
 } // namespace troupe::policies::node
