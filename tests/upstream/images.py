@@ -24,6 +24,7 @@ PROGRAMS = {
     "libc-bin": ["getent"],
     "netcat-openbsd": ["nc.openbsd"],
     "nginx": ["nginx"],
+    "util-linux": ["nsenter"],  # The applet would start the shell and tools of busybox instead of those of the host.
     "wget": ["wget"],  # The applet of Debian's busybox crashes with -T.
 }
 FILES = {

@@ -34,6 +34,9 @@ for f in hosts machine-id resolv.conf hostname; do
 done
 cat /proc/sys/kernel/random/uuid >/run/boot_id
 mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
+# A pod with a user namespace can mount /proc only if the host has a procfs in which no file is covered.
+mkdir /run/.proc
+mount -t proc -o nosuid,nodev,noexec proc /run/.proc
 ip link set lo up
 """
 
