@@ -133,7 +133,7 @@ class Layout:
 
 def add_images(layout: Layout, options: argparse.Namespace) -> None:
     work, data = layout.work, options.source / "test/images"
-    layout.add("base", "empty", [], ["sh"], "--config.env=PATH=/usr/local/bin:/usr/bin:/bin")
+    layout.add("base", "empty", [], ["sh"], "--config.env=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
     write_files(work / "busybox", {"usr/bin/sh": BUSYBOX_SHELL})
     (work / "busybox/usr/bin/sh").chmod(0o755)
     layout.add("busybox", "base", [], ["sh"])
