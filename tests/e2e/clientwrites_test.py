@@ -35,16 +35,16 @@ def test_files(k: Kubectl) -> None:
 def test_last_applied_configuration(k: Kubectl) -> None:
     ours = own_client(k)
     ours.env["KUBE_EDITOR"] = "sed -i s/first/second/"
-    ours.run("create", "--edit", "-f", "-", stdin=config_map("a", key="first"))
-    expect_equal(field(ours, "cm/a", ".data.key"), "second")
-    first = config_map("a", key="first")
+    ours.run("create", "--edit", "-f", "-", stdin=config_map("c", key="first"))
+    expect_equal(field(ours, "cm/c", ".data.key"), "second")
+    first = config_map("c", key="first")
     expect_in("--create-annotation", ours.fails("apply", "set-last-applied", "-f", "-", stdin=first))
     ours.run("apply", "set-last-applied", "--create-annotation", "-f", "-", stdin=first)
     expect_in(".data.key has changed", ours.fails("apply", "--overwrite=false", "-f", "-", stdin=first))
-    ours.run("apply", "edit-last-applied", "cm/a")
+    ours.run("apply", "edit-last-applied", "cm/c")
     ours.run("apply", "--overwrite=false", "-f", "-", stdin=first)
-    ours.run("apply", "--server-side", "-f", "-", stdin=config_map("a", key="first", other="third"))
-    expect_in("other: third", ours.run("apply", "view-last-applied", "cm/a"))
+    ours.run("apply", "--server-side", "-f", "-", stdin=config_map("c", key="first", other="third"))
+    expect_in("other: third", ours.run("apply", "view-last-applied", "cm/c"))
 
 
 def test_record_and_confirmation(k: Kubectl) -> None:
