@@ -35,8 +35,9 @@ def test_drain_and_uncordon(k):
 def test_eviction_spares_what_a_budget_protects(k):
     k.apply({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "guard"},
              "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app": "none"}}}})
-    done = k.call("drain", node(k), "--pod-selector=app=web", "--dry-run=server", "--timeout=60s")
-    expect_equal(done.returncode, 0)
+    # For a server-side dry run, kubectl 1.20 needs the kind of each pod, which the items of a list do not have.
+    dry_run = "client" if k.minor == 20 else "server"
+    k.run("drain", node(k), "--pod-selector=app=web", f"--dry-run={dry_run}", "--timeout=60s")
     expect_equal(len(k.names("pods", "-l", "app=web", "--field-selector=status.phase=Running")), 2)
     k.apply({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"},
              "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "web"}}}})
