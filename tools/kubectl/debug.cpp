@@ -85,13 +85,15 @@ std::string debug_in_place(session& s, item& what) {
         "doesn't support this feature.\n",
         quote(s.flags.text("target")));
   const auto name = debugger_name(s);
-  json::value patch;
-  auto& container = array_place(patch, "spec.ephemeralContainers").emplace_back(json::object{{"name", name}});
+  if (find_container(what.object, name)) fail("pod {} already has a container named {}", what.name, quote(name));
+  auto wanted = what.object;
+  auto& container = array_place(wanted, "spec.ephemeralContainers").emplace_back(json::object{{"name", name}});
   fill_debugger(s, container, false);
   warn_about_user(what, container);
   if (s.flags.given("target")) place(container, "targetContainerName") = s.flags.text("target");
-  s.server().call(
-      {"PATCH", what.path("ephemeralcontainers"), go_json(patch), "application/strategic-merge-patch+json"});
+  // The patch includes the order of the list; without it, the server puts the new container first.
+  const auto patch = three_way_patch(what.object, wanted, what.object);
+  s.server().call({"PATCH", what.path("ephemeralcontainers"), go_json(patch.body), patch.content_type()});
   return name;
 }
 
