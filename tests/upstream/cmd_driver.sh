@@ -11,6 +11,10 @@ export KUBE_TEMP=$HOME CONTEXT=test ALLOW_SKEW=true KUBE_JUNIT_REPORT_DIR=$HOME/
 SUPPORTED_RESOURCES=("*")
 
 # With WHAT=selected, runTests sets the variables that all tests use and calls only this function.
-run_selected_tests() { "$selected"; }
+run_selected_tests() {
+  # In a complete run of the suite, this function inherits an empty namespace from the one before it.
+  [[ $selected != run_kubectl_create_kustomization_directory_tests ]] || create_and_use_new_namespace
+  "$selected"
+}
 WHAT=selected runTests
 echo "cmd_driver: $selected passed"

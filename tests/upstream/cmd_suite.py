@@ -38,6 +38,37 @@ NODE = {
 }
 
 
+# These functions replace a Pod or a Node with its manifest. That works in the suite's own cluster, which has neither the
+# ServiceAccount admission plugin nor pod CIDRs.
+REPLACING = ("run_pod_tests", "run_save_config_tests", "run_recursive_resources_tests")
+
+
+def mutation(resource: str, operation: str, condition: str, change: str) -> list[dict[str, Any]]:
+    common = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": resource}}
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": [operation], "resources": [resource]}
+    spec = {
+        "matchConstraints": {"resourceRules": [rule]},
+        "matchConditions": [{"name": "needed", "expression": condition}],
+        "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": change}}],
+        "reinvocationPolicy": "Never",
+    }
+    return [
+        common | {"kind": "MutatingAdmissionPolicy", "spec": spec},
+        common | {"kind": "MutatingAdmissionPolicyBinding", "spec": {"policyName": resource}},
+    ]
+
+
+def allow_replacement() -> list[dict[str, Any]]:
+    """Policies that keep token volumes out of pods, and keep a pod's service account and a node's CIDR in an update."""
+    account = 'Object{spec: Object.spec{serviceAccountName: "default"}}'
+    cidr = "Object{spec: Object.spec{podCIDR: oldObject.spec.podCIDR, podCIDRs: [oldObject.spec.podCIDR]}}"
+    return [
+        *mutation("nodes", "UPDATE", "has(oldObject.spec.podCIDR) && !has(object.spec.podCIDR)", cidr),
+        *mutation("serviceaccounts", "CREATE", "true", "Object{automountServiceAccountToken: false}"),
+        *mutation("pods", "UPDATE", "!has(object.spec.serviceAccountName)", account),
+    ]
+
+
 def parse_functions(script: str) -> list[str]:
     return list(dict.fromkeys(re.findall(r"^\s*record_command (run_\w+)\s*$", script, re.M)))
 
@@ -167,6 +198,8 @@ class CmdSuite(Suite):
                 kubectl = fleet.kubectl(host)
                 kubectl.run("delete", "storageclasses,nodes", "--all")
                 kubectl.run("create", "-f", "-", stdin=NODE)
+                if name in REPLACING:
+                    kubectl.run("create", "-f", "-", stdin=allow_replacement())
                 env = {"PATH": os.environ["PATH"], "HOME": str(home), "TMPDIR": str(tree / "tmp"), "TERM": "xterm"}
                 status = run_logged(host.beside("env", "-C", tree, "bash", DRIVER, name), log, self.options.timeout, env)
                 shutil.copy(fleet.processes[host].log, log.with_suffix(".troupe.log"))
