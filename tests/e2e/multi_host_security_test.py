@@ -65,9 +65,7 @@ def test_no_port_speaks_without_tls(c):
         listening = {line.split()[3] for line in hosts[0].run("ss", "-ltnH").splitlines()}
         ports = {int(where.rsplit(":", 1)[1]) for where in listening}
         expect({6443, LINK_PORT} <= ports, listening)
-        # As with kube-proxy, the health port is plain HTTP for load balancers, and the metrics port is local.
-        expect_equal([where for where in listening if where.endswith(":10249")], ["127.0.0.1:10249"])
-        for port in sorted(ports - {53, 10249, 10256}):
+        for port in sorted(ports - {53}):
             with hosts[0].network():
                 s = socket.create_connection(("127.0.0.1", port), 3)
             with s:
