@@ -66,3 +66,17 @@ def test_nothing_is_created_before_all_is_checked(k: Kubectl) -> None:
     imported(k, *line, "--force", stdin=objects)
     expect_in("good", k.names("configmaps"))
     expect_in("specify either files", imported(k, status=1).stderr)
+
+
+def test_classes_of_k3s_are_added_and_missing_ones_are_reported(k: Kubectl) -> None:
+    def ingress(name: str) -> dict[str, object]:
+        spec = {"ingressClassName": name, "defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}
+        return {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": name}, "spec": spec}
+
+    spec = {"storageClassName": "local-path", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": spec}
+    objects = manifest([ingress("traefik"), ingress("nginx"), ingress("contour"), claim])
+    report = imported(k, "-n", k.namespace, "-f", "-", "--check", stdin=objects).stdout
+    expect_in('there is no IngressClass "contour"', report)
+    expect_equal((report.count("there is no"), report.count("is added")), (1, 2))
+    expect_in("6 to create", report)
