@@ -29,7 +29,7 @@ def test_files(k: Kubectl) -> None:
         kustomize = pathlib.Path(folder, "kustomize")
         kustomize.write_text('#!/bin/sh\nexec /bin/cat "$3/b.json"\n')
         kustomize.chmod(0o755)
-        expect_equal(ours.run("apply", "-k", folder), "configmap/b created")
+        expect_equal(ours.run("apply", "-k", folder), "configmap/b created\n")
 
 
 def test_last_applied_configuration(k: Kubectl) -> None:
