@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(job_backoff, doubles_from_ten_seconds_to_six_minutes) {
+TEST(job_backoff, doubles_from_ten_seconds_to_ten_minutes) {
   struct {
     int failures;
     api::duration elapsed, left;
@@ -35,7 +35,7 @@ TEST(job_backoff, counts_failures_since_the_last_success) {
   EXPECT_EQ(see({make_pod("f", "Running", {.tracked = false, .deleting = true})}), 13s) << "removed as surplus";
   for (int i = 0; i < 20; ++i) see({make_pod("x" + std::to_string(i), "Failed", {.seconds = 4})});
   EXPECT_EQ(known.ends.size(), 7u);
-  EXPECT_EQ(job_backoff(known, noon()), 364s);
+  EXPECT_EQ(job_backoff(known, noon()), 604s);
 }
 
 TEST(job_backoff, another_job_of_that_name_starts_anew) {
