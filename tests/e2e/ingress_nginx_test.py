@@ -144,11 +144,11 @@ def rewrites_and_redirects(s: Site) -> None:
 def passwords_and_addresses(s: Site) -> None:
     password = "a:long password, longer than one MD5 sum"
     hashes = {kind: run_command(["openssl", "passwd", "-" + kind, password]).stdout.strip() for kind in ("apr1", "6")}
-    hashes["s \"#$a"] = "{SHA}" + base64.b64encode(hashlib.sha1(password.encode()).digest()).decode()
-    hashes["c \"#$a"] = hashes["6"]
+    hashes['s "#$a'] = "{SHA}" + base64.b64encode(hashlib.sha1(password.encode()).digest()).decode()
+    hashes['c "#$a'] = hashes["6"]
     s.k.apply(opaque("users", "auth", "".join(f"{user}:{value}\n" for user, value in hashes.items())))
     s.add("basic")
-    s.add("basic-admin", "/admin", auth_type="basic", auth_secret="users", auth_realm="a \"$b\" %[src] #")
+    s.add("basic-admin", "/admin", auth_type="basic", auth_secret="users", auth_realm='a "$b" %[src] #')
     expect_equal(s.gives(401, "basic", "/admin").headers["WWW-Authenticate"], 'Basic realm="a \\"$b\\" %[src] #"')
     paths = ("/", "//admin", "/%61dmin", "/%2fadmin", "/%zz")
     expect_equal([s.get("basic", path).status for path in paths], [200, 401, 401, 401, 400])
