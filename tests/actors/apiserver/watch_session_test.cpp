@@ -17,7 +17,8 @@ struct watch_session_test : api_fixture {
   void put_large(int count) {
     const std::string data(100'000, 'x');
     for (int i = 0; i < count; ++i)
-      last = put({"", "configmaps"}, "a", "large-" + std::to_string(i), R"({"data":{"k":")" + data + "\"}}");
+      last = put({"", "configmaps"}, "a", "large-" + std::to_string(i),
+                 R"({"kind":"ConfigMap","apiVersion":"v1","data":{"k":")" + data + "\"}}");
     run();
   }
   offline::call watch(watch_config w, bool reads = true) {
@@ -29,7 +30,7 @@ struct watch_session_test : api_fixture {
     w.type = type_of(*context, "", "v1", "configmaps");
     w.filter = *policies::pipeline::list_filter::parse(*w.type, {});
     w.cache = caf::actor_cast<watch_cache::watch_cache_actor>(
-        *ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("watch_cache/configmaps")));
+        ask<caf::strong_actor_ptr>(dir, lookup_atom::value, std::string("watch_cache/configmaps")).value_or(nullptr));
     w.context = context;
     own(sys.spawn(watch_session, std::move(w)));
     settle();
