@@ -18,12 +18,15 @@ PROGRAMS = {
     "busybox-static": ["busybox"],
     "bash": ["bash"],
     "bind9-dnsutils": ["dig", "nslookup"],
+    "conntrack": ["conntrack"],
     "coreutils": ["env", "printenv", "timeout"],  # Debian's busybox lacks printenv, and would start its own applets.
     "curl": ["curl"],
+    "iperf": ["iperf"],
     "iproute2": ["ip", "ss"],
     "libc-bin": ["getent"],
     "netcat-openbsd": ["nc.openbsd"],
     "nginx": ["nginx"],
+    "stress": ["stress"],
     "util-linux": ["nsenter"],  # The applet would start the shell and tools of busybox instead of those of the host.
     "wget": ["wget"],  # The applet of Debian's busybox crashes with -T.
 }
@@ -50,6 +53,13 @@ for variable in "${variables[@]}"; do
 done
 exec -a /bin/sh /bin/busybox "$@"
 """
+# The optional programs of --programs: the image that contains each, and its path there.
+OPTIONAL_PROGRAMS = {
+    "consume-cpu": "resource-consumer/consume-cpu/consume-cpu",
+    "coredns": "agnhost/coredns",
+    "regression-issue-74839": "regression-issue-74839/regression-issue-74839",
+    "resource-consumer": "resource-consumer/consumer",
+}
 MIRROR_PORT = 5000
 
 
@@ -137,6 +147,7 @@ def add_images(layout: Layout, options: argparse.Namespace) -> None:
     write_files(work / "busybox", {"usr/bin/sh": BUSYBOX_SHELL})
     (work / "busybox/usr/bin/sh").chmod(0o755)
     layout.add("busybox", "base", [], ["sh"])
+    layout.add("distroless-iptables", "base", [], ["sh"])
     layout.add("glibc-dns-testing", "base", [], ["sh"])
     layout.add("nginx", "base", [], ["nginx"])
     layout.add("nonroot", "base", [], ["sh"], "--config.user=1234")
@@ -146,7 +157,13 @@ def add_images(layout: Layout, options: argparse.Namespace) -> None:
     (work / "agnhost/agnhost-2").symlink_to("agnhost")
     (work / "agnhost/uploads").mkdir()
     write_files(work / "agnhost", AGNHOST_FILES)
+    for program, target in OPTIONAL_PROGRAMS.items():
+        if options.programs and (options.programs / program).exists():
+            install(options.programs / program, work / target)
     layout.add("agnhost", "base", ["/agnhost"], ["pause"])
+    for name, entrypoint in (("regression-issue-74839", "/regression-issue-74839"), ("resource-consumer", "/consumer")):
+        if (work / name).exists():
+            layout.add(name, "base", [entrypoint], [])
     for name in ("kitten", "nautilus"):
         for file in (data / name / "html").iterdir():
             install(file, work / name / file.name, 0o644)

@@ -151,6 +151,8 @@ def parse_arguments() -> argparse.Namespace:
     add_binary(sub, "--agnhost", "Kubernetes' agnhost binary", required=True)
     add_binary(sub, "--sample-apiserver", "Kubernetes' sample-apiserver binary, for the aggregation specs")
     add_binary(sub, "--etcd", "etcd binary, for the aggregation specs")
+    programs = ", ".join(images.OPTIONAL_PROGRAMS)
+    sub.add_argument("--programs", type=directory, metavar="DIR", help=f"Directory with binaries for other specs: {programs}")
     sub.add_argument("--source", required=True, **source)
     sub.add_argument("--images", type=new_path, required=True, metavar="DIR", help="Directory to create, as an OCI layout")
 

@@ -26,6 +26,7 @@ from .results import PASSED, Journal, Result
 
 RunTest = Callable[[str], Result]
 CLEANUP_SECONDS = 60
+LOAD_BALANCER_POOL = "10.77.0.100-10.77.0.199"  # Unused addresses on the hosts' network.
 SETS = {"default": "used without this flag"}
 cancelled = threading.Event()
 
@@ -64,7 +65,7 @@ class Suite(abc.ABC):
 
     def fleet(self, hosts: Hosts, runtime: str) -> Fleet:
         bench = types.SimpleNamespace(troupe=str(self.options.troupe), kubectl=str(self.options.kubectl), minor=0)
-        return Fleet(bench, hosts, runtime, ["--eviction-hard", "none"])
+        return Fleet(bench, hosts, runtime, ["--eviction-hard", "none", "--load-balancer-pool", LOAD_BALANCER_POOL])
 
     @contextlib.contextmanager
     def three_hosts(self, runtime: str, *up_flags: str) -> Iterator[Fleet]:
