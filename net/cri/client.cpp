@@ -130,9 +130,18 @@ template <class Request, class Response> struct under_way {
   Response response;
 };
 
+/// gRPC destroys its callback threads and their queue together with the last channel that used them. A call can hold
+/// the last reference to its channel, and that would free the queue on one of these threads while it is in use. The
+/// first such channel is therefore never destroyed.
+void keep_callback_threads(const std::shared_ptr<grpc::Channel>& channel) {
+  [[maybe_unused]] static const auto* const volatile first = new std::shared_ptr<grpc::Channel>(channel);
+}
+
 /// Calls `verb` of the stub's asynchronous side.
 template <class Response, class Request, class Verb>
-void start(const Request& request, milliseconds limit, std::function<void(answer<Response>)> done, Verb verb) {
+void start(const std::shared_ptr<grpc::Channel>& channel, const Request& request, milliseconds limit,
+           std::function<void(answer<Response>)> done, Verb verb) {
+  keep_callback_threads(channel);
   auto one = std::make_shared<under_way<Request, Response>>();
   one->request = request;
   if (limit > milliseconds::zero()) one->context.set_deadline(std::chrono::system_clock::now() + limit);
@@ -144,14 +153,14 @@ void start(const Request& request, milliseconds limit, std::function<void(answer
 } // namespace
 
 void client::begin(const v1::StopContainerRequest& r, std::function<void(answer<v1::StopContainerResponse>)> done) {
-  start<v1::StopContainerResponse>(r, milliseconds::zero(), std::move(done), [this](auto& one, auto told) {
+  start<v1::StopContainerResponse>(stubs_->channel, r, {}, std::move(done), [this](auto& one, auto told) {
     stubs_->runtime.async()->StopContainer(&one.context, &one.request, &one.response, std::move(told));
   });
 }
 
 void client::begin(const v1::ExecSyncRequest& r, milliseconds limit,
                    std::function<void(answer<v1::ExecSyncResponse>)> done) {
-  start<v1::ExecSyncResponse>(r, limit, std::move(done), [this](auto& one, auto told) {
+  start<v1::ExecSyncResponse>(stubs_->channel, r, limit, std::move(done), [this](auto& one, auto told) {
     stubs_->runtime.async()->ExecSync(&one.context, &one.request, &one.response, std::move(told));
   });
 }

@@ -50,5 +50,21 @@ TEST(cri_client, reaches_a_runtime_that_starts_later_and_tells_silence_from_a_re
   std::filesystem::remove(path);
 }
 
+TEST(cri_client, can_be_destroyed_before_a_callback_returns) {
+  for (int round = 0; round < 20; ++round) {
+    std::promise<void> destroyed;
+    auto released = std::make_shared<std::promise<void>>();
+    auto finished = released->get_future();
+    {
+      client absent("unix:///nonexistent/troupe-cri.sock");
+      auto on_release = std::shared_ptr<void>(nullptr, [released](void*) { released->set_value(); });
+      absent.begin(v1::StopContainerRequest{},
+                   [on_release, later = destroyed.get_future().share()](const auto&) { later.wait(); });
+    }
+    destroyed.set_value();
+    ASSERT_EQ(finished.wait_for(std::chrono::seconds(60)), std::future_status::ready);
+  }
+}
+
 } // namespace
 } // namespace troupe::net::cri
