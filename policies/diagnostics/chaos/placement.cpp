@@ -97,7 +97,9 @@ void choose_change(fault& f, const layout& current, chance& random) {
   const auto chosen = one_of(members_of(random.percent(60) ? delicate : cluster::placeable_components), random);
   const auto with = nodes_where(current, chosen, true), without = nodes_where(current, chosen, false);
   f.component = chosen;
-  if (with.empty()) f.what = fault_kind::add_component;
+  // The cluster lets its last kubelet go once the node is drained, but the workload needs one to converge.
+  const bool last_kubelet = chosen == component::kubelet && with.size() == 1;
+  if (with.empty() || (last_kubelet && f.what == fault_kind::remove_component)) f.what = fault_kind::add_component;
   if (without.empty()) f.what = fault_kind::remove_component;
   f.node = one_of(f.what == fault_kind::remove_component ? with : without, random);
   f.other = f.what == fault_kind::move_component ? one_of(with, random) : 0;

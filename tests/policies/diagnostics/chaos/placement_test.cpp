@@ -51,6 +51,20 @@ TEST(chaos_placement, random_moves_go_from_a_host_with_the_component_to_one_with
   }
 }
 
+TEST(chaos_placement, random_changes_never_remove_the_last_kubelet) {
+  const layout hosts{cluster::trusted_components, {component::kubelet}};
+  chance random(1);
+  int kubelet_changes = 0;
+  for (int round = 0; round < 500; ++round) {
+    fault change{.what = fault_kind::remove_component};
+    choose_change(change, hosts, random);
+    if (change.component != component::kubelet) continue;
+    ++kubelet_changes;
+    EXPECT_EQ(change.what, fault_kind::add_component);
+  }
+  EXPECT_GT(kubelet_changes, 0);
+}
+
 TEST(chaos_placement, a_minimized_scenario_keeps_its_placement) {
   const auto read = parse_scenario(R"("cluster": {"placement": "random"}, "faults": {"schedule": [
       {"at": "2s", "fault": "moveComponent", "component": "scheduler", "other": "master1", "node": "worker4"}]})");
