@@ -42,6 +42,7 @@ def test_ports_follow_the_node_and_the_component(c):
         wait_for("the health port to open", lambda: get(host, HEALTH_PORT, "/healthz")[0] == 200)
         expect(json.loads(get(host, HEALTH_PORT, "/healthz")[1])["nodeEligible"], "the node is eligible")
         expect_in("kubeproxy_sync_proxy_rules_duration_seconds_count", get(host, METRICS_PORT, "/metrics")[1])
+        expect_equal(host.run("cat", "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait").strip(), "3600")
         expect_in(f"127.0.0.1:{METRICS_PORT}", host.run("ss", "-ltnH").split())
 
         fleet.kubectl(host).run("taint", "node", host.name, "ToBeDeletedByClusterAutoscaler=1:NoSchedule")

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <fstream>
 #include <spdlog/spdlog.h>
+#include <thread>
 
 namespace troupe::actors::proxy {
 
@@ -26,6 +27,21 @@ void prepare_machine() {
                      route_localnet}) {
     std::ofstream file(path);
     if (!(file << "1" << std::flush)) spdlog::warn("proxy: setting_failed path={}", path);
+  }
+}
+
+/// Raises two conntrack settings to kube-proxy's defaults, and leaves higher values alone. Without its entry, a
+/// half-closed connection to a Service breaks. The settings exist only after a rule has loaded the kernel module.
+void raise_conntrack_limits() {
+  const std::pair<std::string, unsigned> settings[] = {
+    {"nf_conntrack_tcp_timeout_close_wait", 3600},
+    {"nf_conntrack_max", 32768 * std::max(4U, std::thread::hardware_concurrency())}};
+  for (const auto& [name, minimum] : settings) {
+    const auto path = "/proc/sys/net/netfilter/" + name;
+    unsigned current = 0;
+    if (!(std::ifstream(path) >> current) || current == 0 || current >= minimum) continue;
+    // The table size belongs to the whole machine, so a node in a network namespace cannot change it.
+    if (!(std::ofstream(path) << minimum << std::flush)) spdlog::debug("proxy: setting_failed path={}", path);
   }
 }
 
@@ -85,6 +101,7 @@ caf::result<std::uint64_t> kernel_state::write(const kernel_job& job) {
     if (script.empty()) continue;
     if (auto done = client->run(script); !done) return make_error(errc::unavailable, "nftables: " + done.error());
   }
+  if (job.replace) raise_conntrack_limits();
   forget_clients(*job.what);
   auto cut = net::nftables::forget(postpone_dns_flows(net::nftables::cut_flows(*job.what)),
                                    net::nftables::first_targets(*job.what));
