@@ -11,7 +11,7 @@ from real_images import run
 
 from . import images
 from .results import FAILED, PASSED, SKIPPED, TIMED_OUT, Result
-from .suite import RunTest, Suite, check_nodes, digest, progress, run_logged
+from .suite import LOAD_BALANCER_POOL, RunTest, Suite, check_nodes, digest, progress, run_logged
 
 # These images are optional. Without them, the specs that match are skipped instead of waiting for a timeout.
 SPECS_OF_IMAGE = dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer")
@@ -56,6 +56,15 @@ def label_zones(fleet: Fleet) -> None:
     kubectl = fleet.kubectl(fleet.hosts[0])
     for number, node in enumerate(kubectl.names("nodes"), 1):
         kubectl.run("label", "node", node, f"topology.kubernetes.io/zone=zone-{number}", "topology.kubernetes.io/region=region-1")
+
+
+def add_external_client_address(fleet: Fleet) -> None:
+    """Makes the specs reach load balancers from outside the nodes' /16, because they take such a source for a node's."""
+    address = "10.78.0.250"
+    fleet.hosts.outside.run("ip", "address", "add", address, "dev", "eth0")
+    fleet.hosts.outside.run("ip", "route", "add", LOAD_BALANCER_POOL, "dev", "eth0", "src", address)
+    for host in fleet.hosts:
+        host.run("ip", "route", "add", address, "dev", "eth0")
 
 
 def parse_spec_list(output: str) -> list[str]:
@@ -112,6 +121,7 @@ class E2eSuite(Suite):
         cluster = self.spread_hosts if self.options.placement == "spread" else self.three_hosts
         with cluster("embedded") as fleet:
             label_zones(fleet)
+            add_external_client_address(fleet)
             progress("Loading images")
             loaded = images.load(fleet, sources)
             images.serve_mirror(fleet, sources, loaded)

@@ -26,7 +26,7 @@ from .results import PASSED, Journal, Result
 
 RunTest = Callable[[str], Result]
 CLEANUP_SECONDS = 60
-LOAD_BALANCER_POOL = "10.77.0.100-10.77.0.199"  # Unused addresses on the hosts' network.
+LOAD_BALANCER_POOL = "10.77.0.128/26"  # Unused addresses on the hosts' network.
 SETS = {"default": "used without this flag"}
 cancelled = threading.Event()
 
