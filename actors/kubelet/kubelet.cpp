@@ -33,6 +33,7 @@ kubelet_state::~kubelet_state() {
 
 void kubelet_state::begin(directory::directory_actor dir, node_context_ptr context) {
   ctx = std::move(context);
+  host_directory = dir;
   auto me = caf::actor_cast<caf::actor>(self);
   const dependencies needs(self, dir);
   needs.bind("apiserver", api, [this] {
@@ -178,6 +179,7 @@ void kubelet_state::spawn_pod(const object_handle& object, const shared<runtime:
   auto actor = self->spawn<caf::monitored>(pod, ctx, caf::actor_cast<caf::actor>(self), object, std::move(sandboxes),
                                            std::move(runs), std::move(misfit), checkpoints);
   pods[uid] = {actor, object, false};
+  subscribe_to_trust_bundles(pods[uid]);
 }
 
 void kubelet_state::remove_orphans() {

@@ -127,8 +127,14 @@ struct kubelet_state {
     /// Notifies the actor once that the Pod was deleted.
     void mark_gone();
   };
+  // kubelet_trust_bundles.cpp
+  /// Does nothing for a pod that mounts no ClusterTrustBundle.
+  void subscribe_to_trust_bundles(const entry& pod);
+
   self_pointer self;
   node_context_ptr ctx;
+  directory::directory_actor host_directory;
+  caf::actor trust_bundles;               ///< Null until a pod mounts a ClusterTrustBundle
   apiserver::apiserver_actor api;         ///< null while there is no API server
   std::map<std::string, entry> pods;      ///< by uid
   static_entries statics;                 ///< by name

@@ -63,6 +63,8 @@ def test_tags_decide_the_set_of_a_spec():
         ("[sig-storage] a [Slow]", set()),
         ("[sig-apps] a [Serial] [Disruptive]", set()),
         ("[sig-autoscaling] [Feature:HPA] a [Slow]", {"features"}),
+        ("[sig-auth] [FeatureGate:ClusterTrustBundle] [Feature:OffByDefault] a", {"features"}),
+        ("[sig-auth] [FeatureGate:PodCertificateRequest] [FeatureGate:ClusterTrustBundle] [Feature:OffByDefault] a", set()),
         ("[sig-network] [Feature:SCTPConnectivity] a [Feature:NetworkPolicy]", set()),
         ("[sig-storage] [Driver: hostPath] [Testpattern: Inline-volume (default fs)] a", {"standard"}),
         ("[sig-storage] [Driver: nfs] [Testpattern: Inline-volume (default fs)] a", set()),

@@ -46,6 +46,24 @@ def test_a_missing_volume_holds_the_pod_back(k):
     k.run("delete", "pod", "waits", "--wait=false")
 
 
+def test_a_cluster_trust_bundle_reaches_a_running_pod(k):
+    signer = f"example.com/{k.namespace}"
+    serving = {"signerName": "kubernetes.io/kube-apiserver-serving", "labelSelector": {}, "path": "api"}
+    own = {"signerName": signer, "labelSelector": {}, "optional": True, "path": "own"}
+    k.apply(pod("trusts", spec={"volumes": [{"name": "t", "projected": {"sources": [{"clusterTrustBundle": s} for s in (serving, own)]}}]},
+                volumeMounts=[{"name": "t", "mountPath": "/t"}]))
+    k.ready("trusts")
+    ca = k.json("get", "configmap", "kube-root-ca.crt")["data"]["ca.crt"]
+    expect_equal([cat(k, "trusts", path) for path in ("/t/api", "/t/own")], [ca, ""])
+    name = signer.replace("/", ":") + ":roots"
+    k.apply({"apiVersion": "certificates.k8s.io/v1beta1", "kind": "ClusterTrustBundle", "metadata": {"name": name},
+             "spec": {"signerName": signer, "trustBundle": ca}})
+    expect_equal(k.run("get", "clustertrustbundles", f"--field-selector=spec.signerName={signer}", "--no-headers").split(), [name, signer])
+    wait_for("the new bundle", lambda: cat(k, "trusts", "/t/own") == ca)
+    k.run("delete", "clustertrustbundle", name)
+    k.run("delete", "pod", "trusts", "--wait=false")
+
+
 def test_empty_dir(k):
     mounts = [{"name": "d", "mountPath": "/d"}, {"name": "m", "mountPath": "/m"}]
     k.apply(pod("shared", containers=[container(volumeMounts=mounts), container(name="side", volumeMounts=mounts)],

@@ -44,6 +44,8 @@ def sets_of(name: str) -> set[str]:
         return {"default"}
     if tags & {"Disruptive", "Flaky", "Alpha", "sig-windows"} or ("[Driver: " in name and not VOLUME_SPECS.search(name)):
         return set()
+    if "FeatureGate:ClusterTrustBundle" in tags and "FeatureGate:PodCertificateRequest" not in tags:
+        return {"features"}
     if features := {tag.removeprefix("Feature:") for tag in tags if tag.startswith("Feature:")}:
         return {"features"} if features <= FEATURES else set()
     if tags & {"Slow", "Serial"}:

@@ -231,6 +231,10 @@ caf::behavior pod_state::handlers() {
   return {
       [this](changed_atom, const object_handle& fresh) { on_pod_changed(fresh); },
       [this](changed_atom) { on_source_changed(); },
+      [this](changed_atom, const shared<informer::update>& bundles) {
+        volumes_.set_trust_bundles(bundles->all);
+        on_source_changed();
+      },
       [this](event_atom, const shared<runtime::container_event>& event) { on_runtime_event(*event); },
       [this](open_atom, const shared<streams::request>& request, const caf::actor& client) {
         return open(request, client);

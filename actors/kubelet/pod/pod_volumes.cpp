@@ -5,6 +5,7 @@
 #include "policies/api/views/authentication_v1.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/memory_volume.hpp"
+#include "policies/kubelet/volumes/trust_bundle_files.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 #include <unordered_map>
@@ -19,6 +20,7 @@ constexpr api::duration first_mount_backoff = std::chrono::milliseconds(500);
 constexpr api::duration mount_backoff_max = std::chrono::seconds(122);
 /// A PVC that was bound just before its pod may reach the node this much later than the pod.
 constexpr api::duration claims_grace = std::chrono::seconds(2);
+constexpr api::duration trust_bundles_grace = std::chrono::seconds(2);
 constexpr api::duration saved_token_retry = std::chrono::seconds(10);
 
 volume_error set_up_failed(std::string_view volume, std::string_view reason) {
@@ -67,7 +69,7 @@ task<> pod_volumes::run_refresh() {
     // The pod is being removed.
   } catch (const sandbox_failure& failure) {
     // The containers keep running with the files that they have.
-    context_.event(true, failure.event_reason, failure.message);
+    if (!failure.event_reason.empty()) context_.event(true, failure.event_reason, failure.message);
     if (context_.record.sandbox_ready) context_.set_timer(failure.backoff, retry_atom::value);
   }
   refreshing_ = false;
@@ -82,6 +84,7 @@ task<> pod_volumes::update() {
     co_await publish_claims(found);
     for (auto needs = node::tokens_needed(*context_.pod); !needs.empty(); needs.pop_back())
       co_await fetch_token(needs.back());
+    require_trust_bundles();
     const auto order = share(files_to_write(found));
     co_await context_.request(config.disk, config.runtime_timeout, write_atom::value, order);
   } catch (const request_error& error) {
@@ -106,6 +109,13 @@ task<> pod_volumes::publish_claims(shared<found_objects> found) {
     if (context_.steady_now() - context_.seen_since < claims_grace) throw sandbox_failure::retry_soon();
     throw;
   }
+}
+
+/// The first pod that mounts a ClusterTrustBundle starts their informer, so it has to wait for the list.
+void pod_volumes::require_trust_bundles() const {
+  if (trust_bundles_ || !node::uses_trust_bundles(*context_.pod)) return;
+  if (context_.steady_now() - context_.seen_since < trust_bundles_grace) throw sandbox_failure::retry_soon();
+  throw volume_error("ClusterTrustBundles are not loaded yet; the node is waiting for an API server that serves them");
 }
 
 task<> pod_volumes::fetch_token(node::token_need need) {
@@ -164,6 +174,9 @@ pod_order pod_volumes::files_to_write(const shared<found_objects>& found) const 
     if (place.kind == node::volume_kind::content) {
       auto content = node::volume_content(pod, volumes[place.name], source, context_.facts(), tokens, bytes_left);
       if (!content) throw set_up_failed(place.name, content.error());
+      if (trust_bundles_)
+        if (auto filled = node::fill_trust_bundles(*content, volumes[place.name], *trust_bundles_, bytes_left); !filled)
+          throw set_up_failed(place.name, filled.error());
       volume.files = std::move(*content);
       for (const auto& [path, file] : volume.files)
         bytes_left -= std::min(bytes_left, node::cost_of_file(path, file.bytes));

@@ -7,6 +7,7 @@
 #include "actors/kubelet/sources.hpp"
 #include "policies/kubelet/volumes/volume.hpp"
 #include <map>
+#include <optional>
 #include <string>
 
 namespace troupe::actors::kubelet {
@@ -22,6 +23,7 @@ public:
   [[nodiscard]] bool mounted() const { return mounted_; }
   /// For a pod whose sandbox was started by an earlier kubelet.
   void assume_mounted() { mounted_ = true; }
+  void set_trust_bundles(const std::optional<api::object_table>& all) { trust_bundles_ = all; }
 
   /// Runs before each sandbox. Throws `sandbox_failure`.
   task<> mount();
@@ -43,6 +45,7 @@ private:
   task<> run_refresh();
   task<> update();
   task<> publish_claims(shared<found_objects> found);
+  void require_trust_bundles() const;
   task<> fetch_token(policies::node::token_need need);
   /// Returns false if the checkpoint has no such token.
   bool use_saved_token(const policies::node::token_need& need);
@@ -54,6 +57,7 @@ private:
   pod_sources& sources_;
   pod_claims& claims_;
   std::map<policies::node::token_need, token> tokens_;
+  std::optional<api::object_table> trust_bundles_; ///< Empty until they are listed, or if the pod mounts none
   api::duration backoff_{};
   bool mounted_ = false;
   bool refreshing_ = false;

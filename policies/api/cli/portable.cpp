@@ -70,6 +70,7 @@ bool stays_behind(view object) {
   if (kind == "Namespace") return name == "default" || is_system_namespace(name);
   if (kind == "ServiceAccount") return name == "default" && !object["imagePullSecrets"];
   if (kind == "ConfigMap") return name == "kube-root-ca.crt";
+  if (kind == "ClusterTrustBundle") return name.starts_with("kubernetes.io:kube-apiserver-serving:");
   if (kind == "Secret") return object["type"] == "kubernetes.io/service-account-token";
   if (kind == "PriorityClass") return name.starts_with("system-");
   if (kind == "CustomResourceDefinition") return name.ends_with(".k3s.cattle.io") || name.ends_with(".helm.cattle.io");

@@ -1,4 +1,6 @@
+#include "policies/api/trust_anchors.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
+#include "policies/apiserver/authorization/escalation.hpp"
 #include "policies/text/base64.hpp"
 #include <fmt/format.h>
 
@@ -49,9 +51,17 @@ outcome check_subject(const request& req) {
   return refuse(req, fmt::format("use of {} signer with system:masters group is not allowed", client_signer));
 }
 
+outcome check_attestation(const request& req) {
+  const auto signer = api::string_at(*req.object, {"spec", "signerName"});
+  if (signer.empty() || (req.old && authorization::changes_ownership_only(*req.object, *req.old))) return {};
+  if (may_with_signer(req, "attest", signer)) return {};
+  return refuse(req, fmt::format("user not permitted to attest for signerName \"{}\"", signer));
+}
+
 } // namespace
 
 outcome check_certificates(const request& req) {
+  if (req.resource == trust::bundles_type) return check_attestation(req);
   if (req.resource.group != "certificates.k8s.io" || req.resource.resource != "certificatesigningrequests") return {};
   if (req.what == operation::create) return req.subresource.empty() ? check_subject(req) : outcome{};
   if (req.what != operation::update || !req.old) return {};

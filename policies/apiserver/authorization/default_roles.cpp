@@ -56,6 +56,18 @@ json::array stock_kubelet_objects() {
   return out;
 }
 
+/// Kubernetes has these only with the ClusterTrustBundle feature gate, so the generated table lacks them.
+json::array trust_bundle_objects() {
+  return json::parse(R"([
+    {"kind": "ClusterRole", "metadata": {"name": "system:cluster-trust-bundle-discovery"},
+     "rules": [{"verbs": ["get", "list", "watch"], "apiGroups": ["certificates.k8s.io"],
+                "resources": ["clustertrustbundles"]}]},
+    {"kind": "ClusterRoleBinding", "metadata": {"name": "system:cluster-trust-bundle-discovery"},
+     "roleRef": {"kind": "ClusterRole", "name": "system:cluster-trust-bundle-discovery"},
+     "subjects": [{"kind": "Group", "name": "system:serviceaccounts"}]}])")
+      .as_array();
+}
+
 bool is_binding(const json::object& object) { return api::string_at(object, {"kind"}).ends_with("Binding"); }
 
 } // namespace
@@ -67,6 +79,7 @@ std::vector<json::object> default_objects() {
   auto all = json::parse(text);
   for (auto& object : all.as_array()) out.push_back(complete(std::move(object.get_object())));
   for (auto& object : stock_kubelet_objects()) out.push_back(complete(std::move(object.get_object())));
+  for (auto& object : trust_bundle_objects()) out.push_back(complete(std::move(object.get_object())));
   std::ranges::stable_sort(out, {}, [](auto& o) {
     return is_binding(o) ? 1 + (api::string_at(o, {"metadata", "name"}) == last_binding) : 0;
   });

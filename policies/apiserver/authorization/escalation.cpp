@@ -133,7 +133,8 @@ api::result<void> check_binding(const grant_write& w, const authorization_view& 
   return holds(w, *rules, view);
 }
 
-/// Only what the garbage collector changes, which has no rights of its own to give.
+} // namespace
+
 bool changes_ownership_only(const api::json::object& body, const api::json::object& old) {
   auto rest = [](api::json::object o) {
     for (auto* member : {"ownerReferences", "finalizers", "managedFields", "resourceVersion"})
@@ -142,8 +143,6 @@ bool changes_ownership_only(const api::json::object& body, const api::json::obje
   };
   return api::semantically_equal(rest(body), rest(old));
 }
-
-} // namespace
 
 std::vector<policy_rule> missing_rules(const std::vector<policy_rule>& held, const std::vector<policy_rule>& wanted) {
   std::vector<policy_rule> out;

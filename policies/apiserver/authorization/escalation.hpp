@@ -9,6 +9,9 @@ namespace troupe::policies::authorization {
 [[nodiscard]] std::vector<policy_rule> missing_rules(const std::vector<policy_rule>& held,
                                                      const std::vector<policy_rule>& wanted);
 
+/// Whether an update changes only what the garbage collector changes, so that it needs no further permission.
+[[nodiscard]] bool changes_ownership_only(const api::json::object& body, const api::json::object& old);
+
 /// A write of a role or a binding.
 struct grant_write {
   const user& who;

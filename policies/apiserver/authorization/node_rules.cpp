@@ -22,6 +22,7 @@ const std::vector<policy_rule>& general_rules() {
     {{"get", "list", "watch"}, {"storage.k8s.io"}, {"csidrivers"}, {}, {}},
     {{"create", "patch", "update"}, {"", "events.k8s.io"}, {"events"}, {}, {}},
     {{"create", "get", "list", "watch"}, {"certificates.k8s.io"}, {"certificatesigningrequests"}, {}, {}},
+    {{"get", "list", "watch"}, {"certificates.k8s.io"}, {"clustertrustbundles"}, {}, {}},
     {{"create"}, {"authentication.k8s.io"}, {"tokenreviews"}, {}, {}},
     {{"create"}, {"authorization.k8s.io"}, {"subjectaccessreviews", "localsubjectaccessreviews"}, {}, {}},
   };

@@ -46,8 +46,6 @@ constexpr missing table[] = {
      "mounts it",
      "any type except `configMap`, `csi`, `downwardAPI`, `emptyDir`, `ephemeral`, `hostPath`, `image`, `iscsi`, "
      "`nfs`, `persistentVolumeClaim`, `projected` and `secret`"},
-    {"Pod", "spec.volumes[].projected.sources[].clusterTrustBundle", nullptr, "is ignored; no file is created",
-     "writes the bundle", ""},
     {"Service", "spec.ports[].protocol", sctp, "SCTP is not forwarded", "forwards it", "`SCTP`"},
     {"PersistentVolume", "spec", remote_volume, "nodes cannot mount it; the pods wait", "mounts it",
      "`fc`, `azureFile`, `flexVolume`"},

@@ -111,11 +111,15 @@ struct collector {
   or_text<void> token(corev1::service_account_token_projection from, std::uint32_t mode) {
     auto found = tokens.find(need_of(from));
     if (found == tokens.end()) return tl::unexpected(std::string("failed to fetch token: no token yet"));
-    // A token is private if its readers are known. With fsGroup, the group's read permission is added on disk.
+    add_credential(from.path(), found->second, mode);
+    return {};
+  }
+
+  /// The file is private if its readers are known. With fsGroup, the group's read permission is added on disk.
+  void add_credential(std::string_view path, std::string bytes, std::uint32_t mode) {
     const auto user = common_user(pod);
     const bool is_private = user >= 0 || pod.spec().security_context().fs_group().value_or(-1) >= 0;
-    out[std::string(from.path())] = {found->second, is_private ? token_mode : mode, user};
-    return {};
+    out[std::string(path)] = {std::move(bytes), is_private ? token_mode : mode, user};
   }
 
   or_text<void> projected(corev1::projected_volume_source from) {
@@ -130,6 +134,8 @@ struct collector {
         done = downward(each.downward_api().items(), mode);
       else if (each.service_account_token())
         done = token(each.service_account_token(), mode);
+      else if (each.cluster_trust_bundle())
+        add_credential(each.cluster_trust_bundle().path(), {}, mode); // `fill_trust_bundles` adds the content.
       if (!done) return done;
     }
     return {};

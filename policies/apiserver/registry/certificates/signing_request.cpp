@@ -1,9 +1,7 @@
 #include "policies/api/views/certificates_v1.hpp"
+#include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/common/prelude.hpp"
 #include "policies/text/base64.hpp"
-#include "policies/text/strings.hpp"
-#include <algorithm>
-#include <fmt/format.h>
 #include <set>
 
 namespace troupe::policies::kinds {
@@ -57,32 +55,6 @@ bool holds_request(std::string_view pem) {
   constexpr std::string_view begin = "-----BEGIN CERTIFICATE REQUEST-----", end = "-----END CERTIFICATE REQUEST-----";
   auto first = pem.find("-----BEGIN ");
   return first != pem.npos && pem.substr(first).starts_with(begin) && pem.find(end, first) != pem.npos;
-}
-
-/// The labels between dots; the first wrong one counts.
-void check_labels_of(report& out, const field_path& at, std::string_view part, name_rule rule) {
-  for (const auto label : text::split(part, '.')) {
-    auto wrong = rule(label);
-    for (auto& why : wrong)
-      out.invalid(at, part, fmt::format("validating label {}: {}", shown(label), why));
-    if (!wrong.empty()) return;
-  }
-}
-
-void check_signer(report& out, const field_path& at, std::string_view name) {
-  constexpr std::size_t domain_bytes_max = 253, path_bytes_max = 253 + 63 + 1;
-  if (name.empty()) return out.required(at);
-  if (std::count(name.begin(), name.end(), '/') != 1)
-    return out.invalid(at, name, "must be a fully qualified domain and path of the form 'example.com/signer-name'");
-  auto slash = name.find('/');
-  auto domain = name.substr(0, slash);
-  if (domain.size() > domain_bytes_max) out.too_long(at, domain_bytes_max);
-  check_labels_of(out, at, domain, is_dns_label);
-  if (domain.find('.') == domain.npos)
-    out.invalid(at, domain, "should be a domain with at least two segments separated by dots");
-  check_labels_of(out, at, name.substr(slash + 1), is_dns_subdomain);
-  constexpr std::size_t bytes_max = domain_bytes_max + path_bytes_max + 1;
-  if (name.size() > bytes_max) out.too_long(at, bytes_max);
 }
 
 void check_signing_request(report& out, const json::object& body) {

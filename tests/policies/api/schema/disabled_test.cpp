@@ -27,7 +27,7 @@ TEST(disabled, drops_fields_at_any_depth) {
 }
 
 TEST(disabled, keeps_what_the_stored_object_uses) {
-  constexpr std::string_view with = R"({"spec":{"volumes":[{"projected":{"sources":[{"clusterTrustBundle":{}}]}}]}})";
+  constexpr std::string_view with = R"({"spec":{"volumes":[{"projected":{"sources":[{"podCertificate":{}}]}}]}})";
   EXPECT_EQ(dropped(pod, with, with), with);
   EXPECT_EQ(dropped(pod, with, R"({"spec":{}})"), R"({"spec":{"volumes":[{"projected":{"sources":[{}]}}]}})");
 }

@@ -53,6 +53,29 @@ TEST_F(certificates_test, nobody_asks_to_become_an_administrator) {
   EXPECT_NE(checked(), "");
 }
 
+TEST_F(certificates_test, writing_the_trust_bundle_of_a_signer_needs_attest) {
+  about("certificates.k8s.io", "clustertrustbundles", "ClusterTrustBundle");
+  req.name = "x";
+  req.may = &may;
+  const std::string denied = "clustertrustbundles.certificates.k8s.io \"x\" is forbidden: user not permitted to attest "
+                             "for signerName \"example.com/ca\"";
+  set(R"({"spec":{"trustBundle":"a"}})");
+  EXPECT_EQ(checked(), "");
+  set(R"({"metadata":{},"spec":{"signerName":"example.com/ca","trustBundle":"a"}})");
+  rights = {"sign example.com/ca", "attest example.com/other"};
+  EXPECT_EQ(checked(), denied);
+  for (const auto* right : {"attest example.com/ca", "attest example.com/*"}) {
+    rights = {right};
+    EXPECT_EQ(checked(), "");
+  }
+  rights = {};
+  req.what = operation::update;
+  set_old(R"({"metadata":{"finalizers":["orphan"]},"spec":{"signerName":"example.com/ca","trustBundle":"a"}})");
+  EXPECT_EQ(checked(), "") << "the garbage collector removes a finalizer";
+  set_old(R"({"metadata":{"labels":{"a":"b"}},"spec":{"signerName":"example.com/ca","trustBundle":"a"}})");
+  EXPECT_EQ(checked(), denied) << "labels decide which pods trust the bundle";
+}
+
 TEST_F(certificates_test, approving_and_signing_need_a_right_on_the_signer) {
   req.what = operation::update;
   set_old(R"({"spec":{"signerName":"example.com/robots"},"status":{}})");

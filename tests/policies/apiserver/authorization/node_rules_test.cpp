@@ -28,6 +28,7 @@ TEST(node_rules, what_a_node_may) {
       ask("get", "", "nodes", "n1"),
       ask("watch", "", "nodes", "n1"),
       ask("create", "", "nodes"),
+      ask("watch", "certificates.k8s.io", "clustertrustbundles"),
       ask("update", "", "nodes", "n1"),
       ask("patch", "", "nodes", "n1", "", "status"),
       ask("create", "coordination.k8s.io", "leases", "", "kube-node-lease"),

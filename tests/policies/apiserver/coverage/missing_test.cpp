@@ -11,16 +11,16 @@ api::json::object parsed(std::string_view text) { return api::json::parse(text).
 
 texts told(std::string_view kind, std::string_view body) { return told_on_write(kind, parsed(body), nullptr); }
 
-const std::string with_bundle = R"({"volumes": [{"projected": {"sources": [{"clusterTrustBundle": {}}]}}]})";
+const std::string with_cephfs = R"({"volumes": [{"name": "c", "cephfs": {}}]})";
 
 TEST(missing, a_pod_and_the_templates_of_pods_are_looked_at_alike) {
-  const std::string says = "volumes[0].projected.sources[0].clusterTrustBundle: is ignored; no file is created";
-  EXPECT_THAT(told("Pod", R"({"spec": )" + with_bundle + "}"), ElementsAre("spec." + says));
-  EXPECT_THAT(told("Deployment", R"({"spec": {"template": {"spec": )" + with_bundle + "}}}"),
+  const std::string says = "volumes[0]: this volume type cannot be mounted; the pods stay in ContainerCreating";
+  EXPECT_THAT(told("Pod", R"({"spec": )" + with_cephfs + "}"), ElementsAre("spec." + says));
+  EXPECT_THAT(told("Deployment", R"({"spec": {"template": {"spec": )" + with_cephfs + "}}}"),
               ElementsAre("spec.template.spec." + says));
-  EXPECT_THAT(told("CronJob", R"({"spec": {"jobTemplate": {"spec": {"template": {"spec": )" + with_bundle + "}}}}}"),
+  EXPECT_THAT(told("CronJob", R"({"spec": {"jobTemplate": {"spec": {"template": {"spec": )" + with_cephfs + "}}}}}"),
               ElementsAre("spec.jobTemplate.spec.template.spec." + says));
-  EXPECT_THAT(told("PodTemplate", R"({"template": {"spec": )" + with_bundle + "}}"),
+  EXPECT_THAT(told("PodTemplate", R"({"template": {"spec": )" + with_cephfs + "}}"),
               ElementsAre("template.spec." + says));
 }
 
@@ -45,12 +45,10 @@ TEST(missing, a_thing_is_told_once_at_its_first_place) {
 }
 
 TEST(missing, what_was_there_before_is_not_told_again) {
-  auto old = parsed(R"({"spec": {"template": {"spec": )" + with_bundle + "}}}");
+  auto old = parsed(R"({"spec": {"template": {"spec": )" + with_cephfs + "}}}");
   EXPECT_EQ(told_on_write("Deployment", old, &old), texts{});
-  auto other = old;
-  api::json::array disks{api::json::object{{"name", "d"}, {"cephfs", api::json::object{}}}};
-  api::set_at(other, {"spec", "template", "spec", "volumes"}, disks);
-  EXPECT_EQ(told_on_write("Deployment", other, &old).size(), 1u);
+  auto plain = parsed(R"({"spec": {"template": {"spec": {"volumes": [{"name": "c", "emptyDir": {}}]}}}})");
+  EXPECT_EQ(told_on_write("Deployment", old, &plain).size(), 1u);
   auto schema = parsed(R"({"spec": {"rules": []}})");
   auto empty = parsed("{}");
   EXPECT_EQ(told_on_write("FlowSchema", schema, &empty), texts{});

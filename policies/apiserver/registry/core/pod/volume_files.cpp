@@ -1,3 +1,4 @@
+#include "policies/apiserver/registry/certificates/signer_names.hpp"
 #include "policies/apiserver/registry/core/pod/pod_spec.hpp"
 #include <set>
 
@@ -61,6 +62,29 @@ void check_token(report& out, const field_path& projected, const field_path& at,
     check_local_free_path(out, projected / "path", path);
 }
 
+void check_bundle_source(report& out, const field_path& at, const json::object& source) {
+  const bool by_name = !absent(source, "name"), by_signer = !absent(source, "signerName");
+  if (by_name && by_signer) {
+    out.invalid_shown(at, json::serialize(source), "only one of name and signerName may be used");
+  } else if (by_name) {
+    check_required(out, at, source, "name", "must be a valid object name");
+    const auto name = api::string_at(source, {"name"});
+    const auto colon = name.rfind(':');
+    for (const auto& error : is_trust_bundle_name(name, name.substr(0, colon == name.npos ? 0 : colon)))
+      out.invalid(at / "name", name, "not a valid clustertrustbundlename: " + error);
+    if (!absent(source, "labelSelector"))
+      out.invalid(at / "labelSelector", source.if_contains("labelSelector"),
+                  "labelSelector must be unset if name is specified");
+  } else if (by_signer) {
+    check_signer(out, at / "signerName", api::string_at(source, {"signerName"}));
+    check_label_selector(out, at / "labelSelector", api::object_at(source, {"labelSelector"}));
+  } else {
+    out.required(at, "either name or signerName must be specified");
+  }
+  check_required(out, at, source, "path");
+  check_local_free_path(out, at / "path", api::string_at(source, {"path"}));
+}
+
 } // namespace
 
 void check_projected(report& out, const field_path& at, const json::object& projected) {
@@ -96,14 +120,7 @@ void check_projected(report& out, const field_path& at, const json::object& proj
     }
     if (auto* bundle = api::object_at(source, {"clusterTrustBundle"})) {
       ++types;
-      auto bundle_at = entry / "clusterTrustBundle";
-      bool by_name = !absent(*bundle, "name"), by_signer = !absent(*bundle, "signerName");
-      if (by_name && by_signer)
-        out.invalid_shown(bundle_at, json::serialize(*bundle), "only one of name and signerName may be used");
-      else if (!by_name && !by_signer)
-        out.required(bundle_at, "either name or signerName must be specified");
-      check_required(out, bundle_at, *bundle, "path");
-      check_local_free_path(out, bundle_at / "path", api::string_at(*bundle, {"path"}));
+      check_bundle_source(out, entry / "clusterTrustBundle", *bundle);
       claim_path(api::string_at(*bundle, {"path"}), api::string_at(*bundle, {"path"}));
     }
     if (types > 1) out.forbidden(entry, "may not specify more than 1 volume type per source");

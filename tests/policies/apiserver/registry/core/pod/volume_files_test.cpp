@@ -50,4 +50,22 @@ TEST(volume_files, items_and_projections) {
         {"spec.volumes[0].projected.sources[0]: Forbidden: may not specify more than 1 volume type per source"}}});
 }
 
+TEST(volume_files, a_trust_bundle_is_selected_by_name_or_by_signer) {
+  const std::string at = "spec.volumes[0].projected.sources[0].clusterTrustBundle";
+  const std::pair<std::string, std::vector<std::string>> cases[] = {
+      {R"("name":"example.com:ca:roots")", {}},
+      {R"("signerName":"example.com/ca","labelSelector":{})", {}},
+      {R"("optional":true)", {at + ": Required value: either name or signerName must be specified"}},
+      {R"("name":"a","signerName":"example.com/ca")", {at + ": Invalid value..."}},
+      {R"("name":"A")", {at + ".name: Invalid value: \"A\": not a valid clustertrustbundlename: ..."}},
+      {R"("name":"a","labelSelector":{})", {at + ".labelSelector: Invalid value..."}},
+      {R"("signerName":"ca")", {at + ".signerName: Invalid value..."}},
+      {R"("signerName":"example.com/ca","labelSelector":{"matchLabels":{"a":"!"}})",
+       {at + ".labelSelector.matchLabels: Invalid value..."}}};
+  for (const auto& [fields, errors] : cases) {
+    const auto list = R"([{"name":"v","projected":{"sources":[{"clusterTrustBundle":{"path":"p",)" + fields + "}}]}}]";
+    run_rules("v1", "Pod", valid_pod, {{fields, {{"spec.volumes", list}}, errors}});
+  }
+}
+
 } // namespace troupe::policies::validation
