@@ -13,7 +13,8 @@ namespace {
 namespace routes = policies::http_routes;
 
 /// `noreuseport`: else it shares a port that is taken with whoever has it. `idle-close-on-response`: a process that is
-/// replaced closes no connection on which a request may be under way.
+/// replaced closes no connection on which a request may be under way. The HTTP client is unused, and loading the
+/// system's CAs for it would take most of the time of each start and each configuration check.
 constexpr std::string_view general_sections = R"(global
   description {digest}
   default-path config
@@ -24,6 +25,7 @@ constexpr std::string_view general_sections = R"(global
   noreuseport
   fd-hard-limit 65536
   ssl-load-extra-files none
+  httpclient.ssl.verify none
   ssl-default-bind-options ssl-min-ver TLSv1.2
 {tuning}
 defaults

@@ -11,13 +11,30 @@ namespace {
 using policies::http_routes::path_match;
 using route_entry = std::pair<const policies::http_routes::match, std::string>;
 
-/// A request is looked up as "<host>:<path in hexadecimal>.", and the longest key that this begins with wins.
-std::string route_map(const std::vector<const route_entry*>& routes) {
+/// Like nginx, hosts with access restrictions match the decoded path with merged slashes, as backends read it.
+constexpr std::string_view decoding_rules =
+    "  http-request set-var(txn.decoded) path,url_dec,regsub(/+,/,g),bytes(0,{}),hex unless {{ path -m sub %00 }}\n"
+    "  http-request set-var(txn.decoded,ifnotset) str(X)\n";
+constexpr std::string_view undecodable_rule =
+    "  http-request deny deny_status 400 if { var(txn.to) -m str undecodable }\n";
+
+std::string decoded_path(const std::string& path) {
+  std::string out;
+  for (const char c : text::percent_decode(path).value_or(path))
+    if (c != '/' || !out.ends_with('/')) out += c;
+  return out;
+}
+
+/// A request is looked up as "<host>:<path in hexadecimal>.", and the longest key that this begins with wins. The
+/// keys for decoded paths have two colons.
+std::string route_map(const std::vector<const route_entry*>& routes, bool decoded) {
   // Routes are in the order in which they win.
   std::map<std::string, std::string> keys;
   for (const auto* route : routes) {
     const auto& what = route->first;
-    auto key = what.host + ':' + hexadecimal(what.path), backend = backend_name(route->second);
+    const auto key = what.host + (decoded ? "::" + hexadecimal(decoded_path(what.path)) : ':' + hexadecimal(what.path));
+    const auto backend = backend_name(route->second);
+    if (decoded) keys.try_emplace(what.host + "::X", "undecodable");
     if (what.how != path_match::text) keys.try_emplace(key + '.', backend);
     if (what.how == path_match::segments) keys.try_emplace(key + hexadecimal("/"), backend);
     if (what.how == path_match::text) keys.try_emplace(key, backend);
@@ -31,17 +48,35 @@ std::string route_map(const std::vector<const route_entry*>& routes) {
 std::string path_pattern(const policies::http_routes::match& what) {
   if (what.how == path_match::regex) return "(?i)" + what.path;
   std::string out;
-  for (const char c : text::percent_decode(what.path).value_or(what.path))
-    if (c != '/' || !out.ends_with("\\x2F"))
-      out += text::is_alnum(c) ? std::string(1, c) : "\\x" + hexadecimal({&c, 1});
+  for (const char c : decoded_path(what.path))
+    out += text::is_alnum(c) ? std::string(1, c) : "\\x" + hexadecimal({&c, 1});
   return out + (what.how == path_match::exact ? "\\z" : what.how == path_match::segments ? "(/|\\z)" : "");
 }
 
-/// Like nginx, these lines match the decoded path with merged slashes, because backends also read a path that way.
-std::string pattern_lines(const std::string& host, std::vector<const route_entry*> routes) {
-  std::ranges::stable_sort(routes, std::greater{}, [](const route_entry* route) {
-    return std::pair(route->first.how == path_match::exact, route->first.path.size());
+/// The longest path wins, but "/(.*)" must not take the literal path "/api", which may belong to another namespace.
+void sort_by_precedence(std::vector<const route_entry*>& routes) {
+  std::map<std::string, std::size_t, std::less<>> longest; // The keys are the literal prefixes of the expressions.
+  for (const auto* route : routes)
+    if (const auto& what = route->first; what.how == path_match::regex) {
+      auto& size = longest[text::lower(policies::http_routes::literal_prefix(what.path))];
+      size = std::max(size, what.path.size());
+    }
+  std::map<const route_entry*, std::size_t> ranks;
+  for (const auto* route : routes) {
+    const auto path = text::lower(route->first.path);
+    auto& rank = ranks[route] = path.size();
+    for (std::size_t size = 0; route->first.how != path_match::regex && size < path.size(); ++size)
+      if (const auto found = longest.find(std::string_view(path).substr(0, size)); found != longest.end())
+        rank = std::max(rank, found->second + 1);
+  }
+  std::ranges::stable_sort(routes, std::greater{}, [&](const route_entry* route) {
+    return std::tuple(route->first.how == path_match::exact, ranks[route], route->first.path.size());
   });
+}
+
+/// These lines also match the decoded path. All requests pass them, so only hosts with regular expressions get them.
+std::string pattern_lines(const std::string& host, std::vector<const route_entry*> routes) {
+  sort_by_precedence(routes);
   const auto variable = host.starts_with('*') ? "wildcard" : "host";
   const auto applies = (host.empty() ? "" : fmt::format("{{ var(txn.{}) -m str -- {} }} ", variable, host)) +
                        "!{ var(txn.to) -m found }";
@@ -56,15 +91,17 @@ std::string pattern_lines(const std::string& host, std::vector<const route_entry
   return out;
 }
 
-/// The first line that applies decides, so that "never" overrides the lines below it.
+/// The first line that applies decides, so that "never" overrides the lines below it. A canary without endpoints gets
+/// no requests.
 std::string canary_lines(const std::string& name, const policies::http_routes::route_options& options,
                          const policies::http_routes::canary_rule& rule) {
   using policies::http_routes::is_field_name;
   const auto main = backend_name(rule.replaces), canary = backend_name(name);
   std::string out;
   auto choose = [&](const std::string& backend, const std::string& condition) {
-    out += fmt::format("  http-request set-var(txn.variant,ifnotset) str({}) if {{ var(txn.to) -m str {} }} {{ {} }}\n",
-                       backend, main, condition);
+    out += fmt::format("  http-request set-var(txn.variant,ifnotset) str({}) if {{ var(txn.to) -m str {} }} {{ {} }}"
+                       " {{ nbsrv({}) gt 0 }}\n",
+                       backend, main, condition, canary);
   };
   auto always_or_never = [&](const std::string& sample) {
     choose(canary, sample + " -m str always");
@@ -90,16 +127,18 @@ std::string canary_lines(const std::string& name, const policies::http_routes::r
 
 route_lookup lookup_for(const routing_table& table) {
   std::map<std::string, std::vector<const route_entry*>> patterns;
+  std::set<std::string> restricted;
   for (const auto& [what, to] : table.routes) {
     const auto found = table.backends.find(to);
     const auto* options = found != table.backends.end() && found->second.options ? &*found->second.options : nullptr;
-    if (what.how == path_match::regex || (options != nullptr && options->restricted)) patterns[what.host];
+    if (what.how == path_match::regex) patterns[what.host];
+    if (options != nullptr && options->restricted) restricted.insert(what.host);
   }
-  std::vector<const route_entry*> plain;
+  std::vector<const route_entry*> plain, decoded;
   for (const auto& route : table.routes) {
     const auto& host = route.first.host;
     if (host.empty() || policies::http_routes::is_host(host))
-      (patterns.contains(host) ? patterns[host] : plain).push_back(&route);
+      (patterns.contains(host) ? patterns[host] : restricted.contains(host) ? decoded : plain).push_back(&route);
   }
   std::string exact, wildcard, any, canaries;
   for (const auto& [host, routes] : patterns)
@@ -108,13 +147,16 @@ route_lookup lookup_for(const routing_table& table) {
     if (const auto& options = backend.options; options && options->canary)
       canaries += canary_lines(name, *options, *options->canary);
   if (!canaries.empty()) canaries += "  http-request set-var(txn.to) var(txn.variant)\n";
-  auto look_up = [](std::string_view key) {
-    return fmt::format("  http-request set-var(txn.to,ifnotset) {},txn.path,.),map_beg(routes.map)\n", key);
+  auto look_up = [&](std::string_view key) {
+    constexpr std::string_view line = "  http-request set-var(txn.to,ifnotset) {}{},.),map_beg(routes.map)\n";
+    return fmt::format(line, key, ",txn.path") +
+           (decoded.empty() ? "" : fmt::format(line, key, ":,txn.decoded").append(undecodable_rule));
   };
+  if (!decoded.empty()) exact += fmt::format(decoding_rules, policies::http_routes::path_bytes_max + 1);
   exact += look_up("var(txn.host),concat(:");
   return {exact + "  http-request set-var(txn.wildcard) 'var(txn.host),regsub(^[^.]+,*)'\n" + wildcard +
               look_up("var(txn.wildcard),concat(:") + any + look_up("str(:),concat(") + canaries,
-          exact + canaries, route_map(plain)};
+          exact + canaries, route_map(plain, false) + route_map(decoded, true)};
 }
 
 } // namespace troupe::net::haproxy

@@ -228,6 +228,7 @@ std::string options_writer::backend_lines(const std::string& name, const model::
   if (!backend.options || backend.treats.refusal != 0) return treatment_lines(backend.treats);
   const auto& from = *backend.options;
   header_bytes_ = std::max(header_bytes_, from.header_bytes);
+  if (from.tls && !from.tls->client_pem.empty()) uses_client_certificate_ = true;
   if (from.tls)
     for (const auto* pem : {&from.tls->ca_pem, &from.tls->client_pem})
       if (!pem->empty()) add_file(files_, *pem, ".pem");
@@ -236,7 +237,11 @@ std::string options_writer::backend_lines(const std::string& name, const model::
     return remote_lines(backend, from);
   }
   std::string out = "  http-request set-var(txn.authority) req.fhdr(host)\n  http-request set-var(txn.uri) pathq\n"
-                    "  http-request set-var(txn.query) query\n  http-request del-header Proxy\n";
+                    "  http-request set-var(txn.query) query\n  http-request del-header Proxy\n"
+                    "  http-request set-header X-Scheme %[var(txn.proto)]\n"
+                    "  http-request set-header X-Forwarded-Scheme %[var(txn.proto)]\n"
+                    "  http-request set-header X-Request-ID %[uuid,regsub(-,,g)]"
+                    " unless { req.fhdr(x-request-id) -m found }\n";
   if (from.connect_timeout_s > 0) out += fmt::format("  timeout connect {}s\n", from.connect_timeout_s);
   if (const auto limit = backend.treats.timeout_ms.value_or(0); limit > 3'600'000)
     out += fmt::format("  timeout tunnel {}ms\n", std::min<std::int64_t>(limit, 2'000'000'000));
@@ -262,6 +267,8 @@ std::string options_writer::global_lines(const settings& how) {
                        std::min(header_bytes_, std::int64_t{128} * 1024) + 16384);
   // A resumed session would carry a certificate that the CA of one host has verified over to another host.
   if (!client_hosts.empty()) out += "  tune.ssl.cachesize 0\n  ssl-default-bind-options no-tls-tickets\n";
+  // `default-path` does not apply to the certificate of a server line.
+  if (uses_client_certificate_) out += fmt::format("  crt-base '{}'\n", how.directory);
   if (uses_script_)
     out += fmt::format("  lua-load-per-thread '{}/{}'\n", how.directory,
                        add_file(files_, std::string(auth_script), ".lua"));

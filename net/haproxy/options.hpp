@@ -30,7 +30,7 @@ private:
   configuration& files_;
   std::set<std::string> sections_;
   std::int64_t header_bytes_ = 0;
-  bool uses_script_ = false;
+  bool uses_script_ = false, uses_client_certificate_ = false;
 };
 
 /// The lines of a frontend that set `txn.to` to the backend of a route.

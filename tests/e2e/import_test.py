@@ -80,3 +80,20 @@ def test_classes_of_k3s_are_added_and_missing_ones_are_reported(k: Kubectl) -> N
     expect_in('there is no IngressClass "contour"', report)
     expect_equal((report.count("there is no"), report.count("is added")), (1, 2))
     expect_in("6 to create", report)
+
+
+def test_ingresses_that_would_return_503_are_reported(k: Kubectl) -> None:
+    def ingress(name: str, service: str, users: str) -> dict[str, object]:
+        auth = {"nginx.ingress.kubernetes.io/auth-type": "basic", "nginx.ingress.kubernetes.io/auth-secret": users}
+        spec = {"ingressClassName": "nginx", "defaultBackend": {"service": {"name": service, "port": {"number": 80}}}}
+        metadata = {"name": name, "annotations": auth}
+        return {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": metadata, "spec": spec}
+
+    users = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "users"}, "stringData": {"auth": "a:{PLAIN}b"}}
+    web = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"ports": [{"port": 80}]}}
+    nas = web | {"metadata": {"name": "nas"}, "spec": {"type": "ExternalName", "externalName": "nas.example"}}
+    ingresses = [ingress("good", "web", "users"), ingress("far", "nas", "users"), ingress("closed", "web", "a/users")]
+    report = imported(k, "-n", k.namespace, "-f", "-", "--check", stdin=manifest([*ingresses, users, web, nas])).stdout
+    expect_in("of type ExternalName", report)
+    expect_in("does not name a Secret in the namespace", report)
+    expect_not_in("/good", report)

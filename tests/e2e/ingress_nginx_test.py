@@ -60,14 +60,18 @@ class Site:
             context.load_cert_chain(self.directory / "pair.pem")
         return context
 
-    def listen(self, name: str, port: int, pair: tuple[str, str] | None = None) -> None:
+    def listen(self, name: str, port: int, pair: tuple[str, str] | None = None, client_ca: str = "") -> None:
         server = http.server.ThreadingHTTPServer(("", 0), type("Named", (Application,), {"pod": name}), False)
         server.socket.close()
         server.socket = socket_in(self.hosts[0])
         server.socket.bind(("", port))
         server.socket.listen(128)
         if pair:
-            server.socket = self.context(ssl.PROTOCOL_TLS_SERVER, pair).wrap_socket(server.socket, server_side=True)
+            context = self.context(ssl.PROTOCOL_TLS_SERVER, pair)
+            if client_ca:
+                context.load_verify_locations(cadata=client_ca)
+                context.verify_mode = ssl.CERT_REQUIRED
+            server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         self.stack.callback(server.server_close)
         self.stack.callback(server.shutdown)
@@ -139,6 +143,9 @@ def rewrites_and_redirects(s: Site) -> None:
     told(s.k, "odd", "InvalidAnnotation", "upstream-vhost")
     expect_equal(s.gives(200, "odd", Cookie="a" * 30000).seen["host"], "odd")
     s.gives(413, "odd", Content_Length="1025")
+    s.add("down", to="missing", default_backend="two", server_alias="alias")
+    seen = s.gives(200, "alias", X_Forwarded_Scheme="https").seen
+    expect_equal((seen["pod"], seen["x-forwarded-scheme"], len(seen["x-request-id"])), ("two", "http", 32))
 
 
 def passwords_and_addresses(s: Site) -> None:
@@ -200,6 +207,10 @@ def certificates(s: Site) -> None:
     for host, status, ca in (("trusted", 200, "server"), ("untrusted", 503, "other")):
         s.add(host, "/", "tls", False, **verified, proxy_ssl_secret=ca)
         s.gives(status, host)
+    s.listen("strict", 8444, other, client_ca=good[0])
+    s.k.apply(secret("client", *good))
+    s.add("presenting", to="strict", backend_protocol="HTTPS", proxy_ssl_secret="client")
+    s.gives(200, "presenting")
 
 
 def balancing_and_limits(s: Site) -> None:
@@ -211,6 +222,9 @@ def balancing_and_limits(s: Site) -> None:
     expect_equal({s.get("split", Cookie="new=always").seen["pod"] for _ in range(10)}, {"two"})
     got = s.gives(204, "split", method="OPTIONS", Origin="https://a", Access_Control_Request_Method="PUT")
     expect_equal(got.headers.get_all("Access-Control-Allow-Origin"), ["*"])
+    s.add("idle-canary", to="missing", canary="true", canary_weight="100")
+    s.add("idle")
+    s.gives(200, "idle")
     s.add("sticky", affinity="cookie", session_cookie_name="route", session_cookie_max_age="60")
     wait_for("the cookie", lambda: "Max-Age=60" in s.gives(200, "sticky").headers["Set-Cookie"])
     s.endpoint("one", 8082)

@@ -1,7 +1,8 @@
 #include "policies/api/cli/portable.hpp"
 #include "policies/api/storage/storage.hpp"
-#include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/proxy/ingress/translation.hpp"
 #include "policies/proxy/interface/served_ingress.hpp"
+#include "policies/text/base64.hpp"
 #include "tools/kubectl/command.hpp"
 #include <algorithm>
 #include <thread>
@@ -175,18 +176,45 @@ void rehearse(session& s, const candidates& all, const item& what) {
   }
 }
 
+/// Returns the objects of a type that a namespace will have after the import.
+api::object_table future_objects(session& s, const candidates& all, const resource_type& type, const std::string& ns) {
+  api::object_table out;
+  for (const auto& each : select_items(s, type, ns, ""))
+    out.put(api::object::make(each.object.as_object()));
+  for (const auto& each : all) {
+    if (each.what.type.kind != type.kind || each.what.ns != ns || each.exists || !each.refusal.empty()) continue;
+    auto body = each.what.object.as_object();
+    if (const auto* plain = api::object_at(each.what.object, {"stringData"}))
+      for (const auto& [key, value] : api::string_map(*plain))
+        api::ensure_object(body, {"data"})[key] = troupe::text::encode_base64(value);
+    out.put(api::object::make(std::move(body)));
+  }
+  return out;
+}
+
+/// Adds the events that the proxy would report for this Ingress alone.
+void check_served_ingress(session& s, const candidates& all, const api::object_table& classes, candidate& one) {
+  namespace model = policies::ingress;
+  const auto secrets = future_objects(s, all, builtin("v1", "Secret"), one.what.ns);
+  api::object_table served;
+  if (auto copy = model::served_copy(*api::object::make(one.what.object.as_object()), classes, secrets))
+    served.put(api::object::make(std::move(*copy)));
+  const auto found = model::translate(served, future_objects(s, all, builtin("v1", "Service"), one.what.ns), {},
+                                      [](auto data) { return troupe::text::decode_base64_strict(data).value_or(""); });
+  // The dry run has already warned about some of them, and a canary needs its main Ingress.
+  const bool closed = std::ranges::any_of(one.remarks, [](auto& each) { return has(each, "status 503"); });
+  for (const auto& [ingress, reason, message] : found.problems)
+    if (reason != "CanaryNotUsed" && !contains(one.remarks, message) &&
+        !(closed && reason == "AccessControlNotEnforced"))
+      one.remarks.push_back(message);
+}
+
 void check_ingress(session& s, const candidates& all, candidate& one) {
-  api::object_table classes;
-  for (const auto& each : select_items(s, builtin("networking.k8s.io/v1", "IngressClass", false), "", ""))
-    classes.put(api::object::make(each.object.as_object()));
-  for (const auto& each : all)
-    if (each.what.type.kind == "IngressClass" && is_coming(all, "IngressClass", "", each.what.name))
-      classes.put(api::object::make(each.what.object.as_object()));
+  const auto classes = future_objects(s, all, builtin("networking.k8s.io/v1", "IngressClass", false), "");
   const auto ingress = api::object::make(one.what.object.as_object());
   const auto name = ingress_class_of(one.what.object);
   if (policies::ingress::is_served(*ingress, classes)) {
-    if (const auto annotation = policies::ingress::unenforced_access_annotation(*ingress, true); !annotation.empty())
-      one.remarks.push_back(fmt::format("requests will get the status 503, because {} is not enforced", annotation));
+    check_served_ingress(s, all, classes, one);
   } else if (name.empty()) {
     one.remarks.emplace_back("it has no class, and the built-in proxy is not the default");
   } else if (const auto found = classes.find({"", name})) {

@@ -25,15 +25,16 @@ bool implements_annotation(std::string_view name, std::string_view value) {
       "auth-tls-pass-certificate-to-upstream auth-tls-secret auth-tls-verify-client auth-type=basic auth-url "
       "backend-protocol canary canary-by-cookie canary-by-header canary-by-header-pattern canary-by-header-value "
       "canary-weight canary-weight-total cors-allow-credentials cors-allow-headers cors-allow-methods "
-      "cors-allow-origin cors-expose-headers cors-max-age denylist-source-range enable-access-log=false enable-cors "
-      "enable-global-auth=false force-ssl-redirect from-to-www-redirect limit-allowlist limit-burst-multiplier "
-      "limit-connections limit-rpm limit-rps limit-whitelist load-balance=round_robin permanent-redirect "
-      "permanent-redirect-code proxy-body-size proxy-buffer-size proxy-buffering=off proxy-connect-timeout "
-      "proxy-http-version=1.1 proxy-read-timeout proxy-request-buffering=off proxy-send-timeout proxy-ssl-name "
-      "proxy-ssl-secret proxy-ssl-server-name proxy-ssl-verify rewrite-target satisfy service-upstream=false "
-      "session-cookie-domain session-cookie-expires session-cookie-max-age session-cookie-name session-cookie-path "
-      "session-cookie-samesite session-cookie-secure ssl-passthrough=false ssl-redirect temporal-redirect "
-      "temporal-redirect-code upstream-vhost use-regex whitelist-source-range x-forwarded-prefix",
+      "cors-allow-origin cors-expose-headers cors-max-age custom-http-errors= default-backend denylist-source-range "
+      "enable-access-log=false enable-cors enable-global-auth=false force-ssl-redirect from-to-www-redirect "
+      "limit-allowlist limit-burst-multiplier limit-connections limit-rpm limit-rps limit-whitelist "
+      "load-balance=round_robin permanent-redirect permanent-redirect-code proxy-body-size proxy-buffer-size "
+      "proxy-buffering=off proxy-connect-timeout proxy-http-version=1.1 proxy-read-timeout proxy-request-buffering=off "
+      "proxy-send-timeout proxy-ssl-name proxy-ssl-secret proxy-ssl-server-name proxy-ssl-verify rewrite-target "
+      "satisfy server-alias service-upstream=false session-cookie-domain session-cookie-expires session-cookie-max-age "
+      "session-cookie-name session-cookie-path session-cookie-samesite session-cookie-secure ssl-passthrough=false "
+      "ssl-redirect temporal-redirect temporal-redirect-code upstream-vhost use-regex whitelist-source-range "
+      "x-forwarded-prefix",
       ' ');
   const auto with_value = std::string(name).append("=").append(value);
   return std::ranges::any_of(implemented, [&](auto entry) { return entry == name || entry == with_value; });

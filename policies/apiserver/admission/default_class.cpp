@@ -1,4 +1,5 @@
 #include "policies/api/quantity.hpp"
+#include "policies/api/services/access_annotations.hpp"
 #include "policies/api/services/nginx_annotations.hpp"
 #include "policies/api/views/networking_v1.hpp"
 #include "policies/apiserver/admission/plugins.hpp"
@@ -31,8 +32,13 @@ void warn_about_annotations(const request& req, const lookup& view) {
   const auto fallback = default_of(classes, "ingressclass.kubernetes.io/is-default-class");
   if (name.empty() && fallback) name = fallback->name();
   if (!ingress::serves_class(name, classes)) return;
+  const auto whole = api::object::make(*req.object);
+  const auto unenforced = ingress::unenforced_access_annotation(*whole, true);
+  if (!unenforced.empty())
+    req.notes->warnings.push_back("requests get the status 503, because the annotation " + std::string(unenforced) +
+                                  " may restrict access and Troupe's ingress proxy does not enforce it");
   for (const auto& [key, value] : object.annotations()) {
-    if (!key.starts_with(ingress::nginx_prefix)) continue;
+    if (!key.starts_with(ingress::nginx_prefix) || key == unenforced) continue;
     if (const auto rest = key.substr(ingress::nginx_prefix.size()); !ingress::implements_annotation(rest, value))
       req.notes->warnings.push_back(ingress::unimplemented_text(rest));
   }

@@ -2,6 +2,15 @@
 
 namespace troupe::policies::ingress {
 
+namespace {
+
+bool covers(const std::set<std::string>& hosts, const std::string& host) {
+  const auto dot = host.find('.');
+  return hosts.contains(host) || (dot != std::string::npos && hosts.contains('*' + host.substr(dot)));
+}
+
+} // namespace
+
 void nginx_routes::add(const api::object& served, const decoder& decode) {
   const auto spec = networkingv1::ingress(served).spec();
   if (auto settings = read_nginx_settings(served, decode)) {
@@ -12,13 +21,16 @@ void nginx_routes::add(const api::object& served, const decoder& decode) {
   for (const auto rule : spec.rules())
     add_host(served.key(), std::string(rule.host()), rule);
   if (spec.rules().empty()) add_host(served.key(), "", {});
+  // A wildcard certificate must not redirect the hosts of other Ingresses, which may be behind a TLS proxy.
+  std::set<std::string> listed;
+  bool all_hosts = false;
   for (const auto entry : spec.tls()) {
+    all_hosts = all_hosts || entry.hosts().empty();
     for (const auto host : entry.hosts())
-      tls_hosts_.emplace(host);
-    if (entry.hosts().empty())
-      for (const auto rule : spec.rules())
-        tls_hosts_.emplace(rule.host());
+      listed.emplace(host);
   }
+  for (const auto rule : spec.rules())
+    if (std::string host(rule.host()); all_hosts || covers(listed, host)) tls_hosts_.insert(std::move(host));
 }
 
 void nginx_routes::add_host(const api::object_key& ingress, const std::string& host, networkingv1::ingress_rule rule) {
@@ -54,6 +66,8 @@ http_routes::match nginx_routes::match_of(const api::object_key& ingress, const 
   const auto* own = settings_of(ingress);
   const auto shared = hosts_.find(host);
   // As in ingress-nginx, one Ingress turns all paths of its host into regular expressions, but only in its namespace.
+  if (own != nullptr && own->oversized)
+    return http_routes::match_of(host, http_routes::literal_prefix(text), path_match::text);
   if (own != nullptr && shared != hosts_.end() && shared->second.regex_namespaces.contains(ingress.ns))
     return {host, std::string(text), path_match::regex};
   const auto how = type == "Exact" ? path_match::exact : type == "Prefix" ? path_match::segments : path_match::text;
@@ -101,9 +115,7 @@ std::optional<http_routes::backend> nginx_routes::backend_for(const api::object_
     return out;
   }
   if (own == nullptr && !options.client) return std::nullopt;
-  const auto dot = route.host.find('.');
-  const bool has_tls = tls_hosts_.contains(route.host) ||
-                       (dot != std::string::npos && tls_hosts_.contains('*' + route.host.substr(dot)));
+  const bool has_tls = covers(tls_hosts_, route.host);
   options.https_only = !challenge && (options.https_only || (own != nullptr && own->tls_redirect && has_tls));
   if (challenge) {
     options.basic.reset();

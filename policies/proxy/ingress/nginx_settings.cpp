@@ -1,6 +1,7 @@
 #include "policies/proxy/ingress/nginx_settings.hpp"
 #include "policies/api/services/nginx_annotations.hpp"
 #include "policies/api/view.hpp"
+#include "policies/api/views/networking_v1.hpp"
 #include "policies/proxy/ingress/annotation_reader.hpp"
 #include "policies/text/encoding.hpp"
 #include "policies/text/strings.hpp"
@@ -265,6 +266,37 @@ void read_canary(annotation_reader& in) {
                            in.string("affinity-canary-behavior") != "legacy"};
 }
 
+void read_aliases(annotation_reader& in) {
+  for (const auto& alias : in.list("server-alias"))
+    if (auto host = text::lower(alias); http_routes::is_host(host))
+      in.out.aliases.push_back(std::move(host));
+    else
+      in.warn("server-alias", "has an entry that is ignored, because it is not a hostname");
+}
+
+/// Each path can get its own copy of the options, and each regular expression slows down the requests of all hosts.
+void limit_size(nginx_settings& settings, networkingv1::ingress served, const api::json::object& nginx) {
+  constexpr std::size_t bytes_max = std::size_t{16} << 20, expressions_max = 1'000, line_weight = 32;
+  std::size_t paths = 0, bytes = 0;
+  for (const auto rule : served.spec().rules())
+    paths += rule.http().paths().size();
+  if (const auto* secrets = api::find(nginx, {"secrets"})) bytes += api::json::serialize(*secrets).size();
+  // Address lists and Secrets become shared files, which cost HAProxy much less than lines of its configuration.
+  if (const auto* annotations = api::object_at(nginx, {"annotations"}))
+    for (const auto& [name, value] : api::string_map(*annotations))
+      bytes += value.size() * (name.ends_with("-source-range") ? 1 : line_weight);
+  const bool regex = settings.regex || settings.options.rewrite;
+  if (paths * bytes <= bytes_max && (!regex || paths <= expressions_max)) return;
+  settings.disable("IngressTooLarge", "the Ingress has too many paths for its annotations; split it");
+  settings.oversized = true;
+  http_routes::route_options kept;
+  kept.restricted = settings.options.restricted;
+  kept.canary = std::move(settings.options.canary);
+  settings.options = std::move(kept);
+  settings.backend = {};
+  settings.regex = false;
+}
+
 } // namespace
 
 void nginx_settings::disable(std::string_view reason, const std::string& cause) {
@@ -293,6 +325,9 @@ std::optional<nginx_settings> read_nginx_settings(const api::object& served, con
   read_cors(in);
   read_affinity(in);
   read_canary(in);
+  read_aliases(in);
+  in.out.fallback_service = in.string("default-backend");
+  limit_size(in.out, served, *nginx);
   return std::move(in.out);
 }
 

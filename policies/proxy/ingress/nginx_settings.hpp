@@ -23,6 +23,9 @@ struct nginx_settings {
   bool www_redirect = false;           ///< `from-to-www-redirect`
   bool wants_client_auth = false;      ///< also if `options.client` could not be read
   bool disabled = false;               ///< all requests get the status 503
+  bool oversized = false;              ///< it is disabled, and its paths are not regular expressions
+  std::vector<std::string> aliases;    ///< `server-alias`
+  std::string fallback_service;        ///< `default-backend`
   http_routes::text_template app_root; ///< where "/" redirects to
   auth_server auth;
   std::vector<std::pair<std::string, std::string>> problems; ///< reasons and messages of events

@@ -25,6 +25,7 @@ public:
   void add_default(networkingv1::ingress ingress);
   void add_canary(networkingv1::ingress ingress);
   void add_redirects(networkingv1::ingress ingress);
+  void add_aliases(networkingv1::ingress ingress);
   void report_annotations(networkingv1::ingress ingress);
   translation out;
   nginx_routes nginx;
@@ -39,6 +40,7 @@ private:
                            std::optional<http_routes::backend> custom = {}, std::string_view variant = {});
   void find_endpoints(networkingv1::ingress ingress, const api::object_key& key, const std::string& port_text,
                       http_routes::backend* to);
+  void use_fallback_service(networkingv1::ingress ingress, http_routes::backend& to);
   std::string auth_backend(networkingv1::ingress ingress, const auth_server& server);
 
   const api::object_table& services_;
@@ -78,8 +80,19 @@ std::string translator::backend_name(networkingv1::ingress ingress, networkingv1
     return {};
   }
   auto [entry, fresh] = out.table.backends.try_emplace(name, std::move(custom).value_or(http_routes::backend{}));
-  if (entry->second.treats.refusal == 0) find_endpoints(ingress, key, port_text, fresh ? &entry->second : nullptr);
+  if (entry->second.treats.refusal != 0) return name;
+  find_endpoints(ingress, key, port_text, fresh ? &entry->second : nullptr);
+  if (fresh && entry->second.endpoints.empty()) use_fallback_service(ingress, entry->second);
   return name;
+}
+
+void translator::use_fallback_service(networkingv1::ingress ingress, http_routes::backend& to) {
+  const auto* settings = nginx.settings_of(ingress.key());
+  if (settings == nullptr || settings->fallback_service.empty() || settings->options.canary) return;
+  const api::object_key key{std::string(ingress.ns()), settings->fallback_service};
+  const auto service = services_.find(key);
+  const auto ports = (service ? corev1::service(*service) : corev1::service()).spec().ports();
+  find_endpoints(ingress, key, ports.empty() ? "" : std::to_string((*ports.begin()).port()), &to);
 }
 
 /// If `to` is null, this only reports problems.
@@ -220,7 +233,7 @@ void translator::add_redirects(networkingv1::ingress ingress) {
   if (settings == nullptr || settings->disabled) return;
   auto add = [&](const http_routes::match& what, std::int64_t status, http_routes::text_template location) {
     if (!owners_.try_emplace(what, ingress.key()).second) return;
-    const auto name = fmt::format("redirect {} {}", what.host, status);
+    const auto name = fmt::format("redirect {} {}", what.host, static_cast<int>(what.how));
     auto& options = out.table.backends[name].options.emplace();
     options.owner = ingress.key().text();
     options.redirect_status = status;
@@ -228,13 +241,42 @@ void translator::add_redirects(networkingv1::ingress ingress) {
     out.table.routes[what] = name;
   };
   std::set<std::string> hosts;
-  for (const auto rule : ingress.spec().rules())
-    if (hosts.size() < ingress_backends_max / 2) hosts.emplace(rule.host());
+  const auto& own = settings->options;
+  for (const auto rule : ingress.spec().rules()) {
+    if (hosts.size() >= ingress_backends_max / 2) break;
+    const auto& host = *hosts.emplace(rule.host()).first;
+    if (rule.http()) continue;
+    // A rule without paths needs no Service to redirect its host.
+    if (own.redirect_status != 0) add({host, "", path_match::text}, own.redirect_status, own.redirect);
+    if (own.rewrite && own.rewrite->redirects) add({host, "", path_match::text}, 302, own.rewrite->target);
+  }
   for (const auto& host : hosts) {
     if (!settings->app_root.empty()) add({host, "/", path_match::exact}, 302, settings->app_root);
     const auto other = host.starts_with("www.") ? host.substr(4) : "www." + host;
     if (settings->www_redirect && !host.empty() && http_routes::is_host(other) && !nginx.has_host(other))
       add({other, "", path_match::segments}, 308, {{"scheme", true}, {"://" + host}, {"request_uri", true}});
+  }
+}
+
+/// An alias gets the routes that the namespace has on the host, unless an Ingress declares it as a host.
+void translator::add_aliases(networkingv1::ingress ingress) {
+  const auto* settings = nginx.settings_of(ingress.key());
+  if (settings == nullptr || ingress.spec().rules().empty()) return;
+  const std::string host((*ingress.spec().rules().begin()).host());
+  std::size_t added = 0;
+  for (const auto& alias : settings->aliases) {
+    const auto next = out.table.routes.lower_bound({alias, "", path_match::exact});
+    if (nginx.has_host(alias) || (next != out.table.routes.end() && next->first.host == alias)) {
+      complain(ingress, "RouteConflict", fmt::format("the alias {} is ignored, because it is already served", alias));
+      continue;
+    }
+    // An alias gets all routes or none, because a missing route could be one that restricts access.
+    if (added >= ingress_backends_max)
+      return complain(ingress, "IngressTooLarge", fmt::format("the aliases from {} on are ignored", alias));
+    for (auto at = owners_.lower_bound({host, "", path_match::exact}); at != owners_.end() && at->first.host == host;
+         ++at, ++added)
+      if (at->second.ns == ingress.ns())
+        out.table.routes[{alias, at->first.path, at->first.how}] = out.table.routes.at(at->first);
   }
 }
 
@@ -328,6 +370,8 @@ translation translate(const api::object_table& served, const api::object_table& 
     all.add_canary(*ingress);
   for (auto& ingress : by_age)
     all.add_redirects(*ingress);
+  for (auto& ingress : by_age)
+    all.add_aliases(*ingress);
   return std::move(all.out);
 }
 

@@ -1,6 +1,6 @@
 #include "policies/proxy/interface/served_ingress.hpp"
 #include "policies/api/editors/networking_v1.hpp"
-#include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/api/services/access_annotations.hpp"
 #include "policies/proxy/interface/route_options.hpp"
 #include "policies/text/strings.hpp"
 #include <algorithm>

@@ -82,6 +82,24 @@ TEST(configuration, the_hosts_of_a_certificate_share_lines) {
   EXPECT_FALSE(list.starts_with(fallback_certificate_file));
 }
 
+TEST(configuration, restricted_paths_add_no_lines_that_other_hosts_pass) {
+  routing_table table;
+  table.backends["b"].options.emplace().restricted = true;
+  table.routes[{"a.example", "/a"}] = "b";
+  auto size = [&] { return configure({}, table).files.at(std::string(main_file)).size(); };
+  const auto before = size();
+  table.routes[{"a.example", "/b"}] = table.routes[{"b.example", "/"}] = "b";
+  EXPECT_EQ(size(), before);
+}
+
+TEST(configuration, a_literal_path_wins_over_an_expression_with_a_shorter_literal_prefix) {
+  routing_table table;
+  table.routes = {{{"h", "/api"}, "api"}, {{"h", "/(.*)", path_match::regex}, "all"}, {{"h", ""}, "root"}};
+  const auto text = configure({}, table).files.at(std::string(main_file));
+  EXPECT_LT(text.find(backend_name("api")), text.find(backend_name("all")));
+  EXPECT_LT(text.find(backend_name("all")), text.find(backend_name("root")));
+}
+
 TEST(isolation, only_rejected_owners_are_disabled_and_restricted_paths_stay_closed) {
   routing_table table;
   for (const std::string owner : {"a", "b", "c", "d", "e"}) {

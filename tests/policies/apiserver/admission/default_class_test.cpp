@@ -42,6 +42,11 @@ TEST(default_class, unimplemented_annotations_get_a_warning_only_from_the_built_
   w.ingresses = {make(R"({"metadata":{"name":"troupe"},"spec":{"controller":"troupe.dev/ingress"}})")};
   EXPECT_EQ(w.mutated(), "");
   EXPECT_EQ(notes.warnings.size(), 1u);
+  w.set(R"({"metadata":{"name":"i","annotations":{"nginx.ingress.kubernetes.io/server-snippet":"deny all;"}},
+"spec":{"ingressClassName":"nginx"}})");
+  EXPECT_EQ(w.mutated(), "");
+  ASSERT_EQ(notes.warnings.size(), 2u);
+  EXPECT_TRUE(notes.warnings[1].starts_with("requests get the status 503"));
 }
 
 TEST(default_class, claims_grow_only_where_their_class_allows_it) {

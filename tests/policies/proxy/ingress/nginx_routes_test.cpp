@@ -38,6 +38,49 @@ TEST(nginx_routes, client_certificates_cover_a_host_but_not_an_older_namespace) 
   EXPECT_EQ(client_ca(table, "/b"), "B");
 }
 
+api::object_ptr with_rules(const api::object_ptr& served, const std::string& rules, const std::string& tls = "[]") {
+  auto body = served->body();
+  body["spec"] = api::json::parse(R"({"rules": )" + rules + R"(, "tls": )" + tls + "}");
+  return api::object::make(std::move(body));
+}
+
+TEST(nginx_routes, a_wildcard_certificate_redirects_only_the_hosts_of_its_ingress) {
+  auto redirects = [](const std::string& host) {
+    const auto table =
+        routes_of({annotated("a/1", {}), with_rules(annotated("b/1", {}), R"([{"host": ")" + host + "\"}]",
+                                                    R"([{"hosts": ["*.example"]}])")});
+    return table.backends.at(table.routes.begin()->second).options.value_or(http_routes::route_options{}).https_only;
+  };
+  EXPECT_TRUE(redirects("a.example"));
+  EXPECT_FALSE(redirects("b.example"));
+}
+
+TEST(nginx_routes, a_rule_without_paths_redirects_its_host) {
+  for (const auto& [name, status] : {std::pair("permanent-redirect", 301), std::pair("rewrite-target", 302)}) {
+    const auto table = routes_of({with_rules(annotated("a/1", {{name, "https://new"}}), R"([{"host": "old"}])")});
+    const auto& backend = table.backends.at(table.routes.at({"old", "", path_match::text}));
+    EXPECT_EQ(backend.options.value_or(http_routes::route_options{}).redirect_status, status);
+  }
+}
+
+TEST(nginx_routes, an_alias_gets_the_routes_of_its_namespace_and_takes_no_declared_host) {
+  const auto table =
+      routes_of({annotated("a/1", {{"server-alias", "B.example, taken"}}), annotated("a/2", {}, "/a"),
+                 annotated("b/1", {}, "/b"), with_rules(annotated("b/2", {}), R"([{"host": "taken"}])")});
+  EXPECT_EQ(table.routes.at({"b.example", "/a"}), table.routes.at({"a.example", "/a"}));
+  EXPECT_EQ(table.routes.size(), 3u + 2u);
+}
+
+TEST(nginx_routes, large_annotations_on_many_paths_disable_the_ingress) {
+  std::string paths = R"({"path": "/a"})";
+  for (int i = 0; i < 9; ++i)
+    paths += R"(, {"path": "/)" + std::to_string(i) + R"(", "backend": {"service": {"name": "web"}}})";
+  const auto large = annotated("a/1", {{"use-regex", "true"}, {"cors-allow-origin", std::string(60'000, 'a')}});
+  EXPECT_TRUE(routes_of({large}).routes.contains({"a.example", "/", path_match::regex}));
+  const auto table = routes_of({with_rules(large, R"([{"http": {"paths": [)" + paths + "]}}]")});
+  EXPECT_EQ(table.backends.at(table.routes.at({"", "/1", path_match::text})).treats.refusal, 503);
+}
+
 TEST(nginx_routes, a_canary_keeps_the_restrictions_of_the_main_ingress_in_its_namespace) {
   const annotation_list canary{{"canary", "true"}, {"canary-weight", "10"}};
   const auto table = routes_of({annotated("0/other", canary), annotated("a/canary", canary),

@@ -1,5 +1,5 @@
-#include "objects.hpp"
-#include "policies/proxy/ingress/access_annotations.hpp"
+#include "policies/api/services/access_annotations.hpp"
+#include "tests/policies/proxy/ingress/objects.hpp"
 
 namespace troupe::policies::ingress {
 namespace {
@@ -17,6 +17,16 @@ TEST(access_annotations, authentication_and_source_ranges_of_other_controllers_a
                     "haproxy-ingress.github.io/oauth", "alb.ingress.kubernetes.io/inbound-cidrs", "konghq.com/plugins"})
     EXPECT_TRUE(closes_ingress(key, "x")) << key;
   EXPECT_TRUE(closes_ingress("nginx.ingress.kubernetes.io/server-snippet", "allow 10.0.0.0/8; deny all;"));
+}
+
+TEST(access_annotations, words_in_comments_and_response_headers_restrict_nothing) {
+  const std::string key = "nginx.ingress.kubernetes.io/configuration-snippet";
+  for (auto* snippet : {"more_set_headers 'X-Frame-Options: deny';", "add_header A 'b; allow c';", "# deny all;",
+                        "proxy_set_header Authorization $http_authorization;"})
+    EXPECT_FALSE(closes_ingress(key, snippet)) << snippet;
+  for (auto* snippet : {"add_header A b; deny all;", "add_header A b'; deny all;", "# a\\ndeny all;",
+                        "proxy_set_header Verified $ssl_client_verify;"})
+    EXPECT_TRUE(closes_ingress(key, snippet)) << snippet;
 }
 
 TEST(access_annotations, those_that_restrict_nothing_are_ignored) {
