@@ -1,6 +1,6 @@
 #include "actors/apiserver/health_pages.hpp"
 #include "net/http/target.hpp"
-#include "policies/framework/metrics/exposition.hpp"
+#include "policies/framework/metrics/health_slis.hpp"
 #include <map>
 #include <mutex>
 #include <tuple>
@@ -40,18 +40,16 @@ routing::health_response health_page(std::string_view path, std::string_view raw
 }
 
 std::string health_metrics(const routing::server_health& state) {
-  policies::metrics::exposition out;
-  out.family("kubernetes_healthcheck", "gauge", "[STABLE] Whether a health check passes.");
+  std::vector<policies::metrics::health_sample> current, totals;
   for (const auto endpoint : routing::health_endpoints)
     for (const auto& check : routing::health_checks(endpoint, state))
-      out.add({{"name", check.name}, {"type", endpoint}}, check.passed ? 1 : 0);
-  out.family("kubernetes_healthchecks_total", "counter", "[STABLE] Number of health checks that ran, by result.");
+      current.push_back({check.name, endpoint, check.passed});
   const std::lock_guard guard(counts().mutex);
   for (const auto& [key, count] : counts().by_name_endpoint_and_result) {
     const auto& [name, endpoint, passed] = key;
-    out.add({{"name", name}, {"status", passed ? "success" : "error"}, {"type", endpoint}}, count);
+    totals.push_back({name, endpoint, passed, count});
   }
-  return std::move(out).text();
+  return policies::metrics::health_slis(current, totals);
 }
 
 } // namespace troupe::actors::apiserver

@@ -4,6 +4,7 @@
 #include "actors/kubelet/kubelet.hpp"
 #include "actors/kubelet/kubelet_metrics.hpp"
 #include "policies/framework/metrics/exposition.hpp"
+#include "policies/framework/metrics/health_slis.hpp"
 #include "policies/kubelet/stats/api_objects.hpp"
 #include "policies/kubelet/stats/volume_counts.hpp"
 #include <algorithm>
@@ -44,15 +45,10 @@ std::string probes_page(const probe_counts& counts) {
 
 /// The kubelet actor itself serves the health checks, so they pass whenever there is a response.
 std::string health_metrics_page() {
-  policies::metrics::exposition out;
-  out.family("kubernetes_healthcheck", "gauge", "[STABLE] Whether a health check passes.");
-  for (const auto* check : {"ping", "syncloop"})
-    out.add({{"name", check}, {"type", "healthz"}}, 1);
-  out.family("kubernetes_healthchecks_total", "counter", "[STABLE] Number of health checks that ran, by result.");
-  for (const auto* check : {"ping", "syncloop"})
-    out.add({{"name", check}, {"status", "success"}, {"type", "healthz"}},
-            static_cast<double>(kubelet_metrics::instance().health_checks.load()));
-  return std::move(out).text();
+  const auto count = static_cast<double>(kubelet_metrics::instance().health_checks.load());
+  const std::vector<policies::metrics::health_sample> checks{{"ping", "healthz", true, count},
+                                                             {"syncloop", "healthz", true, count}};
+  return policies::metrics::health_slis(checks, checks);
 }
 
 void add_volume_counts(policies::metrics::exposition& out, const kubelet_state& s) {

@@ -1,9 +1,8 @@
 #include "actors/kubelet/node_logs.hpp"
 #include "actors/runtime/interface/files.hpp"
+#include "policies/text/directory_index.hpp"
 #include "policies/text/encoding.hpp"
-#include "policies/text/strings.hpp"
 #include <algorithm>
-#include <cctype>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fstream>
@@ -28,18 +27,12 @@ net::process::fd open_beneath(const std::string& root, const std::string& path) 
 }
 
 node_log_page index_of(const std::string& directory) {
-  const auto is_safe = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '-' || c == '_';
-  };
-  std::string html = "<!doctype html>\n<pre>\n";
-  for (const auto& name : runtime::files::names(directory)) {
-    struct stat status{};
-    const bool is_directory =
-        ::lstat(fmt::format("{}/{}", directory, name).c_str(), &status) == 0 && S_ISDIR(status.st_mode);
-    html += fmt::format("<a href=\"{0}{2}\">{1}{2}</a>\n", text::percent_encode(name, is_safe),
-                        text::replace_all(text::replace_all(name, "&", "&amp;"), "<", "&lt;"), is_directory ? "/" : "");
-  }
-  return {200, "text/html; charset=utf-8", html + "</pre>\n"};
+  auto names = runtime::files::names(directory);
+  for (auto& name : names)
+    if (struct stat status{};
+        ::lstat(fmt::format("{}/{}", directory, name).c_str(), &status) == 0 && S_ISDIR(status.st_mode))
+      name += '/';
+  return {200, "text/html; charset=utf-8", text::directory_index(names)};
 }
 
 node_log_page end_of(const std::string& file, std::size_t size, std::size_t bytes_max) {

@@ -1,6 +1,7 @@
 #include "net/http/server.hpp"
 #include "net/http/target.hpp"
 #include "policies/api/cli/proxy_route.hpp"
+#include "policies/text/directory_index.hpp"
 #include "policies/text/ip.hpp"
 #include "tools/client/relay.hpp"
 #include "tools/kubectl/verbs.hpp"
@@ -34,13 +35,10 @@ std::string_view content_type_of(const std::string& path) {
 }
 
 std::string directory_page(const std::string& path) {
-  std::string out = "<!doctype html>\n<pre>\n";
-  for (const auto& entry : folder_entries(path)) {
-    const auto name = entry.substr(entry.rfind('/') + 1);
-    out += fmt::format("<a href=\"{0}{2}\">{1}{2}</a>\n", net::http::percent_encode(name),
-                       replace_all(replace_all(name, "&", "&amp;"), "<", "&lt;"), is_folder(entry) ? "/" : "");
-  }
-  return out + "</pre>\n";
+  words names;
+  for (const auto& entry : folder_entries(path))
+    names.push_back(entry.substr(entry.rfind('/') + 1) + (is_folder(entry) ? "/" : ""));
+  return text::directory_index(names);
 }
 
 void serve_static_file(std::string path, const net::http::request& r, const net::http::responder& to) {
