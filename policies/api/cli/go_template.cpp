@@ -1,9 +1,10 @@
 #include "policies/api/cli/go_template.hpp"
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/text.hpp"
+#include "policies/text/encoding.hpp"
 #include <algorithm>
+#include <charconv>
 #include <fmt/printf.h>
-#include <map>
 
 namespace troupe::policies::kubectl {
 
@@ -64,6 +65,41 @@ std::vector<template_part> template_parts(std::string_view source) {
     out.push_back({"", std::move(tokens)});
   }
   return out;
+}
+
+/// Decodes a Go string literal. Templates use escapes that JSON lacks, such as \033 and \x1b for colors.
+std::string string_literal(std::string_view token) {
+  constexpr std::string_view letters = "abfnrtv\\\"", characters = "\a\b\f\n\r\t\v\\\"";
+  std::string out;
+  for (std::size_t at = 1; at + 1 < token.size(); ++at) {
+    const bool escape = token[at] == '\\';
+    const char c = token[escape ? ++at : at];
+    if (!escape || letters.find(c) != letters.npos) {
+      out += escape ? characters[letters.find(c)] : c;
+      continue;
+    }
+    const std::size_t size = c == 'x' ? 2 : c == 'u' ? 4 : c == 'U' ? 8 : 3;
+    const auto digits = token.substr(size == 3 ? at : ++at, size);
+    std::uint32_t code = 0;
+    const auto* end = std::from_chars(digits.data(), digits.data() + digits.size(), code, size == 3 ? 8 : 16).ptr;
+    if (std::cmp_not_equal(end - digits.data(), size) || code > (size < 4 ? 0xFFU : 0x10FFFFU))
+      fail("invalid escape in string {}", token);
+    if (size < 4)
+      out += static_cast<char>(code);
+    else
+      text::append_utf8(out, code);
+    at += size - 1;
+  }
+  return out;
+}
+
+/// Moves `at` to the last token of the operand, without evaluating it.
+void skip_operand(const words& tokens, std::size_t& at) {
+  for (int open = 0; at < tokens.size(); ++at) {
+    open += tokens[at] == "(" ? 1 : tokens[at][0] == ')' ? -1 : 0;
+    if (open == 0) return;
+  }
+  fail("unclosed left paren");
 }
 
 std::string shown_value(view value) {
@@ -212,11 +248,8 @@ private:
       } else if (live) {
         std::size_t next = 0;
         const auto names = declared(tokens, next);
-        const auto value = pipeline(tokens, next, dot);
-        if (names.empty())
-          out_ += value.is_null() ? "<no value>" : shown_value(value);
-        else
-          variables_[names[0]] = value;
+        const auto value = bound_pipeline(names, tokens, next, dot);
+        if (names.empty()) out_ += value.is_null() ? "<no value>" : shown_value(value);
       }
     }
     return at;
@@ -233,7 +266,7 @@ private:
     std::size_t next = 2;
     const auto argument = tokens.size() > next ? pipeline(tokens, next, dot) : json::value();
     auto outer = std::exchange(variables_, {});
-    variables_["$"] = argument;
+    variables_.emplace_back("$", argument);
     run(static_cast<std::size_t>(found - parts_.begin()) + 1, argument, true);
     variables_ = std::move(outer);
     --depth_;
@@ -243,11 +276,13 @@ private:
     const auto& tokens = parts_[at].tokens;
     const auto keyword = tokens[next++];
     const auto names = declared(tokens, next);
-    const auto value = live ? pipeline(tokens, next, dot) : json::value();
-    const auto enter = [&](json::value key, view inner) {
-      if (names.size() == 2) variables_[names[0]] = std::move(key);
-      if (!names.empty()) variables_[names.back()] = inner.value();
+    const auto outer_scope = variables_.size();
+    const auto value = live ? bound_pipeline(names, tokens, next, dot) : json::value();
+    const auto enter = [&, scope = variables_.size()](json::value key, view inner) {
+      if (names.size() == 2) variable(names[0]) = std::move(key);
+      if (!names.empty()) variable(names.back()) = inner.value();
       run(at + 1, keyword == "if" ? dot : inner, true);
+      variables_.resize(scope);
       return keyword != "range" || std::exchange(jump_, {}) != "break";
     };
     if (keyword == "range") {
@@ -267,7 +302,17 @@ private:
       end = parts_[end].tokens.size() > 1 ? block(end, 1, dot, otherwise) : run(end + 1, dot, otherwise);
     }
     if (end >= parts_.size()) fail("unexpected EOF");
+    variables_.resize(outer_scope);
     return end;
+  }
+
+  /// Evaluates the pipeline at `at`, and declares (:=) or assigns (=) the variables before it.
+  json::value bound_pipeline(const words& names, const words& tokens, std::size_t at, view dot) {
+    const bool declares = !names.empty() && tokens[at - 1] == ":=";
+    auto value = pipeline(tokens, at, dot);
+    for (const auto& name : names)
+      (declares ? variables_.emplace_back(name, nullptr).second : variable(name)) = value;
+    return value;
   }
 
   static words declared(const words& tokens, std::size_t& at) {
@@ -289,8 +334,13 @@ private:
       const auto& head = tokens[at];
       const bool function = head[0] >= 'a' && head[0] <= 'z' && !contains({"true", "false", "nil"}, head);
       operands given;
-      for (at += function ? 1 : 0; at < tokens.size() && tokens[at] != "|" && tokens[at][0] != ')'; ++at)
-        given.push_back(operand(tokens, at, dot));
+      for (at += function ? 1 : 0; at < tokens.size() && tokens[at] != "|" && tokens[at][0] != ')'; ++at) {
+        // `and` and `or` stop at the operand that decides the result.
+        if ((head == "and" || head == "or") && !given.empty() && counts_as_true(given.back()) == (head == "or"))
+          skip_operand(tokens, at);
+        else
+          given.push_back(operand(tokens, at, dot));
+      }
       given.insert(given.end(), piped.begin(), piped.end());
       if (!function && given.size() != 1) fail("can't give argument to non-function {}", head);
       piped.assign(1, function ? call_function(head, given) : given[0]);
@@ -307,10 +357,16 @@ private:
     }
     if (token[0] == '.') return field(dot, token.substr(1));
     if (token[0] == '`') return json::value(token.substr(1, token.size() - 2));
-    if (token[0] != '$') return parse_json(token == "nil" ? "null" : replace_all(token, "\t", "\\t"));
+    if (token[0] == '"') return json::value(string_literal(token));
+    if (token[0] != '$') return parse_json(token == "nil" ? "null" : token);
     const auto [name, path] = cut(token, ".");
-    if (!variables_.contains(name)) fail("undefined variable {}", quote(name));
-    return field(variables_[name], path);
+    return field(variable(name), path);
+  }
+
+  json::value& variable(const std::string& name) {
+    for (auto each = variables_.rbegin(); each != variables_.rend(); ++each)
+      if (each->first == name) return each->second;
+    fail("undefined variable {}", quote(name));
   }
 
   [[nodiscard]] json::value field(view from, const std::string& path) const {
@@ -319,7 +375,7 @@ private:
   }
 
   std::vector<template_part> parts_;
-  std::map<std::string, json::value> variables_;
+  std::vector<std::pair<std::string, json::value>> variables_; ///< Those of the innermost scope are last.
   bool allow_missing_;
   std::string out_;
   std::string jump_; ///< "break" or "continue", until the innermost range handles it.
