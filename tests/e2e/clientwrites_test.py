@@ -16,8 +16,8 @@ def field(k: Kubectl, name: str, path: str) -> str:
 def test_files(k: Kubectl) -> None:
     ours = own_client(k)
     with k.folder() as folder:
-        for name in "ab":
-            pathlib.Path(folder, f"{name}.json").write_text(json.dumps(config_map(name)))
+        for name in (".a", "b"):
+            pathlib.Path(folder, f"{name}.json").write_text(json.dumps(config_map(name[-1])))
         expect_equal(ours.run("create", "-f", f"{folder}/*.json", "-o", "name").split(), ["configmap/a", "configmap/b"])
         dump = ours.run("get", "cm/a", "-o", "yaml")
         pathlib.Path(folder, "broken.yaml").write_text("apiVersion: v1")
@@ -30,6 +30,43 @@ def test_files(k: Kubectl) -> None:
         kustomize.write_text('#!/bin/sh\nexec /bin/cat "$3/b.json"\n')
         kustomize.chmod(0o755)
         expect_equal(ours.run("apply", "-k", folder), "configmap/b created\n")
+
+
+def test_guards_against_unintended_deletion(k: Kubectl) -> None:
+    ours = own_client(k)
+    ours.run("apply", "-f", "-", stdin=[config_map(name, {"set": "1"}) for name in "ab"])
+    expect_in("no name was specified", ours.fails("delete", "cm", "-l", " "))
+    expect_in("requires a directory", ours.fails("delete", "-k", ""))
+    prune, first = ["apply", "--prune", "-f", "-", "-l"], config_map("a", {"set": "1"})
+    expect_in("specify a label selector", ours.fails(*prune, " ", stdin=first))
+    expect_in("--force cannot be used", ours.fails(*prune, "set=1", "--force", stdin=first))
+    expect_in("server-side apply", ours.fails(*prune, "set=1", "--server-side", stdin=first))
+    expect_in("cannot unmarshal number", ours.fails(*prune, "set=1", stdin=[first, config_map("b", {"set": 1})]))
+    path = f"/api/v1/namespaces/{k.namespace}/configmaps/b"
+    ours.run("delete", "--raw", path, "-f", "-", stdin=json.dumps({"dryRun": ["All"]}))
+    expect_equal(ours.names("cm", "-l", "set=1"), ["a", "b"])
+
+
+def test_config_keeps_other_settings(k: Kubectl) -> None:
+    ours = own_client(k)
+    with k.folder() as folder:
+        file = pathlib.Path(folder, "config")
+        change = ["config", f"--kubeconfig={file}", "set-credentials", "u"]
+        ours.run(*change, "--username=u", "--exec-command=c", "--exec-arg=a", *(f"--exec-env={v}=1" for v in "ABC"))
+        file.chmod(0o640)
+        ours.run(*change, "--token=t", "--exec-command=d", "--exec-env=A=2", "--exec-env=B-")
+        user = ours.json("config", "view", f"--kubeconfig={file}")["users"][0]["user"]
+        expect_equal(user["exec"]["env"], [{"name": "A", "value": "2"}, {"name": "C", "value": "1"}])
+        expect_equal((sorted(user), user["exec"].get("args")), (["exec", "token"], None))
+        expect_equal(file.stat().st_mode & 0o777, 0o640)
+
+
+def test_port_and_timeout_flags(k: Kubectl) -> None:
+    ours = own_client(k)
+    created = ours.json("create", "deploy", "d", "--image=a,b", "--port=80", "--dry-run=client")
+    expect_equal(["ports" in each for each in created["spec"]["template"]["spec"]["containers"]], [True, False])
+    watch = f"/api/v1/namespaces/{k.namespace}/configmaps?watch=true"
+    ours.done("get", "--raw", watch, "--request-timeout=100ms", ok=(0, 1), timeout=20)
 
 
 def test_last_applied_configuration(k: Kubectl) -> None:

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <poll.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::tools::kubectl {
@@ -109,9 +110,14 @@ void write_file(const std::string& path, std::string_view bytes) {
   std::error_code error;
   const auto target = fs::weakly_canonical(fs::absolute(path), error); // A link stays one.
   if (fs::exists(target, error) && !fs::is_regular_file(target, error)) fail("{} is not a regular file", path);
+  if (::access(target.c_str(), W_OK) != 0 && errno == EACCES) fail("write {}: permission denied", path);
   fs::create_directories(target.parent_path(), error);
   auto draft = target.string() + ".XXXXXX";
   const net::process::fd file(mkostemp(draft.data(), O_CLOEXEC));
+  // Keep the owner and the mode, so that `sudo kubectl config` does not lock users out of their kubeconfig.
+  if (struct stat old{};
+      file && ::stat(target.c_str(), &old) == 0 && ::fchown(file.number(), old.st_uid, old.st_gid) == 0)
+    ::fchmod(file.number(), old.st_mode & 0777);
   if (file.number() >= 0 && write_all(file.number(), bytes) && ::rename(draft.c_str(), target.c_str()) == 0) return;
   const auto why = lower(std::strerror(errno));
   if (file.number() >= 0) ::unlink(draft.c_str());

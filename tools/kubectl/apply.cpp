@@ -163,9 +163,12 @@ void check_apply_flags(session& s) {
   if (server_side && s.flags.on("force")) fail("--force cannot be used with --server-side");
   if (s.flags.on("force") && s.dry() == dry_run::server) fail("--dry-run=server cannot be used with --force");
   if (s.flags.on("all") && s.flags.given("selector")) fail("cannot set --all and --selector at the same time");
-  if (s.command == "apply" && s.flags.on("prune") && !s.flags.on("all") && s.flags.text("selector").empty())
+  if (s.command != "apply" || !s.flags.on("prune")) return;
+  if (s.flags.on("force")) fail("--force cannot be used with --prune");
+  if (!s.flags.on("all") && s.flags.text("selector").empty())
     fail("all resources selected for prune without explicitly passing --all. To prune all resources, pass the --all "
          "flag. If you did not mean to prune all resources, specify a label selector");
+  if (server_side) fail("--prune is in alpha and doesn't currently work on objects created by server-side apply");
 }
 
 void run_apply(session& s) {

@@ -133,8 +133,21 @@ void use_context(session& s) {
   say("Switched to context {}.\n", quote(name));
 }
 
+/// `word` is NAME=VALUE, or NAME- to remove the variable.
+void change_plugin_variable(json::array& variables, const std::string& word) {
+  const bool removes = !has(word, "=") && word.ends_with('-');
+  const auto name = removes ? word.substr(0, word.size() - 1) : cut(word, "=").first;
+  if (name.empty() || name == word) fail("invalid variable {}, expected NAME=VALUE or NAME-", word);
+  auto at = std::find_if(variables.begin(), variables.end(), [&](view each) { return each["name"] == name; });
+  if (at != variables.end()) at = variables.erase(at);
+  if (!removes) variables.insert(at, json::object{{"name", name}, {"value", cut(word, "=").second}});
+}
+
 void set_plugin(session& s, json::value& entry) {
-  if (s.flags.given("exec-command")) place(entry, "user.exec.command") = s.flags.text("exec-command");
+  if (s.flags.given("exec-command")) {
+    place(entry, "user.exec.command") = s.flags.text("exec-command");
+    erase(entry, "user.exec.args");
+  }
   if (s.flags.given("exec-api-version")) place(entry, "user.exec.apiVersion") = s.flags.text("exec-api-version");
   if (s.flags.given("exec-arg")) place(entry, "user.exec.args") = array_of(s.flags.all("exec-arg"));
   if (s.flags.given("exec-provide-cluster-info"))
@@ -143,9 +156,8 @@ void set_plugin(session& s, json::value& entry) {
   if (!contains({"Never", "IfAvailable", "Always"}, mode))
     fail("invalid interactive mode type, can be only IfAvailable, Never, Always");
   if (view(entry)["user.exec"]) place(entry, "user.exec.interactiveMode") = mode;
-  if (s.flags.given("exec-env")) erase(entry, "user.exec.env");
-  for (const auto& each : map_of(s.flags.all("exec-env"), "variable"))
-    array_place(entry, "user.exec.env").push_back(json::object{{"name", each.key()}, {"value", each.value()}});
+  for (const auto& word : s.flags.all("exec-env"))
+    change_plugin_variable(array_place(entry, "user.exec.env"), word);
 }
 
 /// `part` is "cluster", "user" or "context"; each of `fields` is set from the flag of its name.
@@ -174,6 +186,12 @@ void set_entry(session& s, const std::string& part, const words& fields) {
       place(entry, path) = value;
     }
   }
+  // A user with both a token and a password is invalid, so the new method replaces the other.
+  const bool token = !s.flags.text("token").empty();
+  const bool basic = !s.flags.text("username").empty() || !s.flags.text("password").empty();
+  if (basic && !token) erase(entry, "user.token");
+  for (const auto* path : {"user.username", "user.password"})
+    if (token && !basic) erase(entry, path);
   set_plugin(s, entry);
   save_config(file);
   say("{}{} {} {}.\n", upper(part.substr(0, 1)), part.substr(1), quote(name),

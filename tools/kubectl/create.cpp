@@ -83,7 +83,11 @@ void run_replace(session& s) {
 } // namespace
 
 void resolve_shared_flags(session& s) {
+  // A blank selector matches everything, so it must not pass the checks that require a selector.
+  for (const auto* name : {"selector", "field-selector"})
+    if (s.flags.given(name)) s.flags.set(name, trim(s.flags.text(name)));
   if (s.flags.given("kustomize")) {
+    if (s.flags.text("kustomize").empty()) fail("the -k flag requires a directory");
     if (s.flags.given("filename")) fail("only one of -f or -k can be specified");
     if (s.flags.on("recursive")) fail("the -k flag can't be used with -f or -R");
     s.flags.set("filename", s.flags.text("kustomize"));

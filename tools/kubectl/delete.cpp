@@ -36,13 +36,19 @@ bool confirm_deletion(const std::vector<item>& items) {
   return lower(trim(line)) == "y";
 }
 
+/// The file of --filename is the request body: DeleteOptions, which can ask for a dry run or keep the dependents.
+void delete_raw(session& s) {
+  if (s.flags.on("interactive")) fail("--interactive can not be used with --raw");
+  if (s.dry() != dry_run::none || !s.flags.operands.empty()) fail("--raw cannot be used with --dry-run or arguments");
+  const auto files = s.flags.all("filename");
+  if (files.size() > 1 || s.flags.given("kustomize")) fail("--raw can only use a single local file or stdin");
+  const auto body = files.empty() ? "" : files[0] == "-" ? read_all(STDIN_FILENO) : read_file(files[0]);
+  write_out(s.server().call({"DELETE", s.flags.text("raw"), body}));
+}
+
 void run_delete(session& s) {
   check_delete_flags(s);
-  if (s.flags.given("raw")) {
-    if (s.flags.on("interactive")) fail("--interactive can not be used with --raw");
-    if (s.dry() != dry_run::none || !s.flags.operands.empty()) fail("--raw cannot be used with --dry-run or arguments");
-    return write_out(s.server().call({"DELETE", s.flags.text("raw")}));
-  }
+  if (s.flags.given("raw")) return delete_raw(s);
   const bool selects = s.flags.on("all") || s.flags.given("selector") || s.flags.given("field-selector");
   const bool lenient = s.flags.on("ignore-not-found", selects);
   const auto items =

@@ -104,10 +104,10 @@ entries registry_login(session& s) {
   return {{".dockerconfigjson", go_json(config, {.sorted = false})}};
 }
 
-json::value container_of_flags(session& s, const std::string& name, const std::string& image) {
+json::value container_of_flags(session& s, const std::string& name, const std::string& image, bool with_port = false) {
   json::value out = json::object{{"name", name}, {"image", image}};
   if (!s.flags.after_dash.empty()) place(out, "command") = array_of(s.flags.after_dash);
-  if (s.flags.given("port"))
+  if (with_port && s.flags.given("port"))
     array_place(out, "ports").push_back(json::object{{"containerPort", number_or_name(s.flags.text("port"))}});
   object_place(out, "resources");
   return out;
@@ -127,7 +127,8 @@ void create_deployment(session& s) {
     auto name = cut(cut(base_name(image), ":").first, "@").first;
     if (has(name, "_") || has(name, "."))
       name = replace_all(replace_all(name, "_", "-"), ".", "-") + "-" + random_suffix();
-    array_place(made, "spec.template.spec.containers").push_back(container_of_flags(s, name, image));
+    auto& containers = array_place(made, "spec.template.spec.containers");
+    containers.push_back(container_of_flags(s, name, image, containers.empty()));
   }
   object_place(made, "spec.strategy");
   object_place(made, "status");

@@ -171,10 +171,12 @@ void run_get(session& s) {
   if (s.flags.given("raw")) {
     if (!s.flags.operands.empty()) fail("arguments may not be passed when --raw is specified");
     if (s.flags.given("output")) s.misuse("--raw and --output are mutually exclusive");
-    s.server().stream({{"GET", s.flags.text("raw")}}, never, [](std::size_t, std::string_view piece) {
+    const auto print = [](std::size_t, std::string_view piece) {
       write_out(piece);
       return true;
-    });
+    };
+    if (!s.server().stream({{"GET", s.flags.text("raw")}}, in(s.request_timeout()), print))
+      fail("context deadline exceeded (--request-timeout)");
     return;
   }
   printer out(s, true);

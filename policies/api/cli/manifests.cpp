@@ -2,6 +2,7 @@
 #include "policies/api/cli/failure.hpp"
 #include "policies/api/cli/text.hpp"
 #include "policies/api/documents/document.hpp"
+#include "policies/api/documents/encoding.hpp"
 
 namespace troupe::policies::kubectl {
 
@@ -47,14 +48,14 @@ json::value read_document(std::string_view text, std::size_t lines_before) {
 }
 
 std::vector<json::value> read_manifests(std::string_view bytes) {
+  // Decode before splitting: in UTF-16, as PowerShell writes it, or after a byte-order mark, no separator would match.
+  const auto decoded = documents::to_utf8(bytes);
+  if (!decoded) throw failure(decoded.error().text());
+  bytes = *decoded;
   std::vector<json::value> out;
   if (read_json_values(bytes, out)) return out;
   if (!out.empty() && !has(bytes, "\n---")) fail("invalid JSON after {} objects", out.size());
   out.clear();
-  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) { // UTF-16, as PowerShell writes it.
-    add_objects(out, read_document(bytes));
-    return out;
-  }
   std::string document;
   std::size_t number = 0, first = 0;
   const auto finish = [&] {

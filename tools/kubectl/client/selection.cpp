@@ -27,10 +27,12 @@ bool is_url(const std::string& name) { return name.starts_with("http://") || nam
 words expand_pattern(const std::string& name) {
   if (name == "-" || is_url(name) || path_exists(name)) return words(1, name);
   glob_t found{};
-  const bool matched = glob(name.c_str(), 0, nullptr, &found) == 0;
+  const bool matched = glob(name.c_str(), GLOB_PERIOD, nullptr, &found) == 0;
   auto out = matched ? words(found.gl_pathv, found.gl_pathv + found.gl_pathc) : words();
   globfree(&found);
-  if (!matched) fail("the path {} does not exist", quote(name));
+  // As in kubectl, a wildcard matches hidden files, but not the entries "." and "..".
+  std::erase_if(out, [](const std::string& path) { return contains({".", ".."}, path.substr(path.rfind('/') + 1)); });
+  if (out.empty()) fail("the path {} does not exist", quote(name));
   return out;
 }
 
@@ -44,6 +46,22 @@ std::string build_kustomization(const std::string& directory) {
   }
   if (status != 0) fail("kustomize build {} failed with exit status {}", quote(directory), status);
   return out;
+}
+
+/// An unquoted `true` or `1` would match no selector, and --prune would then delete the live object.
+void check_metadata_types(const manifest& from) {
+  const auto check = [&](view value, std::string_view field) {
+    if (!value || value.value().is_string()) return;
+    const char* type = value.value().is_number() ? "number" : to_string(value.value().kind()).data();
+    fail("unable to decode {}: json: cannot unmarshal {} into Go struct field ObjectMeta.metadata.{} of type string",
+         quote(from.source), type, field);
+  };
+  const auto metadata = view(from.object)["metadata"];
+  for (const auto* field : {"name", "namespace"})
+    check(metadata[field], field);
+  for (const auto* field : {"labels", "annotations"})
+    for (const auto& entry : metadata[field].members())
+      check(entry.second, field);
 }
 
 item item_of_manifest(session& s, manifest from) {
@@ -159,11 +177,13 @@ std::vector<item> file_items(session& s) {
   const auto selector = api::label_selector::parse(s.flags.text("selector"));
   if (!selector) throw failure(selector.error().message);
   std::vector<item> out;
-  for (auto& each : read_named_files(s)) {
-    const auto* labels = view(each.object)["metadata.labels"].value().if_object();
-    if (selector->matches(labels != nullptr ? *labels : json::object()))
-      s.attempt([&] { out.push_back(item_of_manifest(s, std::move(each))); });
-  }
+  for (auto& each : read_named_files(s))
+    s.attempt([&] {
+      check_metadata_types(each);
+      const auto* labels = view(each.object)["metadata.labels"].value().if_object();
+      if (selector->matches(labels != nullptr ? *labels : json::object()))
+        out.push_back(item_of_manifest(s, std::move(each)));
+    });
   return out;
 }
 

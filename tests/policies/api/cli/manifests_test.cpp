@@ -19,6 +19,18 @@ TEST(KubectlManifests, DocumentsListsAndJsonValues) {
   EXPECT_EQ(view(read_manifests("a: |+\n  x\n").at(0))["a"].text(), "x\n");
 }
 
+TEST(KubectlManifests, ReadsAllObjectsInEachEncoding) {
+  for (const std::string text : {"---\r\nkind: A\r\n---\r\nkind: B\r\n", R"({"kind":"A"} {"kind":"B"})"}) {
+    std::string little = "\xff\xfe", big = "\xfe\xff";
+    for (const char c : text) {
+      little += {c, '\0'};
+      big += {'\0', c};
+    }
+    for (const auto& bytes : {little, big, "\xef\xbb\xbf" + text})
+      EXPECT_EQ(kinds_in(bytes), "AB") << bytes;
+  }
+}
+
 TEST(KubectlManifests, AFaultHasTheLineOfItsFile) {
   try {
     kinds_in("kind: A\n---\nkind: B\nb: c: d\n");
