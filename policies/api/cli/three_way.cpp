@@ -6,6 +6,7 @@
 #include "policies/api/patch/strategic_merge.hpp"
 #include "policies/api/schema/registry.hpp"
 #include "policies/api/schema/type.hpp"
+#include <algorithm>
 
 namespace troupe::policies::kubectl {
 
@@ -28,11 +29,38 @@ struct versions {
 
 json::object object_difference(const versions& of, const type_info* type, bool retain_keys);
 
-/// The item that has the same merge key, or the same scalar.
-view counterpart(view list, view item, std::string_view key) {
+bool same_identity(view a, view b, std::string_view key) {
+  return key.empty() ? a.value() == b.value() : a.member(key).value() == b.member(key).value();
+}
+
+/// Returns the item of `list` with the same merge key or scalar as `item`, which belongs to `own`. A key can repeat,
+/// as port 53 does for TCP and UDP; such items are paired in order.
+view counterpart(view list, view own, view item, std::string_view key) {
+  int earlier = 0;
+  for (const auto each : own.items()) {
+    if (key.empty() || &each.value() == &item.value()) break;
+    earlier += same_identity(each, item, key) ? 1 : 0;
+  }
   for (const auto each : list.items())
-    if (key.empty() ? each.value() == item.value() : each.member(key).value() == item.member(key).value()) return each;
+    if (same_identity(each, item, key) && earlier-- == 0) return each;
   return {};
+}
+
+bool key_repeats(const versions& of, view item, std::string_view key) {
+  for (const auto list : {of.original, of.modified, of.current})
+    if (std::ranges::count_if(list.items(), [&](view each) { return same_identity(each, item, key); }) > 1) return true;
+  return false;
+}
+
+/// A patch cannot address one of several items with the same key. This replaces the list, and keeps the items that
+/// others have added.
+json::array list_replacement(const versions& of, std::string_view key) {
+  auto out = of.modified.value().as_array();
+  for (const auto live : of.current.items())
+    if (!counterpart(of.modified, of.current, live, key) && !counterpart(of.original, of.current, live, key))
+      out.push_back(live.value());
+  out.push_back(json::object{{"$patch", "replace"}});
+  return out;
 }
 
 json::array identities(view list, std::string_view key) {
@@ -50,21 +78,25 @@ void add_list_difference(json::object& to, const std::string& name, const versio
   const auto order = identities(of.modified, key);
   json::array changes, removed;
   for (const auto wanted : of.modified.items()) {
-    const auto live = counterpart(of.current, wanted, key);
+    const auto live = counterpart(of.current, of.modified, wanted, key);
     if (!live) changes.push_back(wanted.value());
     if (!live || key.empty()) continue;
-    auto change = object_difference({counterpart(of.original, wanted, key), wanted, live}, field.value.element->type,
-                                    field.patch.retain_keys);
+    auto change = object_difference({counterpart(of.original, of.modified, wanted, key), wanted, live},
+                                    field.value.element->type, field.patch.retain_keys);
     if (change.empty()) continue;
     change[key] = wanted.member(key).value();
     changes.push_back(std::move(change));
   }
   for (const auto old : of.original.items()) {
-    if (counterpart(of.modified, old, key)) continue;
+    if (counterpart(of.modified, of.original, old, key)) continue;
     if (key.empty())
       removed.push_back(old.value());
     else
       changes.push_back(json::object{{"$patch", "delete"}, {key, old.member(key).value()}});
+  }
+  if (!key.empty() && std::ranges::any_of(changes, [&](view each) { return key_repeats(of, each, key); })) {
+    to[name] = list_replacement(of, key);
+    return;
   }
   if (!order.empty() && (!changes.empty() || !removed.empty() || order != identities(of.current, key)))
     to["$setElementOrder/" + name] = order;

@@ -22,6 +22,23 @@ TEST(KubectlThreeWay, RemovesOnlyWhatWasApplied) {
   EXPECT_TRUE(three_way_patch(original, original, original).empty());
 }
 
+TEST(KubectlThreeWay, MergeKeysMayRepeat) {
+  const auto with_ports = [](const std::string& ports) {
+    return pod_with("{containers: [{name: a, ports: [" + ports + "]}]}");
+  };
+  const std::string udp = "{containerPort: 53, protocol: UDP},", tcp = "{containerPort: 53, protocol: TCP},";
+  const std::string named = "{containerPort: 53, protocol: TCP, name: dns},", foreign = "{containerPort: 80}";
+  const auto both = with_ports(udp + tcp);
+  EXPECT_TRUE(three_way_patch(both, both, both).empty());
+  const std::pair<std::string, std::string> changes[] = {
+      {udp + tcp, udp + named}, {udp + tcp, udp}, {udp + tcp, tcp}, {udp, udp + tcp}};
+  for (const auto& [before, after] : changes) {
+    const auto current = with_ports(before + foreign);
+    const auto patch = three_way_patch(with_ports(before), with_ports(after), current);
+    EXPECT_EQ(patched(current, patch.body, "strategic"), with_ports(after + foreign)) << before << " to " << after;
+  }
+}
+
 TEST(KubectlThreeWay, FindsFieldsThatOthersHaveChanged) {
   const auto original = pod_with("{hostname: h, containers: [{name: a, image: x}]}");
   const auto current = pod_with("{hostname: h, nodeName: k, containers: [{name: b}, {name: a, image: z}]}");
