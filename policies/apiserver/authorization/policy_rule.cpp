@@ -15,11 +15,13 @@ bool covers(const std::vector<std::string>& list, std::string_view wanted) noexc
 bool covers_resource(const std::vector<std::string>& list, const attributes& request) noexcept {
   return std::ranges::any_of(list, [&](std::string_view item) {
     if (item == "*") return true;
+    // An access review can name a subresource as part of the resource, such as "pods/log".
+    if (request.subresource.empty()) return item == request.resource;
     auto slash = item.find('/');
     auto resource = item.substr(0, slash);
     auto subresource = slash == item.npos ? std::string_view() : item.substr(slash + 1);
     if (subresource != request.subresource) return false;
-    return resource == request.resource || (resource == "*" && !subresource.empty());
+    return resource == request.resource || resource == "*";
   });
 }
 
