@@ -36,6 +36,7 @@ class Fleet:
             self.flags += ["--image-gc-high-threshold", "100"]
         self.first, self.processes, self.begun = None, {}, {}
         self.programs = {}  # Hosts that run another release.
+        self.data_dirs = {}  # Hosts whose node sees `host.data` under another path.
         self.kubeconfig = os.path.join(hosts.home, "kubeconfig")
 
     def of(self, host, *args, **options):
@@ -46,7 +47,8 @@ class Fleet:
 
     def start(self, host, *command):
         program = self.programs.get(host, self.bench.troupe)
-        process = host.start(program, *command, "--data-dir", host.data, "--runtime", self.runtime, *self.flags)
+        data = self.data_dirs.get(host, host.data)
+        process = host.start(program, *command, "--data-dir", data, "--runtime", self.runtime, *self.flags)
         self.processes[host], self.begun[host] = process, command[0]
         return process
 

@@ -11,10 +11,13 @@ from real_images import run
 
 from . import images
 from .results import FAILED, PASSED, SKIPPED, TIMED_OUT, Result
-from .suite import LOAD_BALANCER_POOL, RunTest, Suite, check_nodes, digest, progress, run_logged
+from .suite import KUBELET_ROOT, LOAD_BALANCER_POOL, RunTest, Suite, check_nodes, digest, progress, run_logged
 
 # These images are optional. Without them, the specs that match are skipped instead of waiting for a timeout.
-SPECS_OF_IMAGE = dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer")
+SPECS_OF_IMAGE = {
+    **dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer"),
+    **dict.fromkeys(images.CSI_PROGRAMS, r"CSI Mock|MutableCSINodeAllocatableCount"),
+}
 
 SETS = {
     "default": "the conformance specs, used without this flag",
@@ -139,6 +142,7 @@ class E2eSuite(Suite):
             f"--kubeconfig={fleet.kubeconfig}",
             f"--host=https://{fleet.hosts[0].address}:{API_PORT}",
             f"--kubectl-path={self.options.kubectl}",
+            f"--kubelet-root-dir={KUBELET_ROOT}",
             "--provider=skeleton",
             "--disable-log-dump",
             "--ginkgo.no-color",

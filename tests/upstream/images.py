@@ -53,12 +53,15 @@ for variable in "${variables[@]}"; do
 done
 exec -a /bin/sh /bin/busybox "$@"
 """
+# Each of these programs is the entrypoint of an image with the same name.
+CSI_PROGRAMS = ("csi-attacher", "csi-node-driver-registrar", "csi-provisioner", "csi-resizer", "hostpathplugin")
 # The optional programs of --programs: the image that contains each, and its path there.
 OPTIONAL_PROGRAMS = {
     "consume-cpu": "resource-consumer/consume-cpu/consume-cpu",
     "coredns": "agnhost/coredns",
     "regression-issue-74839": "regression-issue-74839/regression-issue-74839",
     "resource-consumer": "resource-consumer/consumer",
+    **{name: f"{name}/{name}" for name in CSI_PROGRAMS},
 }
 MIRROR_PORT = 5000
 
@@ -161,9 +164,9 @@ def add_images(layout: Layout, options: argparse.Namespace) -> None:
         if options.programs and (options.programs / program).exists():
             install(options.programs / program, work / target)
     layout.add("agnhost", "base", ["/agnhost"], ["pause"])
-    for name, entrypoint in (("regression-issue-74839", "/regression-issue-74839"), ("resource-consumer", "/consumer")):
+    for name in ("regression-issue-74839", "resource-consumer", *CSI_PROGRAMS):
         if (work / name).exists():
-            layout.add(name, "base", [entrypoint], [])
+            layout.add(name, "base", [OPTIONAL_PROGRAMS[name].removeprefix(name)], [])
     for name in ("kitten", "nautilus"):
         for file in (data / name / "html").iterdir():
             install(file, work / name / file.name, 0o644)
