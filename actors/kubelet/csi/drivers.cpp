@@ -5,6 +5,7 @@
 #include "actors/framework/directory/dependencies.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/storage_v1.hpp"
+#include "policies/kubelet/volumes/node_expansion.hpp"
 #include <algorithm>
 #include <filesystem>
 #include <fmt/format.h>
@@ -17,12 +18,14 @@ namespace {
 
 /// So many volumes are worked on at a time.
 constexpr std::uint32_t workers = 4;
+constexpr std::int64_t grpc_resource_exhausted = 8;
 constexpr std::chrono::milliseconds first_look{100}, longest_look{1000};
 
 /// A control plane of an earlier release does not list what is attached.
 constexpr std::chrono::seconds listing_limit{5};
 
 const apiserver::resource_path attachments_path{"storage.k8s.io", "v1", "volumeattachments"};
+const apiserver::resource_path claims_path{"", "v1", "persistentvolumeclaims"};
 
 caf::error failed_with(std::string why) { return make_error(errc::runtime_failed, std::move(why)); }
 
@@ -73,6 +76,7 @@ task<> drivers_state::start_preparation(job_ptr j) {
   auto& order = j->order;
   const auto csi_driver = co_await read_csi_driver(order.by->about.name);
   order.rules = volumes::rules_of(csi_driver.get());
+  j->has_mutable_limit = volumes::limit_update_period(csi_driver.get()).has_value();
   const bool is_inline = !order.use->what.claim;
   if (const auto why = wrong_life(order.rules, is_inline, csi_driver != nullptr, order.by->about.name); !why.empty())
     throw step_error(why);
@@ -125,6 +129,10 @@ task<bool> drivers_state::is_attached(job_ptr j) {
   const auto attachment = co_await try_read(get_attachment);
   if (!attachment || attachment->deleting()) co_return false;
   const auto status = storagev1::volume_attachment(*attachment).status();
+  if (j->has_mutable_limit && status.attach_error().error_code() == grpc_resource_exhausted) {
+    update_limit(j->order.by);
+    throw step_error(std::string(volumes::attach_limit_error));
+  }
   if (const auto why = status.attach_error().message(); !why.empty())
     throw step_error(fmt::format("failed to attach the volume: {}", why));
   if (!status.attached()) co_return false;
@@ -154,31 +162,53 @@ caf::result<void> drivers_state::grow_volume(const shared<kubelet::volume_use>& 
   auto by = find(volumes::driver_of(*use->what.volume));
   if (!by) return failed_with(unregistered(volumes::driver_of(*use->what.volume)));
   auto answer = self->make_promise<void>();
-  start_steps(expand(use, by, answer), fails(answer));
+  start_steps(expand(*use, by, answer), fails(answer));
   return answer;
 }
 
-task<> drivers_state::expand(shared<kubelet::volume_use> use, driver_ptr by, response_promise<void> answer) {
-  const auto reference = corev1::persistent_volume(*use->what.volume).spec().csi().node_expand_secret_ref();
+task<> drivers_state::expand(kubelet::volume_use use, driver_ptr by, response_promise<void> answer) {
+  // The resizer writes the PersistentVolume and then the PVC, but their watches may deliver them in any order.
+  const auto get_claim = apiserver::get(who(), claims_path, use.what.claim->key());
+  const auto claim = co_await call_api_checked(get_claim);
+  const auto get_volume = apiserver::get(who(), {"", "v1", "persistentvolumes"}, use.what.volume->key());
+  const auto volume = co_await call_api_checked(get_volume);
+  use.what.claim = claim->object.pointer();
+  use.what.volume = volume->object.pointer();
+  if (!policies::node::waits_for_growth(use.what)) {
+    answer.deliver();
+    co_return;
+  }
+  const auto reference = corev1::persistent_volume(*use.what.volume).spec().csi().node_expand_secret_ref();
   const auto secrets = co_await read_secret(reference, "nodeExpandSecretRef");
-  const auto order =
-      std::make_shared<const mount_order>(mount_order{config.home, config.node, use, by, {}, {}, secrets});
-  pool->submit(volumes::unique_name(*use->what.volume), [this, order, answer] {
+  const auto started = policies::node::expansion_started(*use.what.claim);
+  use.what.claim = co_await write_claim_status(use.what.claim, started);
+  const auto order = std::make_shared<const mount_order>(
+      mount_order{config.home, config.node, share(std::move(use)), by, {}, {}, secrets});
+  pool->submit(volumes::unique_name(*order->use->what.volume), [this, order, answer] {
     return [this, order, answer]() -> std::function<void()> {
       return [this, order, answer, done = grow(*order)] {
-        done ? start_steps(report_expansion(order->use, answer), fails(answer)) : fails(answer)(done.error());
+        start_steps(report_expansion(order->use, done, answer), fails(answer));
       };
     };
   });
 }
 
-task<> drivers_state::report_expansion(shared<kubelet::volume_use> use, response_promise<void> answer) {
-  auto status = policies::node::grown_status(use->what);
-  status["allocatedResourceStatuses"] = nullptr; // A merge patch removes a field by null.
-  const auto call = apiserver::merge_patch(who(), {"", "v1", "persistentvolumeclaims"}, use->what.claim->key(),
-                                           {{"status", status}}, "status");
-  co_await call_api_checked(call);
+task<> drivers_state::report_expansion(shared<kubelet::volume_use> use, outcome<void> result,
+                                       response_promise<void> answer) {
+  const auto& claim = use->what.claim;
+  auto body = result ? api::json::object(claim->body(), api::json::storage_ptr())
+                     : policies::node::expansion_failed(*claim, result.error(), env->now());
+  if (result) body["status"] = policies::node::grown_status(use->what);
+  co_await write_claim_status(claim, body);
+  if (!result) throw step_error(result.error());
   answer.deliver();
+}
+
+task<api::object_ptr> drivers_state::write_claim_status(api::object_ptr claim, api::json::object body) {
+  if (body == claim->body()) co_return claim;
+  const auto call = apiserver::update(who(), claims_path, std::move(body), "status");
+  const auto reply = co_await call_api_checked(call);
+  co_return reply->object.pointer();
 }
 
 caf::result<void> drivers_state::release_volumes(const std::string& pod_directory) {
@@ -242,6 +272,9 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
   for (auto& name : held_here(s.config.home))
     s.in_use.insert(name);
   std::error_code ignored;
+  // The manifests of drivers mount these as hostPath volumes that must already exist.
+  for (const auto* name : {"/plugins", "/plugins_registry"})
+    std::filesystem::create_directories(s.config.home + name, ignored);
   if (!std::filesystem::exists(s.config.home + "/plugins/kubernetes.io/csi", ignored)) s.reported.emplace();
   dependencies(self, dir).bind("apiserver", s.api);
   self->send(self, tick_atom::value);

@@ -59,6 +59,7 @@ struct drivers_state {
     api::time_point until{};
     caf::timespan pause{};
     api::time_point attached{}; ///< seen to be so; epoch: not yet
+    bool has_mutable_limit = false;
   };
   using job_ptr = std::shared_ptr<job>;
   caf::result<void> prepare(const shared<kubelet::volume_use>& use);
@@ -67,8 +68,10 @@ struct drivers_state {
   task<bool> is_attached(job_ptr j);
   task<> stage_volume(job_ptr j);
   caf::result<void> grow_volume(const shared<kubelet::volume_use>& use);
-  task<> expand(shared<kubelet::volume_use> use, driver_ptr by, response_promise<void> answer);
-  task<> report_expansion(shared<kubelet::volume_use> use, response_promise<void> answer);
+  task<> expand(kubelet::volume_use use, driver_ptr by, response_promise<void> answer);
+  task<> report_expansion(shared<kubelet::volume_use> use, outcome<void> result, response_promise<void> answer);
+  /// Returns the stored PVC. Fails if it has changed since `claim` was read.
+  task<api::object_ptr> write_claim_status(api::object_ptr claim, api::json::object body);
   caf::result<void> release_volumes(const std::string& pod_directory);
   void drop_wishes(const std::string& pod_directory);
   void release_next(std::vector<held_volume> left, response_promise<void> answer);
@@ -104,6 +107,9 @@ struct drivers_state {
   task<> enter(driver_ptr d, failure done);
   void leave(const std::string& socket);
   task<> remove_from_csi_node(std::string driver_name);
+  task<> check_limit(driver_ptr d);
+  /// Reads the driver's volume limit again, and writes a changed limit to the CSINode.
+  void update_limit(const driver_ptr& d);
 
   [[nodiscard]] driver_ptr find(std::string_view driver_name) const;
 
@@ -122,6 +128,11 @@ struct drivers_state {
   };
   std::map<std::string, door> doors; ///< by socket
   std::map<std::string, driver_ptr, std::less<>> known;
+  struct limit_schedule {
+    api::time_point updated{}, next_check{};
+    bool busy = false;
+  };
+  std::map<std::string, limit_schedule> limits; ///< Has the same keys as `known`.
   /// What the publishing of a volume needs of its preparation, by its unique name.
   struct readiness {
     policies::volumes::driver_rules rules;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 #include <sys/stat.h>
+#include <utility>
 
 /// How drivers are found: each listens on a socket in the folder `plugins_registry`, and is asked there.
 namespace troupe::actors::csi {
@@ -16,6 +17,8 @@ namespace {
 
 constexpr std::chrono::milliseconds first_pause{500};
 constexpr std::chrono::minutes longest_pause{2};
+/// The first check of a CSIDriver follows after the shortest period that the API accepts.
+constexpr std::chrono::seconds first_limit_check{10}, limit_check_interval{60};
 constexpr std::uint64_t looks_between_entries = 60;
 const apiserver::resource_path nodes_path{"", "v1", "nodes"}, csi_nodes_path{"storage.k8s.io", "v1", "csinodes"};
 
@@ -47,6 +50,11 @@ void drivers_state::look() {
   if (++looks % looks_between_entries == 0)
     for (auto& [name, d] : known)
       start_steps(enter(d, [](const std::string&) {}));
+  for (auto& [name, d] : known)
+    if (auto& next = limits[name].next_check; next <= env->now()) {
+      next = env->now() + limit_check_interval;
+      start_steps(check_limit(d));
+    }
   for (auto& [socket, identity] : there) {
     auto& each = doors[socket];
     if (each.busy || each.identity == identity || each.next > env->now()) continue;
@@ -83,6 +91,7 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
   const auto finish = [this, socket, d, done](const std::string& problem) {
     if (problem.empty()) {
       known[d->about.name] = d;
+      limits[d->about.name] = {env->now(), env->now() + first_limit_check};
       doors[socket].driver = d->about.name;
       spdlog::info("drivers: registered node={} driver={}", config.node, d->about.name);
     }
@@ -124,6 +133,7 @@ void drivers_state::leave(const std::string& socket) {
   auto found = known.find(gone.driver);
   if (found == known.end()) return;
   known.erase(found);
+  limits.erase(gone.driver);
   spdlog::info("drivers: left node={} driver={}", config.node, gone.driver);
   start_steps(remove_from_csi_node(gone.driver)); // After a failure, the entry is replaced when the driver returns.
 }
@@ -134,6 +144,38 @@ task<> drivers_state::remove_from_csi_node(std::string driver_name) {
   if (known.contains(driver_name)) co_return;
   const auto write = apiserver::update(who(), csi_nodes_path, volumes::without_driver(*present->object, driver_name));
   co_await call_api(write);
+}
+
+task<> drivers_state::check_limit(driver_ptr d) {
+  const auto csi_driver = co_await read_csi_driver(d->about.name);
+  const auto period = volumes::limit_update_period(csi_driver.get());
+  if (!period || !known.contains(d->about.name)) co_return;
+  auto& schedule = limits[d->about.name];
+  if (env->now() - schedule.updated >= *period) {
+    schedule.updated = env->now();
+    update_limit(d);
+  }
+  schedule.next_check = std::min<api::time_point>(schedule.next_check, schedule.updated + *period);
+}
+
+void drivers_state::update_limit(const driver_ptr& d) {
+  if (!known.contains(d->about.name) || std::exchange(limits[d->about.name].busy, true)) return;
+  const auto apply = [this, d](const net::csi::answer<net::csi::v1::NodeGetInfoResponse>& info) {
+    const auto current = find(d->about.name);
+    if (!current) return;
+    limits[d->about.name].busy = false;
+    if (!info) return spdlog::warn("drivers: node_info_failed driver={} why=\"{}\"", d->about.name, info.error());
+    if (current->client != d->client || current->about.volumes_max == info->max_volumes_per_node()) return;
+    const auto changed = std::make_shared<driver>(*current);
+    changed->about.volumes_max = info->max_volumes_per_node();
+    known[d->about.name] = changed;
+    start_steps(enter(changed, [](const std::string&) {})); // `look` repeats this after a failure.
+  };
+  pool->submit(d->about.name, [d, apply] {
+    return [d, apply]() -> std::function<void()> {
+      return [apply, info = d->client->call(net::csi::v1::NodeGetInfoRequest{})] { apply(info); };
+    };
+  });
 }
 
 drivers_state::driver_ptr drivers_state::find(std::string_view driver_name) const {

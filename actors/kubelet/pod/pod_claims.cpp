@@ -6,6 +6,7 @@
 #include "policies/api/storage/storage.hpp"
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
+#include "policies/kubelet/volumes/node_drivers.hpp"
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
@@ -16,7 +17,9 @@ namespace node = policies::node;
 
 namespace {
 constexpr std::chrono::seconds plugin_backoff{10};
-}
+/// The volumes of pods that have just stopped may still be detaching, which makes room on the node.
+constexpr std::chrono::minutes attach_limit_grace{2};
+} // namespace
 
 bool pod_claims::all_published() const {
   if (!context_.config().directories) return true;
@@ -69,16 +72,24 @@ task<> pod_claims::publish_one(shared<volume_use> use) {
     co_await context_.request(plugin, timeout, prepare_atom::value, use);
     path = co_await context_.request(plugin, timeout, publish_atom::value, use);
   } catch (const request_error& error) {
+    reject_at_attach_limit(user_text(error.cause()));
     const char* step = block ? "MapVolume.SetUpDevice" : "MountVolume.SetUp";
     throw volume_error(fmt::format("{} failed for volume \"{}\" : {}", step, volume.name(), user_text(error.cause())));
   }
   published_[use->what.name] = {path, use->what.read_only, block, remote};
   const std::string claim(corev1::persistent_volume(volume).spec().claim_ref().name());
   if (!block && !remote) context_.ctx->claims->put(std::string(context_.pod->uid()), {use->what.name, claim, path});
-  // A CSI driver has already expanded its volume while publishing it.
-  if (uses_drivers() && !policies::volumes::has_driver(volume) && node::waits_for_growth(use->what) &&
-      expanding_.insert(use->what.name).second)
-    start_task(expand_one(use));
+  if (uses_drivers()) expand_if_due(use->what);
+}
+
+/// The pod's controller then replaces it, and the scheduler knows the node's lower limit by now.
+void pod_claims::reject_at_attach_limit(std::string_view error) const {
+  auto& record = context_.record;
+  if (error != policies::volumes::attach_limit_error || !record.sandbox_busy || !record.reason.empty()) return;
+  if (context_.steady_now() - context_.seen_since < attach_limit_grace) return;
+  record.reason = "VolumeAttachmentLimitExceeded";
+  record.message = fmt::format("Pod was rejected: {}", error);
+  context_.event(true, record.reason, record.message);
 }
 
 void pod_claims::adopt(const shared<found_objects>& found) {
@@ -101,9 +112,13 @@ void pod_claims::expand(const shared<found_objects>& found) {
   auto volumes = node::claimed_volumes(*context_.pod, source_of(found));
   if (!volumes) return;
   for (auto& volume : *volumes)
-    if ((published_.contains(volume.name) || policies::volumes::has_driver(*volume.volume)) &&
-        node::waits_for_growth(volume) && expanding_.insert(volume.name).second)
-      start_task(expand_one(use_of(std::move(volume), false)));
+    if (published_.contains(volume.name)) expand_if_due(std::move(volume));
+}
+
+void pod_claims::expand_if_due(node::claimed_volume volume) {
+  if (!node::waits_for_growth(volume) || next_expansion_[volume.name] > context_.steady_now()) return;
+  next_expansion_[volume.name] = api::time_point::max();
+  start_task(expand_one(use_of(std::move(volume), false)));
 }
 
 task<> pod_claims::expand_one(shared<volume_use> use) {
@@ -111,14 +126,16 @@ task<> pod_claims::expand_one(shared<volume_use> use) {
   const auto name = use->what.volume->name();
   try {
     co_await context_.request(config.drivers, config.runtime_timeout, grow_atom::value, use);
+    next_expansion_.erase(use->what.name);
     context_.event(false, "FileSystemResizeSuccessful",
                    fmt::format("MountVolume.NodeExpandVolume succeeded for volume \"{}\" {}", name, config.facts.name));
   } catch (const request_error& error) {
     context_.event(true, "VolumeResizeFailed",
                    fmt::format("NodeExpandVolume failed for volume \"{}\" : {}", name, user_text(error.cause())));
+    // The failure is written to the PVC, and that change must not start the next attempt at once.
+    next_expansion_[use->what.name] = context_.steady_now() + plugin_backoff;
     context_.set_timer(plugin_backoff, retry_atom::value);
   }
-  expanding_.erase(use->what.name);
 }
 
 void pod_claims::recheck_remote_volumes() {

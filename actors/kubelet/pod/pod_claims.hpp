@@ -5,7 +5,7 @@
 #include "policies/api/time.hpp"
 #include "policies/kubelet/volumes/claimed_volume.hpp"
 #include "policies/kubelet/volumes/volume_place.hpp"
-#include <set>
+#include <map>
 #include <string>
 
 namespace troupe::actors::kubelet {
@@ -38,12 +38,14 @@ private:
   [[nodiscard]] shared<volume_use> use_of(policies::node::claimed_volume volume, bool containers_run) const;
   [[nodiscard]] volume_plugin_actor plugin_of(const volume_use& use) const;
   task<> publish_one(shared<volume_use> use);
+  void reject_at_attach_limit(std::string_view error) const;
   task<> run_adoption(shared<found_objects> found);
+  void expand_if_due(policies::node::claimed_volume volume);
   task<> expand_one(shared<volume_use> use);
 
   pod_context& context_;
   policies::node::claimed_places published_;
-  std::set<std::string> expanding_;
+  std::map<std::string, api::time_point> next_expansion_; ///< By volume name. The maximum while one is running.
   api::time_point next_adoption_{};
 };
 

@@ -6,11 +6,15 @@
 #include "policies/kubelet/pod/container_config.hpp"
 #include "policies/kubelet/volumes/host_mount.hpp"
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 
 namespace troupe::policies::node {
 
 namespace {
+
+constexpr std::array<std::string_view, 4> resize_conditions{"Resizing", "FileSystemResizePending",
+                                                            "ControllerResizeError", "NodeResizeError"};
 
 struct bound_pair {
   api::object_ptr claim, volume;
@@ -119,8 +123,9 @@ bool waits_for_growth(const claimed_volume& volume) {
   if (!volume.claim) return false;
   const corev1::persistent_volume_claim_status status(volume.claim->status());
   const auto stage = status.allocated_resource_statuses()["storage"];
-  const bool pending = stage == "NodeResizePending" || stage == "NodeResizeInProgress" ||
-                       api::is_condition_true(status.conditions(), "FileSystemResizePending");
+  // The condition remains after an expansion has failed, so it applies only if the resizer reports no resize status.
+  const bool pending = stage.empty() ? api::is_condition_true(status.conditions(), "FileSystemResizePending")
+                                     : stage == "NodeResizePending" || stage == "NodeResizeInProgress";
   if (volumes::has_driver(*volume.volume)) return pending;
   const corev1::persistent_volume persistent(*volume.volume);
   if (!persistent.spec().local() || !volumes::is_mounted_by_host(persistent) || volume.read_only) return false;
@@ -135,7 +140,7 @@ api::json::object grown_status(const claimed_volume& volume) {
   edit.set_in_capacity("storage", volumes::capacity_of(*volume.volume)).clear_allocated_resource_statuses();
   api::json::array kept;
   for (auto condition : edit.view().conditions())
-    if (condition.type() != "FileSystemResizePending" && condition.type() != "Resizing")
+    if (std::ranges::find(resize_conditions, condition.type()) == resize_conditions.end())
       kept.push_back(condition.document());
   if (!edit.view().conditions().empty()) edit.set_conditions(kept);
   return status;

@@ -66,4 +66,11 @@ json::object node_changes(const api::object& node, const node_driver& driver) {
   return metadata.empty() ? json::object() : json::object{{"metadata", std::move(metadata)}};
 }
 
+std::optional<std::chrono::seconds> limit_update_period(const api::object* csi_driver) {
+  constexpr std::chrono::seconds longest = std::chrono::years(1); // Time points must not overflow.
+  if (!csi_driver) return {};
+  const auto seconds = storagev1::csi_driver(*csi_driver).spec().node_allocatable_update_period_seconds();
+  return seconds ? std::optional(std::min(std::chrono::seconds(*seconds), longest)) : std::nullopt;
+}
+
 } // namespace troupe::policies::volumes

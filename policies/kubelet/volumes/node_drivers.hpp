@@ -1,7 +1,9 @@
 #pragma once
 #include "policies/api/object.hpp"
+#include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,5 +25,10 @@ struct node_driver {
 
 /// A merge patch for the Node; empty if it says all already.
 [[nodiscard]] api::json::object node_changes(const api::object& node, const node_driver& driver);
+
+/// How often a node reads the volume limit again, according to the CSIDriver, which may be null.
+[[nodiscard]] std::optional<std::chrono::seconds> limit_update_period(const api::object* csi_driver);
+/// The error of a volume that a driver with such a period cannot attach because the node is full.
+inline constexpr std::string_view attach_limit_error = "the node has reached its volume attachment limit";
 
 } // namespace troupe::policies::volumes

@@ -86,6 +86,7 @@ public:
   explicit node_service(book& b) : book_(b) {}
 
   Status NodeGetInfo(grpc::ServerContext*, const v1::NodeGetInfoRequest*, v1::NodeGetInfoResponse* out) override {
+    std::lock_guard guard(book_.lock);
     out->set_node_id(book_.o.node_id);
     out->set_max_volumes_per_node(book_.o.volumes_max);
     out->mutable_accessible_topology()->mutable_segments()->insert(book_.o.topology.begin(), book_.o.topology.end());
@@ -197,6 +198,10 @@ std::vector<std::string> csi_driver::calls() const {
 void csi_driver::fail(const std::string& verb, std::string why) {
   std::lock_guard guard(services_->all.lock);
   services_->all.failures[verb] = std::move(why);
+}
+void csi_driver::set_volume_limit(std::int64_t count) {
+  std::lock_guard guard(services_->all.lock);
+  services_->all.o.volumes_max = count;
 }
 std::string csi_driver::registered() const {
   std::lock_guard guard(services_->all.lock);

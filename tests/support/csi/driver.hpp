@@ -29,6 +29,7 @@ public:
   [[nodiscard]] std::vector<std::string> calls() const;
   /// The next call of the verb fails with the text.
   void fail(const std::string& verb, std::string why);
+  void set_volume_limit(std::int64_t count);
   /// What the kubelet said of its registration: "yes", or why not; empty: nothing yet.
   [[nodiscard]] std::string registered() const;
 

@@ -6,7 +6,12 @@ namespace {
 
 using calls = std::vector<std::string>;
 
-struct drivers_test : csi_world {};
+struct drivers_test : csi_world {
+  std::int64_t limit() {
+    const auto& entry = cluster.objects.at("csinodes/n1")->spec().at("drivers").at(0);
+    return entry.at("allocatable").at("count").to_number<std::int64_t>();
+  }
+};
 
 TEST_F(drivers_test, a_driver_registers_and_leaves) {
   EXPECT_EQ(driver->registered(), "yes");
@@ -170,16 +175,62 @@ TEST_F(drivers_test, a_volume_is_renewed_while_its_pod_runs) {
 
 TEST_F(drivers_test, a_file_system_follows_its_volume) {
   describe_driver(R"({"attachRequired":false})");
-  cluster.put("persistentvolumeclaims", {{"metadata", {{"name", "c"}, {"namespace", "default"}}},
-                                         {"status", {{"capacity", {{"storage", "1Gi"}}}}}});
-  auto wanted = use_of(home, "p", R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},
+  cluster.put("persistentvolumeclaims", api::json::parse(R"({"metadata":{"name":"c","namespace":"default"},
+    "spec":{"resources":{"requests":{"storage":"2Gi"}}},
+    "status":{"capacity":{"storage":"1Gi"},"allocatedResources":{"storage":"2Gi"},
+              "allocatedResourceStatuses":{"storage":"NodeResizePending"}}})")
+                                            .as_object());
+  const auto grown = use_of(home, "p", R"({"csi":{"driver":"test.csi","volumeHandle":"vol-1"},
     "capacity":{"storage":"2Gi"}})");
-  prepare(wanted);
-  publish(wanted);
-  EXPECT_EQ(ask(1, kubelet::grow_atom::value, wanted), "");
-  EXPECT_EQ(driver->calls().back(), "expand vol-1 2147483648");
-  auto claim = cluster.objects.at("persistentvolumeclaims/default/c");
-  EXPECT_EQ(api::string_at(claim->status(), {"capacity", "storage"}), "2Gi");
+  cluster.put("persistentvolumes", grown->what.volume->body());
+  const auto status = [&] {
+    return corev1::persistent_volume_claim(*cluster.objects.at("persistentvolumeclaims/default/c")).status();
+  };
+  const auto outdated = use("p");
+  prepare(outdated);
+  publish(outdated);
+  driver->fail("expand", "busy");
+  EXPECT_EQ(ask(1, kubelet::grow_atom::value, outdated), "error: rpc error: code = Internal desc = busy");
+  EXPECT_EQ(status().allocated_resource_statuses()["storage"], "NodeResizeInProgress");
+  EXPECT_EQ(status().conditions()[0].type(), "NodeResizeError");
+  EXPECT_EQ(ask(1, kubelet::grow_atom::value, outdated), "");
+  EXPECT_EQ(status().capacity()["storage"].text(), "2Gi");
+  EXPECT_TRUE(status().conditions().empty());
+  EXPECT_EQ(ask(1, kubelet::grow_atom::value, outdated), "");
+  EXPECT_EQ(std::ranges::count(driver->calls(), "expand vol-1 2147483648"), 2);
+}
+
+TEST_F(drivers_test, the_directories_that_drivers_mount_exist_from_the_start) {
+  end();
+  driver.reset();
+  std::filesystem::remove_all(home);
+  begin();
+  EXPECT_TRUE(std::filesystem::is_directory(home + "/plugins"));
+  EXPECT_TRUE(std::filesystem::is_directory(home + "/plugins_registry"));
+}
+
+TEST_F(drivers_test, the_volume_limit_is_read_periodically_if_the_csi_driver_has_a_period) {
+  driver->set_volume_limit(5);
+  advance(15);
+  EXPECT_EQ(limit(), 7);
+  describe_driver(R"({"nodeAllocatableUpdatePeriodSeconds":10})");
+  advance(60);
+  EXPECT_EQ(limit(), 5);
+  driver->set_volume_limit(8);
+  advance(11);
+  EXPECT_EQ(limit(), 8);
+}
+
+TEST_F(drivers_test, an_attachment_that_fails_on_a_full_node_updates_the_limit) {
+  driver->set_volume_limit(5);
+  cluster.put("volumeattachments",
+              {{"metadata", {{"name", policies::volumes::attachment_name("vol-1", "test.csi", "n1")}}},
+               {"status", {{"attached", false}, {"attachError", {{"message", "no slot"}, {"errorCode", 8}}}}}});
+  EXPECT_EQ(prepare(use("p")), "error: failed to attach the volume: no slot");
+  EXPECT_EQ(limit(), 7);
+  describe_driver(R"({"nodeAllocatableUpdatePeriodSeconds":3600})");
+  EXPECT_EQ(prepare(use("p")), "error: the node has reached its volume attachment limit");
+  EXPECT_EQ(limit(), 5);
 }
 
 } // namespace

@@ -85,7 +85,10 @@ TEST(claimed_volume, waits_for_its_file_system_when_somebody_says_so) {
   };
   auto waiting =
       claim(R"({"capacity":{"storage":"1Gi"},"conditions":[{"type":"FileSystemResizePending","status":"True"},
-    {"type":"Other","status":"True"}]})");
+    {"type":"NodeResizeError","status":"True"},{"type":"Other","status":"True"}]})");
+  auto infeasible = claim(R"({"allocatedResourceStatuses":{"storage":"NodeResizeInfeasible"},
+    "conditions":[{"type":"FileSystemResizePending","status":"True"}]})");
+  EXPECT_FALSE(waits_for_growth({"x", volume, false, infeasible}));
   EXPECT_FALSE(waits_for_growth({"x", volume, false, claim(R"({"capacity":{"storage":"1Gi"}})")}));
   ASSERT_TRUE(waits_for_growth({"x", volume, false, waiting}));
   auto grown = grown_status({"x", volume, false, waiting});
