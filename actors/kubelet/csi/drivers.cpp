@@ -273,7 +273,7 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
     s.in_use.insert(name);
   std::error_code ignored;
   // The manifests of drivers mount these as hostPath volumes that must already exist.
-  for (const auto* name : {"/plugins", "/plugins_registry"})
+  for (const auto* name : {"/plugins", "/plugins_registry", "/pods"})
     std::filesystem::create_directories(s.config.home + name, ignored);
   if (!std::filesystem::exists(s.config.home + "/plugins/kubernetes.io/csi", ignored)) s.reported.emplace();
   dependencies(self, dir).bind("apiserver", s.api);

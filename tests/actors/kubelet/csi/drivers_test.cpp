@@ -205,8 +205,8 @@ TEST_F(drivers_test, the_directories_that_drivers_mount_exist_from_the_start) {
   driver.reset();
   std::filesystem::remove_all(home);
   begin();
-  EXPECT_TRUE(std::filesystem::is_directory(home + "/plugins"));
-  EXPECT_TRUE(std::filesystem::is_directory(home + "/plugins_registry"));
+  for (const auto* name : {"/plugins", "/plugins_registry", "/pods"})
+    EXPECT_TRUE(std::filesystem::is_directory(home + name)) << name;
 }
 
 TEST_F(drivers_test, the_volume_limit_is_read_periodically_if_the_csi_driver_has_a_period) {
