@@ -3,6 +3,7 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/blocking/answer.hpp"
 #include "actors/framework/directory/dependencies.hpp"
+#include "net/owned/directory.hpp"
 #include "policies/api/storage/storage.hpp"
 #include "policies/api/views/storage_v1.hpp"
 #include "policies/kubelet/volumes/node_expansion.hpp"
@@ -271,10 +272,11 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
   s.pool.emplace(self, *env, workers);
   for (auto& name : held_here(s.config.home))
     s.in_use.insert(name);
-  std::error_code ignored;
-  // The manifests of drivers mount these as hostPath volumes that must already exist.
+  // The manifests of drivers mount these as hostPath volumes that must already exist. Pods with a user namespace
+  // traverse the last one, so the umask must not apply.
   for (const auto* name : {"/plugins", "/plugins_registry", "/pods"})
-    std::filesystem::create_directories(s.config.home + name, ignored);
+    (void)net::owned::make_directories(s.config.home + name, 0755);
+  std::error_code ignored;
   if (!std::filesystem::exists(s.config.home + "/plugins/kubernetes.io/csi", ignored)) s.reported.emplace();
   dependencies(self, dir).bind("apiserver", s.api);
   self->send(self, tick_atom::value);
