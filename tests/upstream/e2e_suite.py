@@ -17,6 +17,8 @@ from .suite import KUBELET_ROOT, LOAD_BALANCER_POOL, RunTest, Suite, check_nodes
 SPECS_OF_IMAGE = {
     **dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer"),
     **dict.fromkeys(images.CSI_PROGRAMS, r"CSI Mock|MutableCSINodeAllocatableCount"),
+    "apparmor-loader": r"load AppArmor profiles",
+    "nfs": r"PersistentVolumes NFS",
 }
 
 SETS = {
@@ -25,6 +27,7 @@ SETS = {
     "slow": "the Slow and Serial specs of apps, node, scheduling and api-machinery",
     "features": "the specs of supported features",
 }
+SLOW_TIMEOUT_FACTOR = 3
 SLOW_SIGS = {"sig-apps", "sig-node", "sig-scheduling", "sig-api-machinery"}
 FEATURES = {
     "BootstrapTokens",
@@ -120,6 +123,9 @@ class E2eSuite(Suite):
     def is_serial(self, name: str) -> bool:
         return "[Serial]" in name or "[Disruptive]" in name
 
+    def is_slow(self, name: str) -> bool:
+        return "[Slow]" in name or "[Feature:HPA]" in name
+
     @contextlib.contextmanager
     def start(self) -> Iterator[RunTest]:
         sources = images.sources_in(self.options.images)
@@ -137,6 +143,7 @@ class E2eSuite(Suite):
         for image in sorted(missing_images):
             if re.search(SPECS_OF_IMAGE[image], name):
                 return Result(name, SKIPPED, f"--images has no {image} image")
+        timeout = self.options.timeout * (SLOW_TIMEOUT_FACTOR if self.is_slow(name) else 1)
         command = fleet.hosts.outside.beside(
             self.options.e2e_test,
             f"--kubeconfig={fleet.kubeconfig}",
@@ -147,7 +154,7 @@ class E2eSuite(Suite):
             "--disable-log-dump",
             "--ginkgo.no-color",
             "--ginkgo.v",
-            f"--ginkgo.timeout={self.options.timeout + 3600}s",
+            f"--ginkgo.timeout={timeout + 3600}s",
             f"--ginkgo.focus={focus(name)}",
         )
         env = {
@@ -157,6 +164,6 @@ class E2eSuite(Suite):
             "GOGC": "400",  # Each process first builds thousands of specs, which needs fewer collections with a larger heap.
         }
         log = self.log_path(name)
-        status = run_logged(command, log, self.options.timeout, env)
+        status = run_logged(command, log, timeout, env)
         check_nodes(fleet)
         return Result(name, *parse_output(log.read_text(errors="replace"), status), log=str(log))

@@ -1,6 +1,7 @@
 """Assembles stand-ins for the images of the e2e suite, and provides images to the test hosts."""
 
 import argparse
+import hashlib
 import json
 import pathlib
 import re
@@ -144,6 +145,31 @@ class Layout:
         return published
 
 
+def write_private_image(work: pathlib.Path, repository: pathlib.Path) -> None:
+    """Writes the image `pause:testing` in the file layout that agnhost's fake registry serves."""
+
+    def store(directory: str, media_type: str, content: bytes) -> dict[str, str | int]:
+        digest = hashlib.sha256(content).hexdigest()
+        path = repository / directory / "sha256" / digest[:2] / digest / "data"
+        path.parent.mkdir(parents=True)
+        path.write_bytes(content)
+        return {"mediaType": media_type, "digest": f"sha256:{digest}", "size": len(content)}
+
+    oci = "application/vnd.oci.image"
+    run("tar", "--create", "-f", work / "private.tar", "-C", work / "base/usr/bin", "busybox")
+    layer = store("blobs", f"{oci}.layer.v1.tar", (work / "private.tar").read_bytes())
+    config = {
+        "os": "linux",
+        "architecture": run("dpkg", "--print-architecture").strip(),
+        "config": {"Cmd": ["/busybox", "sleep", "2147483647"]},
+        "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]},
+    }
+    stored_config = store("blobs", f"{oci}.config.v1+json", json.dumps(config).encode())
+    manifest = {"schemaVersion": 2, "mediaType": f"{oci}.manifest.v1+json", "config": stored_config, "layers": [layer]}
+    stored = store("manifests", f"{oci}.manifest.v1+json", json.dumps(manifest).encode())
+    write_files(repository, {"manifests/testing": str(stored["digest"])})
+
+
 def add_images(layout: Layout, options: argparse.Namespace) -> None:
     work, data = layout.work, options.source / "test/images"
     layout.add("base", "empty", [], ["sh"], "--config.env=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
@@ -160,6 +186,7 @@ def add_images(layout: Layout, options: argparse.Namespace) -> None:
     (work / "agnhost/agnhost-2").symlink_to("agnhost")
     (work / "agnhost/uploads").mkdir()
     write_files(work / "agnhost", AGNHOST_FILES)
+    write_private_image(work, work / "agnhost/var/registry/pause")
     for program, target in OPTIONAL_PROGRAMS.items():
         if options.programs and (options.programs / program).exists():
             install(options.programs / program, work / target)
@@ -220,7 +247,7 @@ def load(fleet: Fleet, sources: list[pathlib.Path]) -> list[str]:
 
 
 def serve_mirror(fleet: Fleet, sources: list[pathlib.Path], loaded: list[str]) -> None:
-    """Serves the kitten image from a registry on the test network, because the image volume specs always pull it."""
+    """Serves the images that specs always pull from a registry on the test network."""
     outside = fleet.hosts.outside
     address, home = f"{outside.address}:{MIRROR_PORT}", pathlib.Path(outside.folder)
     config = {"version": "0.1", "storage": {"filesystem": {"rootdirectory": str(home / "registry")}}, "http": {"addr": address}}
@@ -229,7 +256,7 @@ def serve_mirror(fleet: Fleet, sources: list[pathlib.Path], loaded: list[str]) -
     wait_for("the start of the registry", lambda: outside.call("curl", "-sf", "--noproxy", "*", address).returncode == 0)
     for host in fleet.hosts:
         write_files(pathlib.Path(host.data), {"certs.d/_default/hosts.toml": f'[host."http://{address}"]\n'})
-    for image in (name for name in loaded if short_name(name) == "kitten"):
+    for image in (name for name in loaded if short_name(name) in ("agnhost", "kitten")):
         target = f"docker://{address}/{image.partition('/')[2]}"
         origins = (
             f"{transport}:{source}:{image}"

@@ -57,6 +57,9 @@ class Suite(abc.ABC):
     def is_serial(self, name: str) -> bool:
         return False
 
+    def is_slow(self, name: str) -> bool:
+        return False
+
     def log_path(self, name: str) -> pathlib.Path:
         # Long names often differ only at the end, so the shortened name gets a hash.
         stem = re.sub(r"\W+", "-", name).strip("-")[:100]
@@ -158,6 +161,7 @@ def run_tests(suite: Suite, names: list[str], journal: Journal, jobs: int) -> No
             return dataclasses.replace(result, seconds=round(time.monotonic() - begin, 1))
 
         progress(f"Running {len(names)} tests")
+        names = sorted(names, key=lambda name: not suite.is_slow(name))  # Others can run while the slow ones wait.
         for serial in (False, True):
             pool = concurrent.futures.ThreadPoolExecutor(1 if serial else jobs)
             try:
