@@ -185,7 +185,14 @@ problem merge_lists(json::array& original, json::array patch, const merge_field&
       if (!item.as_object().contains(field.merge_key)) return no_merge_key(item, field.merge_key);
     bool replace = false;
     if (auto error = special_items(original, patch, field.merge_key, replace)) return error;
-    if (replace) original.clear();
+    if (replace) { // The items are not merged with each other, even if they have the same key.
+      for (auto& item : patch) {
+        if (!item.get_object().contains(field.merge_key)) return no_merge_key(item, field.merge_key);
+        clean(item);
+      }
+      original = std::move(patch);
+      return {};
+    }
     if (auto error = merge_list_objects(original, patch, field)) return error;
   }
   original = ordered(std::move(original), patch, live, field.merge_key);
