@@ -117,12 +117,14 @@ void make_host_path(const policies::node::volume_place& place) {
 
 void write_file(const std::string& path, const std::string& bytes, std::uint32_t mode) {
   fs::create_directories(fs::path(path).parent_path());
-  int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
+  // The file is truncated last, so that running containers never read an empty /etc/hosts while another one starts.
+  int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, mode);
   if (fd < 0) fail("open", path);
-  auto n = ::write(fd, bytes.data(), bytes.size());
+  const auto size = static_cast<ssize_t>(bytes.size());
+  const bool written = ::write(fd, bytes.data(), bytes.size()) == size && ::ftruncate(fd, size) == 0;
   ::fchmod(fd, mode);
   ::close(fd);
-  if (n != static_cast<ssize_t>(bytes.size())) fail("write", path);
+  if (!written) fail("write", path);
 }
 
 void write_content(const std::string& root_path, const volume_files& files, std::int64_t group, api::time_point now) {

@@ -6,6 +6,7 @@
 #include <caf/scoped_actor.hpp>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <gtest/gtest.h>
 #include <iterator>
 #include <linux/magic.h>
@@ -77,6 +78,19 @@ TEST_F(pod_files, an_interrupted_update_of_content_is_completed) {
   EXPECT_FALSE(fs::is_symlink(root / "v/stale"));
   EXPECT_FALSE(fs::exists(root / "v/..2026_old"));
   EXPECT_TRUE(fs::exists(root / "v/nested-mount-point"));
+}
+
+TEST_F(pod_files, a_file_is_never_empty_while_it_is_written_again) {
+  const auto hosts = root / "etc-hosts";
+  const std::string text = "127.0.0.1 localhost\n";
+  write_file(hosts, text + "10.0.0.1 added-by-a-container\n", 0644);
+  write_file(hosts, text, 0644);
+  auto writer = std::async(std::launch::async, [&] {
+    for (int i = 0; i < 500; ++i) write_file(hosts, text, 0644);
+  });
+  do ASSERT_EQ(read(hosts), text);
+  while (writer.wait_for(std::chrono::seconds(0)) != std::future_status::ready);
+  writer.get();
 }
 
 TEST_F(pod_files, the_group_of_a_pod_gets_its_volume_and_nothing_behind_a_link) {
