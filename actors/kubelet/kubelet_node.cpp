@@ -5,6 +5,7 @@
 #include "actors/kubelet/kubelet.hpp"
 #include "policies/api/conditions.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/kubelet/node/extended_resources.hpp"
 #include "policies/kubelet/node/node_object.hpp"
 #include <caf/send.hpp>
 #include <spdlog/spdlog.h>
@@ -159,7 +160,8 @@ task<> kubelet_state::update_node_status() {
   cached_read.query["resourceVersion"] = "0";
   const auto get_node = share(std::move(cached_read));
   const auto found = co_await try_call(get_node);
-  if (found && found->ok() && found->object) see(found->object->status());
+  const auto stored = found && found->ok() ? found->object : object_handle();
+  if (stored) see(stored->status());
 
   auto health = co_await check_runtime(*this);
   std::vector<rules::node_image> images;
@@ -180,10 +182,14 @@ task<> kubelet_state::update_node_status() {
   facts.devices = devices;
   const auto status = rules::node_status(facts, health, std::move(images), reported, now);
   const auto every = std::chrono::duration_cast<api::duration>(config.status_report);
-  status_busy = api && rules::node_status_due(reported, status, reported_at, now, every);
+  auto written = status;
+  if (stored)
+    for (const auto& change : rules::extended_resource_changes(stored->status(), status))
+      written["allocatable"].as_object().insert(change);
+  status_busy = api && (written != status || rules::node_status_due(reported, status, reported_at, now, every));
   if (!status_busy) co_return;
 
-  const auto patch = apiserver::strategic_patch(node_user(), nodes, key, {{"status", status}}, "status");
+  const auto patch = apiserver::strategic_patch(node_user(), nodes, key, {{"status", written}}, "status");
   const auto reply = co_await try_call(patch);
   status_busy = false;
   if (reply && reply->ok()) {

@@ -85,6 +85,15 @@ TEST_F(agent_test, a_node_that_was_called_unreachable_by_mistake_is_ready_again_
     EXPECT_NE(c.at("status"), "Unknown") << c;
 }
 
+TEST_F(agent_test, an_extended_resource_in_the_capacity_becomes_allocatable) {
+  start();
+  auto body = cluster.objects.at("nodes/n1")->body();
+  api::set_at(body, {"status", "capacity", "example.com/dongle"}, "4");
+  cluster.put("nodes", std::move(body));
+  advance(10s);
+  EXPECT_EQ(api::string_at(cluster.objects.at("nodes/n1")->status(), {"allocatable", "example.com/dongle"}), "4");
+}
+
 TEST_F(agent_test, a_refused_registration_is_tried_again_soon_and_then_ever_later) {
   cluster.fail_next = 3;
   start();
