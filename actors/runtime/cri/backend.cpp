@@ -238,7 +238,7 @@ runtime::backend::outcome cri_backend::resize(const sandbox_record& s, const oci
     if (auto done = client_.call(r); !done) return tl::unexpected(text_of(done.error()));
     if (auto done = save(c); !done) return done;
   }
-  (void)cgroups_.make(s.cgroup, wanted);
+  if (auto done = cgroups_.make(s.cgroup, wanted); !done) return done;
   return save(s);
 }
 

@@ -152,8 +152,8 @@ backend::outcome machine::resize(const sandbox_record& s, const policies::oci::r
     if (auto done = cgroups_.make(c.cgroup, c.status.config.limits); !done) return done;
     if (auto done = save(c); !done) return done;
   }
-  // A container that is about to start again may still have more; its pod then keeps the room.
-  (void)cgroups_.make(s.cgroup, wanted);
+  // With cgroup v1, this fails until the kernel has released the cgroups of stopped containers with a higher quota.
+  if (auto done = cgroups_.make(s.cgroup, wanted); !done) return done;
   return save(s);
 }
 
