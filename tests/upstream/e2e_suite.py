@@ -11,7 +11,7 @@ from real_images import run
 
 from . import images
 from .results import FAILED, PASSED, SKIPPED, TIMED_OUT, Result
-from .suite import KUBELET_ROOT, LOAD_BALANCER_POOL, RunTest, Suite, check_nodes, digest, progress, run_logged
+from .suite import LOAD_BALANCER_POOL, RunTest, Suite, check_nodes, digest, progress, run_logged
 
 # These images are optional. Without them, the specs that match are skipped instead of waiting for a timeout.
 SPECS_OF_IMAGE = {
@@ -27,6 +27,7 @@ SETS = {
     "slow": "the Slow and Serial specs of apps, node, scheduling and api-machinery",
     "features": "the specs of supported features",
 }
+KUBELET_ROOT = "/run/kubelet"  # Each host has its own /run.
 SLOW_TIMEOUT_FACTOR = 3
 SLOW_SIGS = {"sig-apps", "sig-node", "sig-scheduling", "sig-api-machinery"}
 FEATURES = {
@@ -73,6 +74,18 @@ def add_external_client_address(fleet: Fleet) -> None:
     fleet.hosts.outside.run("ip", "route", "add", LOAD_BALANCER_POOL, "dev", "eth0", "src", address)
     for host in fleet.hosts:
         host.run("ip", "route", "add", address, "dev", "eth0")
+
+
+def move_to_kubelet_root(fleet: Fleet) -> None:
+    """Restarts each kubelet with its data directory on a shared mount, at the one path that CSI and DRA drivers expect.
+
+    A node cannot be created there: it names its cgroups after its first path, and all hosts share the machine's cgroups.
+    """
+    for host in (host for host in fleet.hosts if host in fleet.processes):
+        fleet.processes[host].stop()
+        host.run(*host.inside("mount", "--bind", "--make-shared", "--mkdir", host.data, KUBELET_ROOT))
+        fleet.data_dirs[host] = KUBELET_ROOT
+        fleet.again(host)
 
 
 def parse_spec_list(output: str) -> list[str]:
@@ -131,6 +144,7 @@ class E2eSuite(Suite):
         sources = images.sources_in(self.options.images)
         cluster = self.spread_hosts if self.options.placement == "spread" else self.three_hosts
         with cluster("embedded") as fleet:
+            move_to_kubelet_root(fleet)
             label_zones(fleet)
             add_external_client_address(fleet)
             progress("Loading images")

@@ -26,7 +26,6 @@ from .results import PASSED, Journal, Result
 
 RunTest = Callable[[str], Result]
 CLEANUP_SECONDS = 60
-KUBELET_ROOT = "/run/kubelet"  # Each host has its own /run.
 LOAD_BALANCER_POOL = "10.77.0.128/26"  # Unused addresses on the hosts' network.
 SETS = {"default": "used without this flag"}
 cancelled = threading.Event()
@@ -69,10 +68,7 @@ class Suite(abc.ABC):
 
     def fleet(self, hosts: Hosts, runtime: str) -> Fleet:
         bench = types.SimpleNamespace(troupe=str(self.options.troupe), kubectl=str(self.options.kubectl), minor=0)
-        fleet = Fleet(bench, hosts, runtime, ["--eviction-hard", "none", "--load-balancer-pool", LOAD_BALANCER_POOL])
-        if runtime == "embedded":
-            fleet.data_dirs = {host: mount_kubelet_root(host) for host in hosts}
-        return fleet
+        return Fleet(bench, hosts, runtime, ["--eviction-hard", "none", "--load-balancer-pool", LOAD_BALANCER_POOL])
 
     @contextlib.contextmanager
     def three_hosts(self, runtime: str, *up_flags: str) -> Iterator[Fleet]:
@@ -104,13 +100,6 @@ def progress(line: str) -> None:
 def digest(path: pathlib.Path) -> str:
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
-
-
-def mount_kubelet_root(host: Host) -> str:
-    """Makes the data directory a shared mount with the same path on every host, as the manifests of CSI drivers expect."""
-    os.mkdir(host.data)
-    host.run(*host.inside("mount", "--bind", "--make-shared", "--mkdir", host.data, KUBELET_ROOT))
-    return KUBELET_ROOT
 
 
 def loopback_key_pair(host: Host) -> tuple[str, str]:
