@@ -55,6 +55,14 @@ def test_focus_selects_exactly_one_spec():
     expect_equal([n for n in candidates if re.search(e2e_suite.focus(name), f"Kubernetes e2e suite {n}")], [name])
 
 
+def test_specs_are_skipped_only_for_what_is_missing():
+    resize = "[sig-node] Resize guaranteed qos - 1 container with resize policy [Feature:A] cpu restart resizing "
+    expect_in("CAP_SYS_RESOURCE", e2e_suite.skip_reason(resize + "cpu", set(), can_lower_oom_score=False))
+    expect_equal(e2e_suite.skip_reason(resize + "mem", set(), can_lower_oom_score=False), "")
+    expect_equal(e2e_suite.skip_reason(resize + "cpu", {"nfs"}, can_lower_oom_score=True), "")
+    expect_in("no nfs image", e2e_suite.skip_reason("[sig-storage] PersistentVolumes NFS a", {"nfs"}, can_lower_oom_score=True))
+
+
 def test_tags_decide_the_set_of_a_spec():
     for name, wanted in [
         ("[sig-apps] a [Serial] [Conformance]", {"default"}),

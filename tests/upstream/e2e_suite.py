@@ -17,9 +17,17 @@ from .suite import LOAD_BALANCER_POOL, RunTest, Suite, check_nodes, digest, prog
 SPECS_OF_IMAGE = {
     **dict.fromkeys(("sample-apiserver", "etcd"), r"Sample API Server|OpenAPI V3 for Aggregated APIServer"),
     **dict.fromkeys(images.CSI_PROGRAMS, r"CSI Mock|MutableCSINodeAllocatableCount"),
+    "hostpathplugin": r"CSI Mock|MutableCSINodeAllocatableCount|\[DRA\] control plane",
+    "resource-consumer": r"\[Feature:HPA\].*\((scale resource|non-default behavior|configurable tolerance)",
     "apparmor-loader": r"load AppArmor profiles",
     "nfs": r"PersistentVolumes NFS",
 }
+
+# These resizes restart a Guaranteed container. The specs then expect an oom_score_adj that needs CAP_SYS_RESOURCE.
+SPECS_WITH_NEGATIVE_OOM_SCORE = re.compile(
+    r"guaranteed qos - 1 container with resize policy (\[\S+\] )?(cpu & mem restart .*resizing (cpu|mem|only)"
+    r"|cpu restart resizing (cpu|only pod-level cpu)|mem restart resizing (mem|cpu & mem|only pod-level mem))"
+)
 
 SETS = {
     "default": "the conformance specs, used without this flag",
@@ -58,6 +66,16 @@ def sets_of(name: str) -> set[str]:
     if tags & {"Slow", "Serial"}:
         return {"slow"} if tags & SLOW_SIGS else set()
     return {"standard"}
+
+
+def skip_reason(name: str, missing_images: set[str], can_lower_oom_score: bool) -> str:
+    """Why a spec could only wait for its timeout on this machine, or an empty string."""
+    for image in sorted(missing_images):
+        if re.search(SPECS_OF_IMAGE[image], name):
+            return f"--images has no {image} image"
+    if not can_lower_oom_score and SPECS_WITH_NEGATIVE_OOM_SCORE.search(name):
+        return "the test machine lacks CAP_SYS_RESOURCE, so oom_score_adj cannot be negative"
+    return ""
 
 
 def label_zones(fleet: Fleet) -> None:
@@ -151,12 +169,12 @@ class E2eSuite(Suite):
             loaded = images.load(fleet, sources)
             images.serve_mirror(fleet, sources, loaded)
             missing = set(SPECS_OF_IMAGE) - {images.short_name(name) for name in loaded}
-            yield lambda name: self.run_spec(fleet, missing, name)
+            can_lower_oom_score = fleet.hosts[0].call("sh", "-c", "echo -997 >/proc/self/oom_score_adj").returncode == 0
+            yield lambda name: self.run_spec(fleet, name, skip_reason(name, missing, can_lower_oom_score))
 
-    def run_spec(self, fleet: Fleet, missing_images: set[str], name: str) -> Result:
-        for image in sorted(missing_images):
-            if re.search(SPECS_OF_IMAGE[image], name):
-                return Result(name, SKIPPED, f"--images has no {image} image")
+    def run_spec(self, fleet: Fleet, name: str, reason_to_skip: str) -> Result:
+        if reason_to_skip:
+            return Result(name, SKIPPED, reason_to_skip)
         timeout = self.options.timeout * (SLOW_TIMEOUT_FACTOR if self.is_slow(name) else 1)
         command = fleet.hosts.outside.beside(
             self.options.e2e_test,
