@@ -1,5 +1,6 @@
 #include "policies/kubelet/pod/pod_status.hpp"
 #include "policies/api/editors/core_v1.hpp"
+#include "policies/kubelet/pod/allocated_requests.hpp"
 #include "policies/kubelet/pod/pod_phase.hpp"
 #include "policies/kubelet/pod/resources.hpp"
 #include <algorithm>
@@ -161,7 +162,8 @@ api::json::object pod_status(corev1::pod pod, const pod_record& present, api::ti
   set_container_statuses(pod, record, out);
   const auto whole = record.resources ? corev1::resource_requirements(*record.resources) : pod.spec().resources();
   if (!whole.document().empty()) out.set_resources(whole);
-  if (!whole.requests().empty()) out.set_allocated_resources(whole.requests());
+  const auto allocated = whole.requests().empty() ? allocated_requests(pod, record) : whole.requests().document();
+  if (!allocated.empty()) s["allocatedResources"] = allocated;
   out.set_qos_class(qos_text(qos_of(pod)));
   return s;
 }
