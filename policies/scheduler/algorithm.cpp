@@ -1,4 +1,5 @@
 #include "policies/scheduler/algorithm.hpp"
+#include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -135,6 +136,13 @@ tl::expected<placement, diagnosis> algorithm::place(const pod_info& pod, const c
   cycle c{pod, all, {}, {}};
   if (!pre_filter(c, d)) return tl::unexpected(std::move(d));
   search(c, d);
+  // A faulty selector must not go unnoticed just because it works for the devices of another node.
+  if (auto error = device_selector_error(c); !error.empty()) {
+    d.rejected.clear();
+    d.absent = status(code::unschedulable_and_unresolvable, error);
+    d.pre_filter_message = std::move(error);
+    return tl::unexpected(std::move(d));
+  }
   if (feasible_.empty()) return tl::unexpected(std::move(d));
   auto* node = best(c, chance);
   return placement{node->name(), feasible_.size() + d.rejected.size(), feasible_.size()};

@@ -13,6 +13,7 @@ struct devices_view {
   mutable std::map<const api::json::object*, std::vector<node_term>> terms; ///< of node selectors, read once
   mutable std::map<std::string, std::int64_t> preferences;                  ///< by node
   mutable std::uint64_t spent = 0;
+  mutable std::string selector_error;
 };
 
 namespace {
@@ -85,6 +86,7 @@ tl::expected<dra::allocations, std::string> allocate_on(const devices_view& view
 status filter_devices(const cycle& c, const node_info& node) {
   auto& view = devices_in(c);
   auto found = allocate_on(view, c.all, node);
+  if (!found && found.error().find("CEL runtime error") != std::string::npos) view.selector_error = found.error();
   // No pod is preempted for its devices.
   if (!found) return status(code::unschedulable_and_unresolvable, std::move(found.error()));
   if (found->preference > 0) view.preferences[node.name()] = found->preference;
@@ -100,6 +102,8 @@ bool may_bring_devices(const pod_info& pod, const cluster_event& e) {
 }
 
 } // namespace
+
+std::string device_selector_error(const cycle& c) { return c.devices ? c.devices->selector_error : std::string(); }
 
 std::optional<std::vector<device_choice>> choose_devices(const pod_info& pod, const cluster& all,
                                                          const node_info& node) {

@@ -34,6 +34,15 @@ TEST_F(dynamic_resources_test, a_pod_goes_where_its_best_alternative_is) {
     EXPECT_EQ(place(user), "a2");
 }
 
+TEST_F(dynamic_resources_test, a_selector_that_fails_on_one_node_keeps_the_pod_pending) {
+  add_claim(R"("spec":{"devices":{"requests":[{"name":"r","exactly":{"deviceClassName":"any",
+    "selectors":[{"cel":{"expression":"device.attributes['d'].fast"}}]}}]}})");
+  offer("a1", R"([{"name":"x","attributes":{"fast":{"bool":true}}}])");
+  EXPECT_EQ(place(user), "a1");
+  offer("a2", R"([{"name":"x"}])");
+  EXPECT_NE(place(user).find("CEL runtime error: no such key: fast"), std::string::npos) << place(user);
+}
+
 TEST_F(dynamic_resources_test, an_allocation_that_keeps_its_only_pod_from_all_nodes_is_given_up) {
   const std::string allocated = R"("status":{"allocation":{"nodeSelector":{"nodeSelectorTerms":[{"matchFields":[
     {"key":"metadata.name","operator":"In","values":["b1"]}]}]}},"reservedFor":)";
