@@ -20,7 +20,9 @@ api::json::object difference(const api::json::object& before, const api::json::o
   api::json::object out;
   for (auto& m : after) {
     auto* old = before.if_contains(m.key());
-    if (!old || !api::semantically_equal(*old, m.value())) out[m.key()] = m.value();
+    if (old && api::semantically_equal(*old, m.value())) continue;
+    const bool nested = old && old->is_object() && m.value().is_object();
+    out[m.key()] = nested ? api::json::value(difference(old->get_object(), m.value().get_object())) : m.value();
   }
   for (auto& m : before)
     if (!after.contains(m.key())) out[m.key()] = nullptr;
