@@ -1,5 +1,7 @@
 #include "policies/apiserver/admission/plugins.hpp"
+#include <algorithm>
 #include <fmt/format.h>
+#include <map>
 
 namespace troupe::policies::admission {
 
@@ -29,18 +31,83 @@ std::string new_admin_access(const request& req) {
                          "spec.devices.requests");
 }
 
+outcome forbid_field(const request& req, const std::string& field, const std::string& detail) {
+  return api::failure(api::invalid(req.resource.group, req.kind.kind, api::string_at(*req.object, {"metadata", "name"}),
+                                   {{api::field_error_type::forbidden, field, {}, detail}}));
+}
+
+/// Admission cannot tell an update from a patch, so a permission for either verb counts.
+bool may_write(const request& req, const std::string& verb_prefix, const std::string& subresource, std::string_view ns,
+               std::string_view name) {
+  const api::group_resource type{req.resource.group, "resourceclaims/" + subresource};
+  return req.may != nullptr &&
+         ((*req.may)(verb_prefix + "update", type, ns, name) || (*req.may)(verb_prefix + "patch", type, ns, name));
+}
+
+/// Whether the user is a ServiceAccount of a pod on the one node that the claim is allocated for.
+bool runs_on_allocated_node(const request& req) {
+  const auto own = req.by.extra.find("authentication.kubernetes.io/node-name");
+  const auto* terms = api::array_at(*req.object, {"status", "allocation", "nodeSelector", "nodeSelectorTerms"});
+  if (!req.by.name.starts_with("system:serviceaccount:") || own == req.by.extra.end() || own->second.size() != 1 ||
+      terms == nullptr || terms->size() != 1)
+    return false;
+  json::object field{{"key", "metadata.name"}, {"operator", "In"}};
+  field["values"].emplace_array().emplace_back(own->second.front());
+  json::object term;
+  term["matchFields"].emplace_array().push_back(std::move(field));
+  return api::semantically_equal(terms->front(), term);
+}
+
+std::map<std::string, json::array> device_statuses_by_driver(const json::object& claim) {
+  std::map<std::string, json::array> out;
+  if (const auto* devices = api::array_at(claim, {"status", "devices"}))
+    for (const auto& device : *devices)
+      out[std::string(api::string_at(device, {"driver"}))].push_back(device);
+  return out;
+}
+
+/// Allocating a claim and reporting the status of a driver's devices each need their own permission.
+outcome check_status_permissions(const request& req) {
+  const auto changes = [&](std::string_view field) {
+    const auto* before = api::find(*req.old, {"status", field});
+    const auto* after = api::find(*req.object, {"status", field});
+    return !api::semantically_equal(before ? *before : json::value(), after ? *after : json::value());
+  };
+  if ((changes("allocation") || changes("reservedFor")) && !may_write(req, "", "binding", "", ""))
+    return forbid_field(req, "status.allocation",
+                        R"(changing status.allocation or status.reservedFor requires resource="resourceclaims/binding")"
+                        R"(, verb="update" or "patch" permission)");
+  if (!api::object_at(*req.object, {"status", "allocation"})) return {};
+  auto before = device_statuses_by_driver(*req.old), after = device_statuses_by_driver(*req.object);
+  for (const auto& [driver, devices] : before)
+    after.try_emplace(driver);
+  const bool local = runs_on_allocated_node(req);
+  for (const auto& [driver, devices] : after) {
+    if (std::ranges::is_permutation(devices, before[driver])) continue;
+    if (may_write(req, "arbitrary-node:", "driver", req.ns, driver)) continue;
+    if (local && may_write(req, "associated-node:", "driver", req.ns, driver)) continue;
+    return forbid_field(req, "status.devices",
+                        fmt::format(R"(changing status.devices requires resource="resourceclaims/driver", verb="[{}]" )"
+                                    R"(permission for the driver {})",
+                                    local ? "associated-node:update arbitrary-node:update" : "arbitrary-node:update",
+                                    driver));
+  }
+  return {};
+}
+
 } // namespace
 
 outcome check_device_access(const request& req, const lookup& view) {
   if (req.resource.group != "resource.k8s.io" || req.ns.empty()) return {};
+  if (req.subresource == "status" && req.old != nullptr)
+    if (auto allowed = check_status_permissions(req); !allowed) return allowed;
   auto field = new_admin_access(req);
   if (field.empty()) return {};
   auto space = view.find(types::namespaces, {"", req.ns});
   if (space && api::string_at(space->labels(), {admin_access_label}) == "true") return {};
   auto detail = fmt::format("admin access to devices requires the `{}: true` label on the containing namespace",
                             admin_access_label);
-  return api::failure(api::invalid(req.resource.group, req.kind.kind, api::string_at(*req.object, {"metadata", "name"}),
-                                   {{api::field_error_type::forbidden, field, {}, detail}}));
+  return forbid_field(req, field, detail);
 }
 
 } // namespace troupe::policies::admission

@@ -32,6 +32,7 @@ json::array scheduler() {
           rule(read, {"resource.k8s.io"}, {"deviceclasses", "resourceslices"}),
           rule({"get", "list", "watch", "patch", "update"}, {"resource.k8s.io"},
                {"resourceclaims", "resourceclaims/status"}),
+          rule({"patch", "update"}, {"resource.k8s.io"}, {"resourceclaims/binding"}),
           rule({"create"}, {"authentication.k8s.io"}, {"tokenreviews"}),
           rule({"create"}, {"authorization.k8s.io"}, {"subjectaccessreviews"})};
 }
