@@ -36,6 +36,14 @@ outcome forbid_field(const request& req, const std::string& field, const std::st
                                    {{api::field_error_type::forbidden, field, {}, detail}}));
 }
 
+outcome forbid_change(const request& req, const std::string& field, std::string_view verb,
+                      std::string_view subresource) {
+  return forbid_field(req, "status." + field,
+                      fmt::format(R"(this change is forbidden: User "{}" cannot {} resource "resourceclaims/{}" )"
+                                  R"(in API group "resource.k8s.io")",
+                                  req.by.name, verb, subresource));
+}
+
 /// Admission cannot tell an update from a patch, so a permission for either verb counts.
 bool may_write(const request& req, const std::string& verb_prefix, const std::string& subresource, std::string_view ns,
                std::string_view name) {
@@ -74,9 +82,7 @@ outcome check_status_permissions(const request& req) {
     return !api::semantically_equal(before ? *before : json::value(), after ? *after : json::value());
   };
   if ((changes("allocation") || changes("reservedFor")) && !may_write(req, "", "binding", "", ""))
-    return forbid_field(req, "status.allocation",
-                        R"(changing status.allocation or status.reservedFor requires resource="resourceclaims/binding")"
-                        R"(, verb="update" or "patch" permission)");
+    return forbid_change(req, "allocation", "update", "binding");
   if (!api::object_at(*req.object, {"status", "allocation"})) return {};
   auto before = device_statuses_by_driver(*req.old), after = device_statuses_by_driver(*req.object);
   for (const auto& [driver, devices] : before)
@@ -86,11 +92,7 @@ outcome check_status_permissions(const request& req) {
     if (std::ranges::is_permutation(devices, before[driver])) continue;
     if (may_write(req, "arbitrary-node:", "driver", req.ns, driver)) continue;
     if (local && may_write(req, "associated-node:", "driver", req.ns, driver)) continue;
-    return forbid_field(req, "status.devices",
-                        fmt::format(R"(changing status.devices requires resource="resourceclaims/driver", verb="[{}]" )"
-                                    R"(permission for the driver {})",
-                                    local ? "associated-node:update arbitrary-node:update" : "arbitrary-node:update",
-                                    driver));
+    return forbid_change(req, "devices", local ? "associated-node:update" : "arbitrary-node:update", "driver");
   }
   return {};
 }
