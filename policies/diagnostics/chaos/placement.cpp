@@ -52,7 +52,7 @@ std::vector<std::uint64_t> nodes_where(const layout& current, component wanted, 
 /// Whether the components may see objects of the type, be it only those that a node's pods use.
 bool sees(component_set components, std::string_view type) {
   constexpr std::string_view used_by_pods[] = {"pods", "secrets", "configmaps", "persistentvolumeclaims",
-                                               "persistentvolumes"};
+                                               "persistentvolumes", "clustertrustbundles.certificates.k8s.io"};
   if (components.has(component::kubelet) && std::ranges::count(used_by_pods, type) > 0) return true;
   return std::ranges::any_of(members_of(components), [&](component member) {
     return std::ranges::any_of(cluster::info_of(member).types, [&](auto each) { return each == "*" || each == type; });
