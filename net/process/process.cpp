@@ -211,6 +211,7 @@ std::vector<std::string> inherited(const std::vector<std::string>& names) {
 }
 
 std::string find_program(std::string_view name) {
+  if (std::string path(name); path.starts_with('/')) return ::access(path.c_str(), X_OK) == 0 ? path : "";
   for (std::string_view dir : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"}) {
     auto path = std::string(dir) + std::string(name);
     if (::access(path.c_str(), X_OK) == 0) return path;

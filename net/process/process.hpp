@@ -57,6 +57,7 @@ struct outcome {
 [[nodiscard]] std::vector<std::string> inherited(const std::vector<std::string>& names);
 
 /// Full path of a program in PATH or the usual system directories; empty if it is not installed.
+/// An absolute path is only checked.
 [[nodiscard]] std::string find_program(std::string_view name);
 
 } // namespace troupe::net::process

@@ -9,6 +9,7 @@ import hashlib
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -68,7 +69,9 @@ class Suite(abc.ABC):
 
     def fleet(self, hosts: Hosts, runtime: str) -> Fleet:
         bench = types.SimpleNamespace(troupe=str(self.options.troupe), kubectl=str(self.options.kubectl), minor=0)
-        return Fleet(bench, hosts, runtime, ["--eviction-hard", "none", "--load-balancer-pool", LOAD_BALANCER_POOL])
+        flags = ["--eviction-hard", "none", "--load-balancer-pool", LOAD_BALANCER_POOL]
+        # The RuntimeClass specs expect this handler.
+        return Fleet(bench, hosts, runtime, [*flags, "--runtime-handlers", f"test-handler={shutil.which('runc')}"])
 
     @contextlib.contextmanager
     def three_hosts(self, runtime: str, *up_flags: str) -> Iterator[Fleet]:

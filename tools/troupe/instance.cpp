@@ -197,6 +197,7 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   if (wanted.api_port != 0 || !port_is_free(c.api_address, c.api_port)) c.api_port = wanted.api_port;
   c.runtime = wanted.runtime;
   c.runtime_endpoint = wanted.runtime_endpoint;
+  c.runtime_handlers = wanted.runtime_handlers;
   c.unsafe_sysctls = wanted.unsafe_sysctls;
   c.ingress_http_port = wanted.ingress_http_port;
   c.ingress_https_port = wanted.ingress_https_port;

@@ -7,6 +7,7 @@
 #include "policies/kubelet/node/pressure.hpp"
 #include "policies/kubelet/pod/sysctl.hpp"
 #include "policies/proxy/network/cluster_cidrs.hpp"
+#include "policies/runtime/interface/handler.hpp"
 #include "policies/text/formats.hpp"
 #include "policies/text/strings.hpp"
 #include "tools/options/command_line.hpp"
@@ -208,6 +209,11 @@ void declare_pod_flags(CLI::App& app, cluster_config& c) {
         const auto is_absolute = [](std::string_view path) { return path.starts_with('/'); };
         return std::string(std::ranges::all_of(text::split(list, ':'), is_absolute) ? "" : "use absolute paths");
       });
+  group
+      .add("--runtime-handlers", "LIST", c.runtime_handlers,
+           "Additional RuntimeClass handlers of the embedded runtime, such as sysbox=/usr/bin/sysbox-runc. Each "
+           "program must accept the commands of runc")
+      ->check(accepted_by(policies::oci::parse_custom_handlers));
   group.add_switch("--offline-autonomy", c.offline_autonomy,
                    "Start all of a worker's pods after a reboot without the control plane, even those that may have "
                    "been rescheduled");

@@ -111,6 +111,7 @@ struct cluster_config {
   std::uint32_t image_pulls_max = 4;         ///< at the same time; 1: one after another
   std::string credential_providers_file, credential_providers_dir; ///< programs that know users of registries
   std::string cni_conf_dir, cni_bin_dir;     ///< Of the embedded runtime. If empty, the defaults apply.
+  std::string runtime_handlers;              ///< Of the embedded runtime: a comma-separated list of NAME=PATH
   std::string pod_manifest_path;             ///< a directory with static pods, or one's file; empty: there are none
   bool offline_autonomy = false;             ///< After a reboot, all pods start even without a control plane.
   bool limited_swap = false;                 ///< pods may use the node's swap

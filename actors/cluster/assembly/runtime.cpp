@@ -26,6 +26,7 @@ runtime::embedded_config embedded_of(const cluster_config& c) {
   r.external_network = c.disables(component::network);
   if (!c.cni_bin_dir.empty()) r.cni_bin_dir = c.cni_bin_dir;
   if (!c.cni_conf_dir.empty()) r.cni_conf_dir = c.cni_conf_dir;
+  r.handlers = policies::oci::parse_custom_handlers(c.runtime_handlers).value_or(r.handlers);
   return r;
 }
 

@@ -70,6 +70,7 @@ public:
 
 private:
   // machine_sandbox.cpp
+  result<std::string> installed_program(const std::string& handler) const;
   outcome attach(sandbox_record& s);
   outcome start_pause(sandbox_record& s);
   outcome write_sandbox_files(const sandbox_record& s);

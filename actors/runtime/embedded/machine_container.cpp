@@ -233,7 +233,9 @@ backend::result<oci::spec_input> machine::spec_input(const sandbox_record& s, co
 
 std::string machine::program_of(const std::string& container) const {
   auto saved = files::read(where_.program_file(container)).value_or("");
-  return std::ranges::count(oci::runtime_programs, saved) > 0 ? saved : std::string(oci::default_program);
+  // A container keeps its custom runtime after the handler is removed from the configuration.
+  const bool valid = saved.starts_with('/') || std::ranges::count(oci::runtime_programs, saved) > 0;
+  return valid ? saved : std::string(oci::default_program);
 }
 
 backend::result<container_record> machine::make_container(const sandbox_record& s, container_record c) {
@@ -241,6 +243,8 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
   auto& ref = config.image_ref.empty() ? config.image : config.image_ref;
   auto image = images_.find(ref);
   if (!image) return tl::unexpected(fmt::format("image \"{}\": not found", ref));
+  const auto program = installed_program(s.status.config.handler);
+  if (!program) return tl::unexpected(program.error());
   auto directory = where_.container(c.status.id);
   c.status.created_us = now_us();
   c.status.image_id = image->id;
@@ -264,8 +268,8 @@ backend::result<container_record> machine::make_container(const sandbox_record& 
                                         c.status.id, spec.error()));
     if (auto done = add_cdi_devices(*spec, config.cdi_devices); !done) return done;
     if (auto done = files::write(directory + "/config.json", api::json::serialize(*spec)); !done) return done;
-    if (auto program = oci::program_of_handler(s.status.config.handler); program != oci::default_program)
-      if (auto done = files::write(where_.program_file(c.status.id), std::string(program)); !done) return done;
+    if (*program != oci::default_program)
+      if (auto done = files::write(where_.program_file(c.status.id), *program); !done) return done;
     const host_logs logs(where_.data);
     if (auto done = logs.prepare(config.log_path); !done) return done;
     logs.link(config, c.status.id);

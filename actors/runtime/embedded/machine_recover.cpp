@@ -33,8 +33,11 @@ bool is_helper_of(const std::string& arguments, const layout& where, const std::
   const std::string_view path = arguments.c_str(), program = path.substr(path.rfind('/') + 1);
   auto has = [&](const std::string& argument) { return arguments.find('\0' + argument + '\0') != arguments.npos; };
   if (program == "conmon") return has(where.container(container));
-  return std::ranges::count(oci::runtime_programs, program) > 0 && has(where.state_of(std::string(program))) &&
-         has(container);
+  const bool built_in =
+    std::ranges::count(oci::runtime_programs, program) > 0 && has(where.state_of(std::string(program)));
+  // A custom runtime can be a wrapper that starts another program, so only its state directory identifies it.
+  const bool custom = arguments.find('\0' + where.custom_states() + '/') != arguments.npos;
+  return (built_in || custom) && has(container);
 }
 
 bool is_lease_name(const std::string& name) {
@@ -219,6 +222,7 @@ backend::recovered machine::recover() {
     const owned::directory run(where_.run);
     for (auto program : oci::runtime_programs)
       (void)run.remove(program);
+    (void)owned::directory(where_.custom_states()).remove_self();
     (void)owned::directory(where_.ipam()).remove_self();
   }
   wait_for_plugins(where_);

@@ -10,6 +10,7 @@
 #include <charconv>
 #include <csignal>
 #include <fmt/format.h>
+#include <set>
 #include <unistd.h>
 
 namespace troupe::actors::runtime {
@@ -131,8 +132,11 @@ container_record machine::collect(const container_record& c) {
 void machine::release(const container_record& c) {
   auto& id = c.status.id;
   cgroups_.kill_processes(own(c.cgroup), kill_timeout);
-  for (auto name : oci::runtime_programs) {
-    const std::string program(name), state = where_.state_of(program);
+  // The built-in runtimes are always tried, because the file that names the container's runtime may be lost.
+  std::set<std::string> programs(oci::runtime_programs.begin(), oci::runtime_programs.end());
+  programs.insert(program_of(id));
+  for (const auto& program : programs) {
+    const auto state = where_.state_of(program);
     if (id.empty() || !files::exists(state + "/" + id)) continue;
     (void)net::process::run({.argv = {program, "--root", state, "delete", "--force", id}});
     // The runtime keeps the directory if it cannot read its state file.

@@ -161,15 +161,20 @@ bool machine::sandbox_lives(const sandbox_record& s) {
   return s.status.config.host_network || netlink::is_pinned(network_namespace(s.status.id));
 }
 
+backend::result<std::string> machine::installed_program(const std::string& handler) const {
+  const auto program = oci::program_of_handler(handler, config_.handlers);
+  if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
+    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", handler,
+                                      program.empty() ? "known" : "installed"));
+  return std::string(program);
+}
+
 backend::result<sandbox_record> machine::make_sandbox(sandbox_record s) {
   auto& config = s.status.config;
   auto directory = where_.sandbox(s.status.id);
   s.status.created_us = now_us();
   s.cgroup = oci::cgroup_root(config_.instance) + "/" + config.cgroup_parent;
-  auto program = oci::program_of_handler(config.handler);
-  if (program.empty() || (program != oci::default_program && net::process::find_program(program).empty()))
-    return tl::unexpected(fmt::format("failed to get sandbox runtime: no runtime for \"{}\" is {}", config.handler,
-                                      program.empty() ? "known" : "installed"));
+  if (auto program = installed_program(config.handler); !program) return tl::unexpected(program.error());
   for (auto& p : config.ports)
     if (p.host_port != 0 && p.proto == oci::protocol::sctp && !config_.external_network)
       return tl::unexpected(fmt::format(

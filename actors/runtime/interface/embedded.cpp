@@ -16,7 +16,12 @@ std::vector<policies::oci::runtime_handler> handlers_of_machine(const embedded_c
   (void)files::make_directories(config.run_dir, 0700);
   const bool users = can_map_users(config.data_dir + "/layers", config.run_dir + "/users");
   const bool read_only = knows_recursive_attributes();
-  return {{"", read_only, users}, {std::string(policies::oci::default_program), read_only, users}};
+  std::vector<policies::oci::runtime_handler> out{{"", read_only, users}};
+  if (const std::string name(policies::oci::default_program); !config.handlers.contains(name))
+    out.push_back({name, read_only, users});
+  for (const auto& [name, path] : config.handlers)
+    out.push_back({name}); // The features of these runtimes are unknown.
+  return out;
 }
 
 std::string external_network_problem(const embedded_config& config) { return external_network(config).problem(); }

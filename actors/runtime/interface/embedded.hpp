@@ -23,6 +23,7 @@ struct embedded_config {
   bool external_network = false; ///< Pods use the network in `cni_conf_dir` instead of the built-in bridge.
   std::string cni_conf_dir = "/etc/cni/net.d";
   std::string cni_bin_dir = net::cni::external_places; ///< As `cni_path`, for the external network
+  policies::oci::custom_handlers handlers{};
 };
 
 /// Returns why the external network cannot attach pods, or an empty string. Blocks.

@@ -20,6 +20,7 @@ constexpr int container_mask = 022;
 ///   <run_dir>/c/<container>/        state.json, config.json, rootfs/ (overlay), attach, ctl, pid
 ///   <run_dir>/exits/<container>     exit code, written by conmon
 ///   <run_dir>/runc, <run_dir>/ipam  state of runc (others beside it) and of the address plugin
+///   <run_dir>/custom/<file name>    state of a custom handler's runtime
 struct layout {
   explicit layout(const embedded_config& c) : data(c.data_dir), run(c.run_dir) {}
   std::string data, run;
@@ -35,8 +36,11 @@ struct layout {
   [[nodiscard]] std::string container(const std::string& id) const { return containers() + "/" + id; }
   [[nodiscard]] std::string exits() const { return run + "/exits"; }
   [[nodiscard]] std::string exit_file(const std::string& container) const { return exits() + "/" + container; }
-  /// Of an OCI runtime, by the name of its program.
-  [[nodiscard]] std::string state_of(const std::string& program) const { return run + "/" + program; }
+  [[nodiscard]] std::string custom_states() const { return run + "/custom"; }
+  /// The state directory of an OCI runtime. `program` is a name, or the absolute path of a custom runtime.
+  [[nodiscard]] std::string state_of(const std::string& program) const {
+    return program.starts_with('/') ? custom_states() + program.substr(program.rfind('/')) : run + "/" + program;
+  }
   /// Names the program of a container that runc doesn't run.
   [[nodiscard]] std::string program_file(const std::string& container) const {
     return this->container(container) + "/program";

@@ -1,7 +1,9 @@
 #pragma once
 #include <array>
+#include <map>
 #include <string>
 #include <string_view>
+#include <tl/expected.hpp>
 
 namespace troupe::policies::oci {
 
@@ -12,10 +14,16 @@ struct runtime_handler {
 };
 
 inline constexpr std::string_view default_program = "runc";
-/// Programs with the commands of runc. No others: a class must not have any program of the node run as root.
+/// The OCI runtimes that a handler finds by name. The list is fixed, so a RuntimeClass cannot run any program as root.
 inline constexpr std::array<std::string_view, 4> runtime_programs{default_program, "crun", "youki", "runsc"};
 
-/// The program that runs containers for a RuntimeClass's handler. Empty: none that is known.
-[[nodiscard]] std::string_view program_of_handler(std::string_view handler) noexcept;
+/// The handlers that a node's administrator added, each with the absolute path of its OCI runtime.
+using custom_handlers = std::map<std::string, std::string, std::less<>>;
+
+/// Parses a comma-separated list of NAME=PATH.
+[[nodiscard]] tl::expected<custom_handlers, std::string> parse_custom_handlers(std::string_view list);
+
+/// Returns the path of a custom handler's runtime, one of `runtime_programs`, or an empty string.
+[[nodiscard]] std::string_view program_of_handler(std::string_view handler, const custom_handlers& custom);
 
 } // namespace troupe::policies::oci
