@@ -28,9 +28,11 @@ constexpr std::string_view scheduler_types[] = {leases,
                                                 "deviceclasses.resource.k8s.io"};
 constexpr std::string_view cloud_types[] = {leases, "services", "nodes", endpoint_slices, "servedports.troupe.dev"};
 constexpr std::string_view dns_types[] = {"services", endpoint_slices, "namespaces", "nodes"};
-// A kubelet also sees its own pods and the objects that they use.
 constexpr std::string_view kubelet_types[] = {
     "services", "nodes", "namespaces", endpoint_slices, "networkpolicies.networking.k8s.io", "podpeers.troupe.dev"};
+constexpr std::string_view kubelet_pod_types[] = {"pods", "secrets", "configmaps", "persistentvolumeclaims",
+                                                  "persistentvolumes"};
+constexpr std::string_view kubelet_on_demand_types[] = {"clustertrustbundles.certificates.k8s.io"};
 constexpr std::string_view proxy_types[] = {"services", endpoint_slices, "nodes"};
 constexpr std::string_view ingress_types[] = {"services", endpoint_slices, "nodes", "servedingresses.troupe.dev"};
 
@@ -51,7 +53,9 @@ constexpr component_info table[] = {
      {component::apiserver, component::scheduler, component::controller_manager, component::dns},
      {},
      {},
-     kubelet_types},
+     kubelet_types,
+     kubelet_pod_types,
+     kubelet_on_demand_types},
     {component::proxy, "proxy", api_server, {}, {}, proxy_types},
     {component::ingress, "ingress", api_server, {}, {}, ingress_types},
     {component::network, "network", {}, {}, {}, {}},

@@ -86,6 +86,10 @@ struct component_info {
   std::string_view user;  ///< Of its API calls. If empty, it acts as its host.
   /// The resource types of which it sees every object. "*" stands for all types.
   std::span<const std::string_view> types;
+  /// The types of which it sees only its node's pods and the objects that they use
+  std::span<const std::string_view> pod_types{};
+  /// The types of which it may see every object, but which it follows only while a pod needs them
+  std::span<const std::string_view> on_demand_types{};
 };
 
 [[nodiscard]] std::span<const component_info> component_table();

@@ -12,11 +12,10 @@ std::vector<cache_grant> cache_grants(component_set components, const schema::re
     auto& granted = views.try_emplace(std::string(type), view).first->second;
     granted = std::min(granted, view);
   };
-  if (components.has(component::kubelet))
-    for (const auto* type : {"pods", "secrets", "configmaps", "persistentvolumeclaims", "persistentvolumes"})
-      grant(type, cache_view::own);
   for (const auto& row : component_table()) {
     if (!components.has(row.id)) continue;
+    for (const auto type : row.pod_types)
+      grant(type, cache_view::own);
     const auto view = row.lease.empty() ? cache_view::shared : cache_view::complete;
     for (const auto type : row.types) {
       if (type != "*") {

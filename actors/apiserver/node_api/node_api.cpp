@@ -4,7 +4,6 @@
 #include "actors/framework/base/inspect.hpp"
 #include "actors/framework/directory/dependencies.hpp"
 #include "actors/framework/directory/nodes.hpp"
-#include "policies/api/trust_anchors.hpp"
 #include "policies/framework/grants.hpp"
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -99,9 +98,10 @@ void node_api_state::offer_caches() {
   // The node uses one view of a type. It may switch to a narrower one before the wider one is revoked.
   for (auto& each : policies::cluster::cache_grants(granted->load() - elected, *types))
     grants.push_back(std::move(each));
-  // A kubelet follows this type only while a pod needs it, so it is not in the component's list of informers.
-  if (granted->load().has(component::kubelet))
-    grants.push_back({policies::trust::bundles_type.text(), cache_view::shared});
+  for (const auto& row : policies::cluster::component_table())
+    if (granted->load().has(row.id))
+      for (const auto type : row.on_demand_types)
+        grants.push_back({std::string(type), cache_view::shared});
   for (const auto& each : grants) {
     const auto role = each.role();
     cache_roles.insert(role);

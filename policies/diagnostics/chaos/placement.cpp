@@ -51,11 +51,12 @@ std::vector<std::uint64_t> nodes_where(const layout& current, component wanted, 
 
 /// Whether the components may see objects of the type, be it only those that a node's pods use.
 bool sees(component_set components, std::string_view type) {
-  constexpr std::string_view used_by_pods[] = {"pods", "secrets", "configmaps", "persistentvolumeclaims",
-                                               "persistentvolumes", "clustertrustbundles.certificates.k8s.io"};
-  if (components.has(component::kubelet) && std::ranges::count(used_by_pods, type) > 0) return true;
+  const auto listed_in = [type](std::span<const std::string_view> types) {
+    return std::ranges::any_of(types, [type](auto each) { return each == "*" || each == type; });
+  };
   return std::ranges::any_of(members_of(components), [&](component member) {
-    return std::ranges::any_of(cluster::info_of(member).types, [&](auto each) { return each == "*" || each == type; });
+    const auto& row = cluster::info_of(member);
+    return listed_in(row.types) || listed_in(row.pod_types) || listed_in(row.on_demand_types);
   });
 }
 
