@@ -1,5 +1,4 @@
 #include "policies/scheduler/algorithm.hpp"
-#include "policies/scheduler/plugins/dynamic_resources.hpp"
 #include <algorithm>
 #include <fmt/format.h>
 
@@ -75,6 +74,7 @@ bool algorithm::fits(const cycle& c, const node_info& node, diagnosis& d) const 
   auto s = filter_with_nominated(c, node, d.skipped, &rejector);
   if (s.ok()) return true;
   d.rejectors |= bit(rejector);
+  if (s.what() == code::error) d.pre_filter_message = s.reasons().front();
   d.rejected.emplace_back(&node, std::move(s));
   return false;
 }
@@ -136,11 +136,9 @@ tl::expected<placement, diagnosis> algorithm::place(const pod_info& pod, const c
   cycle c{pod, all, {}, {}};
   if (!pre_filter(c, d)) return tl::unexpected(std::move(d));
   search(c, d);
-  // A faulty selector must not go unnoticed just because it works for the devices of another node.
-  if (auto error = device_selector_error(c); !error.empty()) {
+  if (!d.pre_filter_message.empty()) { // A filter reported an error.
     d.rejected.clear();
-    d.absent = status(code::unschedulable_and_unresolvable, error);
-    d.pre_filter_message = std::move(error);
+    d.absent = status(code::unschedulable_and_unresolvable, d.pre_filter_message);
     return tl::unexpected(std::move(d));
   }
   if (feasible_.empty()) return tl::unexpected(std::move(d));

@@ -6,7 +6,7 @@ namespace troupe::policies::scheduling {
 /// Why a pod fits no node, in the words of kube-scheduler's `FitError`.
 struct diagnosis {
   std::size_t nodes = 0;          ///< of the cluster
-  std::string pre_filter_message; ///< set if a pre-filter rejected the pod for all nodes
+  std::string pre_filter_message; ///< set if a pre-filter or a filter's error rejected the pod for all nodes
   std::vector<std::pair<const node_info*, status>> rejected;
   status absent;                   ///< holds for the nodes that were not looked at
   std::string post_filter_message; ///< what preemption found

@@ -16,7 +16,7 @@ namespace troupe::policies::scheduling {
 /// What a plugin says of a pod, or of a pod and a node (kube-scheduler framework, status codes).
 enum class code : std::uint8_t {
   success,
-  error,                          ///< a bug or bad input
+  error,                          ///< bad input; ends the attempt on all nodes, and needs a reason
   unschedulable,                  ///< does not fit now; evicting other pods may help
   unschedulable_and_unresolvable, ///< does not fit, whatever is evicted
   wait,                           ///< not decided yet

@@ -37,10 +37,11 @@ public:
         steps_.push_back({i, &ways, nullptr});
   }
 
-  tl::expected<allocations, std::string> run() {
+  tl::expected<allocations, allocation_failure> run() {
     if (steps_.size() > pod_requests_max)
-      return tl::unexpected(fmt::format("the claims of a pod may have at most {} requests in total", pod_requests_max));
-    if (!meet(0)) return tl::unexpected(stopped_.empty() ? hindrance_ : stopped_);
+      return tl::unexpected(
+        allocation_failure{fmt::format("the claims of a pod may have at most {} requests in total", pod_requests_max)});
+    if (!meet(0)) return tl::unexpected(stopped_.value_or(allocation_failure{hindrance_}));
     allocations out;
     for (std::size_t i = 0; i < claims_.size(); ++i) {
       std::vector<const alternative*> chosen;
@@ -70,8 +71,9 @@ private:
   }
 
   bool goes_on() {
-    if (++spent_ > limit_ && stopped_.empty()) stopped_ = "the search for devices took too long and was stopped";
-    return stopped_.empty();
+    if (++spent_ > limit_ && !stopped_)
+      stopped_ = allocation_failure{"the search for devices took too long and was stopped"};
+    return !stopped_;
   }
 
   std::string about(const step& s, std::string_view why) const {
@@ -83,7 +85,7 @@ private:
     for (auto& each : s.chosen->selectors) {
       if (!goes_on()) return false;
       auto matches = each.matches(d.described, spent_);
-      if (!matches) stopped_ = about(s, "CEL runtime error: " + matches.error());
+      if (!matches) stopped_ = allocation_failure{about(s, "CEL runtime error: " + matches.error()), true};
       if (!matches || !*matches) return false;
     }
     return true;
@@ -161,7 +163,7 @@ private:
       auto& [free, lack] = offer_for(s);
       auto count = way.all ? free.size() : way.count;
       bool fits = count <= results_max - given_[s.claim].size() && taken_ + count <= pod_devices_max;
-      if (lack.empty() && fits && stopped_.empty() && take(index, free, 0, count)) return true;
+      if (lack.empty() && fits && !stopped_ && take(index, free, 0, count)) return true;
       // Users are told of the furthest request that the search has come to.
       if (index < told_) continue;
       hindrance_ = about(s, !fits           ? "the request exceeds the device limit of a claim or pod"
@@ -184,13 +186,15 @@ private:
   std::vector<step> steps_;
   std::map<const alternative*, offer> offers_;
   std::size_t told_ = 0; ///< requests before this one do not change `hindrance_` any more
-  std::string hindrance_, stopped_;
+  std::string hindrance_;
+  std::optional<allocation_failure> stopped_;
 };
 
 } // namespace
 
-tl::expected<allocations, std::string> allocate(const std::vector<wanted_devices>& claims, const inventory& all,
-                                                const target_node& node, std::uint64_t work_max, std::uint64_t& spent) {
+tl::expected<allocations, allocation_failure> allocate(const std::vector<wanted_devices>& claims, const inventory& all,
+                                                       const target_node& node, std::uint64_t work_max,
+                                                       std::uint64_t& spent) {
   return device_search(claims, all, node, work_max, spent).run();
 }
 

@@ -17,10 +17,15 @@ struct allocations {
   std::int64_t preference = 0;         ///< the higher, the earlier the entries of `firstAvailable` that were met
 };
 
+struct allocation_failure {
+  std::string message;
+  bool selector_error = false; ///< A CEL selector could not be evaluated.
+};
+
 /// Free devices that the node reaches for all of the claims at once, or why there are none, in words that do not name
 /// the node. The same input has the same result. Stops when `spent` has grown by `work_max`.
-[[nodiscard]] tl::expected<allocations, std::string> allocate(const std::vector<wanted_devices>& claims,
-                                                              const inventory& all, const target_node& node,
-                                                              std::uint64_t work_max, std::uint64_t& spent);
+[[nodiscard]] tl::expected<allocations, allocation_failure> allocate(const std::vector<wanted_devices>& claims,
+                                                                     const inventory& all, const target_node& node,
+                                                                     std::uint64_t work_max, std::uint64_t& spent);
 
 } // namespace troupe::policies::dra

@@ -13,7 +13,6 @@ struct devices_view {
   mutable std::map<const api::json::object*, std::vector<node_term>> terms; ///< of node selectors, read once
   mutable std::map<std::string, std::int64_t> preferences;                  ///< by node
   mutable std::uint64_t spent = 0;
-  mutable std::string selector_error;
 };
 
 namespace {
@@ -70,25 +69,26 @@ const devices_view& devices_in(const cycle& c) {
   return *c.devices;
 }
 
-tl::expected<dra::allocations, std::string> allocate_on(const devices_view& view, const cluster& all,
-                                                        const node_info& node) {
-  if (!view.refused.empty()) return tl::unexpected(view.refused);
+tl::expected<dra::allocations, status> allocate_on(const devices_view& view, const cluster& all,
+                                                   const node_info& node) {
+  constexpr auto rejected = code::unschedulable_and_unresolvable; // No pod is preempted for its devices.
+  if (!view.refused.empty()) return tl::unexpected(status(rejected, view.refused));
   for (auto& claim : view.allocated)
-    if (!is_available_on(view, *claim, node)) return tl::unexpected(std::string(claim_elsewhere));
+    if (!is_available_on(view, *claim, node)) return tl::unexpected(status(rejected, std::string(claim_elsewhere)));
   if (view.open.empty()) return dra::allocations{};
   dra::target_node target{node.name(), [&](auto selector) { return selects_node(view, selector, node); }};
   auto work = view.spent < attempt_work_max ? dra::search_work_max : easy_search_work;
   auto found = dra::allocate(view.open, all.devices, target, work, view.spent);
-  if (!found) return tl::unexpected(fmt::format("cannot allocate all claims ({})", found.error()));
-  return found;
+  if (found) return std::move(*found);
+  // A faulty selector must not go unnoticed just because it works for the devices of another node.
+  return tl::unexpected(status(found.error().selector_error ? code::error : rejected,
+                               fmt::format("cannot allocate all claims ({})", found.error().message)));
 }
 
 status filter_devices(const cycle& c, const node_info& node) {
   auto& view = devices_in(c);
   auto found = allocate_on(view, c.all, node);
-  if (!found && found.error().find("CEL runtime error") != std::string::npos) view.selector_error = found.error();
-  // No pod is preempted for its devices.
-  if (!found) return status(code::unschedulable_and_unresolvable, std::move(found.error()));
+  if (!found) return std::move(found.error());
   if (found->preference > 0) view.preferences[node.name()] = found->preference;
   return {};
 }
@@ -102,8 +102,6 @@ bool may_bring_devices(const pod_info& pod, const cluster_event& e) {
 }
 
 } // namespace
-
-std::string device_selector_error(const cycle& c) { return c.devices ? c.devices->selector_error : std::string(); }
 
 std::optional<std::vector<device_choice>> choose_devices(const pod_info& pod, const cluster& all,
                                                          const node_info& node) {

@@ -8,9 +8,6 @@ namespace dynamic_resources {
 [[nodiscard]] plugin make();
 }
 
-/// Returns the error of a CEL selector on any of the filtered nodes, or an empty string.
-[[nodiscard]] std::string device_selector_error(const cycle& c);
-
 /// A claim of a pod that goes to a node.
 struct device_choice {
   api::object_ptr claim;

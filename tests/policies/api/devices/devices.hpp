@@ -56,7 +56,7 @@ struct with_devices : testing::Test {
       wanted.push_back(*read);
     }
     auto found = allocate(wanted, all, {"n1", [](auto) { return true; }}, search_work_max, spent);
-    if (!found) return found.error();
+    if (!found) return found.error().message;
     std::string out;
     for (auto& each : found->of_claims)
       for (auto& result : api::list_at(last = each, {"devices", "results"}))
