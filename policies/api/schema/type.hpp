@@ -67,7 +67,6 @@ struct field_info {
   std::span<const std::string_view> list_map_keys; ///< keys of a `list_kind::map`
   std::span<const std::string_view> values;        ///< all allowed values; empty where the field is open
   std::string_view default_value;                  ///< static default as JSON text; empty where there is none
-  std::string_view description;                    ///< one sentence; may be empty
 };
 
 /// A struct of the API whose JSON members lie flat in the outer type but form a message of their own in protobuf.
@@ -89,7 +88,6 @@ struct type_info {
   bool atomic = false;          ///< `mapType: atomic` of the whole type
   bool open = false;            ///< it may have other members than its fields
   bool choice = false;          ///< in JSON it is the one of its fields that has the value's shape
-  std::string_view description; ///< one sentence; may be empty
   /// Of a custom resource, which has no fields here: its schema says what they are.
   const custom_schema* custom = nullptr;
 
