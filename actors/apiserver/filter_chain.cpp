@@ -85,7 +85,7 @@ void filter_chain::run(const http_exchange_ptr& x, http_call&& c, stage from) {
     if (x->request.peer) meter_.note_certificate(x->request.peer->certificate, env_.now());
     auto found = authenticate(x->request, env_.config());
     if (!found) return authenticate_bootstrap_token(x, found.error());
-    if (found->token) return validate_token(x, *found->token, found->who);
+    if (const auto& token = found->token) return validate_token(x, *token, found->who);
     c.what.who = std::move(found->who);
     [[fallthrough]];
   }

@@ -71,7 +71,7 @@ void autoscaler_state::changed(const informer::update& u) {
   if (u.replace) std::erase_if(all, [&](auto& each) { return !present.contains(each.first); });
 }
 
-void autoscaler_state::ask(apiserver::call_ptr what, on_reply then) {
+void autoscaler_state::ask(apiserver::call_ptr what, const on_reply& then) {
   if (!api) return then(tl::unexpected<std::string>("the API server is not available"));
   self->request(api, config.call_timeout, call_atom::value, std::move(what))
       .then(
@@ -203,12 +203,14 @@ void autoscaler_state::decide(const look_ptr& l, const tl::expected<std::vector<
   }
   auto plan = std::make_shared<controllers::autoscaler_plan>(controllers::plan_autoscaler(
       l->autoscaler, l->scale->body(), target, rivals_of(*l), e->memory, config.rules, look_time()));
-  plan->replicas ? write_scale(l, plan) : write_status(l, *plan);
+  write_scale(l, plan);
 }
 
-void autoscaler_state::write_scale(const look_ptr& l, std::shared_ptr<controllers::autoscaler_plan> plan) {
+void autoscaler_state::write_scale(const look_ptr& l, const std::shared_ptr<controllers::autoscaler_plan>& plan) {
+  const auto replicas = plan->replicas;
+  if (!replicas) return write_status(l, *plan);
   auto scale = controllers::editable(*l->scale);
-  autoscalingv1::scale_editor(scale).spec().set_replicas(*plan->replicas);
+  autoscalingv1::scale_editor(scale).spec().set_replicas(*replicas);
   // The target's status changes often under load. A conflict with that would delay scaling by a whole period.
   autoscalingv1::scale_editor(scale).metadata().clear_resource_version();
   ask(apiserver::update(who(), l->target, std::move(scale), "scale"), [=, this](auto& r) {
@@ -253,7 +255,7 @@ caf::behavior horizontal_autoscaler(autoscaler_state::self_pointer self, environ
                                     directory::directory_actor directory, autoscaler_settings config) {
   self->state.env = std::move(env);
   self->state.config = config;
-  const dependencies needs(self, directory);
+  const dependencies needs(self, std::move(directory));
   needs.bind("apiserver", self->state.api, [&s = self->state] {
     if (s.api)
       for (auto& [key, e] : s.all)

@@ -45,7 +45,7 @@ struct autoscaler_state {
   void ask_adapters(const look_ptr& l);
   void read_metrics(const look_ptr& l);
   void decide(const look_ptr& l, const tl::expected<std::vector<object_handle>, std::string>& metrics);
-  void write_scale(const look_ptr& l, std::shared_ptr<controllers::autoscaler_plan> plan);
+  void write_scale(const look_ptr& l, const std::shared_ptr<controllers::autoscaler_plan>& plan);
   void write_status(const look_ptr& l, const controllers::autoscaler_plan& plan);
   void end(const api::object_key& key);
   [[nodiscard]] std::vector<std::string> rivals_of(const look& l) const;
@@ -54,7 +54,7 @@ struct autoscaler_state {
 
   /// Sends a call; `then` gets the reply, or the reason why there is none that is good.
   using on_reply = std::function<void(const tl::expected<shared<apiserver::reply>, std::string>&)>;
-  void ask(apiserver::call_ptr what, on_reply then);
+  void ask(apiserver::call_ptr what, const on_reply& then);
 
   self_pointer self;
   environment_ptr env;

@@ -134,8 +134,8 @@ certificate_list certificates_of_routes(const routing_table& table, const option
 
 /// Here a wildcard stands for one label, so the widest listener also gives the certificate for all other names. Several
 /// of a listener without a host are chosen by their own names.
-certificate_list certificates_of(const routing_table& table, const routes::frontend& frontend, certificate_list behind,
-                                 configuration& to) {
+certificate_list certificates_of(const routing_table& table, const routes::frontend& frontend,
+                                 const certificate_list& behind, configuration& to) {
   certificate_list out{behind.first, {}};
   for (auto& [host, names, rules] : frontend.listeners) {
     bool widest = host.empty() || host.starts_with('*');

@@ -154,11 +154,11 @@ tl::expected<void, std::string> daemon::prepare(std::chrono::system_clock::time_
 
 std::optional<std::string> daemon::running_digest() const {
   constexpr std::string_view label = "\ndescription: ";
-  auto info = ask_proxy(how_.directory, "show info");
-  auto begin = info ? info->find(label) : std::string::npos;
+  const auto info = ask_proxy(how_.directory, "show info").value_or("");
+  auto begin = info.find(label);
   if (begin == std::string::npos) return std::nullopt;
   begin += label.size();
-  return info->substr(begin, info->find('\n', begin) - begin);
+  return info.substr(begin, info.find('\n', begin) - begin);
 }
 
 bool daemon::is_serving() const { return running_digest() == digest_; }

@@ -130,9 +130,9 @@ route_lookup lookup_for(const routing_table& table) {
   std::set<std::string> restricted;
   for (const auto& [what, to] : table.routes) {
     const auto found = table.backends.find(to);
-    const auto* options = found != table.backends.end() && found->second.options ? &*found->second.options : nullptr;
     if (what.how == path_match::regex) patterns[what.host];
-    if (options != nullptr && options->restricted) restricted.insert(what.host);
+    if (found == table.backends.end()) continue;
+    if (const auto& options = found->second.options; options && options->restricted) restricted.insert(what.host);
   }
   std::vector<const route_entry*> plain, decoded;
   for (const auto& route : table.routes) {

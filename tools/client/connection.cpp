@@ -257,7 +257,7 @@ std::string download(std::string url) {
     const std::string next(answer->fields.find("Location"));
     if (answer->status / 100 != 3 || next.empty())
       fail("unable to read URL {}, server reported status code={}", quote(url), answer->status);
-    url = next[0] == '/' ? url.substr(0, url.find('/', url.find("://") + 3)) + next : next;
+    url = next[0] == '/' ? url.substr(0, url.find('/', url.find("://") + 3)).append(next) : next;
   }
   fail("unable to read URL {}: stopped after {} redirects", quote(url), redirections_max);
 }

@@ -20,7 +20,7 @@ struct candidate {
 };
 using candidates = std::vector<candidate>;
 
-candidate candidate_of(json::value object) {
+candidate candidate_of(const json::value& object) {
   const view seen = object;
   item what{builtin(seen["apiVersion"].text(), seen["kind"].text()), seen["metadata.namespace"].text(),
             seen["metadata.name"].text()};
@@ -85,8 +85,8 @@ std::set<std::string> storage_classes_of(view object) {
 
 /// Adds the classes of k3s under their own names, so that charts and manifests still match the imported objects.
 void add_k3s_classes(session& s, candidates& all) {
-  const auto add = [&](bool used, json::value object, const std::string& remark) {
-    auto added = candidate_of(std::move(object));
+  const auto add = [&](bool used, const json::value& object, const std::string& remark) {
+    auto added = candidate_of(object);
     const auto& what = added.what;
     const auto same = [&](auto& each) { return each.what.type.kind == what.type.kind && each.what.name == what.name; };
     if (!used || std::ranges::any_of(all, same)) return;
@@ -127,7 +127,7 @@ candidates gather(session& s, std::size_t& left_out) {
     if (seen["metadata.uid"] && made)
       ++left_out;
     else
-      out.push_back(candidate_of(std::move(object)));
+      out.push_back(candidate_of(object));
   }
   add_k3s_classes(s, out);
   std::stable_sort(out.begin(), out.end(),

@@ -33,7 +33,7 @@ std::string help_of(const commands& known, const command& which, std::string_vie
   if (!below.empty()) out += "\nCommands:\n" + aligned_description(below);
   if (!which.examples.empty()) out += "\nExamples:\n";
   for (const auto& line : split(which.examples, '\n'))
-    out += "  " + trim(name + " " + line) + "\n";
+    out += fmt::format("  {}\n", trim(fmt::format("{} {}", name, line)));
   if (!which.flags.empty()) out += "\nFlags:\n" + flag_help(flags_named(which.flags));
   return out + "\n`troupe kubectl options` lists the flags that apply to all commands.\n";
 }

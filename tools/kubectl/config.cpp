@@ -169,7 +169,7 @@ void set_entry(session& s, const std::string& part, const words& fields) {
   auto& entry = entry_in(file, part + "s", name);
   for (const auto& field : fields) {
     if (!s.flags.given(field)) continue;
-    auto path = part + "." + field, value = s.flags.text(field);
+    auto path = fmt::format("{}.{}", part, field), value = s.flags.text(field);
     erase(entry, path);
     if (!value.empty() && std::find(std::begin(file_fields), std::end(file_fields), path) != std::end(file_fields)) {
       erase(entry, path + "-data");

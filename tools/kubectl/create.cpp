@@ -164,7 +164,8 @@ item create_generated(session& s, json::value object, std::string_view manager, 
 }
 
 json::value number_or_name(const std::string& text) {
-  return parse_integer(text) ? json::value(*parse_integer(text)) : json::value(text);
+  const auto number = parse_integer(text);
+  return number ? json::value(*number) : json::value(text);
 }
 
 json::object map_of(const words& pairs, std::string_view what) {

@@ -23,7 +23,7 @@ std::string event_line(view event, bool with_namespace) {
 }
 
 std::string events_path(session& s) {
-  const auto path = builtin("v1", "Event").path(s.scope());
+  auto path = builtin("v1", "Event").path(s.scope());
   if (!s.flags.given("for")) return path;
   const auto [word, name] = cut(s.flags.text("for"), "/");
   if (name.empty()) fail("--for must be in resource/name form");

@@ -183,10 +183,11 @@ void create_service(session& s, const std::string& type) {
     fail("at least one tcp port specifier must be provided");
   for (const auto& ports : s.flags.all("tcp")) {
     const auto [port, target] = cut(ports, ":");
-    if (!parse_integer(port)) fail("invalid port {}", quote(port));
+    const auto number = parse_integer(port);
+    if (!number) fail("invalid port {}", quote(port));
     json::object entry{{"name", replace_all(ports, ":", "-")},
                        {"protocol", "TCP"},
-                       {"port", *parse_integer(port)},
+                       {"port", *number},
                        {"targetPort", number_or_name(or_else(target, port))}};
     if (s.flags.given("node-port")) entry["nodePort"] = s.flags.integer("node-port", 0);
     array_place(made, "spec.ports").push_back(std::move(entry));

@@ -114,7 +114,7 @@ caf::behavior aggregator(aggregator_state::self_pointer self, environment_ptr en
                          types_actor types) {
   self->state.env = std::move(env);
   self->state.types = std::move(types);
-  const dependencies needs(self, directory);
+  const dependencies needs(self, std::move(directory));
   needs.bind("apiserver", self->state.api);
   needs.bind(outbound::outbound_role, self->state.outside);
   needs.follow("apiservices.apiregistration.k8s.io");

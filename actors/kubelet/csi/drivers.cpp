@@ -31,7 +31,7 @@ const apiserver::resource_path claims_path{"", "v1", "persistentvolumeclaims"};
 caf::error failed_with(std::string why) { return make_error(errc::runtime_failed, std::move(why)); }
 
 drivers_state::failure fails(response_promise<void> answer) {
-  return [answer](std::string why) mutable { answer.deliver(failed_with(std::move(why))); };
+  return [answer = std::move(answer)](std::string why) mutable { answer.deliver(failed_with(std::move(why))); };
 }
 
 /// Why the driver does not do volumes of the kind; empty if it does.
@@ -252,7 +252,7 @@ void drivers_state::release_next(std::vector<held_volume> left, response_promise
   auto by = find(volume.driver);
   if (!by) return fail(unregistered(volume.driver));
   auto unique = volumes::unique_name(volume.driver, volume.handle);
-  pool->submit(unique, [=, this, home = config.home] {
+  pool->submit(unique, [=, this, home = config.home, answer = std::move(answer)] {
     return [=, this]() -> std::function<void()> {
       return [=, this, done = release(home, volume, *by)]() mutable {
         if (!done) return fail(done.error());
@@ -267,9 +267,9 @@ void drivers_state::release_next(std::vector<held_volume> left, response_promise
 drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environment_ptr env,
                                      directory::directory_actor dir, drivers_config config) {
   auto& s = self->state;
-  s.env = env;
+  s.env = std::move(env);
   s.config = std::move(config);
-  s.pool.emplace(self, *env, workers);
+  s.pool = std::make_unique<runtime::worker_pool>(self, *s.env, workers);
   for (auto& name : held_here(s.config.home))
     s.in_use.insert(name);
   // The manifests of drivers mount these as hostPath volumes that must already exist. Pods with a user namespace
@@ -278,7 +278,7 @@ drivers_actor::behavior_type drivers(drivers_state::self_pointer self, environme
     (void)net::owned::make_directories(s.config.home + name, 0755);
   std::error_code ignored;
   if (!std::filesystem::exists(s.config.home + "/plugins/kubernetes.io/csi", ignored)) s.reported.emplace();
-  dependencies(self, dir).bind("apiserver", s.api);
+  dependencies(self, std::move(dir)).bind("apiserver", s.api);
   self->send(self, tick_atom::value);
   self->delayed_send(self, s.config.renew_interval, renew_atom::value);
   tell_state(self, [self] { return describe_drivers(self->state); });

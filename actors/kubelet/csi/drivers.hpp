@@ -117,7 +117,7 @@ struct drivers_state {
   environment_ptr env;
   drivers_config config;
   apiserver::apiserver_actor api; ///< null while there is no API server
-  std::optional<runtime::worker_pool> pool;
+  std::unique_ptr<runtime::worker_pool> pool;
 
   struct door {
     std::string identity; ///< changes when somebody else listens there

@@ -83,11 +83,12 @@ void drivers_state::met(const std::string& socket, const std::string& identity, 
     each.next = env->now() + std::chrono::duration_cast<api::duration>(each.pause);
   };
   if (!found) return done(found.error());
-  if (!*found) { // Another kind of plugin.
+  auto& identified = *found;
+  if (!identified) { // Another kind of plugin.
     if (config.others) config.others(socket, true);
     return done({});
   }
-  auto d = std::make_shared<const driver>(std::move(**found));
+  auto d = std::make_shared<const driver>(std::move(*identified));
   const auto finish = [this, socket, d, done](const std::string& problem) {
     if (problem.empty()) {
       known[d->about.name] = d;

@@ -179,12 +179,12 @@ void mounter_state::fail(const job_ptr& j, const std::string& why) {
 mounter_actor::behavior_type mounter(mounter_state::self_pointer self, environment_ptr env,
                                      directory::directory_actor dir, mounter_config config) {
   auto& s = self->state;
-  s.env = env;
+  s.env = std::move(env);
   s.config = std::move(config);
   if (!s.config.mounted) s.config.mounted = [] { return kubelet::text_of_file("/proc/self/mountinfo"); };
-  s.programs.emplace(s.config.path, [self] { return self->clock().now(); });
-  s.pool.emplace(self, *env, workers);
-  dependencies(self, dir).bind("apiserver", s.api);
+  s.programs = std::make_unique<tools>(s.config.path, [self] { return self->clock().now(); });
+  s.pool = std::make_unique<runtime::worker_pool>(self, *s.env, workers);
+  dependencies(self, std::move(dir)).bind("apiserver", s.api);
   tell_state(self, [self] {
     auto& state = self->state;
     return api::json::object{{"programs", state.programs->running()},

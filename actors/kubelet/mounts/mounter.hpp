@@ -100,9 +100,9 @@ struct mounter_state {
   environment_ptr env;
   mounter_config config;
   apiserver::apiserver_actor api; ///< null while there is no API server
-  std::optional<tools> programs;
-  std::optional<runtime::worker_pool> pool; ///< for file work on disks, which may be slow
-  std::map<std::string, job_ptr> jobs;      ///< by `at`
+  std::unique_ptr<tools> programs;
+  std::unique_ptr<runtime::worker_pool> pool; ///< for file work on disks, which may be slow
+  std::map<std::string, job_ptr> jobs;        ///< by `at`
   struct expected_disk {
     job_ptr who;
     policies::volumes::iscsi_disk disk;

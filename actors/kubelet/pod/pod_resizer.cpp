@@ -63,9 +63,10 @@ task<> pod_resizer::apply() {
   std::map<std::string, api::json::object> resources; // By the ID of the run.
   for (const auto& container : plan.adapt) {
     const auto spec = context_.spec_of(container);
-    const auto& id = context_.record.of(container).current->id;
-    limits.containers[id] = node::container_limits(*context_.pod, spec, node::memory_of(config.facts));
-    resources[id] = spec.resources().document();
+    const auto& run = context_.record.of(container).current;
+    if (!run) continue;
+    limits.containers[run->id] = node::container_limits(*context_.pod, spec, node::memory_of(config.facts));
+    resources[run->id] = spec.resources().document();
   }
   const auto request = share(std::move(limits));
   try {
@@ -80,11 +81,13 @@ task<> pod_resizer::apply() {
   context_.record.resize_error.clear();
   context_.record.limits = request->pod;
   context_.record.resources = pod_resources;
-  for (const auto& container : plan.adapt)
-    if (auto& state = context_.record_of(container); state.running() && resources.contains(state.current->id)) {
-      state.resources = resources[state.current->id];
-      state.pod_resources = pod_resources;
-    }
+  for (const auto& container : plan.adapt) {
+    auto& state = context_.record_of(container);
+    const auto resized = state.current ? resources.find(state.current->id) : resources.end();
+    if (!state.running() || resized == resources.end()) continue;
+    state.resources = resized->second;
+    state.pod_resources = pod_resources;
+  }
   for (const auto& container : plan.restart) {
     if (auto& state = context_.record_of(container); state.running()) state.replacing = true; // Not a crash.
     containers_.stop(container, node::grace_seconds(*context_.pod),

@@ -144,7 +144,7 @@ private:
     }
     context_.event(false, "Started", "Container started", name_);
     // The runtime's event may arrive before or after its response.
-    if (record().current && record().current->id == id.value)
+    if (const auto& run = record().current; run && run->id == id.value)
       record().busy = false;
     else
       services_.containers.refresh(name_, id);
@@ -181,7 +181,8 @@ private:
     inputs_.seccomp_dir = config_.seccomp_dir;
     if (!config_.logs_dir.empty()) inputs_.log_path = node::log_file(config_.logs_dir, *context_.pod, name_, attempt_);
     if (const auto name = corev1::ephemeral_container(spec().document()).target_container_name(); !name.empty())
-      if (const auto& target = context_.record.of(name); target.running()) inputs_.target = target.current->id;
+      if (const auto& run = context_.record.of(name).current; run && run->state == node::run_state::running)
+        inputs_.target = run->id;
   }
 
   [[nodiscard]] runtime::container_config runtime_config() {
@@ -242,8 +243,7 @@ task<> start_sandbox(pod_context& context, const start_services& services) {
   std::optional<sandbox_failure> failure;
   try {
     co_await attempt.run();
-  } catch (const task_cancelled&) {
-    // The sync below cleans up.
+  } catch (const task_cancelled&) { // NOLINT(bugprone-empty-catch): the sync below cleans up.
   } catch (const request_error& error) {
     context.count_start_error();
     failure = pod_sandbox::creation_failed(user_text(error.cause()));
@@ -262,9 +262,12 @@ task<> start_container(pod_context& context, const start_services& services, nod
   auto& record = context.record_of(planned.name);
   record.busy = true;
   record.holds_next = planned.holds_next;
-  if (planned.restart) record.crash.next(context.steady_now(), record.current->ended.value_or(context.steady_now()));
-  if (!planned.restart && record.exited() && record.current->image != context.spec_of(planned.name).image())
-    record.crash.reset();
+  if (const auto& last = record.current) {
+    if (planned.restart)
+      record.crash.next(context.steady_now(), last->ended.value_or(context.steady_now()));
+    else if (record.exited() && last->image != context.spec_of(planned.name).image())
+      record.crash.reset();
+  }
   services.claims.recheck_remote_volumes();
   start_attempt attempt(context, services, planned.name, planned.attempt);
   std::optional<container_failure> failure;

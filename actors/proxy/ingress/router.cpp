@@ -231,7 +231,8 @@ api::json::object describe(const router_state& s) {
           {"problems", listed(s.wanted.problems, [](auto& p) { return p.ingress.text() + ": " + p.message; })}};
 }
 
-caf::behavior router(router_state::self_pointer self, directory::directory_actor directory, router_config config) {
+caf::behavior router(router_state::self_pointer self, const directory::directory_actor& directory,
+                     router_config config) {
   self->state.config = std::move(config);
   const dependencies needs(self, directory);
   needs.bind("events", self->state.recorder);

@@ -34,7 +34,7 @@ bool is_helper_of(const std::string& arguments, const layout& where, const std::
   auto has = [&](const std::string& argument) { return arguments.find('\0' + argument + '\0') != arguments.npos; };
   if (program == "conmon") return has(where.container(container));
   const bool built_in =
-    std::ranges::count(oci::runtime_programs, program) > 0 && has(where.state_of(std::string(program)));
+      std::ranges::count(oci::runtime_programs, program) > 0 && has(where.state_of(std::string(program)));
   // A custom runtime can be a wrapper that starts another program, so only its state directory identifies it.
   const bool custom = arguments.find('\0' + where.custom_states() + '/') != arguments.npos;
   return (built_in || custom) && has(container);

@@ -74,7 +74,7 @@ std::shared_ptr<pump> open_exec(const std::shared_ptr<machine>& m, const session
     return failure_status(fmt::format("{}: failed to start exec: OCI runtime exec failed: {}", exec_failure,
                                       policies::oci::program_message(not_started)));
   };
-  return std::make_shared<stream_pump>(m->io().context(), s, std::move(ends));
+  return std::make_shared<stream_pump>(m->io().context(), std::move(s), std::move(ends));
 }
 
 std::shared_ptr<pump> open_attach(const std::shared_ptr<machine>& m, const session_request& r, caf::actor_addr s) {
@@ -98,7 +98,7 @@ std::shared_ptr<pump> open_attach(const std::shared_ptr<machine>& m, const sessi
     ends.detach_on_eof = !container.status.config.in_once || container.status.config.tty;
   ends.status = [](int, const std::string&) { return success_status(); };
   ends.resize = [bundle](int width, int height) { (void)conmon_control(bundle, conmon_resize(width, height)); };
-  return std::make_shared<stream_pump>(m->io().context(), s, std::move(ends));
+  return std::make_shared<stream_pump>(m->io().context(), std::move(s), std::move(ends));
 }
 
 } // namespace

@@ -75,12 +75,10 @@ daemon_changes replace_beside(const daemon_rollout& r, const daemon_pods& pods, 
   for (auto& [node, here] : pods) {
     auto pair = pair_of(r, here);
     if (const auto& serving = pair.old ? pair.old : pair.fresh; serving && !pair.odd) available += works(r, *serving);
-    if (pair.odd)
-      ++surplus;
-    else if (!pair.old)
-      continue;
+    surplus += pair.odd;
+    if (pair.odd || !pair.old) continue;
     // A new pod could not be scheduled here, so the old one is deleted when enough others are available.
-    else if (!pair.fresh && !r.wanted.contains(node))
+    if (!pair.fresh && !r.wanted.contains(node))
       (works(r, *pair.old) ? misscheduled : out.removals).push_back(pair.old);
     else if (!pair.fresh)
       (works(r, *pair.old) ? candidates : out.nodes).push_back(node);

@@ -17,9 +17,9 @@ api::json::array as_running(api::list_view<corev1::container> containers,
   api::json::array out;
   for (auto container : containers) {
     const auto name = container.name();
-    const auto known = record && record->of(name).resources
-                           ? corev1::resource_requirements(*record->of(name).resources)
-                           : statuses.find_if([&](auto status) { return status.name() == name; }).resources();
+    auto known = statuses.find_if([&](auto status) { return status.name() == name; }).resources();
+    if (record)
+      if (const auto& applied = record->of(name).resources) known = *applied;
     auto& copy = out.emplace_back(container.document()).get_object();
     if (known) corev1::container_editor(copy).set_resources(known);
   }

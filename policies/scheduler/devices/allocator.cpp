@@ -39,8 +39,8 @@ public:
 
   tl::expected<allocations, allocation_failure> run() {
     if (steps_.size() > pod_requests_max)
-      return tl::unexpected(
-        allocation_failure{fmt::format("the claims of a pod may have at most {} requests in total", pod_requests_max)});
+      return tl::unexpected(allocation_failure{
+          fmt::format("the claims of a pod may have at most {} requests in total", pod_requests_max)});
     if (!meet(0)) return tl::unexpected(stopped_.value_or(allocation_failure{hindrance_}));
     allocations out;
     for (std::size_t i = 0; i < claims_.size(); ++i) {

@@ -46,7 +46,7 @@ template <class Map> std::string words(const char* kind, const Map& map) {
   std::map<std::string, std::string> sorted(map.begin(), map.end());
   std::string out;
   for (auto& [key, value] : sorted)
-    out += " " + std::string(kind) + "." + key + "=" + value;
+    out.append(" ").append(kind).append(".").append(key).append("=").append(value);
   return out;
 }
 
@@ -68,7 +68,7 @@ Status show(const book& b, const std::string& from, const std::string& to, bool 
 
 /// A raw volume is the device that its attributes name; without mounts a file stands for it.
 Status show_device(const book& b, const std::string& device, const std::string& to) {
-  std::ofstream(to, std::ios::app);
+  std::ofstream(to, std::ios::app).close();
   if (!b.o.mounts || !fs::is_regular_file(to)) return Status::OK; // Once more.
   if (::mount(device.c_str(), to.c_str(), nullptr, MS_BIND, nullptr) == 0) return Status::OK;
   return Status(grpc::StatusCode::INTERNAL, "mount " + to + ": " + std::strerror(errno));
@@ -105,7 +105,7 @@ public:
                                          words("attached", r->publish_context()) + words("about", r->volume_context()));
     if (!noted.ok() || r->volume_capability().has_block()) return noted;
     auto source = book_.volume(r->volume_id());
-    std::ofstream(source + "/.volume", std::ios::app); // By which a mount is known.
+    std::ofstream(source + "/.volume", std::ios::app).close(); // By which a mount is known.
     return show(book_, source, r->staging_target_path(), false);
   }
   Status NodeUnstageVolume(grpc::ServerContext*, const v1::NodeUnstageVolumeRequest* r,
@@ -126,7 +126,7 @@ public:
     auto source = r->staging_target_path();
     if (source.empty()) {
       source = book_.volume(r->volume_id());
-      std::ofstream(source + "/.volume", std::ios::app);
+      std::ofstream(source + "/.volume", std::ios::app).close();
     }
     return show(book_, source, r->target_path(), r->readonly());
   }

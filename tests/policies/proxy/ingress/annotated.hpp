@@ -20,11 +20,15 @@ inline api::object_ptr annotated(const std::string& key, const annotation_list& 
   const auto secrets = table_of(
       {named("a/users", R"("data": {"auth": "jo:$apr1$s$h:comment\nslow:$2y$31$h\nal:$6$s$h", "other": "private"})"),
        named("a/ca", R"("data": {"ca.crt": "A", "tls.key": "private"})"), named("b/ca", R"("data": {"ca.crt": "B"})")});
-  return api::object::make(served_copy(*api::object::make(std::move(body)), both_classes(), secrets).value());
+  auto copy = served_copy(*api::object::make(std::move(body)), both_classes(), secrets);
+  if (!copy) throw std::logic_error("the Ingress is not served");
+  return api::object::make(std::move(*copy));
 }
 
 inline nginx_settings settings_for(const annotation_list& annotations) {
-  return read_nginx_settings(*annotated("a/i", annotations), undecoded).value();
+  auto settings = read_nginx_settings(*annotated("a/i", annotations), undecoded);
+  if (!settings) throw std::logic_error("the Ingress has no nginx settings");
+  return std::move(*settings);
 }
 
 } // namespace troupe::policies::ingress

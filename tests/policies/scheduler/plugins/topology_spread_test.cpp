@@ -62,13 +62,13 @@ TEST_F(topology_spread_test, a_wish_prefers_the_emptier_domain) {
 TEST_F(topology_spread_test, replicas_are_spread_without_being_asked) {
   for (std::string name : {"a1", "a2", "b1"})
     all.put_node(node_object({.name = name, .labels = R"({"kubernetes.io/hostname": ")" + name + "\"}"}));
-  auto replica = [](std::string name, std::string kind) {
+  auto replica = [](const std::string& name, const std::string& kind) {
     auto body = pod(name)->object->body();
     api::json::object owner{{"kind", kind}, {"name", "web"}, {"uid", "u"}, {"controller", true}};
     body["metadata"].as_object()["ownerReferences"].emplace_array().push_back(std::move(owner));
     return make_pod_info(api::object::make(std::move(body)));
   };
-  auto hosts_of = [&](std::string kind) {
+  auto hosts_of = [&](const std::string& kind) {
     std::multiset<std::string> hosts;
     for (int i = 0; i < 6; ++i) {
       auto next = replica(kind + std::to_string(i), kind);
