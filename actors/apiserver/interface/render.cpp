@@ -148,7 +148,7 @@ net::http::headers answer_headers(std::string_view content_type, const std::vect
 }
 
 void set_retry_after(net::http::headers& fields, int code, std::int64_t seconds) {
-  if (seconds == 0 && (code == 429 || code == 503)) seconds = 1;
+  if (seconds == 0 && code == 503) seconds = 1;
   if (seconds > 0) fields.set("Retry-After", std::to_string(seconds));
 }
 

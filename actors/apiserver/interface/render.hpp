@@ -27,7 +27,8 @@ struct rendering {
 /// Header fields common to all answers, with warnings.
 [[nodiscard]] net::http::headers answer_headers(std::string_view content_type,
                                                 const std::vector<std::string>& warnings = {});
-/// When to try again: after `seconds`, or soon where the code wants a time and none is known.
+/// Sets Retry-After to `seconds`. If that is 0, only a 503 gets the header, because client-go would otherwise repeat
+/// an eviction that a PodDisruptionBudget denies ten times.
 void set_retry_after(net::http::headers& fields, int code, std::int64_t seconds);
 /// Answers with a Status document.
 void respond_status(const net::http::responder& to, const api::status& s);

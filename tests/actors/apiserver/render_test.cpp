@@ -26,4 +26,15 @@ TEST(render, encodes_only_the_metadata_as_protobuf) {
   }
 }
 
+TEST(render, asks_for_a_retry_of_a_429_only_if_the_status_has_a_delay) {
+  const auto header = [](int code, int seconds) {
+    net::http::headers fields;
+    set_retry_after(fields, code, seconds);
+    return std::string(fields.find("Retry-After"));
+  };
+  EXPECT_EQ(header(429, 0), "");
+  EXPECT_EQ(header(429, 10), "10");
+  EXPECT_EQ(header(503, 0), "1");
+}
+
 } // namespace troupe::actors::apiserver
