@@ -2,7 +2,9 @@
 #include "net/http/headers.hpp"
 #include "net/http/target.hpp"
 #include <chrono>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -10,12 +12,27 @@
 /// IPv4, and error messages follow Go's net/http.
 namespace troupe::net::curl {
 
+/// A request body that is read while it is sent.
+struct body_stream {
+  std::uint64_t size = 0;
+  /// Fills at most `max` bytes and returns their number.
+  std::function<tl::expected<std::size_t, std::string>(char* to, std::size_t max)> read;
+};
+
+/// AWS Signature Version 4.
+struct aws_signature {
+  std::string scope; ///< such as "aws:amz:us-east-1:s3"
+  std::string access_key, secret_key;
+};
+
 struct request {
   std::string method = "GET";
   http::url url;
   http::headers fields{};
   std::shared_ptr<const std::string> body{};         ///< may be null
   std::chrono::milliseconds connect_timeout{30'000}; ///< includes the name lookup, the proxy and the TLS handshake
+  std::optional<body_stream> stream{};               ///< instead of `body`
+  std::optional<aws_signature> signature{};
 };
 
 struct response_head {

@@ -29,17 +29,19 @@ struct session::state {
   /// Drives the transfer until `ready` holds or the transfer has ended. The socket is read only here, so a slow reader
   /// slows the server down and little is buffered.
   result<void> wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) {
-    const auto deadline = std::chrono::steady_clock::now() + timeout;
+    auto deadline = std::chrono::steady_clock::now() + timeout;
     for (bool first = true; !ready(); first = false) {
       if (current->outcome) return *current->outcome;
       if (limits.canceled()) return tl::unexpected(error{error::kind::canceled, "context canceled"});
       if (std::chrono::steady_clock::now() >= deadline)
         return tl::unexpected(error{error::kind::timeout, "i/o timeout"});
       int running = 0;
+      const auto streamed = current->streamed;
       auto code = first ? CURLM_OK : curl_multi_poll(multi.get(), nullptr, 0, cancellation_poll.count(), nullptr);
       if (code == CURLM_OK) code = curl_multi_perform(multi.get(), &running);
       if (code != CURLM_OK) return tl::unexpected(error{error::kind::other, curl_multi_strerror(code)});
       transfer::collect_outcomes(multi.get());
+      if (current->streamed != streamed) deadline = std::chrono::steady_clock::now() + timeout;
     }
     return {};
   }

@@ -56,6 +56,7 @@ transfer::transfer(CURLM* multi, CURLSH* cache, request what, tls::context trust
       proxy_(proxy_for(request_.url, environment_variable)) {
   auto code = easy_ ? add_headers() : CURLE_OUT_OF_MEMORY;
   if (code == CURLE_OK) code = configure(cache);
+  if (code == CURLE_OK) code = configure_content();
   if (code == CURLE_OK && curl_multi_add_handle(multi_, easy_.get()) != CURLM_OK) code = CURLE_FAILED_INIT;
   if (code != CURLE_OK) outcome = tl::unexpected(error_for(code));
 }
@@ -79,7 +80,8 @@ CURLcode transfer::add_headers() {
     }
     if (!append(line)) return CURLE_OUT_OF_MEMORY;
   }
-  return append("Expect:") ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+  // libcurl before 8.1 would sign the header that this line removes.
+  return request_.signature || append("Expect:") ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
 CURLcode transfer::configure(CURLSH* cache) {
@@ -101,10 +103,6 @@ CURLcode transfer::configure(CURLSH* cache) {
   set(CURLOPT_HTTPHEADER, fields_.get());
   set(CURLOPT_CUSTOMREQUEST, request_.method.c_str());
   if (request_.method == "HEAD") set(CURLOPT_NOBODY, 1L);
-  if (request_.body) {
-    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
-    set(CURLOPT_POSTFIELDS, request_.body->data());
-  }
 
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request_.connect_timeout.count()));
   set(CURLOPT_HAPPY_EYEBALLS_TIMEOUT_MS, 300L);
@@ -140,6 +138,29 @@ CURLcode transfer::configure(CURLSH* cache) {
   return code;
 }
 
+CURLcode transfer::configure_content() {
+  auto code = CURLE_OK;
+  const auto set = [&](CURLoption option, auto value) {
+    if (code == CURLE_OK) code = curl_easy_setopt(easy_.get(), option, value);
+  };
+  if (request_.body) {
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
+    set(CURLOPT_POSTFIELDS, request_.body->data());
+  } else if (request_.stream) {
+    set(CURLOPT_UPLOAD, 1L);
+    set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(request_.stream->size));
+    set(CURLOPT_READFUNCTION, &on_upload);
+    set(CURLOPT_READDATA, this);
+    set(CURLOPT_FRESH_CONNECT, 1L); // The stream cannot be sent again if an idle connection turns out to be closed.
+  }
+  if (request_.signature) {
+    set(CURLOPT_AWS_SIGV4, request_.signature->scope.c_str());
+    set(CURLOPT_USERNAME, request_.signature->access_key.c_str());
+    set(CURLOPT_PASSWORD, request_.signature->secret_key.c_str());
+  }
+  return code;
+}
+
 long transfer::info(CURLINFO which) const {
   long value = 0;
   curl_easy_getinfo(easy_.get(), which, &value);
@@ -170,6 +191,20 @@ std::size_t transfer::on_body(char* bytes, std::size_t, std::size_t size, void* 
   return CURL_WRITEFUNC_ERROR;
 }
 
+std::size_t transfer::on_upload(char* to, std::size_t, std::size_t size, void* self) noexcept try {
+  auto& t = *static_cast<transfer*>(self);
+  if (!t.request_.stream) return CURL_READFUNC_ABORT;
+  const auto count = t.request_.stream->read(to, size);
+  if (count) {
+    t.streamed += *count;
+    return *count;
+  }
+  t.upload_error_ = count.error();
+  return CURL_READFUNC_ABORT;
+} catch (const std::exception&) {
+  return CURL_READFUNC_ABORT;
+}
+
 curl_socket_t transfer::on_socket(void* self, curlsocktype, curl_sockaddr* address) noexcept {
   auto& dialed = static_cast<transfer*>(self)->dialed_;
   char host[64] = {}, port[8] = {};
@@ -192,6 +227,7 @@ void transfer::collect_outcomes(CURLM* multi) {
 
 error transfer::error_for(CURLcode code) const {
   using kind = error::kind;
+  if (!upload_error_.empty()) return {kind::other, upload_error_};
   if (const auto status = static_cast<int>(info(CURLINFO_HTTP_CONNECTCODE)); status >= 300)
     return {kind::connect, fmt::format("proxyconnect: {} {}", status, http::reason_phrase(status))};
   const std::string_view via = proxy_.empty() ? "" : "proxyconnect tcp: ", dialed = dialed_.data();

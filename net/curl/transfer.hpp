@@ -33,21 +33,24 @@ public:
   std::optional<response_head> head;   ///< of the final response, once it is complete
   std::string body;                    ///< Received bytes are appended; the owner may remove them.
   std::optional<result<void>> outcome; ///< A success implies `head`.
+  std::uint64_t streamed = 0;          ///< Bytes that were read from the request's `stream`
 
 private:
   CURLcode configure(CURLSH* cache);
+  CURLcode configure_content();
   CURLcode add_headers();
   [[nodiscard]] error error_for(CURLcode code) const;
   [[nodiscard]] long info(CURLINFO which) const;
   static std::size_t on_header(char* line, std::size_t, std::size_t size, void* self) noexcept;
   static std::size_t on_body(char* bytes, std::size_t, std::size_t size, void* self) noexcept;
+  static std::size_t on_upload(char* to, std::size_t, std::size_t size, void* self) noexcept;
   static curl_socket_t on_socket(void* self, curlsocktype, curl_sockaddr* address) noexcept;
 
   CURLM* multi_;
   request request_;
   tls::context trust_;
   std::size_t body_max_, head_bytes_ = 0;
-  std::string proxy_;
+  std::string proxy_, upload_error_;
   http::headers received_;        ///< of a head that is not complete yet
   std::array<char, 80> dialed_{}; ///< the last address, as "127.0.0.1:443"
   std::array<char, CURL_ERROR_SIZE> detail_{};
