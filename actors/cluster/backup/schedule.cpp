@@ -1,0 +1,121 @@
+#include "actors/cluster/backup/schedule.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/events/host_reporter.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+
+namespace troupe::actors::backup {
+
+namespace {
+
+using policies::cluster::backup_result;
+
+constexpr metrics::family last_success_metric{"troupe_backup_last_success_timestamp_seconds", "gauge",
+                                              "When this host took the newest scheduled backup in each target."};
+constexpr metrics::family failures_metric{"troupe_backup_failures_total", "counter",
+                                          "Failed attempts to save or upload a scheduled backup."};
+
+struct schedule_state {
+  static inline const char* name = "backup_schedule";
+  using self_pointer = stateful<schedule_state>*;
+  explicit schedule_state(self_pointer s) : self(s) {}
+  ~schedule_state() {
+    *canceled = true;
+    if (round) actors::notify(round, caf::exit_msg{{}, caf::exit_reason::user_shutdown});
+  }
+
+  void start_round(bool list_only);
+  void round_ended(const caf::error& reason);
+  void check();
+
+  self_pointer self;
+  environment_ptr env;
+  directory::directory_actor directory;
+  schedule_config config;
+  events::host_reporter reporter;
+  caf::actor round;
+  std::shared_ptr<backup_result> round_result; ///< Belongs to the round until it has exited
+  std::shared_ptr<std::atomic<bool>> canceled = std::make_shared<std::atomic<bool>>(false);
+  backup_result last;
+  std::optional<api::time_point> next_round; ///< Unset until the first listing has ended
+  std::uint64_t timer = 0;                   ///< Identifies the current timer
+  std::shared_ptr<metrics::cell> saved_at, uploaded_at, failures;
+};
+
+void schedule_state::start_round(bool list_only) {
+  round_result = std::make_shared<backup_result>();
+  const auto store = [to = round_result](backup_result result) { *to = std::move(result); };
+  round = spawn_round(*self, env, directory, config, {list_only, canceled, store});
+  self->monitor(round);
+}
+
+void schedule_state::round_ended(const caf::error& reason) {
+  round = nullptr;
+  auto result = *round_result;
+  if (reason) result.failure = {"BackupFailed", text_of(reason)};
+  if (!result.failure.reason.empty()) {
+    ++*failures;
+    // A round that fails early does not find the backups that exist.
+    result.saved = std::max(result.saved, last.saved);
+    result.uploaded = std::max(result.uploaded, last.uploaded);
+  }
+  last = std::move(result);
+  const auto seconds = [](std::optional<api::time_point> time) {
+    return time ? std::chrono::floor<std::chrono::seconds>(*time).time_since_epoch().count() : 0;
+  };
+  *saved_at = seconds(last.saved);
+  if (uploaded_at) *uploaded_at = seconds(last.uploaded);
+  const auto now = env->now();
+  next_round = next_round ? policies::cluster::next_backup_round(last, config.interval, now)
+                          : now + policies::cluster::backup_retry_delay(config.interval);
+  check();
+}
+
+/// Runs at least every few minutes, because the wall clock can be set, and a round can hang.
+void schedule_state::check() {
+  const auto now = env->now();
+  reporter.report(policies::cluster::backup_problem(last, config.interval, now));
+  const auto remaining = next_round.value_or(now) - now;
+  const bool clock_was_set_back = remaining > config.interval;
+  if (!round && (remaining <= api::duration{0} || clock_was_set_back)) start_round(false);
+  const auto longest = policies::cluster::backup_retry_delay(config.interval);
+  self->delayed_send(self, round ? longest : std::min(remaining, longest), tick_atom::value, ++timer);
+}
+
+api::json::object describe(const schedule_state& s) {
+  const auto text = [](std::optional<api::time_point> time) { return time ? api::format_time(*time) : std::string(); };
+  return {{"running", static_cast<bool>(s.round)},
+          {"saved", text(s.last.saved)},
+          {"uploaded", text(s.last.uploaded)},
+          {"nextRound", text(s.next_round)},
+          {"error", s.last.failure.message}};
+}
+
+caf::behavior backup_schedule(schedule_state::self_pointer self, environment_ptr env,
+                              directory::directory_actor directory, schedule_config config) {
+  auto& s = self->state;
+  s.env = std::move(env);
+  s.directory = std::move(directory);
+  s.config = std::move(config);
+  s.reporter.start(dependencies(self, s.directory), s.env, {s.config.node_name, "backup", "BackupDegraded"});
+  auto& instruments = metrics::instruments::instance();
+  s.failures = instruments.count(failures_metric, {});
+  s.saved_at = instruments.count(last_success_metric, {{"target", "directory"}});
+  if (s.config.open_remote) s.uploaded_at = instruments.count(last_success_metric, {{"target", "s3"}});
+  self->set_down_handler([&s](caf::down_msg& down) { s.round_ended(down.reason); });
+  tell_state(self, [&s] { return describe(s); });
+  s.start_round(true);
+  return {[&s](tick_atom, std::uint64_t timer) {
+    if (timer == s.timer) s.check();
+  }};
+}
+
+} // namespace
+
+caf::actor spawn_schedule(caf::local_actor& parent, const environment_ptr& env,
+                          const directory::directory_actor& directory, schedule_config config) {
+  return parent.spawn(backup_schedule, env, directory, std::move(config));
+}
+
+} // namespace troupe::actors::backup

@@ -1,0 +1,67 @@
+#include "actors/cluster/backup/whole_file.hpp"
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <unistd.h>
+#include <utility>
+
+namespace troupe::actors::backup {
+
+namespace {
+
+tl::unexpected<std::string> file_error(std::string_view action, const std::string& path) {
+  return tl::make_unexpected(fmt::format("{} {}: {}", action, path, std::strerror(errno)));
+}
+
+} // namespace
+
+tl::expected<whole_file, std::string> whole_file::create(const std::string& path) {
+  whole_file out(path);
+  // In a shared directory, another user may have prepared a link or a readable file with this name.
+  ::unlink(out.part().c_str());
+  out.fd_.reset(::open(out.part().c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600));
+  if (!out.fd_) return file_error("create", out.part());
+  return out;
+}
+
+whole_file::~whole_file() {
+  if (fd_) ::unlink(part().c_str());
+}
+
+tl::expected<void, std::string> whole_file::write(std::string_view bytes) {
+  while (!bytes.empty()) {
+    auto n = ::write(fd_.number(), bytes.data(), bytes.size());
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) return file_error("write", part());
+    bytes.remove_prefix(static_cast<std::size_t>(n));
+  }
+  return {};
+}
+
+tl::expected<void, std::string> whole_file::sync() {
+  if (::fsync(fd_.number()) != 0) return file_error("sync", part());
+  return {};
+}
+
+tl::expected<void, std::string> whole_file::publish() {
+  if (::rename(part().c_str(), path_.c_str()) != 0) return file_error("rename to", path_);
+  fd_.reset();
+  auto parent = std::filesystem::path(path_).parent_path().string();
+  const net::process::fd directory(::open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory || ::fsync(directory.number()) != 0) return file_error("sync the directory of", path_);
+  return {};
+}
+
+tl::expected<storage::backup::reader::source, std::string> read_from(const std::string& path) {
+  const auto file = std::make_shared<net::process::fd>(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!*file) return file_error("open", path);
+  return [file, path](char* to, std::size_t max) -> tl::expected<std::size_t, std::string> {
+    auto n = ::read(file->number(), to, max);
+    if (n < 0) return file_error("read", path);
+    return static_cast<std::size_t>(n);
+  };
+}
+
+} // namespace troupe::actors::backup

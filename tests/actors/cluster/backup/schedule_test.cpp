@@ -1,0 +1,91 @@
+#include "actors/cluster/backup/schedule.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/metrics/instruments.hpp"
+#include "tests/actors/cluster/backup/memory_archive.hpp"
+#include "tests/actors/cluster/backup/scene.hpp"
+#include <gmock/gmock.h>
+
+namespace troupe::actors::backup {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+
+struct memory_bucket final : remote_archive {
+  explicit memory_bucket(memory_archive& to) : content(to) {}
+  outcome<std::vector<std::string>> list(const std::string& prefix) override { return content.list(prefix); }
+  outcome<void> remove(const std::string& name) override { return content.remove(name); }
+  outcome<void> copy(local_archive&, const std::string& name) override {
+    return content.status.map([&] { content.files[name] = "copy"; });
+  }
+  memory_archive& content;
+};
+
+struct backup_rounds_test : scene {
+  backup_rounds_test() { start(); }
+  ~backup_rounds_test() override { schedule = nullptr; }
+
+  void restart() {
+    if (schedule) caf::anon_send_exit(schedule, caf::exit_reason::user_shutdown);
+    schedule_config config{"cluster", "host", 1h, 2, {}, local};
+    config.open_remote = [this](const auto&) { return std::make_unique<memory_bucket>(bucket); };
+    schedule = own(spawn_schedule(*self.ptr(), env, dir, config));
+    run();
+  }
+  void skip(std::chrono::minutes time) {
+    for (auto left = time; left > 0min; left -= 1min) {
+      sched.advance_time(1min);
+      run();
+    }
+  }
+  std::string state() { return ask<std::string>(schedule, inspect_atom::value).value_or(""); }
+
+  std::shared_ptr<memory_archive> local = std::make_shared<memory_archive>();
+  memory_archive bucket;
+  caf::actor schedule;
+};
+
+TEST_F(backup_rounds_test, keeps_the_newest_backups_and_its_schedule_across_a_restart) {
+  local->files["troupe-cluster-host-20250101T000000Z.backup.part"] = local->files["other"] = "";
+  restart();
+  skip(6min);
+  const auto first = local->list("").value();
+  ASSERT_THAT(first, testing::ElementsAre("other", "troupe-cluster-host-20260101T000500Z.backup"));
+  restart();
+  skip(50min);
+  EXPECT_EQ(local->list("").value(), first);
+  skip(200min);
+  EXPECT_EQ(local->files.size(), 3U);
+  EXPECT_FALSE(local->files.contains(first[1]));
+  local->files.erase("other");
+  EXPECT_EQ(bucket.list("").value(), local->list("").value());
+}
+
+TEST_F(backup_rounds_test, a_failed_backup_deletes_nothing) {
+  restart();
+  skip(70min);
+  const auto before = local->files;
+  local->status = tl::unexpected<std::string>("the disk is full");
+  skip(180min);
+  EXPECT_EQ(local->files, before);
+  EXPECT_THAT(state(), HasSubstr("the disk is full"));
+  local->status = {};
+  skip(6min);
+  EXPECT_NE(local->files, before);
+  EXPECT_THAT(state(), HasSubstr(R"("error":"")"));
+}
+
+TEST_F(backup_rounds_test, a_failed_upload_is_repeated_without_a_new_backup) {
+  bucket.status = tl::unexpected<std::string>("AccessDenied");
+  restart();
+  skip(16min);
+  EXPECT_THAT(metrics::instruments::instance().page("troupe_backup"), HasSubstr("troupe_backup_failures_total 3"));
+  bucket.status = {};
+  restart();
+  skip(6min);
+  EXPECT_EQ(local->files.size(), 1U);
+  EXPECT_EQ(bucket.list("").value(), local->list("").value());
+}
+
+} // namespace
+} // namespace troupe::actors::backup
