@@ -1,0 +1,142 @@
+#include "actors/cluster/manifests/applier.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/error.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/base/spawn.hpp"
+#include "actors/framework/events/host_reporter.hpp"
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+constexpr std::chrono::seconds manifest_poll_interval{2}, manifest_resync_interval{60}, apply_timeout{30};
+
+tl::expected<apiserver::call_ptr, std::string> apply_call(const api::json::object& object,
+                                                          const policies::schema::registry& types) {
+  const auto api_version = api::string_at(object, {"apiVersion"}), kind = api::string_at(object, {"kind"});
+  const auto slash = api_version.find('/');
+  const std::string group(slash == std::string_view::npos ? "" : api_version.substr(0, slash));
+  const std::string version(api_version.substr(slash + 1));
+  const auto* type = types.find(api::group_version_kind{group, version, std::string(kind)});
+  if (type == nullptr)
+    return tl::unexpected(fmt::format("the cluster has no kind {} in {}; install its CRD", kind, api_version));
+  apiserver::call call{apiserver::verb::patch, apiserver::admin(), group, version, type->resource.resource};
+  const auto ns = api::string_at(object, {"metadata", "namespace"});
+  if (type->namespaced) call.ns = ns.empty() ? "default" : ns;
+  call.name = api::string_at(object, {"metadata", "name"});
+  call.query = {{"fieldManager", "troupe-manifests"}, {"force", "true"}};
+  call.content_type = "application/apply-patch+yaml";
+  call.body = api::json::serialize(object);
+  return share(std::move(call));
+}
+
+struct applier_state {
+  static inline const char* name = "manifest_applier";
+  using self_pointer = stateful<applier_state>*;
+  explicit applier_state(self_pointer s) : self(s) {}
+
+  task<> poll();
+  /// Returns the reason for a failure, or an empty string.
+  task<std::string> apply(const api::json::object& object);
+  void pass_ended();
+
+  self_pointer self;
+  environment_ptr env;
+  applier_config config;
+  events::host_reporter reporter;
+  apiserver::apiserver_actor api;
+  std::optional<std::string> version; ///< Of the files in `manifests`
+  policies::cluster::manifest_set manifests;
+  std::vector<std::string> errors;  ///< Of the last pass
+  int failed_passes = 0;            ///< In a row
+  caf::actor_clock::time_point due; ///< The next pass, if no file changes
+};
+
+task<std::string> applier_state::apply(const api::json::object& object) {
+  const auto call = apply_call(object, *env->types());
+  if (!call) co_return call.error();
+  try {
+    const auto reply = co_await self->request(api, apply_timeout, call_atom::value, *call);
+    co_return reply->ok() ? std::string() : std::string(reply->message());
+  } catch (const request_error& error) {
+    co_return text_of(error.cause());
+  }
+}
+
+/// The timer is set at the end, so passes never overlap.
+task<> applier_state::poll() {
+  if (auto current = config.source->version(); current != version) {
+    version = std::move(current);
+    manifests = policies::cluster::collect_manifests(config.source->read());
+    spdlog::info("manifests: loaded objects={}", manifests.objects.size());
+    failed_passes = 0;
+    due = {};
+  }
+  if (api && self->clock().now() >= due) {
+    errors = manifests.errors;
+    for (const auto& object : manifests.objects) {
+      if (!api) break;
+      const auto error = co_await apply(object.body);
+      if (!error.empty()) errors.push_back(fmt::format("{}: {}", object.source, error));
+    }
+    if (api) pass_ended();
+  }
+  self->delayed_send(self, manifest_poll_interval, tick_atom::value);
+}
+
+void applier_state::pass_ended() {
+  // The first passes often fail because a CRD or a webhook from the same files is not ready yet.
+  constexpr int quiet_passes = 2, backoff_steps = 5;
+  failed_passes = errors.empty() ? 0 : std::min(failed_passes + 1, backoff_steps + 1);
+  const bool retries_early = failed_passes > 0 && failed_passes <= backoff_steps;
+  due = self->clock().now() + (retries_early ? std::chrono::seconds(1 << failed_passes) : manifest_resync_interval);
+  if (errors.empty()) return reporter.report({});
+  if (failed_passes <= quiet_passes) return;
+  const auto more = errors.size() > 1 ? fmt::format(" (and {} more errors)", errors.size() - 1) : std::string();
+  reporter.report({"ApplyFailed", errors.front() + more});
+}
+
+caf::behavior manifest_applier(applier_state::self_pointer self, const environment_ptr& env,
+                               const directory::directory_actor& directory, const applier_config& config) {
+  auto& s = self->state;
+  s.env = env;
+  s.config = config;
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api);
+  s.reporter.start(needs, env, {config.node_name, "manifests", "ManifestsNotApplied"});
+  tell_state(self, [&s] {
+    return api::json::object{{"objects", s.manifests.objects.size()},
+                             {"errors", listed(s.errors, [](const std::string& error) { return error; })}};
+  });
+  self->delayed_send(self, std::chrono::milliseconds(200), tick_atom::value);
+  return {[&s](tick_atom) { start_task(s.poll()); }};
+}
+
+struct manifest_waiter_state {
+  static inline const char* name = "manifest_waiter";
+  bool started = false;
+};
+
+caf::behavior manifest_waiter(stateful<manifest_waiter_state>* self, const environment_ptr& env,
+                              const directory::directory_actor& directory, const applier_config& config) {
+  tell_state(self, [self] { return api::json::object{{"directoryFound", self->state.started}}; });
+  self->send(self, tick_atom::value);
+  return {[=](tick_atom) {
+    self->state.started = config.source->exists();
+    if (self->state.started)
+      self->link_to(spawn_blocking(*self, *env, manifest_applier, env, directory, config));
+    else
+      self->delayed_send(self, std::chrono::seconds(5), tick_atom::value);
+  }};
+}
+
+} // namespace
+
+caf::actor spawn_manifest_applier(caf::local_actor& parent, const environment_ptr& env,
+                                  const directory::directory_actor& directory, applier_config config) {
+  return parent.spawn(manifest_waiter, env, directory, std::move(config));
+}
+
+} // namespace troupe::actors::cluster

@@ -1,0 +1,79 @@
+#include "actors/cluster/manifests/source.hpp"
+#include <cstring>
+#include <filesystem>
+#include <fmt/format.h>
+#include <fstream>
+#include <set>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace troupe::actors::cluster {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The files are applied with full permissions, so no other user may be able to write them.
+tl::expected<std::string, std::string> read_trusted_manifest(const fs::path& path) {
+  constexpr off_t bytes_max = 64 << 20;
+  const auto failed = [](const char* reason) { return tl::unexpected<std::string>(reason); };
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0) return failed(std::strerror(errno));
+  if (!S_ISREG(status.st_mode)) return failed("not a regular file");
+  if ((status.st_uid != ::geteuid() && status.st_uid != 0) || (status.st_mode & S_IWOTH) != 0)
+    return failed("other users can change the file; change its owner to root and run 'chmod o-w' on it");
+  if (status.st_size > bytes_max) return failed("the file is larger than 64 MiB");
+  std::string content(static_cast<std::size_t>(status.st_size), '\0');
+  if (!std::ifstream(path, std::ios::binary).read(content.data(), status.st_size))
+    return failed("cannot read the file");
+  return content;
+}
+
+class directory_source final : public manifest_source {
+public:
+  explicit directory_source(fs::path root) : root_(std::move(root)) {}
+
+  [[nodiscard]] bool exists() const override { return ::access(root_.c_str(), F_OK) == 0; }
+
+  [[nodiscard]] std::string version() const override {
+    std::error_code error;
+    std::string out;
+    for (const auto& path : paths(error)) {
+      struct stat status{};
+      ::stat(path.c_str(), &status);
+      out += fmt::format("{} {} {} {}.{}\n", path.string(), status.st_ino, status.st_size, status.st_ctim.tv_sec,
+                         status.st_ctim.tv_nsec);
+    }
+    return out + error.message();
+  }
+
+  [[nodiscard]] std::vector<policies::cluster::manifest_file> read() const override {
+    std::error_code error;
+    std::vector<policies::cluster::manifest_file> out;
+    for (const auto& path : paths(error))
+      out.push_back({path.lexically_relative(root_).string(), read_trusted_manifest(path)});
+    if (error && exists()) out.push_back({root_.string(), tl::unexpected(error.message())});
+    return out;
+  }
+
+private:
+  std::set<fs::path> paths(std::error_code& error) const {
+    std::set<fs::path> out;
+    for (fs::recursive_directory_iterator it(root_, error), end; !error && it != end; it.increment(error)) {
+      const auto name = it->path().filename().string();
+      if (name.starts_with('.')) it.disable_recursion_pending();
+      if (policies::cluster::is_manifest_name(name)) out.insert(it->path());
+    }
+    return out;
+  }
+
+  fs::path root_;
+};
+
+} // namespace
+
+std::shared_ptr<manifest_source> manifest_directory(std::string path) {
+  return std::make_shared<directory_source>(std::move(path));
+}
+
+} // namespace troupe::actors::cluster

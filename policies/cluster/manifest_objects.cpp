@@ -1,0 +1,68 @@
+#include "policies/cluster/manifest_objects.hpp"
+#include "policies/api/cli/failure.hpp"
+#include "policies/api/cli/manifests.hpp"
+#include "policies/text/strings.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <map>
+
+namespace troupe::policies::cluster {
+
+namespace {
+
+tl::expected<std::vector<api::json::value>, std::string> parse_manifest(const std::string& content) try {
+  return kubectl::read_manifests(content);
+} catch (const kubectl::failure& error) {
+  return tl::unexpected(error.message);
+}
+
+/// Lets the output of `kubectl get -o yaml` serve as a manifest.
+void drop_server_fields(api::json::object& object) {
+  object.erase("status");
+  for (const auto* field : {"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields"})
+    api::ensure_object(object, {"metadata"}).erase(field);
+}
+
+std::string manifest_identity(const api::json::object& object) {
+  const auto version = api::string_at(object, {"apiVersion"}), ns = api::string_at(object, {"metadata", "namespace"});
+  return fmt::format("{}{}/{}/{}", version.substr(0, version.find('/') + 1), api::string_at(object, {"kind"}),
+                     ns.empty() ? "default" : ns, api::string_at(object, {"metadata", "name"}));
+}
+
+} // namespace
+
+bool is_manifest_name(std::string_view name) {
+  const auto lower = text::lower(name);
+  return !name.starts_with('.') && (lower.ends_with(".yaml") || lower.ends_with(".yml") || lower.ends_with(".json"));
+}
+
+manifest_set collect_manifests(const std::vector<manifest_file>& files) {
+  manifest_set out;
+  std::map<std::string, std::string> file_of;
+  const auto add = [&](const std::string& file, api::json::object object) {
+    const auto kind = api::string_at(object, {"kind"}), name = api::string_at(object, {"metadata", "name"});
+    if (kind.empty() || name.empty() || api::string_at(object, {"apiVersion"}).empty())
+      return out.errors.push_back(file + ": each object needs apiVersion, kind and metadata.name");
+    auto source = fmt::format("{}: {} {}", file, kind, name);
+    if (const auto [first, is_new] = file_of.emplace(manifest_identity(object), file); !is_new)
+      return out.errors.push_back(fmt::format("{} is already defined in {}", source, first->second));
+    drop_server_fields(object);
+    out.objects.push_back({std::move(source), std::move(object)});
+  };
+  for (const auto& file : files) {
+    auto documents = file.content.and_then(parse_manifest);
+    if (!documents) {
+      out.errors.push_back(fmt::format("{}: {}", file.name, documents.error()));
+      continue;
+    }
+    for (auto& document : *documents)
+      add(file.name, std::move(document.as_object()));
+  }
+  std::ranges::stable_partition(out.objects, [](const manifest_object& object) {
+    const auto kind = api::string_at(object.body, {"kind"});
+    return kind == "Namespace" || kind == "CustomResourceDefinition";
+  });
+  return out;
+}
+
+} // namespace troupe::policies::cluster

@@ -1,0 +1,32 @@
+#pragma once
+#include "policies/api/json.hpp"
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+/// Which objects the files in `<data-dir>/manifests` describe, and in which order they are applied.
+namespace troupe::policies::cluster {
+
+struct manifest_file {
+  std::string name;                               ///< Relative to the directory
+  tl::expected<std::string, std::string> content; ///< The error says why the file could not be read.
+};
+
+struct manifest_object {
+  std::string source; ///< For messages, such as "web.yaml: Deployment web"
+  api::json::object body;
+};
+
+struct manifest_set {
+  std::vector<manifest_object> objects;
+  std::vector<std::string> errors;
+};
+
+/// Whether a file with this name is a manifest. Hidden files, which editors create, are not.
+[[nodiscard]] bool is_manifest_name(std::string_view name);
+
+/// Returns Namespaces and CRDs first, and otherwise keeps the order. A file that cannot be parsed contributes no
+/// objects. Of two objects with the same identity the first is used, because they would overwrite each other forever.
+[[nodiscard]] manifest_set collect_manifests(const std::vector<manifest_file>& files);
+
+} // namespace troupe::policies::cluster

@@ -1,0 +1,39 @@
+#include "policies/cluster/manifest_objects.hpp"
+#include <gmock/gmock.h>
+
+namespace troupe::policies::cluster {
+
+using testing::ElementsAre;
+using testing::StartsWith;
+
+TEST(manifest_objects, applies_namespaces_first_and_drops_server_fields) {
+  const auto set = collect_manifests({{"a.yaml", "apiVersion: v1\nkind: Secret\nstatus: {}\n"
+                                                 "metadata: {name: s, uid: u, resourceVersion: '3'}\n---\n"},
+                                      {"b.json", R"({"apiVersion":"v1","kind":"Namespace","metadata":{"name":"n"}})"}});
+  ASSERT_EQ(set.objects.size(), 2U);
+  EXPECT_EQ(set.objects[0].source, "b.json: Namespace n");
+  EXPECT_EQ(api::json::serialize(set.objects[1].body),
+            R"({"apiVersion":"v1","kind":"Secret","metadata":{"name":"s"}})");
+  EXPECT_THAT(set.errors, testing::IsEmpty());
+}
+
+TEST(manifest_objects, a_bad_file_does_not_block_the_others) {
+  const std::string secret = "{apiVersion: v1, kind: Secret, metadata: {name: s}}";
+  const auto set =
+      collect_manifests({{"a.yaml", secret + "\n---\na: [\n"},
+                         {"b.yaml", secret},
+                         {"c.yaml", "{apiVersion: v1, kind: Secret, metadata: {name: s, namespace: default}}"},
+                         {"d.yaml", "replicas: 3"},
+                         {"e.yaml", tl::unexpected<std::string>("unreadable")}});
+  EXPECT_EQ(set.objects.size(), 1U);
+  EXPECT_THAT(set.errors, ElementsAre(StartsWith("a.yaml: line "), "c.yaml: Secret s is already defined in b.yaml",
+                                      StartsWith("d.yaml: each object needs"), "e.yaml: unreadable"));
+}
+
+TEST(manifest_objects, ignores_the_files_of_editors) {
+  EXPECT_TRUE(is_manifest_name("App.YML"));
+  for (const auto* name : {".app.yaml", "app.yaml~", "app.yaml.swp", "README.md"})
+    EXPECT_FALSE(is_manifest_name(name)) << name;
+}
+
+} // namespace troupe::policies::cluster
