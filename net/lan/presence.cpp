@@ -26,7 +26,8 @@ constexpr std::chrono::seconds lease_time{3}, renew_every{1}, interfaces_age_max
 
 class ethernet_presence final : public presence {
 public:
-  ethernet_presence(const address& of_node, listener heard) : of_node_(of_node), heard_(std::move(heard)) {}
+  ethernet_presence(const address& of_node, listener heard, ipv4_mode mode)
+      : of_node_(of_node), heard_(std::move(heard)), mode_(mode) {}
 
   tl::expected<void, std::string> open() {
     for (auto [socket, type] :
@@ -75,6 +76,8 @@ public:
   }
 
 private:
+  [[nodiscard]] bool is_leased(const address& own) const { return mode_ == ipv4_mode::assigned || !is_ipv4(own); }
+
   const interface* find(const address& wanted) {
     if (const auto now = steady_clock::now(); now - listed_ > interfaces_age_max) {
       interfaces_ = ethernet_interfaces();
@@ -86,7 +89,7 @@ private:
   void take(std::set<address> addresses) {
     listed_ = {};
     for (auto& each : held_)
-      if (auto* on = find(each); on && !is_ipv4(each) && !addresses.contains(each))
+      if (auto* on = find(each); on && is_leased(each) && !addresses.contains(each))
         complain(netlink::end_lease(on->index, each));
     held_ = std::move(addresses);
     for (auto& each : held_)
@@ -98,7 +101,7 @@ private:
   void renew() {
     renewed_ = steady_clock::now();
     for (auto& each : held_)
-      if (auto* on = find(each); on && !is_ipv4(each)) complain(netlink::lease_address(on->index, each, lease_time));
+      if (auto* on = find(each); on && is_leased(each)) complain(netlink::lease_address(on->index, each, lease_time));
     relay_.open_missing();
   }
 
@@ -191,6 +194,7 @@ private:
 
   const address of_node_;
   const listener heard_;
+  const ipv4_mode mode_;
   boost::asio::io_context io_{1};
   // All of these belong to the thread.
   descriptor arp_{io_}, nodes_{io_};
@@ -204,8 +208,9 @@ private:
 
 } // namespace
 
-tl::expected<std::unique_ptr<presence>, std::string> open_presence(const address& of_node, presence::listener heard) {
-  auto made = std::make_unique<ethernet_presence>(of_node, std::move(heard));
+tl::expected<std::unique_ptr<presence>, std::string> open_presence(const address& of_node, presence::listener heard,
+                                                                   ipv4_mode mode) {
+  auto made = std::make_unique<ethernet_presence>(of_node, std::move(heard), mode);
   if (auto opened = made->open(); !opened) return tl::unexpected(opened.error());
   return std::unique_ptr<presence>(std::move(made));
 }

@@ -28,15 +28,20 @@ public:
   virtual void hold(std::vector<address> addresses, std::vector<relay_rule> rules) = 0;
   /// Tells all neighbours that these are here now.
   virtual void announce(std::vector<address> addresses) = 0;
-  /// Tells the other nodes. IPv6 addresses are held for three seconds after that.
+  /// Tells the other nodes. Leased addresses are held for three seconds after that.
   virtual void advertise(advertisement message) = 0;
+};
+
+/// How a presence holds IPv4 addresses.
+enum class ipv4_mode : std::uint8_t {
+  arp_only, ///< They are on no interface, so they reach none of the host's sockets. nftables rules handle the traffic.
+  assigned, ///< They are leased to the kernel, like IPv6 addresses.
 };
 
 /// On the Ethernet interfaces of the calling thread's network namespace, with a thread of its own; needs CAP_NET_RAW.
 ///
-/// IPv4 addresses are on no interface, so that they reach nothing of the host: it answers ARP, and the packet filter
-/// does the rest. IPv6 addresses are leased to the kernel, which answers NDP.
-[[nodiscard]] tl::expected<std::unique_ptr<presence>, std::string> open_presence(const address& of_node,
-                                                                                 presence::listener heard);
+/// IPv6 addresses are leased to the kernel, which answers NDP.
+[[nodiscard]] tl::expected<std::unique_ptr<presence>, std::string>
+open_presence(const address& of_node, presence::listener heard, ipv4_mode mode = ipv4_mode::arp_only);
 
 } // namespace troupe::net::lan

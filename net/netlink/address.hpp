@@ -13,6 +13,7 @@ struct address {
   std::uint32_t index = 0; ///< of the interface
   std::uint32_t ip = 0;
   int bits = 32;
+  bool permanent = true; ///< false: it has a lifetime, as after DHCP
 };
 
 /// All IPv4 addresses of the calling thread's network namespace.
@@ -24,8 +25,8 @@ struct address {
 
 using ipv6_address = std::array<std::uint8_t, 16>;
 
-/// Gives the interface an IPv6 address that the kernel takes away after `lease` unless it is given again. It can be
-/// used at once, and is not chosen as the source of connections.
+/// Adds a single address that the kernel removes after `lease` unless it is added again. It can be used at once, and is
+/// not chosen as the source of connections to other hosts. An IPv4 address is given as ::ffff:a.b.c.d.
 [[nodiscard]] tl::expected<void, std::string> lease_address(std::uint32_t index, const ipv6_address& ip,
                                                             std::chrono::seconds lease);
 /// Fine if it is gone.

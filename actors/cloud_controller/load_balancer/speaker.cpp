@@ -22,6 +22,16 @@ presence_maker real_presence(const std::string& node_ip) {
   };
 }
 
+void publish(net::lan::presence& network, std::uint64_t node, const policy::election_step& step) {
+  net::lan::advertisement message{node, {}};
+  for (auto& address : step.held)
+    message.claims.push_back({address, false});
+  for (auto& address : step.released)
+    message.claims.push_back({address, true});
+  if (!message.claims.empty()) network.advertise(std::move(message));
+  if (!step.announced.empty()) network.announce(step.announced);
+}
+
 speaker_state::~speaker_state() {
   if (!network) return;
   election.stand({}, {});
@@ -122,13 +132,7 @@ void speaker_state::carry_out(const policy::election_step& step, bool rules_chan
     }
     network->hold(std::move(held), std::move(rules));
   }
-  net::lan::advertisement message{policy::speaker_id(config.cluster_id, config.node_name), {}};
-  for (auto& address : step.held)
-    message.claims.push_back({address, false});
-  for (auto& address : step.released)
-    message.claims.push_back({address, true});
-  if (!message.claims.empty()) network->advertise(std::move(message));
-  if (!step.announced.empty()) network->announce(step.announced);
+  publish(*network, policy::speaker_id(config.cluster_id, config.node_name), step);
   for (auto& address : step.dropped)
     spdlog::info("speaker: dropped address={}", policies::services::to_text(address));
   for (auto& address : step.taken) {

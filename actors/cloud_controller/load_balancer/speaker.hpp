@@ -22,6 +22,9 @@ struct speaker_config {
 /// The networks of this machine, by the node's address.
 [[nodiscard]] presence_maker real_presence(const std::string& node_ip);
 
+/// Sends the advertisement and the announcements of one step of an election.
+void publish(net::lan::presence& network, std::uint64_t node, const policies::load_balancer::election_step& step);
+
 struct speaker_state {
   static inline const char* name = "speaker";
   using self_pointer = stateful<speaker_state>*;

@@ -1,0 +1,126 @@
+#include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
+#include "actors/framework/api_client/client.hpp"
+#include "actors/framework/base/inspect.hpp"
+#include "actors/framework/directory/dependencies.hpp"
+#include "actors/framework/directory/nodes.hpp"
+#include "actors/framework/events/host_reporter.hpp"
+#include "policies/cloud_controller/load_balancer/api_vip.hpp"
+#include <spdlog/spdlog.h>
+
+namespace troupe::actors::load_balancer {
+
+namespace policy = policies::load_balancer;
+
+namespace {
+
+struct vip_state {
+  static inline const char* name = "vip_speaker";
+  using self_pointer = stateful<vip_state>*;
+  explicit vip_state(self_pointer s) : self(s) {}
+  ~vip_state() {
+    if (!network) return;
+    election.stand({}, {});
+    carry_out(election.turn({}));
+  }
+
+  [[nodiscard]] bool healthy() const { return healthy_until > self->clock().now(); }
+  void open_network();
+  void probe();
+  void turn();
+  void carry_out(const policy::election_step& step) const;
+
+  self_pointer self;
+  vip_config config;
+  events::host_reporter reporter;
+  apiserver::apiserver_actor api;
+  node_list members;
+  policy::instant healthy_until;
+  policy::address_election election;
+  std::unique_ptr<net::lan::presence> network;
+  std::uint64_t timer = 0; ///< Identifies the election's current timer
+};
+
+void vip_state::open_network() {
+  auto opened = config.open([weak = self->address()](net::lan::advertisement message) {
+    if (auto to = caf::actor_cast<caf::actor>(weak)) actors::notify(to, event_atom::value, std::move(message));
+  });
+  if (!opened) return reporter.report({"AnnouncementFailed", opened.error()});
+  network = std::move(*opened);
+  reporter.report({});
+}
+
+/// A read without a resource version succeeds only if this API server reaches a quorum of the store.
+void vip_state::probe() {
+  self->delayed_send(self, policy::vip_probe_interval, run_atom::value);
+  if (!network) open_network();
+  turn();
+  if (!api) return;
+  const auto call = apiserver::get(apiserver::admin(), {"", "v1", "namespaces"}, {"", "kube-system"});
+  const auto until = self->clock().now() + policy::vip_health_timeout;
+  self->request(api, policy::vip_health_timeout, call_atom::value, call)
+      .then(
+          [this, until](const shared<apiserver::reply>& reply) {
+            if (reply->ok()) healthy_until = std::max(healthy_until, until);
+            turn();
+          },
+          [this](caf::error&) { turn(); });
+}
+
+void vip_state::turn() {
+  if (!network) return;
+  const auto now = self->clock().now();
+  const auto own = healthy() ? policy::vip_candidacy(members, config.cluster_id, config.node_name, config.address)
+                             : policy::candidacy{};
+  election.stand({{config.address, own}}, now);
+  carry_out(election.turn(now));
+  if (const auto due = election.next())
+    self->delayed_send(self, std::max<caf::timespan>(*due - now, std::chrono::milliseconds(1)), tick_atom::value,
+                       ++timer);
+}
+
+void vip_state::carry_out(const policy::election_step& step) const {
+  if (!step.taken.empty() || !step.dropped.empty()) {
+    network->hold(step.taken, {});
+    spdlog::info("vip_speaker: {} address={}", step.taken.empty() ? "released" : "taken",
+                 policies::services::to_text(config.address));
+  }
+  publish(*network, policy::speaker_id(config.cluster_id, config.node_name), step);
+}
+
+caf::behavior vip_speaker(vip_state::self_pointer self, const environment_ptr& env,
+                          const directory::directory_actor& directory, vip_config config) {
+  auto& s = self->state;
+  s.election = policy::address_election(policy::speaker_id(config.cluster_id, config.node_name));
+  s.config = std::move(config);
+  const dependencies needs(self, directory);
+  needs.bind("apiserver", s.api);
+  needs.subscribe("membership");
+  s.reporter.start(needs, env, {s.config.node_name, "vip_speaker", "VirtualIPUnavailable"});
+  tell_state(self, [&s] {
+    return api::json::object{{"address", policies::services::to_text(s.config.address)},
+                             {"healthy", s.healthy()},
+                             {"held", s.election.holds(s.config.address)}};
+  });
+  self->send(self, run_atom::value);
+  return {
+      [&s](run_atom) { s.probe(); },
+      [&s](nodes_atom, const shared<node_list>& members) { s.members = *members; },
+      [&s](event_atom, const net::lan::advertisement& message) {
+        for (const auto& claim : message.claims)
+          s.election.heard(message.node, claim.address, claim.released, s.self->clock().now());
+        s.turn();
+      },
+      [&s](tick_atom, std::uint64_t timer) {
+        if (timer == s.timer) s.turn();
+      },
+  };
+}
+
+} // namespace
+
+caf::actor spawn_vip_speaker(caf::actor_system& system, const environment_ptr& env,
+                             const directory::directory_actor& directory, vip_config config) {
+  return system.spawn(vip_speaker, env, directory, std::move(config));
+}
+
+} // namespace troupe::actors::load_balancer
