@@ -19,6 +19,9 @@ wire::record to_record(const dns_record& r) {
   case dns_type::a:
     out.data = wire::a_data(r.address);
     break;
+  case dns_type::aaaa:
+    out.data.assign(r.ipv6.begin(), r.ipv6.end());
+    break;
   case dns_type::srv:
     out.data = wire::srv_data(0, r.weight, r.port, r.target);
     break;
@@ -66,7 +69,7 @@ wire::upstream_list upstreams_of(std::string_view resolv_conf, std::uint32_t exc
 service::service(const service_config& config, std::uint64_t seed)
     : guard_(context_.get_executor()),
       forwarder_(context_, wire::forwarder_config{.upstreams = config.upstreams, .port = config.upstream_port}, seed),
-      look_(config.look), look_every_(config.look_every), timer_(context_) {}
+      seed_(seed), look_(config.look), look_every_(config.look_every), timer_(context_) {}
 
 /// The host may get other servers at any time: with a lease, on another network, from its administrator.
 void service::look_at_upstreams() {
@@ -135,9 +138,27 @@ void service::resolve(const wire::message& asked, bool stream, reply done) {
   follow(std::move(out), asked, answer.follow, stream, std::move(done));
 }
 
+wire::forwarder& service::forwarder_for(const std::string& name) {
+  const auto index = index_.load();
+  const auto* entry = index->custom.servers_for(name);
+  if (entry == nullptr) return forwarder_;
+  const auto& [domain, servers] = *entry;
+  wire::upstream_list upstreams;
+  for (const auto& address : servers.addresses) {
+    const auto v4 = policies::services::as_ipv4(address);
+    upstreams.push_back(v4 ? boost::asio::ip::address(boost::asio::ip::address_v4(*v4))
+                           : boost::asio::ip::address(boost::asio::ip::address_v6(address)));
+  }
+  const wire::forwarder_config config{.port = servers.port};
+  auto& out = custom_forwarders_.try_emplace({domain, servers.port}, context_, config, ++seed_).first->second;
+  if (out.upstreams() != upstreams) out.use(std::move(upstreams));
+  return out;
+}
+
 void service::forward(const wire::message& asked, bool stream, reply done) {
   if (!asked.recursion_desired) return done(wire::reply_to(asked, wire::rcode::refused));
-  forwarder_.ask(asked.questions[0], stream, [asked, done = std::move(done)](std::optional<wire::message> found) {
+  auto& forwarder = forwarder_for(asked.questions[0].name);
+  forwarder.ask(asked.questions[0], stream, [asked, done = std::move(done)](std::optional<wire::message> found) {
     auto out = wire::reply_to(asked, found ? found->code : wire::rcode::server_failure);
     if (found) {
       out.truncated = found->truncated;

@@ -65,6 +65,7 @@ private:
   tl::expected<void, std::string> listen(const service_config& config);
   void look_at_upstreams();
   void resolve(const net::dns::message& asked, bool stream, reply done);
+  net::dns::forwarder& forwarder_for(const std::string& name);
   void forward(const net::dns::message& asked, bool stream, reply done);
   void follow(net::dns::message so_far, const net::dns::message& asked, const std::string& name, bool stream,
               reply done);
@@ -74,6 +75,9 @@ private:
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard_;
   net::dns::forwarder forwarder_;
+  /// By domain and port. Entries are never removed, because a forwarder must outlive its queries.
+  std::map<std::pair<std::string, std::uint16_t>, net::dns::forwarder> custom_forwarders_;
+  std::uint64_t seed_;
   std::function<net::dns::upstream_list()> look_;
   std::chrono::milliseconds look_every_;
   boost::asio::steady_timer timer_;

@@ -133,11 +133,26 @@ dns_answer answer_reverse(const dns_index& index, std::string_view asked, const 
   for (auto& l : labels)
     text += (text.empty() ? "" : ".") + l;
   auto a = parse_ipv4(text);
-  auto found = a ? index.names.find(*a) : index.names.end();
-  if (found == index.names.end()) return {};
+  const auto& names = a && index.names.contains(*a) ? index.names : index.custom.host_names;
+  auto found = a ? names.find(*a) : names.end();
+  if (found == names.end()) return {};
   dns_answer out{dns_outcome::found, {}, {}, {}};
   if (asks(type, dns_type::ptr)) out.answers.push_back({std::string(asked), dns_type::ptr, 0, 0, 0, found->second});
   return out;
+}
+
+/// As with CoreDNS's hosts plugin, other record types of a custom name exist but are empty.
+dns_answer answer_custom_host(asking& q, const std::string& name) {
+  const auto found = q.index.custom.hosts.find(name);
+  if (found == q.index.custom.hosts.end()) return {};
+  q.out.outcome = dns_outcome::found;
+  for (const auto& address : found->second) {
+    if (const auto v4 = as_ipv4(address))
+      q.address(*v4);
+    else if (asks(q.type, dns_type::aaaa))
+      q.out.answers.push_back({q.name, dns_type::aaaa, 0, 0, 0, {}, address});
+  }
+  return q.out;
 }
 
 } // namespace
@@ -150,7 +165,7 @@ dns_answer answer_dns(const dns_index& index, std::string_view asked, std::uint1
     q.out.outcome = dns_outcome::found;
     return q.out;
   }
-  if (!name.ends_with("." + index.domain)) return {};
+  if (!name.ends_with("." + index.domain)) return answer_custom_host(q, name);
   auto labels = labels_of(std::string_view(name).substr(0, name.size() - index.domain.size() - 1));
   auto last = labels.back();
   labels.pop_back();

@@ -4,7 +4,7 @@
 /// What names of a cluster mean: the Kubernetes DNS specification, version 1.1.0.
 namespace troupe::policies::services {
 
-enum class dns_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, txt = 16, srv = 33, any = 255 };
+enum class dns_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, txt = 16, aaaa = 28, srv = 33, any = 255 };
 
 /// `target` is a name for CNAME, PTR and SRV, text for TXT; without a last dot.
 struct dns_record {
@@ -13,6 +13,7 @@ struct dns_record {
   ipv4 address = 0;
   std::uint16_t port = 0, weight = 0;
   std::string target;
+  any_ip ipv6{}; ///< of an AAAA record
 };
 
 enum class dns_outcome {

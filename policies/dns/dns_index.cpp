@@ -45,6 +45,15 @@ void add_endpoints(std::vector<dns_endpoint>& out, discoveryv1::endpoint_slice s
   }
 }
 
+/// The controller publishes only valid settings.
+custom_dns custom_dns_of(const api::object& service, std::string_view domain) {
+  boost::system::error_code error;
+  const auto data = api::json::parse(api::string_at(service.annotations(), {custom_dns_annotation}), error);
+  if (!data.is_object()) return {};
+  const auto address = corev1::service(service).spec().cluster_ip();
+  return parse_custom_dns(data.get_object(), domain, address).value_or(custom_dns{});
+}
+
 } // namespace
 
 std::shared_ptr<const dns_service> dns_service_of(const api::object& service,
@@ -87,6 +96,7 @@ std::shared_ptr<const dns_index> make_dns_index(std::string_view domain, const a
   }
   for (auto& ns : namespaces)
     out->namespaces.insert(text::lower(ns->name()));
+  if (const auto own = services.find({"kube-system", "kube-dns"})) out->custom = custom_dns_of(*own, out->domain);
   return out;
 }
 

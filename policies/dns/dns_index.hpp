@@ -1,5 +1,6 @@
 #pragma once
 #include "policies/api/object_table.hpp"
+#include "policies/api/services/custom_dns.hpp"
 #include "policies/text/address.hpp"
 #include <map>
 #include <memory>
@@ -39,6 +40,7 @@ struct dns_index {
       services;                                  ///< namespace, name
   std::set<std::string, std::less<>> namespaces; ///< those that exist
   std::map<ipv4, std::string> names;             ///< of addresses of services and headless endpoints
+  custom_dns custom;
 };
 
 /// The service as the DNS sees it: headless endpoints are those that are ready, or all that are published.

@@ -6,6 +6,8 @@
 #include "actors/proxy/interface/gateways.hpp"
 #include "policies/cloud_controller/load_balancer/withdrawal.hpp"
 #include "policies/cloud_controller/protocol.hpp"
+#include "policies/proxy/hosts/dns_service.hpp"
+#include "policies/proxy/hosts/dns_settings.hpp"
 
 namespace troupe::actors::cluster {
 
@@ -27,6 +29,24 @@ controller::binding load_balancer_withdrawal() {
   return out;
 }
 
+controller::binding dns_settings(const std::string& cluster_domain) {
+  using policies::traffic::dns_service_key;
+  using policies::traffic::services_type;
+  static const api::group_resource config_maps_type{"", "configmaps"};
+  controller::binding out;
+  out.name = "dns-settings";
+  out.types = {config_maps_type, services_type};
+  out.keys = [](const api::group_resource&, const informer::change& c, const controller::tables&,
+                const controller::enqueue& add) {
+    if ((c.after ? c.after : c.before)->key() == dns_service_key) add(dns_service_key);
+  };
+  out.plan = [cluster_domain](const controller::tables& view, const api::object_key& key, api::time_point) {
+    return policies::traffic::plan_dns_settings(view.of(config_maps_type).find(key), view.of(services_type).find(key),
+                                                cluster_domain);
+  };
+  return out;
+}
+
 } // namespace
 
 std::vector<supervisor::child_spec> traffic_controllers(const cluster_config& config, const environment_ptr& env,
@@ -40,6 +60,8 @@ std::vector<supervisor::child_spec> traffic_controllers(const cluster_config& co
   };
   add([address = config.dns_address] { return traffic::serving_hosts_controller(address); });
   add(ingress::status_controller);
+  if (!disables_for_cluster(config, component::dns))
+    out.push_back(controller_child(env, directory, [domain = config.domain] { return dns_settings(domain); }));
   const bool gateways = !disables_for_cluster(config, component::ingress);
   out.push_back(controller_child(env, directory, [gateways] { return ingress::gateway_controller(gateways); }));
   if (disables_for_cluster(config, component::load_balancer) &&

@@ -48,6 +48,23 @@ TEST(service_test, answers_from_the_last_index) {
   EXPECT_EQ(m.answers[0].data, wire::a_data(0x0a600009));
 }
 
+TEST(service_test, a_stub_domain_has_its_own_server_and_custom_hosts_come_first) {
+  auto stub = start({}), s = start({});
+  auto known = std::make_shared<policies::services::dns_index>();
+  auto own = std::make_shared<policies::services::dns_index>();
+  const auto parse = [](const api::json::object& data) {
+    return policies::services::parse_custom_dns(data, "cluster.local", "").value();
+  };
+  known->custom = parse({{"hosts", "10.0.0.1 a.corp b.corp c.other"}});
+  own->custom = parse({{"hosts", "10.0.0.2 b.corp"},
+                       {"stubDomains", "corp: ['127.0.0.1:" + std::to_string(stub->port()) + "']"}});
+  stub->publish(known);
+  s->publish(own);
+  EXPECT_EQ(ask(s->port(), "a.corp").answers.at(0).data, wire::a_data(0x0a000001));
+  EXPECT_EQ(ask(s->port(), "b.corp").answers.at(0).data, wire::a_data(0x0a000002));
+  EXPECT_EQ(ask(s->port(), "c.other").code, wire::rcode::server_failure);
+}
+
 TEST(service_test, other_names_and_external_names_come_from_upstream) {
   // The upstream is a second cluster, whose domain is not ours.
   auto upstream = start({});
