@@ -26,11 +26,13 @@ names_ptr alternative_names(X509_REQ* request) {
 
 } // namespace
 
-result<std::string> make_signing_request(const key& holder, const std::string& common_name) {
+result<std::string> make_signing_request(const key& holder, const std::string& common_name,
+                                         const std::vector<std::string>& organizations) {
   const request_ptr request(X509_REQ_new());
   auto* name = X509_REQ_get_subject_name(request.get());
   const bool ok =
     X509_REQ_set_version(request.get(), X509_REQ_VERSION_1) == 1 &&
+    std::ranges::all_of(organizations, [&](auto& each) { return add_name(name, NID_organizationName, each); }) &&
     add_name(name, NID_commonName, common_name) &&
     X509_REQ_set_pubkey(request.get(), holder.native()) == 1 &&
     X509_REQ_sign(request.get(), holder.native(), EVP_sha256()) > 0;

@@ -5,6 +5,7 @@
 #include "actors/runtime/images/image_store.hpp"
 #include "actors/runtime/interface/files.hpp"
 #include "actors/runtime/interface/messages.hpp"
+#include "net/certificates/files.hpp"
 #include "policies/api/json.hpp"
 #include "tools/options/output.hpp"
 #include <fcntl.h>
@@ -13,6 +14,9 @@
 #include <fstream>
 #include <memory>
 #include <ostream>
+#include <set>
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace troupe::tools::image {
@@ -125,7 +129,48 @@ place::outcome<std::vector<std::string>> load_stream(place& to, const std::strin
   return to.load(file);
 }
 
+/// Returns a record of the archive's version and images. `last` is the record from the previous start, or null.
+place::outcome<api::json::object> import_archive(place& to, const std::string& path, const api::json::object* last) {
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0) return actors::runtime::files::failure("read");
+  if (!S_ISREG(status.st_mode)) return tl::unexpected<std::string>("not a regular file");
+  const auto version = fmt::format("{} {}.{}", status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
+  const auto is_present = [&](const auto& name) { return name.is_string() && to.has(std::string(name.get_string())); };
+  const auto* images = last ? api::array_at(*last, {"images"}) : nullptr;
+  if (images && api::string_at(*last, {"version"}) == version && std::ranges::all_of(*images, is_present)) return *last;
+  spdlog::info("images: importing file=\"{}\" bytes={}", path, status.st_size);
+  return to.load(path).map([&](const std::vector<std::string>& names) {
+    return api::json::object{{"version", version}, {"images", api::json::value_from(names)}};
+  });
+}
+
 } // namespace
+
+std::vector<std::string> import_archives(const std::string& data_dir) {
+  std::error_code error;
+  std::set<std::filesystem::path> archives;
+  for (const auto& entry : std::filesystem::directory_iterator(data_dir + "/import", error))
+    if (!entry.path().filename().string().starts_with('.')) archives.insert(entry.path());
+  if (archives.empty()) return {};
+  const auto record_file = data_dir + "/image-imports.json";
+  boost::system::error_code damaged; // The archives are then loaded again.
+  const auto previous = api::json::parse(actors::runtime::files::read(record_file).value_or("{}"), damaged);
+  const auto there = images_of(data_dir);
+  api::json::object record;
+  std::vector<std::string> errors;
+  for (const auto& path : archives) {
+    const auto name = path.filename().string();
+    if (auto imported = import_archive(*there, path, api::object_at(previous, {name}))) {
+      record[name] = std::move(*imported);
+    } else {
+      errors.push_back(fmt::format("cannot import {}: {}", path.string(), imported.error()));
+      spdlog::warn("images: import_failed error=\"{}\"", errors.back());
+    }
+  }
+  if (api::json::value(record) != previous)
+    (void)net::certificates::save_private(record_file, api::json::serialize(record));
+  return errors;
+}
 
 int load(const std::string& data_dir, const std::vector<std::string>& paths, std::ostream& out, std::ostream& err) {
   if (::geteuid() != 0) return report_error(err, needs_root);

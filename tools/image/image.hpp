@@ -10,6 +10,9 @@ namespace troupe::tools::image {
 
 /// Loads OCI layouts, OCI archives and docker archives; prints the names.
 int load(const std::string& data_dir, const std::vector<std::string>& paths, std::ostream& out, std::ostream& err);
+/// Loads the archives in `<data-dir>/import`, except for unchanged ones whose images are still present. Logs its
+/// progress, and returns the errors.
+std::vector<std::string> import_archives(const std::string& data_dir);
 /// A table of names, ids and sizes; in the formats "json" and "yaml" objects with id, tags, digests and sizeBytes.
 int list(const std::string& data_dir, const std::string& format, std::ostream& out, std::ostream& err);
 /// Gets an image from its registry; `user` and `password` may be empty.

@@ -49,14 +49,26 @@ void erase_entry(json::object& kubeconfig, std::string_view section, const std::
   list.erase(std::ranges::find_if(list, [&](auto& entry) { return api::string_at(entry, {"name"}) == name; }));
 }
 
+bool has_authority(json::object& kubeconfig, const std::string& name, const std::string& authority_pem) {
+  const auto* cluster = find_entry(kubeconfig, "clusters", name);
+  return cluster != nullptr &&
+         api::string_at(*cluster, {"cluster", "certificate-authority-data"}) == text::encode_base64(authority_pem);
+}
+
+/// Removes the cluster and the context with this name, unless they belong to another CA.
+void remove_server(json::object& kubeconfig, const std::string& name, const std::string& authority_pem) {
+  if (!has_authority(kubeconfig, name, authority_pem)) return;
+  erase_entry(kubeconfig, "clusters", name);
+  erase_entry(kubeconfig, "contexts", name);
+  if (api::string_at(kubeconfig, {"current-context"}) == name) kubeconfig.erase("current-context");
+}
+
 /// The name that the cluster has in this kubeconfig, or would get.
 std::string entry_name(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem) {
   const std::string plain = "troupe", unique = "troupe-" + cluster_id.substr(0, 8);
   if (find_entry(kubeconfig, "clusters", unique) != nullptr) return unique;
-  if (const auto* cluster = find_entry(kubeconfig, "clusters", plain))
-    return api::string_at(*cluster, {"cluster", "certificate-authority-data"}) == text::encode_base64(authority_pem)
-               ? plain
-               : unique;
+  if (find_entry(kubeconfig, "clusters", plain))
+    return has_authority(kubeconfig, plain, authority_pem) ? plain : unique;
   return find_entry(kubeconfig, "contexts", plain) || find_entry(kubeconfig, "users", plain + "-admin") ? unique
                                                                                                         : plain;
 }
@@ -148,11 +160,19 @@ merged_context merge_admin(json::object& kubeconfig, const admin_access& admin) 
   const bool is_new = find_entry(kubeconfig, "contexts", name) == nullptr;
   kubeconfig["apiVersion"] = "v1";
   kubeconfig["kind"] = "Config";
-  find_or_add_entry(kubeconfig, "clusters", name)["cluster"] = json::object{
-      {"certificate-authority-data", text::encode_base64(admin.authority_pem)}, {"server", admin.server_url}};
-  // An existing context keeps the namespace and the user that were chosen for it.
-  if (is_new)
-    find_or_add_entry(kubeconfig, "contexts", name)["context"] = json::object{{"cluster", name}, {"user", user}};
+  const auto add_server = [&](const std::string& entry, const std::string& url) {
+    find_or_add_entry(kubeconfig, "clusters", entry)["cluster"] =
+        json::object{{"certificate-authority-data", text::encode_base64(admin.authority_pem)}, {"server", url}};
+    // An existing context keeps the namespace and the user that were chosen for it.
+    if (find_entry(kubeconfig, "contexts", entry) == nullptr)
+      find_or_add_entry(kubeconfig, "contexts", entry)["context"] = json::object{{"cluster", entry}, {"user", user}};
+  };
+  add_server(name, admin.server_url);
+  const auto vip_name = name + "-vip";
+  if (admin.vip_url.empty())
+    remove_server(kubeconfig, vip_name, admin.authority_pem);
+  else if (has_authority(kubeconfig, vip_name, admin.authority_pem) || !find_entry(kubeconfig, "clusters", vip_name))
+    add_server(vip_name, admin.vip_url);
   if (is_new || api::string_at(kubeconfig, {"current-context"}).empty()) kubeconfig["current-context"] = name;
   find_or_add_entry(kubeconfig, "users", user)["user"] =
       json::object{{"client-certificate-data", text::encode_base64(admin.certificate_pem)},
@@ -162,6 +182,7 @@ merged_context merge_admin(json::object& kubeconfig, const admin_access& admin) 
 
 void remove_admin(json::object& kubeconfig, const std::string& cluster_id, const std::string& authority_pem) {
   const auto name = entry_name(kubeconfig, cluster_id, authority_pem);
+  remove_server(kubeconfig, name + "-vip", authority_pem);
   erase_entry(kubeconfig, "clusters", name);
   erase_entry(kubeconfig, "contexts", name);
   erase_entry(kubeconfig, "users", name + "-admin");

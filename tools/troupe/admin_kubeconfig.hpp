@@ -9,6 +9,7 @@ namespace troupe::tools {
 struct admin_access {
   std::string cluster_id, server_url;
   std::string authority_pem, certificate_pem, key_pem;
+  std::string vip_url{}; ///< If set, a second context with the suffix "-vip" uses this address.
 };
 
 struct merged_context {

@@ -64,10 +64,11 @@ tl::expected<void, std::string> close_to_others(const fs::path& path) {
 
 bool is_troupe_entry(const std::string& name) {
   constexpr std::string_view directories[] = {
-      "certs.d", "device-plugins",   "dra",  "images",    "layers",  "logs",  "pki",
+      "certs.d", "device-plugins",   "dra",  "images",    "layers",  "logs",  "pki",    scheduled_backups_name,
       "plugins", "plugins_registry", "pods", "restoring", "seccomp", "store", "volumes"};
-  constexpr std::string_view files[] = {"cluster.json", "config.json", "image-access.json", "kubeconfig", "lock",
-                                        "removed.json", reset_marker,  "roster.json",       "troupe.log"};
+  constexpr std::string_view files[] = {"cluster.json", "config.json", "image-access.json", "image-imports.json",
+                                        "kubeconfig",   "lock",        "removed.json",      reset_marker,
+                                        "roster.json",  "troupe.log"};
   // Temporary and rotated files add a suffix, as in cluster.json.new and troupe.log.1.
   const auto is_version_of = [&](std::string_view file) { return (name + '.').starts_with(std::string(file) + '.'); };
   const auto is_numbered = [&](std::string_view prefix) {
@@ -121,7 +122,9 @@ tl::expected<void, std::string> delete_api_credentials(const std::string& data_d
   // A worker may hold a kubeconfig that the user copied there. Only one beside the admin key is the node's own.
   std::error_code error;
   if (fs::exists(fs::path(data_dir) / "pki/admin.key", error)) {
-    const auto is_own = [](const std::string& name) { return name == "kubeconfig" || name == "kubeconfig.path"; };
+    const auto is_own = [](const std::string& name) {
+      return name == "kubeconfig" || name == "kubeconfig.path" || name == scheduled_backups_name;
+    };
     if (auto deleted = delete_data_entries(data_dir, is_own); !deleted) return deleted;
   }
   return delete_data_entries(fs::path(data_dir) / "pki", [](const std::string& name) {

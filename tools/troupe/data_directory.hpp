@@ -7,6 +7,9 @@
 /// The entries of a data directory: their permissions, and their deletion while the node is stopped.
 namespace troupe::tools {
 
+/// The default of --backup-dir in the data directory. Backups contain the cluster's keys.
+inline constexpr std::string_view scheduled_backups_name = "scheduled-backups";
+
 /// `troupe node reset` leaves this file in place of cluster.json. It holds the node name, because local
 /// PersistentVolumes are bound to that name.
 inline constexpr const char* reset_marker = "reset-node-name";

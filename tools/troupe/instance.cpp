@@ -198,6 +198,8 @@ void take_wishes(cluster_config& c, const cluster_config& wanted) {
   c.runtime = wanted.runtime;
   c.runtime_endpoint = wanted.runtime_endpoint;
   c.runtime_handlers = wanted.runtime_handlers;
+  c.backups = wanted.backups;
+  c.api_vip = wanted.api_vip;
   c.unsafe_sysctls = wanted.unsafe_sysctls;
   c.ingress_http_port = wanted.ingress_http_port;
   c.ingress_https_port = wanted.ingress_https_port;

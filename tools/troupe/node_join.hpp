@@ -56,10 +56,11 @@ join_cluster(actors::cluster::cluster_config wanted, const join_options& options
 [[nodiscard]] tl::expected<actors::join::renewal_config, std::string>
 renewal_of(const actors::cluster::cluster_config& config);
 
-/// How a control-plane node renews the certificate that its API server shows: it signs it itself, with the CA that all
-/// of them have, for the names and addresses of `config`, and keeps the pair in `<data-dir>/pki`. What is done with it
-/// (`use`) is for the caller to say.
-[[nodiscard]] actors::join::renewal_config server_renewal(const actors::cluster::cluster_config& config,
-                                                          const pki& keys);
+enum class local_certificate : std::uint8_t { server, admin };
+
+/// How an API server host renews a certificate that it signs itself, and saves it in `<data-dir>/pki`. The caller
+/// sets `use`.
+[[nodiscard]] actors::join::renewal_config local_renewal(const actors::cluster::cluster_config& config, const pki& keys,
+                                                         local_certificate which);
 
 } // namespace troupe::tools

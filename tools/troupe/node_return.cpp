@@ -215,9 +215,10 @@ tl::expected<actors::join::renewal_config, std::string> renewal_of(const cluster
   return out;
 }
 
-actors::join::renewal_config server_renewal(const actors::cluster::cluster_config& config, const pki& keys) {
-  const auto wanted = server_request(config);
-  actors::join::renewal_config out{.current = keys.server, .common_name = wanted.common_name};
+actors::join::renewal_config local_renewal(const cluster_config& config, const pki& keys, local_certificate which) {
+  const bool is_admin = which == local_certificate::admin;
+  const auto wanted = is_admin ? admin_request() : server_request(config);
+  actors::join::renewal_config out{.current = is_admin ? keys.admin : keys.server, .common_name = wanted.common_name};
   out.ask = [authority = keys.authority, wanted](const std::string& text) -> tl::expected<renewed, renewal_failure> {
     auto holder = certificates::verify_signing_request(text);
     if (!holder) return tl::make_unexpected(renewal_failure{holder.error().message});
@@ -226,7 +227,7 @@ actors::join::renewal_config server_renewal(const actors::cluster::cluster_confi
     if (!made) return tl::make_unexpected(renewal_failure{made.error().message});
     return renewed{std::move(*made)};
   };
-  out.keep = credential_saver(config, "apiserver");
+  out.keep = credential_saver(config, is_admin ? "admin" : "apiserver");
   out.removed = [] {}; // Nobody says so here.
   return out;
 }

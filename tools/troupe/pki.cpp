@@ -44,6 +44,7 @@ std::vector<std::string> server_addresses(const cluster_config& c) {
   std::vector<std::string> out{"127.0.0.1", c.node_ip};
   if (auto services = policies::network::parse_subnet(c.service_cidr))
     out.push_back(policies::services::to_text(services->first_host()));
+  if (!c.api_vip.empty()) out.push_back(c.api_vip);
   if (c.api_address != "0.0.0.0" && c.api_address != "::") out.push_back(c.api_address);
   for (auto& name : policies::node::list_items(c.options.tls_sans.value_or("")))
     if (auto address = policies::validation::canonical_ip(name); !address.empty()) out.push_back(std::move(address));
@@ -109,6 +110,10 @@ certificates::certificate_request server_request(const cluster_config& config) {
           .server = true};
 }
 
+certificates::certificate_request admin_request() {
+  return {.common_name = "kubernetes-admin", .organizations = {"system:masters"}, .client = true};
+}
+
 tl::expected<pki, std::string> open_pki(const cluster_config& config) try {
   fs::path folder = fs::path(config.data_dir) / "pki";
   std::error_code error;
@@ -122,12 +127,11 @@ tl::expected<pki, std::string> open_pki(const cluster_config& config) try {
     return out;
   }
   const auto now = std::chrono::system_clock::now();
-  const certificates::certificate_request admin{"kubernetes-admin", {"system:masters"}, {}, {}, false, true};
   const auto node = policies::cluster::subject_of({config.node_id, config.node_name, config.control_plane});
   out.authority = open_authority(folder, config.founder, now);
   out.authority_pem = out.authority.certificate_pem;
   out.server = open_leaf(folder, "apiserver", out.authority, server_request(config), now);
-  out.admin = open_leaf(folder, "admin", out.authority, admin, now);
+  out.admin = open_leaf(folder, "admin", out.authority, admin_request(), now);
   out.node = open_leaf(folder, "node", out.authority,
                        {node.common_name, node.organizations, node.dns_names, {}, true, true}, now);
   out.service_account = open_signing_key(folder / "sa.key", config.founder);

@@ -41,6 +41,7 @@ struct front_proxy {
 
 /// What the certificate of this node's API server says: its names and addresses, also those inside of the cluster.
 [[nodiscard]] net::certificates::certificate_request server_request(const actors::cluster::cluster_config& config);
+[[nodiscard]] net::certificates::certificate_request admin_request();
 
 /// What every node of this cluster knows of it.
 [[nodiscard]] policies::joining::cluster_settings settings_of(const actors::cluster::cluster_config& config);

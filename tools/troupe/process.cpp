@@ -2,7 +2,7 @@
 #include "actors/apiserver/auth/service_tokens.hpp"
 #include "actors/cluster/assembly/host.hpp"
 #include "actors/cluster/assembly/traffic.hpp"
-#include "actors/cluster/backup/backup.hpp"
+#include "actors/cluster/join/expiry_monitor.hpp"
 #include "actors/cluster/join/registrar.hpp"
 #include "actors/cluster/join/renewal.hpp"
 #include "actors/cluster/link/links.hpp"
@@ -23,8 +23,10 @@
 #include "tools/options/command_error.hpp"
 #include "tools/troupe/access_providers.hpp"
 #include "tools/troupe/actor_queries.hpp"
+#include "tools/troupe/api_vip.hpp"
 #include "tools/troupe/audit_log.hpp"
 #include "tools/troupe/discovery.hpp"
+#include "tools/troupe/maintenance.hpp"
 #include "tools/troupe/node_join.hpp"
 #include "tools/troupe/removal.hpp"
 #include "tools/troupe/servers.hpp"
@@ -84,7 +86,8 @@ struct cluster_process::impl {
   std::shared_ptr<apiserver::removed_nodes> removed = std::make_shared<apiserver::removed_nodes>();
   actors::directory::directory_actor directory;
   std::shared_ptr<actors::cluster::node_services> services = std::make_shared<actors::cluster::node_services>();
-  caf::actor root;
+  caf::actor root, expiry_monitor, vip_speaker;
+  maintenance_maker maintenance; ///< null without the API server
   std::atomic<bool> root_ended{false}, removed_from_cluster{false}, must_restart{false}, started_offline{false};
 
   void open_store();
@@ -93,7 +96,7 @@ struct cluster_process::impl {
   [[nodiscard]] policies::cluster::node_identity identity() const;
   void spawn_links();
   std::function<caf::actor(caf::event_based_actor*)> registrar(const pki& keys);
-  actors::supervisor::child_spec backup(const pki& keys);
+  void note_certificate(const std::string& name, const std::string& pem) const;
   void spawn_renewal(const pki& keys);
   void spawn_server_renewal(const pki& keys);
   void listen(const pki& keys);
@@ -150,7 +153,7 @@ apiserver::context_ptr cluster_process::impl::make_context(const pki& keys) {
   return std::make_shared<const apiserver::server_context>(apiserver::server_context{
     .env = env,
     .description = std::make_shared<policies::schema::description>(
-      fmt::format("{}:{}", config.node_ip, config.api_port)),
+      fmt::format("{}:{}", config.api_vip.empty() ? config.node_ip : config.api_vip, config.api_port)),
     .services = network ? *network : policies::strategy::service_network{},
     .tokens = std::move(tokens),
     .version_document = version_document(),
@@ -214,18 +217,19 @@ std::function<caf::actor(caf::event_based_actor*)> cluster_process::impl::regist
   };
 }
 
-actors::supervisor::child_spec cluster_process::impl::backup(const pki& keys) {
-  actors::backup::backup_config c;
-  c.identity = identity_of(config, keys);
-  return {.name = "backup", .make = [this, c](caf::event_based_actor* parent) {
-            return caf::actor_cast<caf::actor>(parent->spawn(actors::backup::backup, env, directory, c));
-          }};
+void cluster_process::impl::note_certificate(const std::string& name, const std::string& pem) const {
+  actors::notify(expiry_monitor, actors::changed_atom::value, name, pem);
 }
 
 void cluster_process::impl::spawn_renewal(const pki& keys) {
+  expiry_monitor = actors::join::spawn_expiry_monitor(*system, env, directory, config.node_name);
+  services->own(expiry_monitor);
+  note_certificate("ca", keys.authority_pem);
+  note_certificate("node", keys.node.certificate_pem);
   auto c = unwrap(renewal_of(config));
   c.use = [this, minder = links, ca = keys.authority_pem](const net::certificates::credential& fresh) {
     record_node_certificate(fresh);
+    note_certificate("node", fresh.certificate_pem);
     if (kubelet_server)
       if (auto context = api_context(fresh, ca)) kubelet_server->use(std::move(*context));
     actors::notify(minder, actors::link::renew_atom::value,
@@ -236,11 +240,13 @@ void cluster_process::impl::spawn_renewal(const pki& keys) {
 }
 
 void cluster_process::impl::spawn_server_renewal(const pki& keys) {
-  auto c = server_renewal(config, keys);
+  note_certificate("apiserver", keys.server.certificate_pem);
+  auto c = local_renewal(config, keys, local_certificate::server);
   c.use = [this, ca = keys.authority_pem](const net::certificates::credential& fresh) {
     auto context = api_context(fresh, ca);
     if (!context) return spdlog::error("troupe: api_certificate_not_used why=\"{}\"", context.error());
     server->use(std::move(*context));
+    note_certificate("apiserver", fresh.certificate_pem);
     if (!etcd) return;
     if (auto ok = etcd->use({fresh.certificate_pem, fresh.key.private_pem(), ca}); !ok)
       spdlog::error("troupe: etcd_certificate_not_used why=\"{}\"", ok.error());
@@ -283,7 +289,7 @@ void cluster_process::impl::spawn(const pki& keys, std::function<void()> ready) 
                               parent->spawn(actors::inspector::inspector, directory, c));
                           }});
   if (kubelet_server) top.children.push_back(kubelet_port(config, env, directory, kubelet_entrance));
-  if (server) top.children.push_back(backup(keys));
+  if (maintenance) std::ranges::move(maintenance(env, directory), std::back_inserter(top.children));
   if (seams) top.children.push_back(chaos());
   if (etcd) top.children.push_back(etcd_pool(config, env, directory, etcd_entrance));
   if (server && discovery)
@@ -306,6 +312,8 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   if (has_api_server) {
     i->audit = unwrap(open_audit_log(i->config, i->env));
     i->providers = unwrap(read_access_providers(i->config.access));
+    if (auto error = api_vip_error(i->config); !error.empty()) return tl::make_unexpected(error);
+    i->maintenance = prepare_maintenance(i->config, keys);
   }
   if (i->config.runs(component::store)) i->open_store();
   else set_released_stores_aside(i->config.data_dir);
@@ -318,6 +326,7 @@ cluster_process::start(cluster_config config, const pki& keys, std::function<voi
   i->spawn_renewal(keys);
   if (has_api_server) i->spawn_server_renewal(keys);
   i->spawn(keys, std::move(ready));
+  i->vip_speaker = announce_api_vip(*i->system, i->env, i->directory, i->config);
   return std::unique_ptr<cluster_process>(new cluster_process(std::move(i)));
 } catch (const command_error& error) {
   return tl::make_unexpected(error.what());
@@ -338,10 +347,22 @@ node_readiness cluster_process::readiness() const {
   return check_node_readiness(*impl_->system, impl_->directory, impl_->config);
 }
 
+void cluster_process::renew_admin_certificate(const pki& keys, credential_publisher publish) {
+  impl_->note_certificate("admin", keys.admin.certificate_pem);
+  auto c = local_renewal(impl_->config, keys, local_certificate::admin);
+  c.keep = [save = c.keep, publish = std::move(publish)](const net::certificates::credential& fresh) {
+    return save(fresh).and_then([&] { return publish(fresh); });
+  };
+  c.use = [i = impl_.get()](const auto& fresh) { i->note_certificate("admin", fresh.certificate_pem); };
+  impl_->services->own(impl_->system->spawn(actors::join::renewal, impl_->env, std::move(c)));
+}
+
 constexpr auto etcd_grace = std::chrono::milliseconds(500); ///< for calls; watches would go on for ever
 
 void cluster_process::stop() {
   if (!impl_->system) return;
+  // Clients move to another API server before this one drains.
+  if (const auto vip = std::exchange(impl_->vip_speaker, {})) caf::anon_send_exit(vip, caf::exit_reason::user_shutdown);
   if (impl_->files) hand_over(*impl_->system, impl_->directory);
   if (impl_->server) impl_->server->drain(std::chrono::seconds(2));
   if (impl_->etcd) impl_->etcd->stop(etcd_grace);

@@ -25,6 +25,10 @@ public:
 
   /// With the port that was really taken.
   [[nodiscard]] const actors::cluster::cluster_config& config() const noexcept;
+  /// Writes new admin credentials to the kubeconfigs. It may block, and is called again after an error.
+  using credential_publisher = std::function<tl::expected<void, std::string>(const net::certificates::credential&)>;
+  /// From now on, renews the administrator's certificate long before it expires. Only for an API server host.
+  void renew_admin_certificate(const pki& keys, credential_publisher publish);
   /// Ends requests and components in order. Containers run on.
   void stop();
   /// Blocks until a component gave up for good, or `stop` was called; the reason.

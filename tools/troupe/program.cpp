@@ -7,6 +7,7 @@
 #include "tools/options/output.hpp"
 #include "tools/troupe/access_providers.hpp"
 #include "tools/troupe/audit_log.hpp"
+#include "tools/troupe/backup_settings.hpp"
 #include "tools/troupe/confidential.hpp"
 #include "tools/troupe/data_directory.hpp"
 #include "tools/troupe/machine.hpp"
@@ -66,6 +67,7 @@ struct start_command {
   start_command(CLI::App& app, const char* name, const char* what, void (*declare)(CLI::App&, start_settings&))
       : command(app.add_subcommand(name, what)) {
     declare(*command, settings);
+    declare_scheduled_backups(*command, settings.cluster.backups);
     declare_audit_log(*command, settings.cluster);
     declare_access_providers(*command, settings.cluster.access);
   }
@@ -81,15 +83,11 @@ struct start_command {
 
 /// The help lists the commands in this order.
 std::vector<command_runner> declare_subcommands(CLI::App& app, CLI::App& node) {
-  std::vector<command_runner> runners{declare_node_members(node),
-                                      declare_down(app, node),
-                                      declare_token(app),
-                                      declare_component(app),
-                                      image::declare(app, local_data_dir()),
-                                      bench::declare(app),
-                                      chaos::declare(app),
-                                      inspect::declare(app),
-                                      declare_dashboard(app)};
+  std::vector<command_runner> runners{declare_node_members(node), declare_down(app, node),
+                                      declare_token(app),         declare_user_kubeconfig(app),
+                                      declare_component(app),     image::declare(app, local_data_dir()),
+                                      bench::declare(app),        chaos::declare(app),
+                                      inspect::declare(app),      declare_dashboard(app)};
   // These two parse their own arguments. They are declared for the help and the manual.
   app.add_subcommand("kubectl", "Manage cluster objects with the built-in kubectl")
       ->footer("Examples:\n  troupe kubectl get pods\n  troupe kubectl --help");

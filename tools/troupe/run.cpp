@@ -5,6 +5,7 @@
 #include "policies/cluster/join/placement_fields.hpp"
 #include "policies/kubelet/node/node_options.hpp"
 #include "storage/engine/disk_reserve.hpp"
+#include "tools/image/image.hpp"
 #include "tools/options/shell_word.hpp"
 #include "tools/troupe/admin_kubeconfig.hpp"
 #include "tools/troupe/background.hpp"
@@ -79,7 +80,18 @@ tl::expected<merged_context, std::string> publish_admin_access(const cluster_con
   if (!serves_api(c)) return merged_context{};
   return write_kubeconfigs(c.data_dir, s.kubeconfig,
                            {c.cluster_id, local_api_url(c), keys.authority_pem, keys.admin.certificate_pem,
-                            keys.admin.key.private_pem()});
+                            keys.admin.key.private_pem(),
+                            c.api_vip.empty() ? "" : fmt::format("https://{}:{}", c.api_vip, c.api_port)});
+}
+
+/// Call this after the first kubeconfigs are written, so that they cannot overwrite renewed ones.
+void keep_admin_access_valid(cluster_process& cluster, const start_settings& s, const pki& keys) {
+  if (!serves_api(cluster.config())) return;
+  cluster.renew_admin_certificate(keys, [c = cluster.config(), s, keys](const net::certificates::credential& fresh) {
+    auto renewed = keys;
+    renewed.admin = fresh;
+    return publish_admin_access(c, s, renewed).map([](const merged_context&) {});
+  });
 }
 
 sigset_t block_signals() {
@@ -309,6 +321,8 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   auto secret = serves_api(config) ? discovery_keys(s) : std::nullopt;
   if (!secret) return fail(s, secret.error());
   forget_discovery_secret();
+  const auto import_errors =
+      actors::cluster::runs_containers(config) ? image::import_archives(config.data_dir) : std::vector<std::string>{};
   auto signals = block_signals();
   auto manager = service_manager::of_this_process();
   storage::engine::disk_reserve reserve(config.data_dir + "/store");
@@ -329,12 +343,14 @@ int run_member(start_settings s, cluster_config saved, std::chrono::steady_clock
   auto kubeconfig = s.kubeconfig.empty() ? config.data_dir + "/kubeconfig" : s.kubeconfig;
   const auto context = publish_admin_access(running, s, *keys);
   if (!context) return fail(s, context.error());
+  keep_admin_access_valid(**cluster, s, *keys);
   restart_triggers triggers{late_network(s, config), placement_watch(running), process};
   const auto warnings = wait_until_ready(**cluster, ready, signals, triggers, s, manager);
   if (!warnings) return warnings.error();
   std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   auto text = ready_text(running, kubeconfig, *context, took.count());
-  for (const auto& warning : *warnings) text += "\nWarning: " + warning;
+  for (const auto& list : {import_errors, *warnings})
+    for (const auto& warning : list) text += "\nWarning: " + warning;
   if (starter to(s.ready_fd); to.listens()) {
     to.ready(text);
   } else {

@@ -179,6 +179,12 @@ void declare_listener_flags(CLI::App& app, start_settings& s) {
       ->each([&s](const std::string&) { s.api_port_given = true; })
       ->capture_default_str();
   group.add("--api-address", "IP", c.api_address, "Address that the Kubernetes API listens on")->capture_default_str();
+  group.add("--api-vip", "IP", c.api_vip, "Unused IPv4 address on the LAN that one healthy API server announces")
+      ->check([](const std::string& text) {
+        const auto first_byte = policies::services::parse_ipv4(text).value_or(0) >> 24;
+        const bool is_unicast = first_byte != 0 && first_byte != 127 && first_byte < 224;
+        return is_unicast || text.empty() ? "" : text + " is not an IPv4 address such as 192.168.1.10";
+      });
   group.add("--link-port", "PORT", s.link_port, "Port for traffic between nodes; 0 picks a free port (default: 6440)");
   group.add_with_default("--link-silence-ms", "MILLISECONDS", c.link_silence_ms,
                          "Timeout for a connection to an unresponsive node; increase it on lossy networks",

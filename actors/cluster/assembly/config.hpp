@@ -64,6 +64,14 @@ struct node_options {
   }
 };
 
+/// The values of the --backup-* flags.
+struct backup_options {
+  std::int64_t interval_s = std::int64_t{12} * 3600; ///< 0 disables scheduled backups.
+  std::uint32_t retention = 5;
+  std::string directory{}; ///< If empty, the backups are in the data directory.
+  std::string s3_url{}, s3_region = "us-east-1", s3_credentials_file{}, s3_ca_file{};
+};
+
 struct cluster_config {
   std::uint64_t node_id = 1;                 ///< given by the cluster and never again to another
   bool founder = true;                       ///< the cluster began here, or began anew here from a backup
@@ -123,6 +131,8 @@ struct cluster_config {
   node_loss_config node_loss{};
   cloud_config cloud{};
   access_config access{};
+  backup_options backups{};
+  std::string api_vip{};                     ///< The IPv4 address that one API server host announces; may be empty
   std::uint32_t workers = 2;                 ///< API server workers
   bool sync = true;                          ///< false: the store stays in memory, for tests
 

@@ -85,6 +85,7 @@ public:
   void advance(network::moment to);
 
   [[nodiscard]] caf::actor_system& system() noexcept { return *system_; }
+  [[nodiscard]] const environment_ptr& env() const noexcept { return env_; }
   [[nodiscard]] const directory::directory_actor& directory() const noexcept { return directory_; }
   [[nodiscard]] const process_ptr& port() const noexcept { return port_; }
   [[nodiscard]] store::shard_files* files() const noexcept { return config_.files.get(); }

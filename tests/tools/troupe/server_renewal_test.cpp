@@ -12,7 +12,7 @@ TEST(server_renewal_test, the_api_servers_certificate_is_made_anew_for_the_same_
   m.config.node_id = 1;
   auto keys = open_pki(m.config);
   ASSERT_TRUE(keys.has_value()) << keys.error();
-  auto how = server_renewal(m.config, *keys);
+  auto how = local_renewal(m.config, *keys, local_certificate::server);
   EXPECT_EQ(how.current.certificate_pem, keys->server.certificate_pem);
   auto holder = certificates::key::make_ec().value();
   auto got = how.ask(certificates::make_signing_request(holder, how.common_name).value());

@@ -1,0 +1,67 @@
+#include "tools/troupe/api_vip.hpp"
+#include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
+#include "net/lan/interfaces.hpp"
+#include "net/netlink/address.hpp"
+#include "policies/cloud_controller/load_balancer/address_book.hpp"
+#include "policies/proxy/interface/subnet.hpp"
+#include <algorithm>
+#include <fmt/format.h>
+#include <unistd.h>
+
+namespace troupe::tools {
+
+namespace {
+
+namespace services = policies::services;
+
+bool announces_vip(const actors::cluster::cluster_config& c) {
+  return !c.api_vip.empty() && c.runs(actors::cluster::component::apiserver);
+}
+
+/// The lease of a process that has just crashed does not count. Releasing any other address would harm the host.
+bool is_host_address(services::ipv4 vip) {
+  const auto assigned = net::netlink::addresses().value_or(std::vector<net::netlink::address>{});
+  return std::ranges::any_of(assigned, [vip](const auto& a) { return a.ip == vip && (a.permanent || a.bits != 32); });
+}
+
+std::string vip_conflict(const actors::cluster::cluster_config& c) {
+  const auto vip = services::parse_ipv4(c.api_vip).value_or(0);
+  const auto mapped = services::parse_any_ip(c.api_vip).value_or(services::any_ip{});
+  if (c.api_vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
+  for (const auto& cidr : {c.cluster_cidr, c.service_cidr})
+    if (const auto subnet = policies::network::parse_subnet(cidr); subnet && subnet->contains(vip))
+      return "is in the cluster's network " + cidr;
+  for (const auto& span :
+       policies::load_balancer::parse_pool(c.cloud.pool).value_or(std::vector<services::address_span>{}))
+    if (span.contains(mapped)) return "is in --load-balancer-pool";
+  return {};
+}
+
+} // namespace
+
+std::string api_vip_error(const actors::cluster::cluster_config& c) {
+  if (!announces_vip(c)) return {};
+  if (::geteuid() != 0) return "--api-vip needs root: use sudo";
+  if (c.api_address != "0.0.0.0" && c.api_address != "::")
+    return "--api-vip needs an API server that listens on all addresses: remove --api-address";
+  const auto conflict = vip_conflict(c);
+  if (conflict.empty()) return {};
+  return fmt::format("--api-vip: {} {}; choose an unused address in the subnet of the nodes", c.api_vip, conflict);
+}
+
+caf::actor announce_api_vip(caf::actor_system& system, const actors::environment_ptr& env,
+                            const actors::directory::directory_actor& directory,
+                            const actors::cluster::cluster_config& c) {
+  if (!announces_vip(c)) return {};
+  const auto vip = services::parse_any_ip(c.api_vip).value_or(services::any_ip{});
+  const auto open = [vip, c](net::lan::presence::listener heard) -> decltype(net::lan::open_presence({}, {})) {
+    const auto interfaces = net::lan::ethernet_interfaces();
+    // Without the subnet, the presence would fall back to the node's interface, where no client asks for the address.
+    if (net::lan::interface_for(interfaces, vip, {}) == nullptr)
+      return tl::unexpected(fmt::format("no Ethernet interface is in the subnet of --api-vip {}", c.api_vip));
+    return net::lan::open_presence({}, std::move(heard), net::lan::ipv4_mode::assigned);
+  };
+  return actors::load_balancer::spawn_vip_speaker(system, env, directory, {c.cluster_id, c.node_name, vip, open});
+}
+
+} // namespace troupe::tools

@@ -1,0 +1,16 @@
+#pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/framework/base/environment.hpp"
+#include "actors/framework/directory/interface.hpp"
+
+namespace troupe::tools {
+
+/// Returns the reason why this host cannot announce --api-vip, or an empty string.
+[[nodiscard]] std::string api_vip_error(const actors::cluster::cluster_config& config);
+
+/// Starts the speaker for --api-vip. Returns null if the host has no such address or no API server.
+[[nodiscard]] caf::actor announce_api_vip(caf::actor_system& system, const actors::environment_ptr& env,
+                                          const actors::directory::directory_actor& directory,
+                                          const actors::cluster::cluster_config& config);
+
+} // namespace troupe::tools

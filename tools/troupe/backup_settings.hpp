@@ -1,0 +1,18 @@
+#pragma once
+#include "actors/cluster/assembly/config.hpp"
+#include "actors/cluster/backup/schedule.hpp"
+#include "tools/troupe/pki.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace troupe::tools {
+
+void declare_scheduled_backups(CLI::App& app, actors::cluster::backup_options& options);
+
+/// Fails if the flags do not fit together, or name a file that cannot be used.
+[[nodiscard]] tl::expected<actors::backup::schedule_config, std::string>
+backup_schedule_of(const actors::cluster::cluster_config& config, const pki& keys);
+
+} // namespace troupe::tools
