@@ -63,10 +63,15 @@ def test_the_address_follows_the_healthy_api_servers(c):
         wait_for("the kernel to remove the address of a killed process", lambda: not holders([third]))
 
 
-def test_an_address_of_the_host_is_rejected(c):
+def test_an_address_that_is_in_use_is_rejected(c):
     with Hosts(1) as hosts:
         host = hosts[0]
         host.run("ip", "address", "add", "192.0.2.7/32", "dev", "lo")
-        for address in (host.address, "192.0.2.7"):
+        host.run("ip", "address", "add", "192.0.2.8/32", "dev", "lo", "valid_lft", "3600", "preferred_lft", "3600")
+        subnet = host.address.rpartition(".")[0]
+        host.run("ip", "route", "add", "198.51.100.0/24", "via", f"{subnet}.201")
+        errors = dict.fromkeys((host.address, "192.0.2.7", "192.0.2.8"), "is already an address of this host")
+        errors |= {f"{subnet}.201": "is a gateway", f"{subnet}.255": "broadcast address"}
+        for address, error in errors.items():
             done = host.call(c.troupe, "up", "--runtime", "hollow", "--data-dir", host.data, "--api-vip", address)
-            expect_in("is already an address of this host", done.stderr)
+            expect_in(error, done.stderr)

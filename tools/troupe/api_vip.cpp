@@ -2,10 +2,12 @@
 #include "actors/cloud_controller/load_balancer/vip_speaker.hpp"
 #include "net/lan/interfaces.hpp"
 #include "net/netlink/address.hpp"
+#include "net/netlink/route.hpp"
 #include "policies/cloud_controller/load_balancer/address_book.hpp"
 #include "policies/proxy/interface/subnet.hpp"
 #include <algorithm>
 #include <fmt/format.h>
+#include <thread>
 #include <unistd.h>
 
 namespace troupe::tools {
@@ -18,16 +20,36 @@ bool announces_vip(const actors::cluster::cluster_config& c) {
   return !c.api_vip.empty() && c.runs(actors::cluster::component::apiserver);
 }
 
-/// The lease of a process that has just crashed does not count. Releasing any other address would harm the host.
+/// Releasing an address that the host got elsewhere would harm the host. The lease of a process that has just crashed
+/// looks like a single address from DHCP, but it ends within seconds.
 bool is_host_address(services::ipv4 vip) {
-  const auto assigned = net::netlink::addresses().value_or(std::vector<net::netlink::address>{});
-  return std::ranges::any_of(assigned, [vip](const auto& a) { return a.ip == vip && (a.permanent || a.bits != 32); });
+  constexpr int polls_max = 25;
+  for (int poll = 0;; ++poll) {
+    const auto assigned = net::netlink::addresses().value_or(std::vector<net::netlink::address>{});
+    const auto found = std::ranges::find(assigned, vip, &net::netlink::address::ip);
+    if (found == assigned.end()) return false;
+    if (found->permanent || found->bits != 32 || poll == polls_max) return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+/// Returns the special role that the address has in the host's networks, or an empty string.
+std::string reserved_role(services::ipv4 vip) {
+  for (const auto& route : net::netlink::routes().value_or(std::vector<net::netlink::route>{}))
+    if (route.via == vip) return "is a gateway of this host";
+  for (const auto& own : net::netlink::addresses().value_or(std::vector<net::netlink::address>{})) {
+    if (own.bits > 30) continue;
+    const auto base = policies::network::subnet_of(own.ip, own.bits).base;
+    if (vip == base || vip == (base | (0xffffffffU >> own.bits))) return "is a network or broadcast address";
+  }
+  return {};
 }
 
 std::string vip_conflict(const actors::cluster::cluster_config& c) {
   const auto vip = services::parse_ipv4(c.api_vip).value_or(0);
   const auto mapped = services::parse_any_ip(c.api_vip).value_or(services::any_ip{});
   if (c.api_vip == c.node_ip || is_host_address(vip)) return "is already an address of this host";
+  if (auto role = reserved_role(vip); !role.empty()) return role;
   for (const auto& cidr : {c.cluster_cidr, c.service_cidr})
     if (const auto subnet = policies::network::parse_subnet(cidr); subnet && subnet->contains(vip))
       return "is in the cluster's network " + cidr;
