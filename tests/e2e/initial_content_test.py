@@ -5,7 +5,7 @@ import shutil
 
 from dns_client import resolve
 from fleet import Fleet
-from harness import config_map, expect_equal, manifest, pod, wait_for
+from harness import config_map, expect_equal, expect_not_in, manifest, pod, wait_for
 from hosts import Hosts
 
 RUNS = "hosts"
@@ -41,6 +41,10 @@ def test_a_new_cluster_starts_with_its_manifests_and_images(c):
         expect_equal(resolve(worker, "nas.lan"), "192.0.2.5")
         set_dns(hosts="192.0.2.6 nas.lan")
         wait_for("the new address", lambda: resolve(worker, "nas.lan") == "192.0.2.6")
+
+        (manifests / "pin.yaml").write_text("{apiVersion: v1, kind: Secret, metadata: {name: pin}, stringData: {a: 987654321}}")
+        wait_for("the event", lambda: "pin.yaml: Secret pin" in k.run("get", "events"))
+        expect_not_in("987654321", k.run("get", "events"))
 
         (manifests / "shared.yaml").write_text(manifest([config_map("shared")]))
         (manifests / "shared.yaml").chmod(0o666)

@@ -59,7 +59,11 @@ task<std::string> applier_state::apply(const api::json::object& object) {
   if (!call) co_return call.error();
   try {
     const auto reply = co_await self->request(api, apply_timeout, call_atom::value, *call);
-    co_return reply->ok() ? std::string() : std::string(reply->message());
+    if (reply->ok()) co_return std::string();
+    if (api::string_at(object, {"kind"}) != "Secret") co_return std::string(reply->message());
+    // The message may quote a value, and users who cannot read Secrets can read Events.
+    co_return fmt::format("rejected with status {}; for details, run 'kubectl apply --server-side --dry-run=server'",
+                          reply->code);
   } catch (const request_error& error) {
     co_return text_of(error.cause());
   }

@@ -13,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The files are applied with full permissions, so no other user may be able to write them.
+/// The files are applied with full permissions, so they must have a trusted owner and not be world-writable.
 tl::expected<std::string, std::string> read_trusted_manifest(const fs::path& path) {
   constexpr off_t bytes_max = 64 << 20;
   const auto failed = [](const char* reason) { return tl::unexpected<std::string>(reason); };
