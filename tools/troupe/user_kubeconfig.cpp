@@ -129,10 +129,10 @@ void create_kubeconfig(const user_settings& s) {
   const auto credential = request_certificate(*cluster, s, seconds);
   const auto content = document_text(kubeconfig_for(s.user, credential, server, cluster->to().ca_pem),
                                      s.format == "json" ? "json" : "yaml");
-  if (s.out.empty())
-    fmt::print("{}", content);
-  else
+  if (!s.out.empty())
     unwrap(certificates::save_private(s.out, content));
+  else if (std::fputs(content.c_str(), stdout) == EOF || std::fflush(stdout) != 0)
+    throw command_error("cannot write the kubeconfig to standard output");
   const auto expiration = unwrap(certificates::inspect(credential.certificate_pem)).not_after;
   fmt::print(stderr, "The kubeconfig for {} uses {} and expires at {}. Grant permissions with a role binding.\n",
              s.user, server, api::format_time(std::chrono::floor<std::chrono::seconds>(expiration)));
