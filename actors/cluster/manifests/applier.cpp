@@ -62,8 +62,7 @@ task<std::string> applier_state::apply(const api::json::object& object) {
     if (reply->ok()) co_return std::string();
     if (api::string_at(object, {"kind"}) != "Secret") co_return std::string(reply->message());
     // The message may quote a value, and users who cannot read Secrets can read Events.
-    co_return fmt::format("rejected with status {}; for details, run 'kubectl apply --server-side --dry-run=server'",
-                          reply->code);
+    co_return fmt::format("rejected with status {}; apply the file with kubectl to see why", reply->code);
   } catch (const request_error& error) {
     co_return text_of(error.cause());
   }
