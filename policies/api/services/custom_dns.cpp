@@ -65,6 +65,7 @@ private:
   }
 
   step add_servers(const std::string& domain, const api::json::value& list) {
+    if (domain.empty() && list == api::json::array()) return {};
     if (!list.is_array() || list.get_array().empty())
       return tl::unexpected<std::string>("expected a list of servers, such as [10.0.0.2, 10.0.0.3]");
     name_servers servers;
@@ -77,7 +78,8 @@ private:
           text::parse_integer<std::uint16_t>(colon == std::string::npos ? "53" : written.substr(colon + 1));
       if (!address || !port || *port == 0)
         return tl::unexpected(fmt::format("\"{}\" is not an IP address with an optional port", written));
-      if (host == dns_address_) return tl::unexpected(host + " is cluster DNS itself");
+      if (address == parse_any_ip(dns_address_) || address == parse_any_ip("0.0.0.0") || address == parse_any_ip("::"))
+        return tl::unexpected(host + " is cluster DNS itself");
       if (!servers.addresses.empty() && *port != servers.port)
         return tl::unexpected<std::string>("all servers in a list must use the same port");
       servers.addresses.push_back(*address);

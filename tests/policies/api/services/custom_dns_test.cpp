@@ -35,6 +35,8 @@ TEST(custom_dns, an_error_names_the_key_and_the_cause) {
       {"stubDomains", "corp: 10.0.0.2", "expected a list"},
       {"stubDomains", "corp: [ns.corp]", "is not an IP address with an optional port"},
       {"stubDomains", "corp: [10.0.0.2, '10.0.0.3:54']", "must use the same port"},
+      {"upstreamNameservers", "['::ffff:10.96.0.10']", "is cluster DNS itself"},
+      {"upstreamNameservers", "[0.0.0.0]", "is cluster DNS itself"},
       {"upstreamNameservers", "[10.96.0.10]", "is cluster DNS itself"}};
   for (const auto& [key, content, cause] : cases) {
     const auto dns = parsed_dns({{key, content}});
