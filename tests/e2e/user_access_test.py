@@ -27,6 +27,9 @@ def test_a_user_gets_the_permissions_of_the_groups(c):
         wait_for("the permission", lambda: as_user("get", "pods").returncode == 0)
         for flags, error in (
             (["--out", str(file)], "already exists"),
+            (["--out", f"{file}.d/x"], "does not exist"),
+            (["--group", "a\nb"], "control characters"),
+            (["--group", "a,system:masters"], "could never be revoked"),
             (["--ttl", "0"], "from 10m to 365d"),
             (["--group", "system:masters"], "could never be revoked"),
         ):

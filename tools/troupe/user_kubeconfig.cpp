@@ -34,7 +34,11 @@ void validate_subject(const user_settings& s) {
     const auto characters = std::ranges::count_if(name, [](unsigned char c) { return (c & 0xc0) != 0x80; });
     if (name.empty() || std::cmp_greater(characters, characters_max))
       throw command_error(fmt::format("\"{}\": a user or group name must have 1 to 64 characters", name));
+    if (std::ranges::any_of(name, [](unsigned char c) { return c < ' '; }))
+      throw command_error("a user or group name must not contain control characters");
   }
+  if (s.user.starts_with("system:"))
+    throw command_error("names that start with system: belong to the cluster's components; choose another name");
   if (std::ranges::count(s.groups, "system:masters") > 0)
     throw command_error("--group: access through system:masters could never be revoked; bind the ClusterRole "
                         "cluster-admin to the user instead");
@@ -124,6 +128,8 @@ void create_kubeconfig(const user_settings& s) {
   std::error_code error;
   if (!s.out.empty() && std::filesystem::exists(std::filesystem::symlink_status(s.out, error)))
     throw command_error(fmt::format("{} already exists: choose another file, or delete it", s.out));
+  if (!s.out.empty() && !std::filesystem::is_directory(std::filesystem::absolute(s.out).parent_path(), error))
+    throw command_error(fmt::format("--out: the directory of {} does not exist", s.out));
   const auto cluster = connect_cluster(s);
   const auto server = s.server.empty() ? server_for_users(*cluster) : s.server;
   const auto credential = request_certificate(*cluster, s, seconds);
@@ -149,6 +155,7 @@ command_runner declare_user_kubeconfig(CLI::App& app) {
   create->add_option("user", s->user, "Name of the user")->required();
   create->add_option("--group", s->groups, "Group of the user. Can be repeated")
       ->type_name("NAME")
+      ->delimiter(',')
       ->allow_extra_args(false);
   add_with_default(*create, "--ttl", s->ttl, "How long the certificate is valid, from 10m to 365d")
       ->type_name("DURATION");
